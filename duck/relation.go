@@ -27,7 +27,9 @@ type TableInput struct {
 	// Name is how the query's SQL calls it. Names are private to the query.
 	Name string
 	// Columns are those that the query needs, at least one. A file may have
-	// more, in any order, under any names: the unique id decides.
+	// more, in any order, under any names: the unique id decides. Without files
+	// and Blocks it may be nil: the columns are then c0, c1, … with the types of
+	// the first block of Rows, which may have no rows.
 	Columns []value.Column
 	// Blocks have exactly Columns. They are copied before Query returns.
 	Blocks []*block.Block
@@ -41,6 +43,9 @@ type TableInput struct {
 
 // create makes the relation on the query's connection.
 func (c *conn) create(ctx context.Context, in *TableInput) error {
+	if len(in.Columns) == 0 && in.Rows != nil {
+		return c.createFrom(ctx, in)
+	}
 	if len(in.Columns) == 0 {
 		return fmt.Errorf("duck: relation %q has no columns", in.Name)
 	}
@@ -67,6 +72,32 @@ func (c *conn) create(ctx context.Context, in *TableInput) error {
 	}
 	parts = append(parts, scans...)
 	return c.exec(ctx, "CREATE TEMP VIEW "+quoteIdent(in.Name)+" AS "+strings.Join(parts, " UNION ALL "))
+}
+
+// createFrom makes a relation whose first block says what its columns are.
+func (c *conn) createFrom(ctx context.Context, in *TableInput) error {
+	next, stop := iter.Pull2(in.Rows)
+	defer stop()
+	b, err, ok := next()
+	if err == nil && !ok {
+		err = fmt.Errorf("duck: relation %q has neither columns nor rows", in.Name)
+	}
+	if err != nil {
+		return err
+	}
+	cols := make([]value.Column, b.NumCols())
+	for i, t := range b.Types() {
+		cols[i] = value.Column{Name: fmt.Sprint("c", i), Type: t, Nullable: true}
+	}
+	if err := c.createTable(ctx, in.Name, cols); err != nil {
+		return err
+	}
+	_, err = c.fillTable(ctx, in.Name, cols, func(yield func(*block.Block, error) bool) {
+		for ok && yield(b, err) && err == nil {
+			b, err, ok = next()
+		}
+	})
+	return err
 }
 
 // scans are the SELECTs over the files: one for all files without deleted

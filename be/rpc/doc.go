@@ -1,5 +1,5 @@
 // Package rpc connects a BE to other nodes: Server answers FEs and other BEs
-// (rpc/bepb: publish orders, rowsets, clones, scans), and Peers calls other BEs
+// (rpc/bepb: publish orders, rowsets, clones, queries), and Peers calls other BEs
 // by their id. A rowset that a load writes to its replicas leaves through Peers
 // and arrives at the Server of each replica's BE.
 //

@@ -126,13 +126,13 @@ func (p *Peers) Fetch(ctx context.Context, id int64, r *bepb.FetchTabletRequest)
 	return stream, doriserr.FromStatus(err)
 }
 
-// Scan streams rows of another backend's tablets.
-func (p *Peers) Scan(ctx context.Context, id int64, r *bepb.ScanRequest) (bepb.Backend_ScanClient, error) {
+// Query runs a part of a statement on another backend.
+func (p *Peers) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
 	c, err := p.client(id)
 	if err != nil {
 		return nil, err
 	}
-	return c.Scan(ctx, r)
+	return c.Query(ctx, r)
 }
 
 // write stores one request's rowsets in one batch for each root.

@@ -162,11 +162,6 @@ func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) er
 	return doriserr.ToStatus(s.Exec.Query(stream.Context(), r, stream.Send))
 }
 
-// Scan implements bepb.BackendServer.
-func (s *Server) Scan(r *bepb.ScanRequest, stream bepb.Backend_ScanServer) error {
-	return doriserr.ToStatus(s.Exec.Scan(stream.Context(), r, stream.Send))
-}
-
 // Status implements bepb.BackendServer.
 func (s *Server) Status(context.Context, *bepb.StatusRequest) (*bepb.StatusReply, error) {
 	reply := &bepb.StatusReply{Wals: map[int64]int64{}}

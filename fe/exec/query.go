@@ -33,17 +33,18 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 	if tr.NoTable && tr.Constant != nil {
 		return int64(tr.Constant.Rows()), s.sendConstant(tr, w)
 	}
-	described, err := overSchema(tr)
-	if err != nil {
-		return 0, err
-	}
 	ctx, end := w.UntilGone(ctx)
 	defer end()
 	out := &sender{tr: tr, w: w}
-	if described {
+	if overSchema(tr) == len(tr.Tables) && !tr.NoTable {
 		err = s.querySchema(ctx, tr, out)
-	} else {
-		err = s.srv.runQuery(ctx, id, tr, out)
+		return out.rows, err
+	}
+	r := &reading{Query: plan.Query{ID: queryID(id), Statement: tr}, sizes: func() func(int64) int64 { return s.tableBytes(ctx, tr) }}
+	size := 0
+	defer func() { s.info.Budget.Give(size) }()
+	if r.Blocks, err = s.schemaBlocks(ctx, tr, &size); err == nil {
+		err = s.srv.read(ctx, r, out)
 	}
 	return out.rows, err
 }
@@ -182,13 +183,28 @@ func (s *sender) block(b *block.Block) error {
 
 func (s *sender) end() error { return s.w.End(0) }
 
-// runQuery plans a query at the present visible versions and hands its result to
-// out. Until out was given something, a failure that another replica may not
-// have is answered by another plan.
+// reading is a query that backends run.
+type reading struct {
+	plan.Query
+	// sizes, if it is set, tells how many bytes tables have; it is asked once and only
+	// if the plan depends on that.
+	sizes func() func(table int64) int64
+}
+
+// runQuery runs a query for out.
 func (s *Server) runQuery(ctx context.Context, id [16]byte, tr *translate.Translated, out rowSink) error {
+	return s.read(ctx, &reading{Query: plan.Query{ID: queryID(id), Statement: tr}}, out)
+}
+
+// read plans a query at the present visible versions and hands its result to out.
+// Until out was given something, a failure that another replica may not have is
+// answered by another plan.
+func (s *Server) read(ctx context.Context, r *reading, out rowSink) error {
 	var f failover
+	tr := r.Statement
+	r.Avoid = &f.avoid
 	for {
-		p, err := s.planQuery(id, tr, &f.avoid)
+		p, err := s.planQuery(r)
 		if err != nil {
 			return f.noPlan(err)
 		}
@@ -274,13 +290,10 @@ func (s *Server) queryError(tr *translate.Translated, p *plan.Plan, err error) e
 			be = other
 		}
 	}
-	for i, t := range p.Request.Tables {
-		for _, tablet := range t.Tablets {
-			if tablet.BackendId == be.ID {
-				return doriserr.New(doriserr.Internal, "tablet %d of table %s cannot be read: backend %d (%s) failed: %s",
-					tablet.TabletId, tr.Tables[i].Table.Name, be.ID, be.Host, err)
-			}
-		}
+	if id, tablet := p.TabletOn(be.ID); tablet != nil {
+		i := slices.IndexFunc(tr.Tables, func(ref translate.TableRef) bool { return ref.Table.ID == id })
+		return doriserr.New(doriserr.Internal, "tablet %d of table %s cannot be read: backend %d (%s) failed: %s",
+			tablet.TabletId, tr.Tables[i].Table.Name, be.ID, be.Host, err)
 	}
 	return doriserr.New(doriserr.Internal, "backend %d (%s), which ran the query, failed: %s", be.ID, be.Host, err)
 }
@@ -300,18 +313,13 @@ func resultColumns(tr *translate.Translated, head *bepb.QueryChunk) ([]value.Typ
 }
 
 // planQuery takes the visible versions and the BEs at one moment.
-func (s *Server) planQuery(id [16]byte, tr *translate.Translated, avoid *plan.Avoid) (*plan.Plan, error) {
-	tables := make([]plan.Table, len(tr.Tables))
-	for i, t := range tr.Tables {
-		tables[i] = plan.Table{Name: t.Name, Table: t.Table, Columns: t.Columns, Pushed: t.Pushed}
+func (s *Server) planQuery(r *reading) (p *plan.Plan, err error) {
+	r.Seed, r.Suspects = s.queries.Add(1), slices.Concat(s.suspects.list(time.Now()), s.Router.Silent())
+	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, &r.Query) })
+	if err != nil || !p.WantsSizes || r.sizes == nil {
+		return p, err
 	}
-	hints := make([]value.Type, len(tr.Columns))
-	for i, c := range tr.Columns {
-		hints[i] = c.Type
-	}
-	q := &plan.Query{ID: queryID(id), SQL: tr.SQL, Tables: tables, Hints: hints, Seed: s.queries.Add(1), Avoid: avoid, Suspects: slices.Concat(s.suspects.list(time.Now()), s.Router.Silent())}
-	var p *plan.Plan
-	var err error
-	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, q) })
+	r.Size = r.sizes()
+	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, &r.Query) })
 	return p, err
 }

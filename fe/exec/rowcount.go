@@ -5,9 +5,9 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/translate"
-	"dorisgo/value"
 )
 
 // RowCount counts a table's visible rows.
@@ -19,9 +19,9 @@ func (s *Server) RowCount(ctx context.Context, db, table string) (int64, error) 
 	if err != nil {
 		return 0, err
 	}
-	tr := &translate.Translated{
-		SQL: `SELECT count(*) FROM "t"`, Tables: []translate.TableRef{{Name: "t", DB: db, Table: t, Columns: []int{0}}},
-		Columns: []translate.Column{{Name: "count(*)", Type: value.Type{Kind: value.BigInt}}},
+	tr, err := translate.Select("SELECT count(*) FROM t", &translate.Env{Catalog: only{t}, DB: db})
+	if err != nil {
+		return 0, err
 	}
 	var c counter
 	if err := s.runQuery(ctx, [16]byte{}, tr, &c); err != nil {
@@ -32,6 +32,12 @@ func (s *Server) RowCount(ctx context.Context, db, table string) (int64, error) 
 	}
 	return c.count, nil
 }
+
+// only is a catalog of one table, whose name does not matter.
+type only struct{ t *meta.Table }
+
+// Table implements translate.Catalog.
+func (o only) Table(string, string) (*meta.Table, bool) { return o.t, true }
 
 // counter takes the result of a count.
 type counter struct {

@@ -59,19 +59,53 @@ func (s *Server) Close() error {
 	return s.schema.db.Close()
 }
 
-// overSchema reports whether a query reads tables of information_schema, which it cannot
-// together with others.
-func overSchema(tr *translate.Translated) (bool, error) {
-	n := 0
+// overSchema counts the tables of information_schema in a query.
+func overSchema(tr *translate.Translated) (n int) {
 	for _, t := range tr.Tables {
 		if schemaTableOf(t.DB, t.Table.Name) != nil {
 			n++
 		}
 	}
-	if n > 0 && n < len(tr.Tables) {
-		return false, doriserr.New(doriserr.Unsupported, "a query of both %s and other tables is not supported yet: send one for each", meta.InformationSchema)
+	return n
+}
+
+// schemaBlocks are the rows of a query's tables of information_schema, by their index, for
+// backends, which have none. The caller gives size back to the budget.
+func (s *Session) schemaBlocks(ctx context.Context, tr *translate.Translated, size *int) (map[int][][]byte, error) {
+	if overSchema(tr) == 0 {
+		return nil, nil
 	}
-	return n > 0, nil
+	out, catalog := map[int][][]byte{}, s.visible()
+	for i := range tr.Tables {
+		if schemaTableOf(tr.Tables[i].DB, tr.Tables[i].Table.Name) == nil {
+			continue
+		}
+		in := s.schemaInput(ctx, &tr.Tables[i], catalog)
+		out[i] = [][]byte{}
+		for b, err := range in.Rows {
+			if err != nil {
+				return nil, err
+			}
+			p := block.AppendEncoded(nil, b)
+			if err := s.takeSchema(size, len(p)); err != nil {
+				return nil, err
+			}
+			out[i] = append(out[i], p)
+		}
+	}
+	return out, nil
+}
+
+// takeSchema takes n bytes for rows of information_schema.
+func (s *Session) takeSchema(size *int, n int) error {
+	if *size+n > maxSchemaResult {
+		return doriserr.New(doriserr.ExceededLimit, "the result has more than %d MB: ask for fewer rows or columns of %s", maxSchemaResult>>20, meta.InformationSchema)
+	}
+	if err := s.info.Budget.Take(n); err != nil {
+		return err
+	}
+	*size += n
+	return nil
 }
 
 // querySchema runs a query over tables of information_schema alone.
@@ -122,14 +156,9 @@ func (s *Session) collect(ctx context.Context, engine *duck.DB, q *duck.Query, s
 		if err != nil {
 			return nil, nil, err
 		}
-		n := b.MemSize()
-		if *size+n > maxSchemaResult {
-			return nil, nil, doriserr.New(doriserr.ExceededLimit, "the result has more than %d MB: ask for fewer rows or columns of %s", maxSchemaResult>>20, meta.InformationSchema)
-		}
-		if err := s.info.Budget.Take(n); err != nil {
+		if err := s.takeSchema(size, b.MemSize()); err != nil {
 			return nil, nil, err
 		}
-		*size += n
 		blocks = append(blocks, b)
 	}
 }
@@ -148,8 +177,10 @@ func (s *Session) schemaInput(ctx context.Context, ref *translate.TableRef, cata
 		used[t.Columns[i].Name] = true
 	}
 	wanted := map[string]string{}
-	for i, text := range ref.Equal {
-		wanted[t.Columns[i].Name] = text
+	for i, texts := range ref.Among {
+		if len(texts) == 1 {
+			wanted[t.Columns[i].Name] = texts[0]
+		}
 	}
 	r := &schemaReader{ctx: ctx, s: s, schemaCatalog: catalog.only(wanted), needs: func(column string) bool { return used[column] }}
 	in.Rows = func(yield func(*block.Block, error) bool) {

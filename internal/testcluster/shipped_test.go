@@ -33,7 +33,8 @@ func TestShipped(t *testing.T) {
 		sql, want   string
 		least, most int64
 	}{
-		{"SELECT COUNT(DISTINCT s), COUNT(*) FROM t", "4000,20000", all / 2, all},
+		{"SELECT COUNT(DISTINCT s), COUNT(DISTINCT n) FROM t", "4000,5", all / 2, all},
+		{"SELECT COUNT(*) FROM t", "20000", 0, 10 * kb},
 		{"SELECT n, LENGTH(s) FROM t WHERE id = 12345", "3,200", 0, 10 * kb},
 		{"SELECT LENGTH(s) FROM t LIMIT 1", "200", 0, 10 * kb},
 		{"SELECT id, LENGTH(s) FROM t ORDER BY id DESC LIMIT 1", "19999,200", 0, 10 * kb},

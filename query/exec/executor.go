@@ -23,7 +23,7 @@ type Storage interface {
 
 // Peers reach the other BEs of a query.
 type Peers interface {
-	Scan(ctx context.Context, backendID int64, r *bepb.ScanRequest) (bepb.Backend_ScanClient, error)
+	Query(ctx context.Context, backendID int64, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 }
 
 // Executor runs fragments. It is safe for concurrent use.
@@ -34,23 +34,32 @@ type Executor struct {
 	Duck    *duck.DB
 	// Statements has room for the statements that are coordinated here at the
 	// same time. It must be less than what Duck runs at the same time: the
-	// scans for other BEs then always find a place, and BEs that coordinate for
+	// parts for other BEs then always find a place, and BEs that coordinate for
 	// each other do not wait in a ring. nil sets no bound.
 	Statements chan struct{}
 	// Spool has the rows that were computed and not sent yet.
 	Spool Spool
 }
 
-// Query runs a statement as its coordinator. send gets the columns first, then
-// the rows, and is called by one goroutine. What it waits for holds up no other
-// query: the statement runs ahead of it.
+// Query runs a statement. send gets the columns first, then the rows, and is called by
+// one goroutine. A client that takes them slowly holds up no other query: the statement
+// runs ahead of it.
 func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send func(*bepb.QueryChunk) error) error {
+	if r.Part {
+		return e.run(ctx, r, send)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	rows, done := e.Spool.result(), make(chan struct{})
 	var head *bepb.QueryChunk // set before the first block or the end comes
 	go func() {
 		defer close(done)
-		rows.end(e.run(ctx, r, &head, func(p []byte) error { return rows.add(ctx, p) }))
+		rows.end(e.run(ctx, r, func(c *bepb.QueryChunk) error {
+			if head == nil {
+				head = c
+				return nil
+			}
+			return rows.add(ctx, c.Block)
+		}))
 	}()
 	defer func() {
 		cancel()
@@ -77,8 +86,8 @@ func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send func(*b
 }
 
 // run computes a statement: its columns, then its rows.
-func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, head **bepb.QueryChunk, add func([]byte) error) error {
-	if e.Statements != nil {
+func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, send func(*bepb.QueryChunk) error) error {
+	if e.Statements != nil && !r.Part {
 		select {
 		case e.Statements <- struct{}{}:
 			defer func() { <-e.Statements }()
@@ -87,22 +96,63 @@ func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, head **bepb.Qu
 		}
 	}
 	q := &duck.Query{SQL: r.Sql, Types: value.Types(schema.FromPB(r.ResultTypes))}
-	var pins pins
-	defer pins.close()
+	var held holdings
+	defer held.close()
 	for _, t := range r.Tables {
-		in, err := e.input(ctx, r.QueryId, t, &pins)
+		in, err := e.input(ctx, t, &held)
 		if err != nil {
 			return err
 		}
+		if r.Part && in.Rows != nil {
+			// Who waits for other backends must not have a place that they wait for.
+			if in.Rows, err = e.ahead(in.Rows, &held); err != nil {
+				return err
+			}
+		}
 		q.Tables = append(q.Tables, *in)
 	}
+	if r.Sql == "" {
+		return e.asItIs(ctx, r, &q.Tables[0], held.pins, send)
+	}
+	return e.compute(ctx, q, held.pins, send)
+}
+
+// compute runs a statement in the engine.
+func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send func(*bepb.QueryChunk) error) error {
 	rows, err := e.Duck.Query(ctx, q)
 	if err != nil {
 		return e.blame(ctx, pins, err)
 	}
 	defer rows.Close()
-	*head = &bepb.QueryChunk{Columns: schema.ToPB(rows.Columns())}
-	return e.stream(ctx, rows, pins, add)
+	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(rows.Columns())}); err != nil {
+		return err
+	}
+	return e.stream(ctx, rows, pins, func(p []byte) error { return send(&bepb.QueryChunk{Block: p}) })
+}
+
+// asItIs sends the rows of a relation. Only its files need the engine.
+func (e *Executor) asItIs(ctx context.Context, r *bepb.QueryRequest, in *duck.TableInput, pins pins, send func(*bepb.QueryChunk) error) error {
+	if len(in.Columns) == 0 {
+		return e.forward(ctx, r.Tables[0].Parts, send)
+	}
+	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
+		return err
+	}
+	for _, b := range in.Blocks {
+		if err := send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, b)}); err != nil {
+			return err
+		}
+	}
+	if len(in.Files) == 0 {
+		return nil
+	}
+	q := &duck.Query{SQL: `SELECT * FROM "t"`, Tables: []duck.TableInput{{Name: "t", Columns: in.Columns, Files: in.Files}}, Types: value.Types(in.Columns)}
+	return e.compute(ctx, q, pins, func(c *bepb.QueryChunk) error {
+		if c.Block == nil {
+			return nil
+		}
+		return send(c)
+	})
 }
 
 // stream encodes a result's blocks, which come out of what is pinned.
@@ -121,40 +171,49 @@ func (e *Executor) stream(ctx context.Context, rows *duck.Rows, pins pins, send 
 	}
 }
 
-// pins are what a fragment holds on to until its end.
+// pins are a statement's tablets here, at the versions that it reads.
 type pins []*storage.Snapshot
 
-func (p *pins) close() {
-	for _, s := range *p {
-		s.Close()
-	}
-	*p = nil
+// holdings are what a statement gives back at its end.
+type holdings struct {
+	pins    pins
+	results []*result
 }
 
-// input pins a table's tablets here, and prepares the scan of those elsewhere.
-func (e *Executor) input(ctx context.Context, queryID string, t *bepb.QueryTable, pins *pins) (*duck.TableInput, error) {
+func (h *holdings) close() {
+	for _, s := range h.pins {
+		s.Close()
+	}
+	for _, r := range h.results {
+		r.close()
+	}
+}
+
+// input pins a relation's tablets here, and prepares the queries for its other rows.
+func (e *Executor) input(ctx context.Context, t *bepb.QueryTable, held *holdings) (*duck.TableInput, error) {
 	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns)}
-	remote := map[int64][]*bepb.ScanTablet{}
-	var local []*storage.Snapshot
+	first := len(held.pins)
 	for _, tablet := range t.Tablets {
-		if tablet.BackendId != e.Self {
-			remote[tablet.BackendId] = append(remote[tablet.BackendId], tablet)
-			continue
-		}
 		s, err := e.pin(ctx, tablet)
 		if err != nil {
 			return nil, err
 		}
-		*pins = append(*pins, s)
-		local = append(local, s)
+		held.pins = append(held.pins, s)
 	}
-	for _, s := range local {
+	for _, s := range held.pins[first:] {
 		if err := e.addLocal(ctx, in, s); err != nil {
 			return nil, err
 		}
 	}
-	if len(remote) > 0 {
-		in.Rows = e.remoteRows(ctx, queryID, t, remote)
+	for _, p := range t.Blocks {
+		b := block.New(value.Types(in.Columns))
+		if _, err := block.DecodeAppend(b, p); err != nil {
+			return nil, err
+		}
+		in.Blocks = append(in.Blocks, b)
+	}
+	if len(t.Parts) > 0 {
+		in.Rows = e.partRows(ctx, t.Parts)
 	}
 	return in, nil
 }
@@ -197,44 +256,4 @@ func (e *Executor) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows})
 	}
 	return nil
-}
-
-// Scan streams the rows of this BE's tablets, but for those that the request does not
-// want.
-func (e *Executor) Scan(ctx context.Context, r *bepb.ScanRequest, send func(*bepb.ScanChunk) error) error {
-	in := &duck.TableInput{Name: "t", Columns: schema.FromPB(r.Columns)}
-	var pins pins
-	defer pins.close()
-	for _, t := range r.Tablets {
-		s, err := e.pin(ctx, t)
-		if err != nil {
-			return err
-		}
-		pins = append(pins, s)
-	}
-	for _, s := range pins {
-		if err := e.addLocal(ctx, in, s); err != nil {
-			return err
-		}
-	}
-	if r.Pushed != "" {
-		in.Name = r.Name
-	} else {
-		for _, b := range in.Blocks {
-			if err := send(&bepb.ScanChunk{Block: block.AppendEncoded(nil, b)}); err != nil {
-				return err
-			}
-		}
-		in.Blocks = nil
-	}
-	if len(in.Blocks)+len(in.Files) == 0 {
-		return nil
-	}
-	sql := `SELECT * FROM "` + in.Name + `"` + r.Pushed
-	rows, err := e.Duck.Query(ctx, &duck.Query{SQL: sql, Tables: []duck.TableInput{*in}, Types: value.Types(in.Columns)})
-	if err != nil {
-		return e.blame(ctx, pins, err)
-	}
-	defer rows.Close()
-	return e.stream(ctx, rows, pins, func(p []byte) error { return send(&bepb.ScanChunk{Block: p}) })
 }

@@ -229,7 +229,7 @@ func TestErrors(t *testing.T) {
 	b.load(101, schema1, numbered(t, 1, 300)) // a file
 	away := []*bepb.ScanTablet{{PartitionId: part, TabletId: 205, Version: 2, BackendId: 9}}
 	_, err := b.query(t.Context(), `SELECT 1 FROM t`, table("t", columnsPB(id1), b.on(101), away))
-	if err == nil || !strings.Contains(err.Error(), "tablet 205 on backend 9") {
+	if err == nil || !strings.Contains(err.Error(), "backend 9: ") {
 		t.Errorf("a BE that is down: %v", err)
 	}
 	_, err = b.query(t.Context(), `SELECT 10 // (id - id) + CAST(name AS INT) FROM t`, table("t", columnsPB(id1, name), b.on(101)))

@@ -110,15 +110,15 @@ func newBoxes(t testing.TB, n, slots int) []*box {
 // peers reach each other without a network.
 type peers map[int64]*Executor
 
-// Scan implements Peers.
-func (p peers) Scan(ctx context.Context, id int64, r *bepb.ScanRequest) (bepb.Backend_ScanClient, error) {
+// Query implements Peers.
+func (p peers) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
 	e, ok := p[id]
 	if !ok {
 		return nil, doriserr.New(doriserr.Unknown, "backend %d is down", id)
 	}
-	s := &scanStream{ctx: ctx, chunks: make(chan *bepb.ScanChunk), end: make(chan error, 1)}
+	s := &partStream{ctx: ctx, chunks: make(chan *bepb.QueryChunk), end: make(chan error, 1)}
 	go func() {
-		s.end <- doriserr.ToStatus(e.Scan(ctx, r, func(c *bepb.ScanChunk) error {
+		s.end <- doriserr.ToStatus(e.Query(ctx, r, func(c *bepb.QueryChunk) error {
 			select {
 			case s.chunks <- c:
 				return nil
@@ -130,18 +130,18 @@ func (p peers) Scan(ctx context.Context, id int64, r *bepb.ScanRequest) (bepb.Ba
 	return s, nil
 }
 
-type scanStream struct {
+type partStream struct {
 	grpc.ClientStream
 	ctx    context.Context
-	chunks chan *bepb.ScanChunk
+	chunks chan *bepb.QueryChunk
 	end    chan error
 }
 
-// Header implements bepb.Backend_ScanClient: the scan was taken.
-func (s *scanStream) Header() (metadata.MD, error) { return nil, nil }
+// Header implements bepb.Backend_QueryClient: the part was taken.
+func (s *partStream) Header() (metadata.MD, error) { return nil, nil }
 
-// Recv implements bepb.Backend_ScanClient.
-func (s *scanStream) Recv() (*bepb.ScanChunk, error) {
+// Recv implements bepb.Backend_QueryClient.
+func (s *partStream) Recv() (*bepb.QueryChunk, error) {
 	select {
 	case c := <-s.chunks:
 		return c, nil
@@ -236,9 +236,37 @@ func table(relation string, cols []*bepb.ColumnDesc, tablets ...[]*bepb.ScanTabl
 	return &bepb.QueryTable{Name: relation, TableId: 7, Columns: cols, Tablets: slices.Concat(tablets...)}
 }
 
+// away makes parts of a relation's tablets that are on other boxes, whose rows are filtered
+// there.
+func (b *box) away(t *bepb.QueryTable, pushed string) *bepb.QueryTable {
+	out := &bepb.QueryTable{Name: t.Name, TableId: t.TableId, Columns: t.Columns, Parts: t.Parts}
+	remote := map[int64]*bepb.QueryTable{}
+	for _, tablet := range t.Tablets {
+		if tablet.BackendId == b.Self {
+			out.Tablets = append(out.Tablets, tablet)
+			continue
+		}
+		in := remote[tablet.BackendId]
+		if in == nil {
+			in = &bepb.QueryTable{Name: t.Name, TableId: t.TableId, Columns: t.Columns}
+			remote[tablet.BackendId] = in
+			r := &bepb.QueryRequest{QueryId: "q", Part: true, Tables: []*bepb.QueryTable{in}, ResultTypes: t.Columns}
+			if pushed != "" {
+				r.Sql = `SELECT * FROM "` + t.Name + `"` + pushed
+			}
+			out.Parts = append(out.Parts, &bepb.QueryPart{BackendId: tablet.BackendId, Query: r})
+		}
+		in.Tablets = append(in.Tablets, tablet)
+	}
+	return out
+}
+
 // query runs a statement and returns its rows as texts.
 func (b *box) query(ctx context.Context, sql string, tables ...*bepb.QueryTable) (rows []string, err error) {
 	var out *block.Block
+	for i, t := range tables {
+		tables[i] = b.away(t, "")
+	}
 	err = b.Query(ctx, &bepb.QueryRequest{QueryId: "q", Sql: sql, Tables: tables}, func(c *bepb.QueryChunk) error {
 		if out == nil {
 			out = block.New(value.Types(schema.FromPB(c.Columns)))

@@ -15,18 +15,18 @@ type counted struct {
 	bytes *atomic.Int64
 }
 
-func (c counted) Scan(ctx context.Context, id int64, r *bepb.ScanRequest) (bepb.Backend_ScanClient, error) {
-	s, err := c.Peers.Scan(ctx, id, r)
+func (c counted) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
+	s, err := c.Peers.Query(ctx, id, r)
 	return countedStream{s, c.bytes}, err
 }
 
 type countedStream struct {
-	bepb.Backend_ScanClient
+	bepb.Backend_QueryClient
 	bytes *atomic.Int64
 }
 
-func (s countedStream) Recv() (*bepb.ScanChunk, error) {
-	c, err := s.Backend_ScanClient.Recv()
+func (s countedStream) Recv() (*bepb.QueryChunk, error) {
+	c, err := s.Backend_QueryClient.Recv()
 	s.bytes.Add(int64(len(c.GetBlock())))
 	return c, err
 }
@@ -53,8 +53,7 @@ func TestShipped(t *testing.T) {
 		{`SELECT name FROM "__t0" WHERE "__t0"."id" = -1`, ` WHERE "__t0"."id" = -1`, nil, 0},
 		{`SELECT id FROM "__t0" ORDER BY 1 DESC LIMIT 2`, ` ORDER BY "__t0"."id" DESC LIMIT 2`, []string{"100029", "100028"}, 200},
 	} {
-		in := table("__t0", columnsPB(id1, name), boxes[0].on(101), boxes[1].on(102), boxes[2].on(103))
-		in.Pushed = tc.pushed
+		in := root.away(table("__t0", columnsPB(id1, name), boxes[0].on(101), boxes[1].on(102), boxes[2].on(103)), tc.pushed)
 		bytes.Store(0)
 		root.want(tc.sql, []*bepb.QueryTable{in}, tc.want...)
 		if n := bytes.Load(); n > tc.most || tc.pushed == "" && n < 100_000 {
@@ -62,8 +61,7 @@ func TestShipped(t *testing.T) {
 		}
 	}
 	// What a condition has against a row is the statement's fault, wherever the row is.
-	in := table("t", columnsPB(id1, name), boxes[1].on(102))
-	in.Pushed = ` WHERE CAST(name AS INT) > 1`
+	in := root.away(table("t", columnsPB(id1, name), boxes[1].on(102)), ` WHERE CAST(name AS INT) > 1`)
 	_, err := root.query(t.Context(), `SELECT 1 FROM t WHERE CAST(name AS INT) > 1`, in)
 	if _, placed := doriserr.PlaceOf(err); !doriserr.Is(err, doriserr.Analysis) || placed {
 		t.Errorf("%v (%s)", err, doriserr.KindOf(err))

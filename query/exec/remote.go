@@ -18,84 +18,178 @@ import (
 	"dorisgo/value"
 )
 
-// takeWait is how long another BE may need to take a scan. One that hangs is
-// given up after it; one whose scan lasts is not.
+// takeWait is how long another BE may need to take a part. One that hangs is
+// given up after it; one whose part lasts is not.
 const takeWait = 3 * time.Second
 
-// remoteRows streams the rows of other BEs' tablets, all BEs at a time, a few
+// partChunk is something that a part has sent: rows, after the columns.
+type partChunk struct {
+	columns []*bepb.ColumnDesc
+	block   []byte
+}
+
+// parts streams what queries on several backends give, all at the same time, a few
 // blocks ahead of who takes them.
-func (e *Executor) remoteRows(ctx context.Context, queryID string, t *bepb.QueryTable, remote map[int64][]*bepb.ScanTablet) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) {
+func (e *Executor) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[partChunk, error] {
+	return func(yield func(partChunk, error) bool) {
 		g, ctx := errgroup.WithContext(ctx)
 		ctx, cancel := context.WithCancel(ctx)
-		blocks := make(chan *block.Block, 2*len(remote))
-		for backend, tablets := range remote {
+		chunks := make(chan partChunk, 2*len(list))
+		for _, p := range list {
 			g.Go(func() error {
-				r := &bepb.ScanRequest{QueryId: queryID, TableId: t.TableId, Columns: t.Columns, Tablets: tablets, Name: t.Name, Pushed: t.Pushed}
-				if err := e.fetch(ctx, backend, r, blocks); err != nil {
-					return failedThere(backend, tablets, err)
-				}
-				return nil
+				var columns []*bepb.ColumnDesc
+				err := e.part(ctx, p, func(c *bepb.QueryChunk) error {
+					if columns == nil {
+						columns = c.Columns
+					}
+					select {
+					case chunks <- partChunk{columns, c.Block}:
+						return nil
+					case <-ctx.Done():
+						return ctx.Err()
+					}
+				})
+				return failedThere(p, err)
 			})
 		}
 		done := make(chan error, 1)
 		go func() {
 			err := g.Wait()
-			close(blocks)
+			close(chunks)
 			done <- err
 		}()
 		wanted := true
-		for b := range blocks {
-			if wanted && !yield(b, nil) {
+		for c := range chunks {
+			if wanted && !yield(c, nil) {
 				wanted = false
 				cancel()
 			}
 		}
 		cancel()
 		if err := <-done; err != nil && wanted {
-			yield(nil, err)
+			yield(partChunk{}, err)
 		}
 	}
 }
 
-// failedThere is an error of a scan on another backend. A backend that could not
-// be reached is the place of the error, unless it named a tablet itself.
-func failedThere(backend int64, tablets []*bepb.ScanTablet, err error) error {
-	if _, named := doriserr.PlaceOf(err); named {
-		return err
+// part runs a query on its backend.
+func (e *Executor) part(ctx context.Context, p *bepb.QueryPart, take func(*bepb.QueryChunk) error) error {
+	if p.BackendId == e.Self {
+		return e.run(ctx, p.Query, take)
 	}
-	kind := doriserr.KindOf(err)
-	err = fmt.Errorf("tablet %d on backend %d: %w", tablets[0].TabletId, backend, err)
-	switch kind {
-	case doriserr.Unknown, doriserr.NoBackend, doriserr.Stopping:
-		return doriserr.At(err, doriserr.Place{BackendID: backend})
-	}
-	return err
-}
-
-// fetch receives the rows of one BE.
-func (e *Executor) fetch(ctx context.Context, backend int64, r *bepb.ScanRequest, out chan<- *block.Block) error {
-	scan, err := peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_ScanClient, error) { return e.Peers.Scan(ctx, backend, r) })
+	rows, err := peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_QueryClient, error) {
+		return e.Peers.Query(ctx, p.BackendId, p.Query)
+	})
 	if err != nil {
 		return err
 	}
-	kinds := value.Types(schema.FromPB(r.Columns))
 	for {
-		chunk, err := scan.Recv()
+		c, err := rows.Recv()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return doriserr.FromStatus(err)
 		}
-		b := block.New(kinds)
-		if _, err := block.DecodeAppend(b, chunk.Block); err != nil {
+		if err := take(c); err != nil {
 			return err
 		}
-		select {
-		case out <- b:
-		case <-ctx.Done():
-			return ctx.Err()
+	}
+}
+
+// partRows are the rows of parts. Each part begins with a block without rows, which has
+// its types.
+func (e *Executor) partRows(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		for c, err := range e.parts(ctx, list) {
+			var b *block.Block
+			if err == nil {
+				b = block.New(value.Types(schema.FromPB(c.columns)))
+				if c.block != nil {
+					_, err = block.DecodeAppend(b, c.block)
+				}
+			}
+			if !yield(b, err) || err != nil {
+				return
+			}
 		}
 	}
+}
+
+// forward sends the rows of parts as they come.
+func (e *Executor) forward(ctx context.Context, list []*bepb.QueryPart, send func(*bepb.QueryChunk) error) error {
+	begun := false
+	for c, err := range e.parts(ctx, list) {
+		if err != nil {
+			return err
+		}
+		if !begun {
+			if err := send(&bepb.QueryChunk{Columns: c.columns}); err != nil {
+				return err
+			}
+			begun = true
+		}
+		if c.block != nil {
+			if err := send(&bepb.QueryChunk{Block: c.block}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// ahead takes all rows out of a stream before they are needed.
+func (e *Executor) ahead(rows iter.Seq2[*block.Block, error], held *holdings) (iter.Seq2[*block.Block, error], error) {
+	kept := e.Spool.result()
+	held.results = append(held.results, kept)
+	var types []value.Type
+	for b, err := range rows {
+		if err != nil {
+			return nil, err
+		}
+		types = b.Types()
+		if b.Rows() == 0 {
+			continue
+		}
+		switch ok, err := kept.keep(block.AppendEncoded(nil, b)); {
+		case err != nil:
+			return nil, err
+		case !ok:
+			return nil, doriserr.New(doriserr.ExceededLimit, "there is no room for the rows of a joined table: filter it, or ask again later")
+		}
+	}
+	kept.end(nil)
+	taken := false
+	return func(yield func(*block.Block, error) bool) {
+		if taken {
+			yield(nil, errors.New("the engine was replaced while it took the rows of a joined table"))
+			return
+		}
+		for taken = true; ; {
+			p, err := kept.next()
+			if errors.Is(err, io.EOF) {
+				return
+			}
+			b := block.New(types)
+			if err == nil {
+				_, err = block.DecodeAppend(b, p)
+			}
+			if !yield(b, err) || err != nil {
+				return
+			}
+		}
+	}, nil
+}
+
+// failedThere is an error of a part. A backend that could not be reached is the place of
+// the error, unless it named a tablet itself.
+func failedThere(p *bepb.QueryPart, err error) error {
+	if _, named := doriserr.PlaceOf(err); named || err == nil {
+		return err
+	}
+	switch doriserr.KindOf(err) {
+	case doriserr.Unknown, doriserr.NoBackend, doriserr.Stopping:
+		return doriserr.At(fmt.Errorf("backend %d: %w", p.BackendId, err), doriserr.Place{BackendID: p.BackendId})
+	}
+	return err
 }

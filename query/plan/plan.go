@@ -1,36 +1,29 @@
 // Package plan makes a query's plan on the FE: which tablets at which versions,
-// read on which BE, and which BE coordinates.
+// read on which BE, what each BE computes, and which BE coordinates.
 package plan
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
-// Table is one mention of a table in the statement.
-type Table struct {
-	// Name is the relation's name in the statement.
-	Name  string
-	Table *meta.Table
-	// Columns are the indexes of the columns that the statement needs.
-	Columns []int
-	// Pushed is translate.TableRef's.
-	Pushed string
-}
-
 // Query is a statement to be planned.
 type Query struct {
-	ID string
-	// SQL is in the engine's dialect and names the tables by their relations.
-	SQL    string
-	Tables []Table
-	// Hints are what is known of the result's columns.
-	Hints []value.Type
+	ID        string
+	Statement *translate.Translated
+	// Blocks are rows of tables that no backend has, by their index in
+	// Statement.Tables.
+	Blocks map[int][][]byte
+	// Size is how many bytes a table has, 0 if that is not known.
+	Size func(table int64) int64
 	// Seed spreads queries over replicas: the same seed chooses the same ones.
 	Seed uint64
 	// Avoid is what failed before; nil is nothing.
@@ -43,6 +36,30 @@ type Query struct {
 type Plan struct {
 	Coordinator *meta.Backend
 	Request     *bepb.QueryRequest
+	// WantsSizes says that another plan may be better, with a Query that has them.
+	WantsSizes bool
+}
+
+// TabletOn is a tablet that a backend reads for the plan, nil if there is none, and its
+// table.
+func (p *Plan) TabletOn(backend int64) (table int64, t *bepb.ScanTablet) {
+	return tabletOn(p.Request, backend)
+}
+
+func tabletOn(r *bepb.QueryRequest, backend int64) (table int64, t *bepb.ScanTablet) {
+	for _, in := range r.Tables {
+		for _, t := range in.Tablets {
+			if t.BackendId == backend {
+				return in.TableId, t
+			}
+		}
+		for _, part := range in.Parts {
+			if table, t := tabletOn(part.Query, backend); t != nil {
+				return table, t
+			}
+		}
+	}
+	return 0, nil
 }
 
 // Make plans a statement in the state as it is: call it within one View, so that
@@ -50,53 +67,114 @@ type Plan struct {
 // has all of its versions. A tablet that no backend can read fails the query
 // with NoBackend and is named.
 func Make(st *meta.State, q *Query) (*Plan, error) {
-	p := &Plan{Request: &bepb.QueryRequest{QueryId: q.ID, Sql: q.SQL}}
-	hints := make([]value.Column, len(q.Hints))
-	for i, t := range q.Hints {
-		hints[i].Type = t
-	}
-	p.Request.ResultTypes = schema.ToPB(hints)
-	r := &reader{st: st, avoid: q.Avoid, suspects: q.Suspects, seed: q.Seed}
-	for i := range q.Tables {
-		t, err := r.table(&q.Tables[i])
-		if err != nil {
+	r := &reader{st: st, Query: q}
+	for i := range q.Statement.Tables {
+		if err := r.table(i); err != nil {
 			return nil, err
 		}
-		p.Request.Tables = append(p.Request.Tables, t)
 	}
-	p.Coordinator = r.coordinator()
-	if p.Coordinator == nil {
+	at := r.coordinator()
+	if at == nil {
 		return nil, doriserr.New(doriserr.NoBackend, "No alive backend")
 	}
-	r.assign(p.Coordinator.ID)
+	p := &Plan{Coordinator: at}
+	if r.readsAll(at.ID) {
+		p.Request = r.request(q.Statement.SQL, at.ID, nil)
+	} else {
+		p.Request = r.divided(at.ID)
+	}
+	p.WantsSizes = r.wantsSizes && q.Size == nil
+	hints := make([]value.Column, len(q.Statement.Columns))
+	for i, c := range q.Statement.Columns {
+		hints[i].Type = c.Type
+	}
+	p.Request.ResultTypes = schema.ToPB(hints)
+	if p.Request.Sql == "" {
+		for _, part := range p.Request.Tables[0].Parts {
+			part.Query.ResultTypes = p.Request.ResultTypes
+		}
+	}
 	return p, nil
 }
 
-// table adds the tablets of one mention of a table.
-func (r *reader) table(in *Table) (*bepb.QueryTable, error) {
-	// The definition may have changed since the statement was translated.
-	t := r.st.Table(in.Table.ID)
-	if t == nil {
-		return nil, doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", in.Table.Name)
-	}
-	cols := make([]value.Column, len(in.Columns))
-	for i, n := range in.Columns {
-		cols[i] = in.Table.Columns[n].Stored()
-	}
-	out := &bepb.QueryTable{Name: in.Name, TableId: t.ID, Columns: schema.ToPB(cols), Pushed: in.Pushed}
-	for _, part := range t.Partitions {
-		v, ok := r.st.PartitionVersion(part.ID)
-		if !ok {
-			return nil, fmt.Errorf("BUG: partition %d of table %s has no version", part.ID, t.Name)
+// request is a statement on a backend, which reads all rows of its tables but of those
+// that are dealt out: only what own has of them.
+func (r *reader) request(sql string, at int64, own map[int][]*tablet) *bepb.QueryRequest {
+	out := &bepb.QueryRequest{QueryId: r.ID, Sql: sql}
+	for i := range r.Statement.Tables {
+		if !r.Statement.Tables[i].In(sql) {
+			continue
 		}
-		for _, tablet := range part.Tablets {
-			scan, ok := r.add(part, tablet, v.Visible)
-			if !ok {
-				return nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s",
-					tablet.ID, t.Name, r.describe(part, tablet, v.Visible))
+		if tablets, dealt := own[i]; dealt {
+			t := r.relation(i)
+			for _, tb := range tablets {
+				t.Tablets = append(t.Tablets, tb.on(at))
 			}
-			out.Tablets = append(out.Tablets, scan)
+			out.Tables = append(out.Tables, t)
+			continue
 		}
+		out.Tables = append(out.Tables, r.gathered(i, at))
 	}
-	return out, nil
+	return out
+}
+
+// relation is a table without rows.
+func (r *reader) relation(i int) *bepb.QueryTable {
+	ref := &r.Statement.Tables[i]
+	cols := make([]value.Column, len(ref.Columns))
+	for n, c := range ref.Columns {
+		cols[n] = ref.Table.Columns[c].Stored()
+	}
+	return &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(cols)}
+}
+
+// gathered is a table whose rows come to one backend. Others leave out what the statement
+// does not need.
+func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
+	t := r.relation(i)
+	t.Blocks = r.Blocks[i]
+	away := map[int64]*bepb.QueryTable{}
+	for _, tb := range r.tables[i] {
+		on := at
+		if !slices.Contains(tb.holders, at) {
+			on = r.choose(tb.holders)
+		}
+		if on == at {
+			t.Tablets = append(t.Tablets, tb.on(at))
+			continue
+		}
+		if away[on] == nil {
+			away[on] = r.relation(i)
+		}
+		away[on].Tablets = append(away[on].Tablets, tb.on(on))
+	}
+	for _, id := range slices.Sorted(maps.Keys(away)) {
+		q := &bepb.QueryRequest{QueryId: r.ID, Part: true, Tables: []*bepb.QueryTable{away[id]}, ResultTypes: t.Columns}
+		if pushed := r.Statement.Tables[i].Pushed; pushed != "" {
+			q.Sql = fmt.Sprintf("SELECT * FROM %q%s", t.Name, pushed)
+		}
+		t.Parts = append(t.Parts, &bepb.QueryPart{BackendId: id, Query: q})
+	}
+	return t
+}
+
+// divided has leaves of the statement run where the tablets are.
+func (r *reader) divided(at int64) *bepb.QueryRequest {
+	cut := r.Statement.Cut(r.deal)
+	out := r.request(cut.SQL, at, nil)
+	for _, l := range cut.Leaves {
+		t := &bepb.QueryTable{Name: l.Name}
+		places := r.places(l.Dealt)
+		if len(places) == 0 {
+			// Nothing is left of the table: a leaf without rows has columns all the same.
+			places[at] = map[int][]*tablet{l.Dealt[0]: nil}
+		}
+		for _, id := range slices.Sorted(maps.Keys(places)) {
+			q := r.request(l.SQL, id, places[id])
+			q.Part = true
+			t.Parts = append(t.Parts, &bepb.QueryPart{BackendId: id, Query: q})
+		}
+		out.Tables = append(out.Tables, t)
+	}
+	return out
 }

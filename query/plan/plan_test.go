@@ -6,9 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/datadriven"
+
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
@@ -82,14 +86,55 @@ func (r *room) load(t *meta.Table, tablet int, on ...int) {
 	}
 }
 
-func (r *room) plan(tables ...Table) (*Plan, error) {
-	return Make(r.st, &Query{ID: "q", SQL: "SELECT 1", Tables: tables})
+// Table implements translate.Catalog.
+func (r *room) Table(_, name string) (*meta.Table, bool) { return r.table(name), true }
+
+func (r *room) statement(sql string) *translate.Translated {
+	r.Helper()
+	tr, err := translate.Select(sql, &translate.Env{Catalog: r, DB: "d"})
+	if err != nil {
+		r.Fatalf("%s: %v", sql, err)
+	}
+	return tr
 }
 
-// on are the numbers of the BEs that a planned table is read on.
-func (r *room) on(p *Plan, table int) (out []int) {
-	for _, t := range p.Request.Tables[table].Tablets {
-		out = append(out, slices.Index(r.bes, t.BackendId))
+// plan makes a plan of a statement that reads tables as they are.
+func (r *room) plan(tables ...string) (*Plan, error) {
+	return Make(r.st, &Query{ID: "q", Statement: r.statement(reads(tables...))})
+}
+
+func reads(tables ...string) string {
+	if tables == nil {
+		return "SELECT 1"
+	}
+	sql := "SELECT 1 FROM " + tables[0] + " t0"
+	for i, t := range tables[1:] {
+		sql += fmt.Sprintf(" FULL JOIN %s t%d ON t%[2]d.v > t0.v", t, i+1)
+	}
+	return sql
+}
+
+// scans are the tablets that a plan reads, by their ids.
+func scans(r *bepb.QueryRequest, out map[int64]*bepb.ScanTablet) map[int64]*bepb.ScanTablet {
+	for _, t := range r.Tables {
+		for _, tablet := range t.Tablets {
+			out[tablet.TabletId] = tablet
+		}
+		for _, p := range t.Parts {
+			scans(p.Query, out)
+		}
+	}
+	return out
+}
+
+// on are the numbers of the BEs that the tablets of a table are read on.
+func (r *room) on(p *Plan, t *meta.Table) (out []int) {
+	if p == nil {
+		return nil
+	}
+	all := scans(p.Request, map[int64]*bepb.ScanTablet{})
+	for _, tablet := range t.Partitions[0].Tablets {
+		out = append(out, slices.Index(r.bes, all[tablet.ID].GetBackendId()))
 	}
 	return out
 }
@@ -106,7 +151,7 @@ func TestPlanTakesVisibleVersions(t *testing.T) {
 	r.do(&meta.CommitTxn{TxnID: tx, Partitions: []txn.PartitionCommit{{PartitionID: b.Partitions[0].ID, Tablets: []txn.TabletCommit{
 		{TabletID: b.Partitions[0].Tablets[0].ID, RowsetID: [16]byte{9}, Rows: 1, Backends: r.bes},
 	}}}})
-	p, err := r.plan(Table{Name: "t0", Table: a, Columns: []int{0}}, Table{Name: "t1", Table: b, Columns: []int{1, 0}}, Table{Name: "t2", Table: a})
+	p, err := Make(r.st, &Query{ID: "q", Statement: r.statement("SELECT x.k, y.* FROM a x, b y, a z")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +160,7 @@ func TestPlanTakesVisibleVersions(t *testing.T) {
 		version int64
 	}{{a, 4}, {b, 2}, {a, 4}} {
 		in := p.Request.Tables[i]
-		if in.Name != fmt.Sprint("t", i) || in.TableId != want.table.ID || len(in.Tablets) != len(want.table.Partitions[0].Tablets) {
+		if in.Name != fmt.Sprint("__t", i) || in.TableId != want.table.ID || len(in.Tablets) != len(want.table.Partitions[0].Tablets) || in.Parts != nil {
 			t.Errorf("table %d: %v", i, in)
 		}
 		for j, tablet := range in.Tablets {
@@ -125,10 +170,10 @@ func TestPlanTakesVisibleVersions(t *testing.T) {
 		}
 	}
 	cols := p.Request.Tables[1].Columns
-	if len(cols) != 2 || cols[0].Name != "v" || cols[0].UniqueId != 1 || cols[0].GetDefaultValue() != "1.5" || cols[0].Scale != 2 || !cols[0].Nullable || cols[1].Name != "k" || !cols[1].Key || cols[1].DefaultValue != nil {
+	if len(cols) != 2 || cols[1].Name != "v" || cols[1].UniqueId != 1 || cols[1].GetDefaultValue() != "1.5" || cols[1].Scale != 2 || !cols[1].Nullable || cols[0].Name != "k" || !cols[0].Key || cols[0].DefaultValue != nil {
 		t.Errorf("columns %v", cols)
 	}
-	if p.Request.QueryId != "q" || p.Request.Sql != "SELECT 1" || p.Coordinator.ID != r.bes[0] {
+	if p.Request.QueryId != "q" || !strings.HasPrefix(p.Request.Sql, "SELECT ") || p.Coordinator.ID != r.bes[0] {
 		t.Errorf("plan %+v", p)
 	}
 }
@@ -140,9 +185,9 @@ func TestPlanAvoidsDeadAndStuck(t *testing.T) {
 	r.load(tb, 0, 0, 1, 2)
 	want := func(on ...int) {
 		t.Helper()
-		p, err := r.plan(Table{Name: "t", Table: tb})
-		if err != nil || !slices.Equal(r.on(p, 0), on) {
-			t.Errorf("%v, %v, want BEs %v", r.on(p, 0), err, on)
+		p, err := r.plan("t")
+		if err != nil || !slices.Equal(r.on(p, tb), on) {
+			t.Errorf("%v, %v, want BEs %v", r.on(p, tb), err, on)
 		}
 	}
 	want(0, 0, 0)
@@ -155,7 +200,7 @@ func TestPlanAvoidsDeadAndStuck(t *testing.T) {
 	r.do(&meta.SetBackendAlive{ID: r.bes[2], BootEpoch: 1})
 	want(0, 0, 0)
 	r.do(&meta.SetBackendAlive{ID: r.bes[0], BootEpoch: 1})
-	_, err := r.plan(Table{Name: "t", Table: tb})
+	_, err := r.plan("t")
 	tablet := tb.Partitions[0].Tablets[0].ID
 	if !doriserr.Is(err, doriserr.NoBackend) {
 		t.Fatalf("error %v", err)
@@ -170,47 +215,48 @@ func TestPlanAvoidsDeadAndStuck(t *testing.T) {
 	r.do(&meta.SetBackendAlive{ID: r.bes[2], BootEpoch: 1, Alive: true})
 	want(2, 2, 2)
 	r.do(&meta.DropBackend{ID: r.bes[2], Force: true})
-	if _, err := r.plan(Table{Name: "t", Table: tb}); err == nil || !strings.Contains(err.Error(), "is unknown") {
+	if _, err := r.plan("t"); err == nil || !strings.Contains(err.Error(), "is unknown") {
 		t.Errorf("error %v", err)
 	}
 }
 
-// TestSpread: the coordinator reads what it can, the rest spreads, and another
-// seed chooses others.
+// TestSpread: tablets spread over the backends that have them, and another seed chooses
+// others. A backend that can read all does.
 func TestSpread(t *testing.T) {
 	r := newRoom(t, 4)
 	tb := r.create("t", []int{0, 1, 2}, []int{1, 2, 3}, []int{1, 2, 3}, []int{0, 2, 3}, []int{0, 1, 3})
 	seen := map[string]int{}
 	for seed := range uint64(12) {
-		p, err := Make(r.st, &Query{Tables: []Table{{Table: tb}}, Seed: seed})
+		p, err := Make(r.st, &Query{Statement: r.statement("SELECT count(*) FROM t"), Seed: seed})
 		if err != nil {
 			t.Fatal(err)
 		}
-		on := r.on(p, 0)
+		on, most := r.on(p, tb), 0
 		seen[fmt.Sprint(on)]++
-		coordinator := slices.Index(r.bes, p.Coordinator.ID)
-		for i, tablet := range tb.Partitions[0].Tablets {
-			local := slices.ContainsFunc(tablet.Replicas, func(rep meta.Replica) bool { return rep.BackendID == p.Coordinator.ID })
-			if local != (on[i] == coordinator) {
-				t.Errorf("seed %d: tablet %d is read on BE %d, BE %d coordinates", seed, i, on[i], coordinator)
+		for i := range r.bes {
+			n := 0
+			for _, id := range on {
+				if id == i {
+					n++
+				}
 			}
-			if scan := p.Request.Tables[0].Tablets[i]; !scan.Alternatives {
-				t.Errorf("tablet %d has no alternatives", i)
+			most = max(most, n)
+		}
+		if most != 2 {
+			t.Errorf("seed %d: five tablets are read on %v", seed, on)
+		}
+		for _, tablet := range scans(p.Request, map[int64]*bepb.ScanTablet{}) {
+			if !tablet.Alternatives {
+				t.Errorf("tablet %d has no alternatives", tablet.TabletId)
 			}
 		}
 	}
 	if len(seen) < 3 {
 		t.Errorf("12 seeds gave %v", seen)
 	}
-	// What is not with the coordinator spreads.
-	wide := r.create("wide", []int{0}, []int{0}, []int{0}, []int{1}, []int{2}, []int{1}, []int{2})
-	p, err := r.plan(Table{Table: wide})
-	if err != nil || p.Coordinator.ID != r.bes[0] || p.Request.Tables[0].Tablets[0].Alternatives {
-		t.Errorf("%+v, %v", p, err)
-	}
-	pairs := r.create("pairs", []int{0, 3}, []int{0, 3}, []int{0, 3}, []int{1, 2}, []int{1, 2})
-	if p, err = r.plan(Table{Table: pairs}); err != nil || !slices.Equal(r.on(p, 0), []int{0, 0, 0, 1, 2}) {
-		t.Errorf("%v, %v", r.on(p, 0), err)
+	near := r.create("near", []int{1, 0}, []int{1, 2}, []int{3, 1})
+	if p, err := r.plan("near"); err != nil || !slices.Equal(r.on(p, near), []int{1, 1, 1}) || p.Request.Tables[0].Parts != nil {
+		t.Errorf("%v, %v", r.on(p, near), err)
 	}
 }
 
@@ -220,15 +266,16 @@ func TestAvoid(t *testing.T) {
 	tb := r.create("t", []int{0, 1, 2}, []int{0, 1, 2})
 	var avoid Avoid
 	plan := func() string {
-		p, err := Make(r.st, &Query{Tables: []Table{{Table: tb}}, Avoid: &avoid})
+		p, err := Make(r.st, &Query{Statement: r.statement(reads("t")), Avoid: &avoid})
 		if err != nil {
 			return err.Error()
 		}
-		alternatives := ""
-		for _, tablet := range p.Request.Tables[0].Tablets {
+		alternatives, all := "", scans(p.Request, map[int64]*bepb.ScanTablet{})
+		for _, tb := range tb.Partitions[0].Tablets {
+			tablet := all[tb.ID]
 			alternatives += map[bool]string{true: "+", false: "-"}[tablet.Alternatives]
 		}
-		return fmt.Sprint(slices.Index(r.bes, p.Coordinator.ID), r.on(p, 0), alternatives)
+		return fmt.Sprint(slices.Index(r.bes, p.Coordinator.ID), r.on(p, tb), alternatives)
 	}
 	tablets := tb.Partitions[0].Tablets
 	for _, step := range []struct {
@@ -247,11 +294,11 @@ func TestAvoid(t *testing.T) {
 			t.Errorf("%s, want %s", got, step.want)
 		}
 	}
-	if _, err := Make(r.st, &Query{Avoid: &avoid}); err != nil {
+	if _, err := Make(r.st, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); err != nil {
 		t.Errorf("a statement without tables: %v", err)
 	}
 	avoid.Backend(r.bes[1])
-	if _, err := Make(r.st, &Query{Avoid: &avoid}); !doriserr.Is(err, doriserr.NoBackend) {
+	if _, err := Make(r.st, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); !doriserr.Is(err, doriserr.NoBackend) {
 		t.Errorf("all backends are avoided: %v", err)
 	}
 }
@@ -259,25 +306,25 @@ func TestAvoid(t *testing.T) {
 // TestSuspects: they are used where nothing else is left.
 func TestSuspects(t *testing.T) {
 	r := newRoom(t, 3)
-	tb := r.create("t", []int{0, 1}, []int{0, 2}, []int{0, 1})
-	only := r.create("only", []int{0})
+	r.create("t", []int{0, 1}, []int{0, 2}, []int{0, 1})
+	r.create("only", []int{0})
 	for _, tc := range []struct {
-		tables   []Table
+		table    string
 		suspects []int64
 		want     string
 	}{
-		{[]Table{{Table: tb}}, nil, "0 [0 0 0]"},
-		{[]Table{{Table: tb}}, []int64{r.bes[0]}, "1 [1 2 1]"},
-		{[]Table{{Table: tb}}, []int64{r.bes[0], r.bes[1]}, "2 [0 2 1]"},
-		{[]Table{{Table: tb}}, r.bes, "0 [0 0 0]"},
-		{[]Table{{Table: only}}, []int64{r.bes[0]}, "1 [0]"},
+		{"t", nil, "0 [0 0 0]"},
+		{"t", []int64{r.bes[0]}, "1 [1 2 1]"},
+		{"t", []int64{r.bes[0], r.bes[1]}, "2 [0 2 1]"},
+		{"t", r.bes, "0 [0 0 0]"},
+		{"only", []int64{r.bes[0]}, "1 [0]"},
 	} {
-		p, err := Make(r.st, &Query{Tables: tc.tables, Suspects: tc.suspects})
+		p, err := Make(r.st, &Query{Statement: r.statement(reads(tc.table)), Suspects: tc.suspects})
 		if err != nil {
 			t.Error(err)
 			continue
 		}
-		if got := fmt.Sprint(slices.Index(r.bes, p.Coordinator.ID), r.on(p, 0)); got != tc.want {
+		if got := fmt.Sprint(slices.Index(r.bes, p.Coordinator.ID), r.on(p, r.table(tc.table))); got != tc.want {
 			t.Errorf("with the suspects %v: %s, want %s", tc.suspects, got, tc.want)
 		}
 	}
@@ -286,16 +333,16 @@ func TestSuspects(t *testing.T) {
 // TestCoordinator is where most tablets are, any living BE without tables.
 func TestCoordinator(t *testing.T) {
 	r := newRoom(t, 3)
-	tb := r.create("t", []int{0}, []int{2}, []int{1}, []int{2})
-	small := r.create("u", []int{0})
+	r.create("t", []int{0}, []int{2}, []int{1}, []int{2})
+	r.create("u", []int{0})
 	for _, tc := range []struct {
-		tables []Table
+		tables []string
 		want   int
 	}{
 		{nil, 0},
-		{[]Table{{Table: tb}}, 2},
-		{[]Table{{Table: small}}, 0},
-		{[]Table{{Table: small}, {Table: tb}, {Table: small}}, 0},
+		{[]string{"t"}, 2},
+		{[]string{"u"}, 0},
+		{[]string{"u", "t", "u"}, 0},
 	} {
 		if p, err := r.plan(tc.tables...); err != nil || p.Coordinator.ID != r.bes[tc.want] {
 			t.Errorf("%d tables: %v, %v, want BE %d", len(tc.tables), p, err, tc.want)
@@ -312,26 +359,55 @@ func TestCoordinator(t *testing.T) {
 // TestPlanOfADroppedTable: the statement was translated before.
 func TestPlanOfADroppedTable(t *testing.T) {
 	r := newRoom(t, 1)
-	tb := r.create("t", []int{0})
+	r.create("t", []int{0})
+	before := r.statement("SELECT k FROM t")
 	r.do(&meta.DropTable{DB: "d", Name: "t"})
-	if _, err := r.plan(Table{Name: "t", Table: tb}); !doriserr.Is(err, doriserr.UnknownTable) {
+	if _, err := Make(r.st, &Query{Statement: before}); !doriserr.Is(err, doriserr.UnknownTable) {
 		t.Errorf("error %v", err)
-	}
-	// Its columns are those of the translation, its tablets those of now.
-	again := r.create("t", []int{0}, []int{0})
-	if p, err := r.plan(Table{Name: "t", Table: again, Columns: []int{0}}); err != nil || len(p.Request.Tables[0].Tablets) != 2 {
-		t.Errorf("%v, %v", p, err)
 	}
 }
 
 func TestResultTypes(t *testing.T) {
-	r := newRoom(t, 1)
-	p, err := Make(r.st, &Query{Hints: []value.Type{{Kind: value.Decimal, Precision: 20, Scale: 3}, {Kind: value.VarChar, Length: 7}}})
-	if err != nil {
-		t.Fatal(err)
+	r := newRoom(t, 2)
+	r.create("t", []int{0}, []int{1})
+	for _, sql := range []string{"SELECT cast(k as decimal(20,3)) FROM t", "SELECT cast(1 as decimal(20,3))"} {
+		p, err := Make(r.st, &Query{Statement: r.statement(sql)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := p.Request.ResultTypes
+		for _, table := range p.Request.Tables {
+			got = table.Parts[1].Query.ResultTypes // there is nothing to do with their rows
+		}
+		if len(got) != 1 || value.Kind(got[0].Kind) != value.Decimal || got[0].Precision != 20 || got[0].Scale != 3 {
+			t.Errorf("%s: %v", sql, got)
+		}
 	}
-	got := p.Request.ResultTypes
-	if len(got) != 2 || value.Kind(got[0].Kind) != value.Decimal || got[0].Precision != 20 || got[0].Scale != 3 || got[1].Length != 7 {
-		t.Errorf("%v", got)
-	}
+}
+
+// TestGolden: statements and their plans over four backends.
+func TestGolden(t *testing.T) {
+	r := newRoom(t, 4)
+	r.create("events", []int{0}, []int{1}, []int{2}, []int{3})
+	r.create("beside", []int{0, 1}, []int{1, 2}, []int{2, 3}, []int{3, 0})
+	r.create("apart", []int{1}, []int{2}, []int{3}, []int{0})
+	r.create("small", []int{0})
+	r.create("near", []int{0, 1}, []int{1, 2})
+	sizes := map[string]int64{"events": 10 << 30, "beside": 1 << 30, "apart": 1 << 30, "small": 1 << 20, "near": 1 << 20}
+	datadriven.RunTest(t, "testdata/plans.txt", func(t *testing.T, d *datadriven.TestData) string {
+		q := &Query{Statement: r.statement(d.Input)}
+		for i := range q.Statement.Tables {
+			if q.Statement.Tables[i].Table.Name == "near" && d.HasArg("blocks") {
+				q.Blocks = map[int][][]byte{i: {{}}}
+			}
+		}
+		if !d.HasArg("unsized") {
+			q.Size = func(id int64) int64 { return sizes[r.st.Table(id).Name] }
+		}
+		p, err := Make(r.st, q)
+		if err != nil {
+			return err.Error() + "\n"
+		}
+		return p.String() + "\n"
+	})
 }

@@ -5,40 +5,127 @@ import (
 	"slices"
 	"strings"
 
+	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/value"
 )
 
 // reader chooses who reads each tablet.
 type reader struct {
-	st       *meta.State
-	avoid    *Avoid
-	suspects []int64
-	// seed turns the order of backends that are as good as each other, so that
-	// queries spread over them.
-	seed uint64
-	// scans are the tablets so far, holders the backends that each could be
-	// read on.
-	scans   []*bepb.ScanTablet
-	holders [][]int64
+	*Query
+	st *meta.State
+	// tables are the tablets that are read, for each table of the statement.
+	tables [][]*tablet
+	// load counts the tablets that each backend reads so far.
+	load       map[int64]int
+	wantsSizes bool
 }
 
-// add takes a tablet into the plan; it reports false if no backend can read it.
-func (r *reader) add(part *meta.Partition, t *meta.Tablet, version int64) (*bepb.ScanTablet, bool) {
+// tablet is one that the statement reads, and the backends that can.
+type tablet struct {
+	scan    *bepb.ScanTablet
+	slot    slot
+	holders []int64
+}
+
+// on is the tablet read on one of the backends.
+func (t *tablet) on(id int64) *bepb.ScanTablet {
+	return &bepb.ScanTablet{
+		PartitionId: t.scan.PartitionId, TabletId: t.scan.TabletId, Version: t.scan.Version, BackendId: id, Alternatives: len(t.holders) > 1,
+	}
+}
+
+// table finds the tablets of the statement's table i.
+func (r *reader) table(i int) error {
+	ref := &r.Statement.Tables[i]
+	r.tables = append(r.tables, nil)
+	if r.Blocks[i] != nil {
+		return nil
+	}
+	// The definition may have changed since the statement was translated.
+	t := r.st.Table(ref.Table.ID)
+	if t == nil {
+		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", ref.Table.Name)
+	}
+	buckets := bucketsOf(t, ref.Among)
+	for n, part := range t.Partitions {
+		if ref.Partitions != nil && !slices.Contains(ref.Partitions, part.Name) {
+			continue
+		}
+		v, ok := r.st.PartitionVersion(part.ID)
+		if !ok {
+			return fmt.Errorf("BUG: partition %d of table %s has no version", part.ID, t.Name)
+		}
+		for _, tb := range part.Tablets {
+			if buckets != nil && !slices.Contains(buckets, int32(tb.Bucket)) {
+				continue
+			}
+			on := r.holders(part, tb, v.Visible)
+			if len(on) == 0 {
+				return doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s",
+					tb.ID, t.Name, r.describe(part, tb, v.Visible))
+			}
+			scan := &bepb.ScanTablet{PartitionId: part.ID, TabletId: tb.ID, Version: v.Visible}
+			r.tables[i] = append(r.tables[i], &tablet{scan, slot{n, tb.Bucket}, on})
+		}
+	}
+	return nil
+}
+
+// maxLookups bounds the combinations of values that a table is looked up by.
+const maxLookups = 64
+
+// bucketsOf are the buckets that rows with some values can be in, nil for all. among are
+// the values, as texts, that columns have.
+func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
+	if len(t.DistCols) == 0 {
+		return nil
+	}
+	types, rows := make([]value.Type, len(t.DistCols)), 1
+	for i, c := range t.DistCols {
+		if among[c] == nil {
+			return nil
+		}
+		types[i] = t.Columns[c].Stored().Type
+		if rows *= len(among[c]); rows > maxLookups {
+			return nil
+		}
+	}
+	b := block.New(types)
+	for n := range rows {
+		for i, c := range t.DistCols {
+			texts := among[c]
+			if b.Col(i).AppendText([]byte(texts[n%len(texts)]), &block.ConvertOptions{}) != nil {
+				return nil // no row has it, or the engine knows better
+			}
+			n /= len(texts)
+		}
+		b.EndRow()
+	}
+	out := b.Buckets(seq(len(types)), t.Buckets, make([]int32, 0, rows))
+	return out
+}
+
+func seq(n int) []int {
+	out := make([]int, n)
+	for i := range out {
+		out[i] = i
+	}
+	return out
+}
+
+// holders are the backends that can read a tablet.
+func (r *reader) holders(part *meta.Partition, t *meta.Tablet, version int64) []int64 {
 	var on []int64
 	for _, rep := range t.Replicas {
 		b := r.st.Backend(rep.BackendID)
-		if b != nil && b.Alive && !rep.Cloning && !r.avoid.HasReplica(t.ID, b.ID) && r.st.GapFree(part.ID, t.ID, b.ID) >= version {
+		if b != nil && b.Alive && !rep.Cloning && !r.Avoid.HasReplica(t.ID, b.ID) && r.st.GapFree(part.ID, t.ID, b.ID) >= version {
 			on = append(on, b.ID)
 		}
 	}
-	if len(on) == 0 {
-		return nil, false
-	}
-	on = r.unsuspected(on)
-	scan := &bepb.ScanTablet{PartitionId: part.ID, TabletId: t.ID, Version: version, Alternatives: len(on) > 1}
-	r.scans, r.holders = append(r.scans, scan), append(r.holders, on)
-	return scan, true
+	return r.unsuspected(on)
 }
 
 // unsuspected takes the suspects out, unless there are only suspects.
@@ -49,14 +136,14 @@ func (r *reader) unsuspected(ids []int64) []int64 {
 	return ids
 }
 
-func (r *reader) suspect(id int64) bool { return slices.Contains(r.suspects, id) }
+func (r *reader) suspect(id int64) bool { return slices.Contains(r.Suspects, id) }
 
 // coordinator is the backend that can read most of the tablets, any living one
 // for a statement without tables; nil if there is none.
 func (r *reader) coordinator() *meta.Backend {
 	var usable []int64
 	for _, b := range r.st.Backends() {
-		if b.Alive && !r.avoid.HasBackend(b.ID) {
+		if b.Alive && !r.Avoid.HasBackend(b.ID) {
 			usable = append(usable, b.ID)
 		}
 	}
@@ -64,8 +151,8 @@ func (r *reader) coordinator() *meta.Backend {
 		return nil
 	}
 	tablets := map[int64]int{}
-	for _, on := range r.holders {
-		for _, id := range on {
+	for _, tb := range slices.Concat(r.tables...) {
+		for _, id := range tb.holders {
 			tablets[id]++
 		}
 	}
@@ -78,28 +165,27 @@ func (r *reader) coordinator() *meta.Backend {
 			best = append(best, id)
 		}
 	}
-	return r.st.Backend(best[r.seed%uint64(len(best))])
+	return r.st.Backend(best[r.Seed%uint64(len(best))])
 }
 
-// assign gives each tablet to the coordinator if it can read it, whose rows then
-// need no way, else to the backend that has fewest so far.
-func (r *reader) assign(coordinator int64) {
-	tablets := map[int64]int{}
-	for i, on := range r.holders {
-		best := int64(0)
-		for j := range on {
-			id := on[(uint64(j)+r.seed)%uint64(len(on))]
-			if id == coordinator {
-				best = id
-				break
-			}
-			if best == 0 || tablets[id] < tablets[best] {
-				best = id
-			}
+// readsAll reports whether a backend can read all tablets.
+func (r *reader) readsAll(id int64) bool {
+	return !slices.ContainsFunc(slices.Concat(r.tables...), func(tb *tablet) bool { return !slices.Contains(tb.holders, id) })
+}
+
+// choose takes the one of some backends that reads fewest tablets so far.
+func (r *reader) choose(on []int64) int64 {
+	best := int64(0)
+	for i := range on {
+		if id := on[(uint64(i)+r.Seed)%uint64(len(on))]; best == 0 || r.load[id] < r.load[best] {
+			best = id
 		}
-		tablets[best]++
-		r.scans[i].BackendId = best
 	}
+	if r.load == nil {
+		r.load = map[int64]int{}
+	}
+	r.load[best]++
+	return best
 }
 
 // describe says for each replica of a tablet why it cannot be read.
@@ -112,7 +198,7 @@ func (r *reader) describe(part *meta.Partition, t *meta.Tablet, version int64) s
 			out = append(out, fmt.Sprintf("backend %d is unknown", rep.BackendID))
 		case !b.Alive:
 			out = append(out, fmt.Sprintf("backend %d (%s) is not alive", b.ID, b.Host))
-		case r.avoid.HasReplica(t.ID, b.ID):
+		case r.Avoid.HasReplica(t.ID, b.ID):
 			out = append(out, fmt.Sprintf("backend %d (%s) failed", b.ID, b.Host))
 		case rep.Cloning:
 			out = append(out, fmt.Sprintf("backend %d (%s) is still cloning it", b.ID, b.Host))

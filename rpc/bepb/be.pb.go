@@ -2195,13 +2195,16 @@ func (x *ScanTablet) GetAlternatives() bool {
 type QueryTable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The relation's name in the statement.
-	Name    string        `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	TableId int64         `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Name    string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	TableId int64  `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	// Empty where the parts say what their columns are.
 	Columns []*ColumnDesc `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
+	// tablets are read on the backend that gets the request.
 	Tablets []*ScanTablet `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
-	// pushed is what backends that send rows of the relation may leave out: WHERE,
-	// ORDER BY and LIMIT behind its name. The statement says the same again.
-	Pushed        string `protobuf:"bytes,5,opt,name=pushed,proto3" json:"pushed,omitempty"`
+	// parts are queries whose rows belong to the relation as well.
+	Parts []*QueryPart `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty"`
+	// blocks are rows that come with the request, in the block codec.
+	Blocks        [][]byte `protobuf:"bytes,6,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2264,27 +2267,89 @@ func (x *QueryTable) GetTablets() []*ScanTablet {
 	return nil
 }
 
-func (x *QueryTable) GetPushed() string {
+func (x *QueryTable) GetParts() []*QueryPart {
 	if x != nil {
-		return x.Pushed
+		return x.Parts
 	}
-	return ""
+	return nil
+}
+
+func (x *QueryTable) GetBlocks() [][]byte {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
+type QueryPart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BackendId     int64                  `protobuf:"varint,1,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
+	Query         *QueryRequest          `protobuf:"bytes,2,opt,name=query,proto3" json:"query,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryPart) Reset() {
+	*x = QueryPart{}
+	mi := &file_bepb_be_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryPart) ProtoMessage() {}
+
+func (x *QueryPart) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
+func (*QueryPart) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *QueryPart) GetBackendId() int64 {
+	if x != nil {
+		return x.BackendId
+	}
+	return 0
+}
+
+func (x *QueryPart) GetQuery() *QueryRequest {
+	if x != nil {
+		return x.Query
+	}
+	return nil
 }
 
 type QueryRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	QueryId string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
-	Sql     string                 `protobuf:"bytes,2,opt,name=sql,proto3" json:"sql,omitempty"`
-	Tables  []*QueryTable          `protobuf:"bytes,3,rep,name=tables,proto3" json:"tables,omitempty"`
+	// Empty for the rows of the only table as they are, in any order.
+	Sql    string        `protobuf:"bytes,2,opt,name=sql,proto3" json:"sql,omitempty"`
+	Tables []*QueryTable `protobuf:"bytes,3,rep,name=tables,proto3" json:"tables,omitempty"`
 	// What is known of the result's columns: parameters of types.
-	ResultTypes   []*ColumnDesc `protobuf:"bytes,4,rep,name=result_types,json=resultTypes,proto3" json:"result_types,omitempty"`
+	ResultTypes []*ColumnDesc `protobuf:"bytes,4,rep,name=result_types,json=resultTypes,proto3" json:"result_types,omitempty"`
+	// part says that the result is for a backend and not for a client.
+	Part          bool `protobuf:"varint,5,opt,name=part,proto3" json:"part,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2361,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2374,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+	return file_bepb_be_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -2340,6 +2405,13 @@ func (x *QueryRequest) GetResultTypes() []*ColumnDesc {
 	return nil
 }
 
+func (x *QueryRequest) GetPart() bool {
+	if x != nil {
+		return x.Part
+	}
+	return false
+}
+
 type QueryChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first chunk has the columns, the following ones rows in the block codec.
@@ -2351,7 +2423,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2435,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2448,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{32}
+	return file_bepb_be_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -2393,135 +2465,6 @@ func (x *QueryChunk) GetBlock() []byte {
 	return nil
 }
 
-type ScanRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	QueryId string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
-	TableId int64                  `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
-	Columns []*ColumnDesc          `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
-	Tablets []*ScanTablet          `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
-	// The relation's name in pushed, which is QueryTable's.
-	Name          string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
-	Pushed        string `protobuf:"bytes,6,opt,name=pushed,proto3" json:"pushed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ScanRequest) Reset() {
-	*x = ScanRequest{}
-	mi := &file_bepb_be_proto_msgTypes[33]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ScanRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ScanRequest) ProtoMessage() {}
-
-func (x *ScanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[33]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ScanRequest.ProtoReflect.Descriptor instead.
-func (*ScanRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{33}
-}
-
-func (x *ScanRequest) GetQueryId() string {
-	if x != nil {
-		return x.QueryId
-	}
-	return ""
-}
-
-func (x *ScanRequest) GetTableId() int64 {
-	if x != nil {
-		return x.TableId
-	}
-	return 0
-}
-
-func (x *ScanRequest) GetColumns() []*ColumnDesc {
-	if x != nil {
-		return x.Columns
-	}
-	return nil
-}
-
-func (x *ScanRequest) GetTablets() []*ScanTablet {
-	if x != nil {
-		return x.Tablets
-	}
-	return nil
-}
-
-func (x *ScanRequest) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *ScanRequest) GetPushed() string {
-	if x != nil {
-		return x.Pushed
-	}
-	return ""
-}
-
-type ScanChunk struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Block         []byte                 `protobuf:"bytes,1,opt,name=block,proto3" json:"block,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ScanChunk) Reset() {
-	*x = ScanChunk{}
-	mi := &file_bepb_be_proto_msgTypes[34]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ScanChunk) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ScanChunk) ProtoMessage() {}
-
-func (x *ScanChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[34]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ScanChunk.ProtoReflect.Descriptor instead.
-func (*ScanChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{34}
-}
-
-func (x *ScanChunk) GetBlock() []byte {
-	if x != nil {
-		return x.Block
-	}
-	return nil
-}
-
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2530,7 +2473,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2485,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2498,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{35}
+	return file_bepb_be_proto_rawDescGZIP(), []int{34}
 }
 
 type StatusReply struct {
@@ -2568,7 +2511,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2580,7 +2523,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2593,7 +2536,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{36}
+	return file_bepb_be_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -2613,7 +2556,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2625,7 +2568,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2638,7 +2581,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -2657,7 +2600,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2669,7 +2612,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2625,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -2719,7 +2662,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +2674,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +2687,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -3061,32 +3004,29 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x04 \x01(\x03R\tbackendId\x12\"\n" +
-	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xbb\x01\n" +
+	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xea\x01\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x122\n" +
 	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
-	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12\x16\n" +
-	"\x06pushed\x18\x05 \x01(\tR\x06pushed\"\xaa\x01\n" +
+	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12-\n" +
+	"\x05parts\x18\x05 \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
+	"\x06blocks\x18\x06 \x03(\fR\x06blocks\"\\\n" +
+	"\tQueryPart\x12\x1d\n" +
+	"\n" +
+	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xbe\x01\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x10\n" +
 	"\x03sql\x18\x02 \x01(\tR\x03sql\x120\n" +
 	"\x06tables\x18\x03 \x03(\v2\x18.dorisgo.bepb.QueryTableR\x06tables\x12;\n" +
-	"\fresult_types\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\vresultTypes\"V\n" +
+	"\fresult_types\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\vresultTypes\x12\x12\n" +
+	"\x04part\x18\x05 \x01(\bR\x04part\"V\n" +
 	"\n" +
 	"QueryChunk\x122\n" +
 	"\acolumns\x18\x01 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12\x14\n" +
-	"\x05block\x18\x02 \x01(\fR\x05block\"\xd7\x01\n" +
-	"\vScanRequest\x12\x19\n" +
-	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x19\n" +
-	"\btable_id\x18\x02 \x01(\x03R\atableId\x122\n" +
-	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
-	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12\x12\n" +
-	"\x04name\x18\x05 \x01(\tR\x04name\x12\x16\n" +
-	"\x06pushed\x18\x06 \x01(\tR\x06pushed\"!\n" +
-	"\tScanChunk\x12\x14\n" +
-	"\x05block\x18\x01 \x01(\fR\x05block\"\x0f\n" +
+	"\x05block\x18\x02 \x01(\fR\x05block\"\x0f\n" +
 	"\rStatusRequest\"\x7f\n" +
 	"\vStatusReply\x127\n" +
 	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x1a7\n" +
@@ -3119,11 +3059,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04user\x18\x0f \x01(\tR\x04user\x12\x18\n" +
 	"\acomment\x18\x10 \x01(\tR\acomment\x12\x1f\n" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
-	"firstError2\x93\x06\n" +
+	"firstError2\xd5\x05\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
-	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12<\n" +
-	"\x04Scan\x12\x19.dorisgo.bepb.ScanRequest\x1a\x17.dorisgo.bepb.ScanChunk0\x01\x12@\n" +
+	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
 	"\x06Status\x12\x1b.dorisgo.bepb.StatusRequest\x1a\x19.dorisgo.bepb.StatusReply\x12O\n" +
 	"\vCloneTablet\x12 .dorisgo.bepb.CloneTabletRequest\x1a\x1e.dorisgo.bepb.CloneTabletReply\x12Q\n" +
 	"\vFetchTablet\x12 .dorisgo.bepb.FetchTabletRequest\x1a\x1e.dorisgo.bepb.FetchTabletChunk0\x01\x12O\n" +
@@ -3145,7 +3084,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*LoadReply)(nil),              // 1: dorisgo.bepb.LoadReply
@@ -3178,24 +3117,23 @@ var file_bepb_be_proto_goTypes = []any{
 	(*DistrustReplicaReply)(nil),   // 28: dorisgo.bepb.DistrustReplicaReply
 	(*ScanTablet)(nil),             // 29: dorisgo.bepb.ScanTablet
 	(*QueryTable)(nil),             // 30: dorisgo.bepb.QueryTable
-	(*QueryRequest)(nil),           // 31: dorisgo.bepb.QueryRequest
-	(*QueryChunk)(nil),             // 32: dorisgo.bepb.QueryChunk
-	(*ScanRequest)(nil),            // 33: dorisgo.bepb.ScanRequest
-	(*ScanChunk)(nil),              // 34: dorisgo.bepb.ScanChunk
-	(*StatusRequest)(nil),          // 35: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 36: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 37: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 38: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 39: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 40: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 41: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 42: dorisgo.bepb.StatusReply.WalsEntry
+	(*QueryPart)(nil),              // 31: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 32: dorisgo.bepb.QueryRequest
+	(*QueryChunk)(nil),             // 33: dorisgo.bepb.QueryChunk
+	(*StatusRequest)(nil),          // 34: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 35: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 36: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 37: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 38: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 39: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 40: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 41: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	2,  // 0: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	3,  // 1: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	6,  // 2: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	40, // 3: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	39, // 3: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	9,  // 4: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	13, // 5: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	11, // 6: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -3205,7 +3143,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	7,  // 10: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	16, // 11: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	14, // 12: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	41, // 13: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	40, // 13: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	15, // 14: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	6,  // 15: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	14, // 16: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -3213,35 +3151,33 @@ var file_bepb_be_proto_depIdxs = []int32{
 	24, // 18: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
 	2,  // 19: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	29, // 20: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	30, // 21: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	2,  // 22: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	2,  // 23: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	2,  // 24: dorisgo.bepb.ScanRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	29, // 25: dorisgo.bepb.ScanRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	42, // 26: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	39, // 27: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	31, // 21: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	32, // 22: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	30, // 23: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	2,  // 24: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	2,  // 25: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	41, // 26: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	38, // 27: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
 	4,  // 28: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	31, // 29: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	33, // 30: dorisgo.bepb.Backend.Scan:input_type -> dorisgo.bepb.ScanRequest
-	35, // 31: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	19, // 32: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	21, // 33: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	25, // 34: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	27, // 35: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	8,  // 36: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	37, // 37: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	5,  // 38: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	32, // 39: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	34, // 40: dorisgo.bepb.Backend.Scan:output_type -> dorisgo.bepb.ScanChunk
-	36, // 41: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	20, // 42: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	22, // 43: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	26, // 44: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	28, // 45: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	10, // 46: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	38, // 47: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	38, // [38:48] is the sub-list for method output_type
-	28, // [28:38] is the sub-list for method input_type
+	32, // 29: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	34, // 30: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	19, // 31: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	21, // 32: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	25, // 33: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	27, // 34: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	8,  // 35: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	36, // 36: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	5,  // 37: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	33, // 38: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	35, // 39: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	20, // 40: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	22, // 41: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	26, // 42: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	28, // 43: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	10, // 44: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	37, // 45: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	37, // [37:46] is the sub-list for method output_type
+	28, // [28:37] is the sub-list for method input_type
 	28, // [28:28] is the sub-list for extension type_name
 	28, // [28:28] is the sub-list for extension extendee
 	0,  // [0:28] is the sub-list for field type_name
@@ -3259,7 +3195,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

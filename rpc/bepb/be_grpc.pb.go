@@ -23,7 +23,6 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Backend_WriteRowsets_FullMethodName    = "/dorisgo.bepb.Backend/WriteRowsets"
 	Backend_Query_FullMethodName           = "/dorisgo.bepb.Backend/Query"
-	Backend_Scan_FullMethodName            = "/dorisgo.bepb.Backend/Scan"
 	Backend_Status_FullMethodName          = "/dorisgo.bepb.Backend/Status"
 	Backend_CloneTablet_FullMethodName     = "/dorisgo.bepb.Backend/CloneTablet"
 	Backend_FetchTablet_FullMethodName     = "/dorisgo.bepb.Backend/FetchTablet"
@@ -42,8 +41,6 @@ type BackendClient interface {
 	WriteRowsets(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[WriteRowsetsRequest, WriteRowsetsReply], error)
 	// Query runs a statement as its coordinator and streams the result.
 	Query(ctx context.Context, in *QueryRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[QueryChunk], error)
-	// Scan streams the rows of this BE's tablets to a query's coordinator.
-	Scan(ctx context.Context, in *ScanRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ScanChunk], error)
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
 	CloneTablet(ctx context.Context, in *CloneTabletRequest, opts ...grpc.CallOption) (*CloneTabletReply, error)
 	// FetchTablet streams a tablet's rowsets to a BE that clones it.
@@ -99,25 +96,6 @@ func (c *backendClient) Query(ctx context.Context, in *QueryRequest, opts ...grp
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_QueryClient = grpc.ServerStreamingClient[QueryChunk]
 
-func (c *backendClient) Scan(ctx context.Context, in *ScanRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ScanChunk], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[2], Backend_Scan_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[ScanRequest, ScanChunk]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Backend_ScanClient = grpc.ServerStreamingClient[ScanChunk]
-
 func (c *backendClient) Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StatusReply)
@@ -140,7 +118,7 @@ func (c *backendClient) CloneTablet(ctx context.Context, in *CloneTabletRequest,
 
 func (c *backendClient) FetchTablet(ctx context.Context, in *FetchTabletRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchTabletChunk], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[3], Backend_FetchTablet_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[2], Backend_FetchTablet_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +167,7 @@ func (c *backendClient) Partitions(ctx context.Context, in *PartitionsRequest, o
 
 func (c *backendClient) StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[4], Backend_StreamLoads_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[3], Backend_StreamLoads_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -215,8 +193,6 @@ type BackendServer interface {
 	WriteRowsets(grpc.ClientStreamingServer[WriteRowsetsRequest, WriteRowsetsReply]) error
 	// Query runs a statement as its coordinator and streams the result.
 	Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error
-	// Scan streams the rows of this BE's tablets to a query's coordinator.
-	Scan(*ScanRequest, grpc.ServerStreamingServer[ScanChunk]) error
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
 	CloneTablet(context.Context, *CloneTabletRequest) (*CloneTabletReply, error)
 	// FetchTablet streams a tablet's rowsets to a BE that clones it.
@@ -245,9 +221,6 @@ func (UnimplementedBackendServer) WriteRowsets(grpc.ClientStreamingServer[WriteR
 }
 func (UnimplementedBackendServer) Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error {
 	return status.Error(codes.Unimplemented, "method Query not implemented")
-}
-func (UnimplementedBackendServer) Scan(*ScanRequest, grpc.ServerStreamingServer[ScanChunk]) error {
-	return status.Error(codes.Unimplemented, "method Scan not implemented")
 }
 func (UnimplementedBackendServer) Status(context.Context, *StatusRequest) (*StatusReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Status not implemented")
@@ -308,17 +281,6 @@ func _Backend_Query_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_QueryServer = grpc.ServerStreamingServer[QueryChunk]
-
-func _Backend_Scan_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(ScanRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(BackendServer).Scan(m, &grpc.GenericServerStream[ScanRequest, ScanChunk]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Backend_ScanServer = grpc.ServerStreamingServer[ScanChunk]
 
 func _Backend_Status_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StatusRequest)
@@ -469,11 +431,6 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Query",
 			Handler:       _Backend_Query_Handler,
-			ServerStreams: true,
-		},
-		{
-			StreamName:    "Scan",
-			Handler:       _Backend_Scan_Handler,
 			ServerStreams: true,
 		},
 		{

@@ -24,12 +24,12 @@ func TestRoundTrip(t *testing.T) {
 		}
 	}
 	cols := []value.Column{full, {Name: "plain", Type: value.Type{Kind: value.Int}}}
-	sent := &bepb.ScanRequest{Columns: ToPB(cols)}
+	sent := &bepb.QueryTable{Columns: ToPB(cols)}
 	p, err := proto.Marshal(sent)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := &bepb.ScanRequest{}
+	got := &bepb.QueryTable{}
 	if err := proto.Unmarshal(p, got); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ type Cut struct {
 }
 
 // Leaf is a SELECT of which each of several backends computes a part. The parts together,
-// in any order, are the relation Name.
+// in any order, are the relation Name with the columns c0, c1 and so on.
 type Leaf struct {
 	Name, SQL string
 	// Dealt are the tables, by their index in Translated.Tables, of which each backend

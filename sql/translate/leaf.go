@@ -9,8 +9,8 @@ import (
 	"dorisgo/value"
 )
 
-// leaf is a SELECT while it becomes a Leaf. What the leaf computes is in list; the rest of
-// the SELECT finds it under other names.
+// leaf is a SELECT while it becomes a Leaf. What the leaf computes is in list, as c0, c1
+// and so on.
 type leaf struct {
 	w      *writer
 	q      *query
@@ -28,7 +28,7 @@ func (l *leaf) add(sql string) string {
 	if i := slices.IndexFunc(l.found, func(c computed) bool { return c.sql == sql }); i >= 0 {
 		return l.found[i].name
 	}
-	column := quoteName("v" + itoa(len(l.list)))
+	column := quoteName("c" + itoa(len(l.list)))
 	l.list = append(l.list, sql+" AS "+column)
 	l.found = append(l.found, computed{sql, l.name + "." + column})
 	return l.name + "." + column
@@ -186,7 +186,7 @@ func (l *leaf) columns() (string, bool) {
 		}
 	}
 	if l.list == nil {
-		l.list = []string{"1 AS one"}
+		l.list = []string{`1 AS "c0"`}
 	}
 	l.write(l.q.rows())
 	return l.replaced(text), true

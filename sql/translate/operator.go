@@ -45,13 +45,20 @@ func (t *translator) comparison(e *sqlparser.ComparisonExpr, sc *scope) (expr, e
 	if err != nil {
 		return expr{}, err
 	}
-	literal := r.lit != nil
+	hasLiteral := r.lit != nil
+	left, lit := l, r.lit
+	if !hasLiteral {
+		left, lit = r, l.lit
+	}
 	if l, r, err = t.coerce(l, r); err != nil {
 		return expr{}, err
 	}
 	out := expr{sql: "(" + l.sql + " " + word + " " + r.sql + ")", typ: boolType}
-	if literal && e.Operator == sqlparser.EqualOp {
+	if e.Operator == sqlparser.EqualOp && hasLiteral {
 		out.equal = &[2]expr{l, r}
+	}
+	if e.Operator == sqlparser.EqualOp && lit != nil && (l.sql == left.sql || r.sql == left.sql) {
+		out.among = &among{left.sql, []*literal{lit}}
 	}
 	return out, nil
 }
@@ -164,6 +171,10 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
+	lits := make([]*literal, len(rs))
+	for i, r := range rs {
+		lits[i] = r.lit
+	}
 	if l.class() == text && slices.ContainsFunc(rs, func(r expr) bool { return r.class() == text }) {
 		// Strings among the elements: all are compared as strings.
 		for i := range rs {
@@ -189,9 +200,22 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 	}
 	s := "(" + strings.Join(parts, " OR ") + ")"
 	if not != "" {
-		s = "(NOT " + s + ")"
+		return expr{sql: "(NOT " + s + ")", typ: boolType}, nil
 	}
-	return expr{sql: s, typ: boolType}, nil
+	out := expr{sql: s, typ: boolType}
+	if len(lefts) == 1 && lefts[0] == l.sql {
+		out.among = &among{left: l.sql}
+		for i, r := range rs {
+			if lits[i] == nil && !r.null {
+				out.among = nil
+				break
+			}
+			if lits[i] != nil {
+				out.among.lits = append(out.among.lits, lits[i])
+			}
+		}
+	}
+	return out, nil
 }
 
 func (t *translator) tupleIn(l, list sqlparser.ValTuple, not string, sc *scope) (expr, error) {

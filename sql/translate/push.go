@@ -2,8 +2,12 @@ package translate
 
 import (
 	"slices"
+	"strings"
+	"time"
 
 	"vitess.io/vitess/go/vt/sqlparser"
+
+	"dorisgo/value"
 )
 
 // What a backend may leave out of the rows that it sends for a table: rows that the
@@ -42,19 +46,46 @@ func (t *translator) push(cond sqlparser.Expr, sources []*source, sc *scope) err
 	return nil
 }
 
-// equals notes a comparison of a column with a text.
+// maxAmong bounds the values that a column is looked up by.
+const maxAmong = 64
+
+// equals notes which values a column has in all rows that are needed.
 func (r *tableRef) equals(x expr) {
-	if x.equal == nil || x.equal[1].lit == nil || !x.equal[1].lit.string {
+	if x.among == nil || len(x.among.lits) > maxAmong {
 		return
 	}
 	for i := range r.used {
-		if x.equal[0].sql == r.column(i) {
-			if r.Equal == nil {
-				r.Equal = map[int]string{}
-			}
-			r.Equal[i] = x.equal[1].lit.text
+		if x.among.left != r.column(i) {
+			continue
 		}
+		texts := []string{}
+		for _, l := range x.among.lits {
+			if !oneValue(r.Table.Columns[i].Type, l) {
+				return
+			}
+			texts = append(texts, l.text)
+		}
+		if r.Among == nil {
+			r.Among = map[int][]string{}
+		}
+		r.Among[i] = texts
 	}
+}
+
+// oneValue reports whether no more than one value of a type equals a literal, which has
+// its text. Of texts several equal a number, and of large integers a floating one.
+func oneValue(t value.Type, l *literal) bool {
+	switch (expr{typ: t}).class() {
+	case text:
+		return l.string
+	case integer, decimal:
+		return !l.string && !l.hex && strings.Trim(l.text, "-.0123456789") == ""
+	case date:
+		_, day := time.Parse(time.DateOnly, l.text)
+		_, moment := time.Parse(time.DateTime, l.text)
+		return l.string && (day == nil || moment == nil)
+	}
+	return false
 }
 
 // owner is the table of all columns in an expression, nil if there is not just one,

@@ -81,8 +81,8 @@ type TableRef struct {
 	// Pushed is " WHERE …" for SELECT * FROM Name, or nothing: of the table's rows SQL
 	// needs no others.
 	Pushed string
-	// Equal are the texts that columns, by their indexes, have in all rows that SQL needs.
-	Equal map[int]string
+	// Among are texts of which columns, by their indexes, have one in all rows that SQL needs.
+	Among map[int][]string
 }
 
 // In reports whether a text that the translation gave mentions the relation.

@@ -3,6 +3,8 @@ package translate_test
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +65,9 @@ func describe(tr *translate.Translated) string {
 		}
 		if ref.Partitions != nil {
 			fmt.Fprintf(&sb, " partitions %v", ref.Partitions)
+		}
+		for _, i := range slices.Sorted(maps.Keys(ref.Among)) {
+			fmt.Fprintf(&sb, " %s in %q", ref.Table.Columns[i].Name, ref.Among[i])
 		}
 		if ref.Pushed != "" {
 			fmt.Fprintf(&sb, " pushed%s", ref.Pushed)
