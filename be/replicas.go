@@ -12,9 +12,10 @@ import (
 const (
 	// replicasAtOnce is how many replicas go with one heartbeat.
 	replicasAtOnce = 2000
-	// sizesEvery is how often the size of a replica is told again, refreshEvery
-	// how often it is told although nothing changed: the leader may be new.
-	sizesEvery, refreshEvery = 10 * time.Second, 5 * time.Minute
+	// sizesEvery is the number of heartbeats between reports of a replica's size.
+	sizesEvery = 10
+	// refreshEvery is how often an unchanged replica is reported: the leader may be new.
+	refreshEvery = 5 * time.Minute
 	// removeEvery is how often replicas are looked for that the catalog has not
 	// any more.
 	removeEvery = 10 * time.Second
@@ -29,7 +30,7 @@ type toldReplica struct {
 }
 
 // next are the replicas that are worth a report.
-func (told replicaReports) next(now []storage.ReplicaInfo, at time.Time) []storage.ReplicaInfo {
+func (told replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartbeat time.Duration) []storage.ReplicaInfo {
 	var out []storage.ReplicaInfo
 	for _, r := range now {
 		if len(out) == replicasAtOnce {
@@ -38,7 +39,7 @@ func (told replicaReports) next(now []storage.ReplicaInfo, at time.Time) []stora
 		old, known := told[r.TabletID]
 		age := at.Sub(old.at)
 		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.Versions != old.Versions
-		if !known || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery || age >= refreshEvery {
+		if !known || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
 			out = append(out, r)
 		}
 	}
