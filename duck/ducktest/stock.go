@@ -35,6 +35,11 @@ func (s *Stock) Close() {
 	mapping.Close(&s.db)
 }
 
+// Exec runs statements and drops their results.
+func (s *Stock) Exec(statements string) error {
+	return s.run(statements, func(*mapping.Result) {})
+}
+
 // Columns are the names of a query's columns.
 func (s *Stock) Columns(query string) (names []string, err error) {
 	err = s.run(query, func(res *mapping.Result) {

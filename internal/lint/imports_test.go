@@ -102,3 +102,14 @@ func TestEnginesHaveOneDoor(t *testing.T) {
 		}
 	}
 }
+
+// Linking ducktest changes which extensions every DuckDB of the binary loads.
+func TestDucktestIsNotShipped(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "dorisgo/cmd/dorisgo").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if bytes.Contains(out, []byte(module+"duck/ducktest")) {
+		t.Error("cmd/dorisgo depends on duck/ducktest, which is for tests only")
+	}
+}

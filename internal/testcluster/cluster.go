@@ -38,6 +38,9 @@ type Options struct {
 	Logger        *slog.Logger // nil discards
 	GroupCommit   groupcommit.Options
 	DefaultLimits exec.Limits
+	// TuneFrontend and TuneBackend, if set, change a node's configuration before it starts.
+	TuneFrontend func(*fe.Config)
+	TuneBackend  func(*be.Config)
 }
 
 // Cluster is a running cluster. Its methods are for one goroutine.
@@ -162,13 +165,17 @@ func (c *Cluster) startFrontend(ctx context.Context, i int, rpc net.Listener, po
 	}
 	rc := raftfsm.DefaultConfig()
 	rc.InMemory, rc.ServerID, rc.Listener = true, "fe"+strconv.Itoa(i), raft
-	n, err := fe.Start(ctx, fe.Config{
+	cfg := fe.Config{
 		Raft: rc, Seeds: seeds, Expected: len(seeds), Place: fe.Place{
 			RaftAddr: raft.Addr().String(), Host: host, RPC: rpc, RPCPort: port, MySQL: mysql, Pool: pool, Version: "test", Logger: c.opts.Logger.With("node", rc.ServerID),
 		},
 		Settings: noSettings{}, Limits: func() exec.Limits { return c.opts.DefaultLimits },
 		Heartbeat: heartbeat, DeadAfter: deadAfter, LookEvery: heartbeat, Scheduler: schedulerLimits, CompareEvery: 200 * time.Millisecond,
-	})
+	}
+	if c.opts.TuneFrontend != nil {
+		c.opts.TuneFrontend(&cfg)
+	}
+	n, err := fe.Start(ctx, cfg)
 	if err != nil {
 		return fmt.Errorf("frontend %d: %w", i, err)
 	}
@@ -210,7 +217,7 @@ func (c *Cluster) StartBackend(ctx context.Context, i int) (err error) {
 		fs = c.opts.FS(i)
 	}
 	pool := c.pool()
-	b.Node, err = be.Start(ctx, be.Config{
+	cfg := be.Config{
 		Place: be.Place{
 			Host: host, HeartbeatPort: b.beat, RPC: b.rpc, RPCPort: port, Leader: peer.NewLeader(pool, fes), Pool: pool,
 			AcceptLoss: b.AcceptLoss, Version: "test", Logger: c.opts.Logger.With("node", "be"+strconv.Itoa(i)),
@@ -218,8 +225,11 @@ func (c *Cluster) StartBackend(ctx context.Context, i int) (err error) {
 		FS: fs, Roots: b.Roots, WALDirs: []string{filepath.Join(b.dir, "wal")}, Groups: c.opts.GroupCommit, Heartbeat: heartbeat,
 		Storage: storage.Options{MinFreeBytes: -1},
 		Duck:    duck.Options{Dirs: b.Roots, TempDir: filepath.Join(b.dir, "tmp"), MemoryLimitBytes: 256 << 20, Threads: 1},
-	})
-	if err != nil {
+	}
+	if c.opts.TuneBackend != nil {
+		c.opts.TuneBackend(&cfg)
+	}
+	if b.Node, err = be.Start(ctx, cfg); err != nil {
 		return fmt.Errorf("backend %d: %w", i, err)
 	}
 	return nil

@@ -11,9 +11,10 @@ import (
 // their buffers and answer nothing.
 type freezer struct {
 	net.Listener
-	sent atomic.Int64 // bytes written on all connections
-	mu   sync.Mutex
-	thaw chan struct{} // nil while nothing is frozen
+	sent     atomic.Int64 // bytes written on all connections
+	received atomic.Int64 // bytes read from them
+	mu       sync.Mutex
+	thaw     chan struct{} // nil while nothing is frozen
 }
 
 func (f *freezer) freeze() {
@@ -52,6 +53,7 @@ type freezingConn struct {
 // Read implements net.Conn.
 func (c *freezingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	c.f.received.Add(int64(n))
 	c.wait()
 	return n, err
 }

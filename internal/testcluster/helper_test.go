@@ -20,9 +20,15 @@ import (
 // start starts a cluster for the length of the test.
 func start(t *testing.T, frontends, backends int) *Cluster {
 	t.Helper()
+	return startWith(t, Options{Frontends: frontends, Backends: backends})
+}
+
+func startWith(t testing.TB, o Options) *Cluster {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	c, err := Start(ctx, Options{Dir: t.TempDir(), Frontends: frontends, Backends: backends})
+	o.Dir = t.TempDir()
+	c, err := Start(ctx, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,17 +54,17 @@ func start(t *testing.T, frontends, backends int) *Cluster {
 
 // session is one connection of a client.
 type session struct {
-	t    *testing.T
+	t    testing.TB
 	conn *sql.Conn
 }
 
 // connect opens a session of root on a frontend.
-func connect(t *testing.T, c *Cluster, frontend int) *session {
+func connect(t testing.TB, c *Cluster, frontend int) *session {
 	t.Helper()
 	return connectAs(t, c, frontend, "root")
 }
 
-func connectAs(t *testing.T, c *Cluster, frontend int, user string) *session {
+func connectAs(t testing.TB, c *Cluster, frontend int, user string) *session {
 	t.Helper()
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Net, cfg.Addr = user, "tcp", c.FEs[frontend].MySQL
@@ -103,7 +109,11 @@ func (s *session) refused(query, text string) {
 
 // rows are a result's rows, columns separated by commas.
 func (s *session) rows(query string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	return s.joinedRows(query, ",", time.Minute)
+}
+
+func (s *session) joinedRows(query, separator string, within time.Duration) ([]string, error) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), within)
 	defer cancel()
 	rows, err := s.conn.QueryContext(ctx, query)
 	if err != nil {
@@ -131,7 +141,7 @@ func (s *session) rows(query string) ([]string, error) {
 			}
 			text = append(text, c.String)
 		}
-		out = append(out, strings.Join(text, ","))
+		out = append(out, strings.Join(text, separator))
 	}
 	return out, rows.Err()
 }
@@ -179,7 +189,7 @@ func (s *session) eventually(within time.Duration, query string, want ...string)
 }
 
 // poll asks until ok is true or the time is up.
-func poll(t *testing.T, within time.Duration, ok func() bool) bool {
+func poll(t testing.TB, within time.Duration, ok func() bool) bool {
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	ticker := time.NewTicker(5 * time.Millisecond)
@@ -213,7 +223,7 @@ func (s *session) insert(query string, args ...any) insert {
 }
 
 // table finds a table in the first frontend's state.
-func (c *Cluster) table(t *testing.T, db, name string) *meta.Table {
+func (c *Cluster) table(t testing.TB, db, name string) *meta.Table {
 	t.Helper()
 	var tb *meta.Table
 	c.FEs[0].Node.Raft.View(func(s *meta.State) {
@@ -244,7 +254,7 @@ func (c *Cluster) regroup(t *testing.T, db, name string) {
 }
 
 // version is a table's visible version.
-func (c *Cluster) version(t *testing.T, db, name string) int64 {
+func (c *Cluster) version(t testing.TB, db, name string) int64 {
 	t.Helper()
 	tb := c.table(t, db, name)
 	var v meta.PartitionVersion
