@@ -77,6 +77,10 @@ const (
 	// for the whole cluster: MySQL has a code for each.
 	NoDatabasePrivilege
 	NoGlobalPrivilege
+	// WrongObject: a statement about a table names a view, or the reverse.
+	WrongObject
+	// InvalidView: a view's query no longer fits the tables that it reads.
+	InvalidView
 )
 
 type row struct {
@@ -146,6 +150,8 @@ var table = map[Kind]row{
 
 	NoDatabasePrivilege: {"no_database_privilege", 1044, "42000", "NOT_AUTHORIZED", false},
 	NoGlobalPrivilege:   {"no_global_privilege", 1227, "42000", "NOT_AUTHORIZED", false},
+	WrongObject:         {"wrong_object", 1347, "HY000", "ANALYSIS_ERROR", false},
+	InvalidView:         {"invalid_view", 1356, "HY000", "ANALYSIS_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

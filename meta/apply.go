@@ -101,6 +101,10 @@ func (s *State) decideCatalog(c Command) (Result, error) {
 		return s.dropReplica(c)
 	case *DropTable:
 		return s.dropTable(c)
+	case *PutView:
+		return s.putView(c)
+	case *DropView:
+		return s.dropView(c)
 	case *RecoverTable:
 		return s.recoverTable(c)
 	case *AlterTableProps:

@@ -48,6 +48,7 @@ func (s *State) dropDatabase(c *DropDatabase) (Result, error) {
 	for _, t := range s.Tables(d.ID) {
 		s.recycle(t, d.Name, c.Force, c.WallMs)
 	}
+	maps.DeleteFunc(s.views, func(n tableName, _ *Table) bool { return n.dbID == d.ID })
 	delete(s.dbs, d.ID)
 	delete(s.dbNames, d.Name)
 	return Result{ID: d.ID}, nil

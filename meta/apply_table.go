@@ -14,7 +14,7 @@ func (s *State) createTable(c *CreateTable) (Result, error) {
 	if c.Table == nil {
 		return Result{}, doriserr.New(doriserr.Internal, "create_table without a table")
 	}
-	if t := s.TableByName(d.ID, c.Table.Name); t != nil {
+	if t := s.Relation(d.ID, c.Table.Name); t != nil {
 		if c.IfNotExists {
 			return Result{ID: t.ID, Existed: true}, nil
 		}
@@ -24,7 +24,11 @@ func (s *State) createTable(c *CreateTable) (Result, error) {
 		return Result{}, err
 	}
 	t := *c.Table
-	t.ID, t.DBID, t.Epoch, t.ModIndex = s.newID(), d.ID, 1, s.index
+	t.ID, t.DBID = 0, d.ID
+	if err := s.checkColocation(&t); err != nil {
+		return Result{}, err
+	}
+	t.ID, t.Epoch, t.ModIndex, t.CreatedMs = s.newID(), 1, s.index, c.WallMs
 	t.Columns = slices.Clone(t.Columns)
 	if t.NextColumnID == 0 {
 		for i := range t.Columns {
@@ -101,12 +105,16 @@ func (s *State) dropTable(c *DropTable) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	t := s.TableByName(d.ID, c.Name)
+	t := s.Relation(d.ID, c.Name)
+	// MySQL's dumps clear a view's name with DROP TABLE IF EXISTS, then DROP VIEW IF EXISTS.
+	if c.IfExists && (t == nil || t.View != nil) {
+		return Result{}, nil
+	}
 	if t == nil {
-		if c.IfExists {
-			return Result{}, nil
-		}
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", c.Name)
+	}
+	if t.View != nil {
+		return Result{}, doriserr.New(doriserr.WrongObject, "'%s.%s' is not TABLE: use DROP VIEW", d.Name, t.Name)
 	}
 	s.recycle(t, d.Name, c.Force, c.WallMs)
 	return Result{ID: t.ID}, nil
@@ -159,7 +167,7 @@ func (s *State) recoverTable(c *RecoverTable) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if s.TableByName(d.ID, c.Name) != nil {
+	if s.Relation(d.ID, c.Name) != nil {
 		return Result{}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", c.Name)
 	}
 	var found *RecycledTable
@@ -170,6 +178,9 @@ func (s *State) recoverTable(c *RecoverTable) (Result, error) {
 	}
 	if found == nil {
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", c.Name)
+	}
+	if err := s.checkColocation(found.Table); err != nil {
+		return Result{}, err
 	}
 	t := *found.Table
 	t.ModIndex = s.index
@@ -201,6 +212,9 @@ func (s *State) alterTableProps(c *AlterTableProps) (Result, error) {
 	next.Props, next.ModIndex = c.Props, s.index
 	if next.Props.ReplicationNum < 1 {
 		next.Props.ReplicationNum = t.Props.ReplicationNum
+	}
+	if err := s.checkColocation(&next); err != nil {
+		return Result{}, err
 	}
 	s.putTable(&next)
 	return Result{ID: t.ID}, nil

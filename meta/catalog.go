@@ -57,6 +57,10 @@ type Table struct {
 	// ModIndex is the raft index of the last change of this object, for
 	// compare-and-set.
 	ModIndex uint64
+	// CreatedMs is the wall clock of the creation, for SHOW only.
+	CreatedMs int64
+	// View is set if this is a view, which has columns but no keys, properties or partitions.
+	View *View
 }
 
 // Types are the types of the columns, in order.
@@ -137,6 +141,7 @@ type Properties struct {
 	TimeSeriesGoalSizeMB     int64
 	TimeSeriesFileCount      int64
 	TimeSeriesTimeThresholdS int64
+	ColocateWith             string
 }
 
 // Partition is a part of a table with its own versions; an unpartitioned table

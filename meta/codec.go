@@ -39,11 +39,17 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_DropDatabase{DropDatabase: &metapb.DropDatabase{Name: c.Name, IfExists: c.IfExists, Force: c.Force}}
 	case *CreateTable:
 		p.RequestId = idToPB(c.RequestID)
+		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_CreateTable{CreateTable: &metapb.CreateTable{Db: c.DB, Table: tablePB(c.Table), IfNotExists: c.IfNotExists}}
 	case *DropTable:
 		p.RequestId = idToPB(c.RequestID)
 		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_DropTable{DropTable: &metapb.DropTable{Db: c.DB, Name: c.Name, IfExists: c.IfExists, Force: c.Force}}
+	case *PutView:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_PutView{PutView: &metapb.PutView{Db: c.DB, View: tablePB(c.View), Mode: uint32(c.Mode)}}
+	case *DropView:
+		p.Body = &metapb.Command_DropView{DropView: &metapb.DropView{Db: c.DB, Name: c.Name, IfExists: c.IfExists}}
 	case *RecoverTable:
 		p.RequestId = idToPB(c.RequestID)
 		p.Body = &metapb.Command_RecoverTable{RecoverTable: &metapb.RecoverTable{Db: c.DB, Name: c.Name}}
@@ -196,10 +202,16 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &DropDatabase{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), Name: b.GetName(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
 	case *metapb.Command_CreateTable:
 		b := v.CreateTable
-		return &CreateTable{RequestID: idFromPB(p.GetRequestId()), DB: b.GetDb(), Table: tableOrNil(b.GetTable()), IfNotExists: b.GetIfNotExists()}, nil
+		return &CreateTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Table: tableOrNil(b.GetTable()), IfNotExists: b.GetIfNotExists()}, nil
 	case *metapb.Command_DropTable:
 		b := v.DropTable
 		return &DropTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Name: b.GetName(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
+	case *metapb.Command_PutView:
+		b := v.PutView
+		return &PutView{WallMs: p.GetWallMs(), DB: b.GetDb(), View: tableOrNil(b.GetView()), Mode: ViewMode(b.GetMode())}, nil
+	case *metapb.Command_DropView:
+		b := v.DropView
+		return &DropView{DB: b.GetDb(), Name: b.GetName(), IfExists: b.GetIfExists()}, nil
 	case *metapb.Command_RecoverTable:
 		b := v.RecoverTable
 		return &RecoverTable{RequestID: idFromPB(p.GetRequestId()), DB: b.GetDb(), Name: b.GetName()}, nil

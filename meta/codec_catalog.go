@@ -86,7 +86,7 @@ func tableToPB(t *Table) *metapb.Table {
 		Columns: each(t.Columns, columnToPB), Comment: t.Comment,
 		DistCols: each(t.DistCols, func(i int) int32 { return int32(i) }), Buckets: int32(t.Buckets), HashVersion: uint32(t.HashVersion),
 		Partitions: each(t.Partitions, partitionToPB), SchemaVersion: t.SchemaVersion, Epoch: t.Epoch,
-		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex,
+		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex, CreatedMs: t.CreatedMs, View: viewToPB(t.View),
 	}
 }
 
@@ -96,8 +96,22 @@ func tableFromPB(p *metapb.Table) *Table {
 		Columns: each(p.GetColumns(), columnFromPB), Comment: p.GetComment(),
 		DistCols: each(p.GetDistCols(), func(i int32) int { return int(i) }), Buckets: int(p.GetBuckets()), HashVersion: uint8(p.GetHashVersion()),
 		Partitions: each(p.GetPartitions(), partitionFromPB), SchemaVersion: p.GetSchemaVersion(), Epoch: p.GetEpoch(),
-		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(),
+		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(), CreatedMs: p.GetCreatedMs(), View: viewFromPB(p.GetView()),
 	}
+}
+
+func viewToPB(v *View) *metapb.View {
+	if v == nil {
+		return nil
+	}
+	return &metapb.View{Query: v.Query, Outputs: v.Outputs, Definer: v.Definer}
+}
+
+func viewFromPB(p *metapb.View) *View {
+	if p == nil {
+		return nil
+	}
+	return &View{Query: p.GetQuery(), Outputs: p.GetOutputs(), Definer: p.GetDefiner()}
 }
 
 func columnToPB(c Column) *metapb.Column {
@@ -151,7 +165,7 @@ func propertiesToPB(p *Properties) *metapb.Properties {
 		Compression: p.Compression, EnableDuplicateNoKeys: p.EnableDuplicateNoKeys, BloomFilterColumns: p.BloomFilterColumns,
 		StorageMedium: p.StorageMedium, InvertedIndexFormat: p.InvertedIndexFormat, CompactionPolicy: p.CompactionPolicy,
 		EstimatePartitionSize: p.EstimatePartitionSize, AutoBucket: p.AutoBucket, TimeSeriesGoalSizeMb: p.TimeSeriesGoalSizeMB,
-		TimeSeriesFileCount: p.TimeSeriesFileCount, TimeSeriesTimeThresholdS: p.TimeSeriesTimeThresholdS,
+		TimeSeriesFileCount: p.TimeSeriesFileCount, TimeSeriesTimeThresholdS: p.TimeSeriesTimeThresholdS, ColocateWith: p.ColocateWith,
 	}
 }
 
@@ -163,7 +177,7 @@ func propertiesFromPB(p *metapb.Properties) Properties {
 		Compression: p.GetCompression(), EnableDuplicateNoKeys: p.GetEnableDuplicateNoKeys(), BloomFilterColumns: p.GetBloomFilterColumns(),
 		StorageMedium: p.GetStorageMedium(), InvertedIndexFormat: p.GetInvertedIndexFormat(), CompactionPolicy: p.GetCompactionPolicy(),
 		EstimatePartitionSize: p.GetEstimatePartitionSize(), AutoBucket: p.GetAutoBucket(), TimeSeriesGoalSizeMB: p.GetTimeSeriesGoalSizeMb(),
-		TimeSeriesFileCount: p.GetTimeSeriesFileCount(), TimeSeriesTimeThresholdS: p.GetTimeSeriesTimeThresholdS(),
+		TimeSeriesFileCount: p.GetTimeSeriesFileCount(), TimeSeriesTimeThresholdS: p.GetTimeSeriesTimeThresholdS(), ColocateWith: p.GetColocateWith(),
 	}
 }
 

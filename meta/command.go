@@ -41,7 +41,7 @@ type CreateDatabase struct {
 	IfNotExists bool
 }
 
-// DropDatabase drops a database and its tables.
+// DropDatabase drops a database with its tables and views.
 type DropDatabase struct {
 	RequestID [16]byte
 	Name      string
@@ -59,6 +59,7 @@ type CreateTable struct {
 	DB          string
 	Table       *Table
 	IfNotExists bool
+	WallMs      int64
 }
 
 // DropTable moves a table to the recycle bin, or erases it if Force is set.
@@ -69,6 +70,21 @@ type DropTable struct {
 	IfExists  bool
 	Force     bool
 	WallMs    int64
+}
+
+// PutView creates or replaces a view. Apply gives the ids; Result.ID is the view's.
+type PutView struct {
+	DB     string
+	View   *Table
+	Mode   ViewMode
+	WallMs int64
+}
+
+// DropView removes a view. Views that read it stay, and fail until it is back.
+type DropView struct {
+	DB       string
+	Name     string
+	IfExists bool
 }
 
 // RecoverTable brings the most recently dropped table of a name back.

@@ -31,7 +31,19 @@ func (*CreateTable) name() string { return "create_table" }
 
 func (c *CreateTable) request() [16]byte { return c.RequestID }
 
-func (*CreateTable) stamp(int64) {}
+func (c *CreateTable) stamp(ms int64) { setWall(&c.WallMs, ms) }
+
+func (*PutView) name() string { return "put_view" }
+
+func (*PutView) request() [16]byte { return [16]byte{} }
+
+func (c *PutView) stamp(ms int64) { setWall(&c.WallMs, ms) }
+
+func (*DropView) name() string { return "drop_view" }
+
+func (*DropView) request() [16]byte { return [16]byte{} }
+
+func (*DropView) stamp(int64) {}
 
 func (*DropTable) name() string { return "drop_table" }
 

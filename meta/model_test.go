@@ -75,6 +75,7 @@ type model struct {
 	db       int64
 	other    int64 // a database without tables
 	tables   []*Table
+	views    map[string]string // their queries
 	backends []*modelBackend
 	txns     []*modelTxn
 	parts    map[int64]*modelPartition
@@ -95,7 +96,7 @@ const modelLabelMax = 6
 const modelOwners, modelBackends = 3, 5
 
 func newModel(t *rapid.T) *model {
-	m := &model{s: New(), parts: map[int64]*modelPartition{}, replicas: map[int64][]*modelReplica{}}
+	m := &model{s: New(), views: map[string]string{}, parts: map[int64]*modelPartition{}, replicas: map[int64][]*modelReplica{}}
 	m.apply(t, &InitCluster{ClusterID: "c", MetaEpoch: 1})
 	m.apply(t, &SetConfig{Key: ConfigMaxRunningTxns, Value: "12"})
 	m.apply(t, &SetConfig{Key: ConfigLabelMax, Value: fmt.Sprint(modelLabelMax)})
@@ -463,6 +464,7 @@ func (m *model) sameVersions(t *rapid.T, x *modelTxn, got *txn.Txn) {
 
 // check compares the whole state and the invariants of package txn.
 func (m *model) check(t *rapid.T) {
+	m.checkViews(t)
 	groups := map[int64]bool{}
 	owners := map[string]int64{}
 	for _, x := range m.txns {
@@ -589,6 +591,7 @@ func runModel(t *rapid.T) *model {
 		"stop waiting":  m.stopWaiting,
 		"start FE":      m.startFrontend,
 		"register FE":   m.registerFrontend,
+		"view":          m.view,
 	})
 	m.replay(t)
 	return m

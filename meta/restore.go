@@ -81,6 +81,9 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		t := tableFromPB(v.Table)
 		s.putTable(t)
 		s.names[tableName{t.DBID, t.Name}] = t.ID
+	case *metapb.SnapshotRecord_View:
+		t := tableFromPB(v.View)
+		s.views[tableName{t.DBID, t.Name}] = t
 	case *metapb.SnapshotRecord_Recycled:
 		r := recycledFromPB(v.Recycled)
 		s.recycled[r.Table.ID] = r

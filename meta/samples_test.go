@@ -117,6 +117,8 @@ func samples() []Command {
 		&SetRoles{User: "u", Roles: []string{"admin"}, Revoke: true},
 		&CreateRole{Name: "s"},
 		&DropRole{Name: "s", IfExists: true},
+		&PutView{DB: "d", View: sampleView("v", "SELECT k FROM t"), Mode: CreateOrReplaceView, WallMs: 27},
+		&DropView{DB: "d", Name: "w", IfExists: true},
 		&CompareState{},
 		&CreateDatabase{RequestID: id(17), Name: "d"},
 	}

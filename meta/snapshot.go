@@ -29,6 +29,7 @@ type Snapshot struct {
 	head      *metapb.SnapshotHead
 	databases []*Database
 	tables    []*Table
+	views     []*Table
 	recycled  []*RecycledTable
 	backends  []*Backend
 	frontends []*Frontend
@@ -68,8 +69,8 @@ func (s *State) Snapshot() *Snapshot {
 		databases: slices.Collect(maps.Values(s.dbs)), tables: slices.Collect(maps.Values(s.tables)),
 		recycled: slices.Collect(maps.Values(s.recycled)), backends: slices.Collect(maps.Values(s.backends)),
 		frontends: slices.Collect(maps.Values(s.frontends)), users: slices.Collect(maps.Values(s.users)),
-		roles: slices.Collect(maps.Values(s.roles)),
-		vars:  s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
+		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
+		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
 	}
 }
 
@@ -99,6 +100,9 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	for _, t := range sortedBy(slices.Values(s.tables), func(t *Table) int64 { return t.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Table{Table: tableToPB(t)}})
+	}
+	for _, v := range sortedBy(slices.Values(s.views), func(v *Table) int64 { return v.ID }) {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_View{View: tableToPB(v)}})
 	}
 	for _, r := range sortedBy(slices.Values(s.recycled), func(r *RecycledTable) int64 { return r.Table.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Recycled{Recycled: recycledToPB(r)}})

@@ -29,6 +29,7 @@ type State struct {
 	dbNames   map[string]int64
 	tables    map[int64]*Table
 	names     map[tableName]int64
+	views     map[tableName]*Table
 	recycled  map[int64]*RecycledTable
 	places    map[int64]*partitionPlace
 	backends  map[int64]*Backend
@@ -72,7 +73,7 @@ func New() *State {
 		dbs: map[int64]*Database{}, dbNames: map[string]int64{}, tables: map[int64]*Table{}, names: map[tableName]int64{},
 		recycled: map[int64]*RecycledTable{}, places: map[int64]*partitionPlace{}, backends: map[int64]*Backend{},
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
-		found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
+		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
 	}
 	s.limits = limitsOf(s.config)
 	return s
@@ -122,8 +123,12 @@ func (s *State) Tables(dbID int64) []*Table {
 			out = append(out, t)
 		}
 	}
-	slices.SortFunc(out, func(a, b *Table) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(out, byNameThenID)
 	return out
+}
+
+func byNameThenID(a, b *Table) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 }
 
 // Recycled is a dropped table by id, nil if there is none or nothing names it

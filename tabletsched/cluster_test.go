@@ -86,7 +86,7 @@ func (c *cluster) table(name string, tablets ...[]int64) *meta.Table {
 		part.Tablets = append(part.Tablets, tablet)
 	}
 	id := c.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
-		Name: name, Keys: meta.DuplicateKeys, Buckets: len(tablets), HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
+		Name: name, Keys: meta.DuplicateKeys, Buckets: len(tablets), DistCols: []int{0}, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
 		Columns: []meta.Column{{Name: "k", Type: value.Type{Kind: value.Int}}}, Props: meta.Properties{ReplicationNum: int32(len(tablets[0]))},
 		Partitions: []*meta.Partition{part},
 	}}).ID

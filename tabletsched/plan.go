@@ -106,8 +106,9 @@ type planner struct {
 	s   *meta.State
 	in  *Input
 	out Plan
-	// count are the replicas of each backend, planned ones included.
+	// count are the replicas of each backend, planned ones included, by their weight.
 	count map[int64]int
+	colocation
 	// to and from count the clones of each backend.
 	to, from map[int64]int
 	// moving counts tablets with a replica more than they need.
@@ -130,11 +131,14 @@ func Make(s *meta.State, in *Input) Plan {
 		p.from[c.Source]++
 	}
 	tables := s.Tables(0)
+	p.colocation = colocationOf(s)
+	// Followers come last, to see what is planned for their guides.
+	slices.SortStableFunc(tables, func(a, b *meta.Table) int { return bools(p.follows(a), p.follows(b)) })
 	for _, t := range tables {
 		for _, part := range t.Partitions {
 			for _, tablet := range part.Tablets {
 				for _, r := range tablet.Replicas {
-					p.count[r.BackendID]++
+					p.count[r.BackendID] += p.weight(tablet)
 				}
 			}
 		}
@@ -234,6 +238,8 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, li
 		p.drop(tablet, replicas)
 	case len(replicas) > want:
 		p.dropUseless(tablet, replicas)
+	case good == want:
+		p.follow(tablet, replicas)
 	}
 	if len(replicas) > want {
 		p.moving++
@@ -302,13 +308,24 @@ func (p *planner) source(part *meta.Partition, tablet *meta.Tablet, r *replicaVi
 // add plans one more replica on the backend that suits best; it reports false if
 // none does.
 func (p *planner) add(tablet *meta.Tablet, replicas []replicaView) bool {
-	b := p.target(replicas)
+	b := cmp.Or(p.besideGuide(tablet, replicas), p.target(replicas))
+	p.addOn(tablet, b)
+	return b != 0
+}
+
+// addOn plans a replica on a backend, if there is one and it has a free slot.
+func (p *planner) addOn(tablet *meta.Tablet, b int64) {
 	if b != 0 && p.to[b] < p.in.Limits.SlotsPerBackend {
 		p.out.Adds = append(p.out.Adds, Add{tablet.ID, b})
-		p.count[b]++
+		p.count[b] += p.weight(tablet)
 		p.to[b]++
 	}
-	return b != 0
+}
+
+// takes reports whether a backend can take one more replica of a tablet.
+func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
+	return b != nil && b.Alive && !b.Decommissioned && !p.in.Usage[b.ID].Full(p.in.Limits.HighWatermark) &&
+		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
 }
 
 // target is the backend with fewest replicas that could have one of the tablet,
@@ -317,8 +334,7 @@ func (p *planner) target(replicas []replicaView) int64 {
 	var best *meta.Backend
 	bestShares := false
 	for _, b := range p.s.Backends() {
-		if !b.Alive || b.Decommissioned || p.in.Usage[b.ID].Full(p.in.Limits.HighWatermark) ||
-			slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID }) {
+		if !p.takes(b, replicas) {
 			continue
 		}
 		shares := slices.ContainsFunc(replicas, func(r replicaView) bool { return !r.gone && r.backend.Host == b.Host })
@@ -335,16 +351,17 @@ func (p *planner) target(replicas []replicaView) int64 {
 
 // drop plans to drop one replica of a tablet that has as many whole ones as it
 // needs without it: that of a backend that is gone first, then one that is not whole, then
-// that of the backend with most replicas.
+// one away from its guide, then that of the backend with most replicas.
 func (p *planner) drop(tablet *meta.Tablet, replicas []replicaView) {
-	order := slices.Clone(replicas)
+	order, home := slices.Clone(replicas), p.home(tablet)
 	slices.SortStableFunc(order, func(a, b replicaView) int {
 		return cmp.Or(bools(b.gone, a.gone), bools(a.alive, b.alive), bools(a.whole, b.whole),
+			bools(slices.Contains(home, a.BackendID), slices.Contains(home, b.BackendID)),
 			cmp.Compare(p.count[b.BackendID], p.count[a.BackendID]), cmp.Compare(b.ID, a.ID))
 	})
 	r := &order[0]
 	p.out.Drops = append(p.out.Drops, Drop{tablet.ID, r.ID, r.BackendID})
-	p.count[r.BackendID]--
+	p.count[r.BackendID] -= p.weight(tablet)
 }
 
 // dropUseless drops a clone whose backend went away before it was whole.
@@ -352,7 +369,7 @@ func (p *planner) dropUseless(tablet *meta.Tablet, replicas []replicaView) {
 	for i := range replicas {
 		if r := &replicas[i]; r.Cloning && r.gone {
 			p.out.Drops = append(p.out.Drops, Drop{tablet.ID, r.ID, r.BackendID})
-			p.count[r.BackendID]--
+			p.count[r.BackendID] -= p.weight(tablet)
 			return
 		}
 	}
@@ -413,8 +430,8 @@ func (p *planner) move(tables []*meta.Table, from int64, to *meta.Backend) bool 
 			for _, tablet := range part.Tablets {
 				if p.movable(t, tablet, from, to) {
 					p.out.Adds = append(p.out.Adds, Add{tablet.ID, to.ID})
-					p.count[to.ID]++
-					p.count[from]--
+					p.count[to.ID] += p.weight(tablet)
+					p.count[from] -= p.weight(tablet)
 					return true
 				}
 			}
@@ -424,6 +441,10 @@ func (p *planner) move(tables []*meta.Table, from int64, to *meta.Backend) bool 
 }
 
 func (p *planner) movable(t *meta.Table, tablet *meta.Tablet, from int64, to *meta.Backend) bool {
+	// A follower moves with its guide, and a guide only if the whole bucket narrows the gap.
+	if w := p.weight(tablet); w == 0 || w >= p.count[from]-p.count[to.ID] {
+		return false
+	}
 	has := false
 	if len(tablet.Replicas) != int(t.Props.ReplicationNum) ||
 		slices.ContainsFunc(p.out.Adds, func(a Add) bool { return a.Tablet == tablet.ID }) {

@@ -34,7 +34,7 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	t.Props.AutoBucket = auto
-	t.HashVersion = value.HashVersion
+	t.DBID, t.HashVersion = db.ID, value.HashVersion
 	part, err := s.srv.place(t)
 	if err != nil {
 		return nil, err

@@ -12,7 +12,8 @@ import (
 // of this moment, those with full disks only if the others are too few.
 func (s *Server) place(t *meta.Table) (*meta.Partition, error) {
 	var nodes []placement.Node
-	s.Node.View(func(st *meta.State) { nodes = placement.Nodes(st) })
+	var group []*meta.Table
+	s.Node.View(func(st *meta.State) { nodes, group = placement.Nodes(st), st.Colocations()[t.Colocation()] })
 	if err := checkReplicas(t.Props.ReplicationNum, len(nodes)); err != nil {
 		return nil, err
 	}
@@ -20,8 +21,14 @@ func (s *Server) place(t *meta.Table) (*meta.Partition, error) {
 	if len(roomy) >= int(t.Props.ReplicationNum) {
 		nodes = roomy
 	}
+	var places [][]int64
+	if len(group) > 0 && group[0].Buckets == t.Buckets { // the log refuses a table that does not fit
+		places = placement.Beside(nodes, group[0].Partitions[0], int(t.Props.ReplicationNum))
+	} else {
+		places = placement.Spread(nodes, t.Buckets, int(t.Props.ReplicationNum))
+	}
 	part := &meta.Partition{Name: t.Name}
-	for bucket, backends := range placement.Spread(nodes, t.Buckets, int(t.Props.ReplicationNum)) {
+	for bucket, backends := range places {
 		tablet := &meta.Tablet{Bucket: bucket}
 		for _, id := range backends {
 			tablet.Replicas = append(tablet.Replicas, meta.Replica{BackendID: id})

@@ -3,6 +3,8 @@ package placement
 import (
 	"cmp"
 	"slices"
+
+	"dorisgo/meta"
 )
 
 // Spread chooses backends for a partition: for each of its buckets the ids of n
@@ -30,6 +32,32 @@ func Spread(nodes []Node, buckets, n int) [][]int64 {
 			if i == 0 {
 				node.Primaries++
 			}
+			out[b] = append(out[b], node.ID)
+		}
+	}
+	return out
+}
+
+// Beside is Spread for a partition whose buckets belong with those of another one. Where
+// that has replicas on backends that are not among nodes, others stand in.
+func Beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
+	if n > len(nodes) {
+		return nil
+	}
+	nodes = slices.Clone(nodes)
+	out := make([][]int64, len(other.Tablets))
+	for b, tablet := range other.Tablets {
+		var set []*Node
+		for _, r := range tablet.Replicas {
+			if i := slices.IndexFunc(nodes, func(x Node) bool { return x.ID == r.BackendID }); i >= 0 {
+				set = append(set, &nodes[i])
+			}
+		}
+		for len(set) < n {
+			set = append(set, pick(nodes, set))
+		}
+		for _, node := range set[:n] {
+			node.Replicas++
 			out[b] = append(out[b], node.ID)
 		}
 	}

@@ -36,7 +36,7 @@ const (
 
 // rules is who may do what. A test walks the statements and the routes: each has a row.
 var rules = []Rule{
-	{"SELECT", table, []Privilege{Select}}, // of each table that it reads
+	{"SELECT", table, []Privilege{Select}}, // of each table and view that it names
 	{"INSERT", table, []Privilege{Load}},
 	{"CREATE DATABASE", database, []Privilege{Create}},
 	{"DROP DATABASE", database, []Privilege{Drop}},
@@ -44,10 +44,14 @@ var rules = []Rule{
 	{"DROP TABLE", table, []Privilege{Drop}},
 	{"TRUNCATE TABLE", table, []Privilege{Load}},
 	{"ALTER TABLE", table, []Privilege{Alter}},
+	{"CREATE VIEW", table, []Privilege{Create}}, // and SELECT on what it reads
+	{"ALTER VIEW", table, []Privilege{Alter}},   // likewise; also to replace one
+	{"DROP VIEW", table, []Privilege{Drop}},
 	{"CLEAN LABEL", database, []Privilege{Load}},
 	{"CANCEL LOAD", within, []Privilege{Load}}, // into a table that the user may load
 	{"CLEAN LABEL OF LOST ROWS", cluster, []Privilege{Admin}},
 	{"USE", within, objects},
+	{"SWITCH", login, nil},
 	{"DESCRIBE", table, objects},
 	{"EXPLAIN", login, nil},
 	{"SET", login, nil},
@@ -82,7 +86,9 @@ var rules = []Rule{
 	{"SHOW CATALOGS", login, nil},
 	{"SHOW TABLES", within, objects},
 	{"SHOW OPEN TABLES", login, nil},
-	{"SHOW VIEWS", login, nil},
+	{"SHOW VIEWS", within, objects},
+	{"SHOW VIEW", table, objects},
+	{"SHOW CREATE VIEW", table, []Privilege{ShowView}},
 	{"SHOW TABLE STATUS", within, objects},
 	{"SHOW COLUMNS", table, objects},
 	{"SHOW INDEX", table, objects},
@@ -123,7 +129,7 @@ var rules = []Rule{
 	{"SHOW EVENTS", login, nil},
 	{"SHOW PROCEDURE STATUS", login, nil},
 	{"SHOW FUNCTION STATUS", login, nil},
-	{"SHOW DATA", table, objects},
+	{"SHOW DATA", within, objects}, // of the tables that the user sees
 	{"SHOW PROC", cluster, []Privilege{Admin, Node}},
 	{"SHOW LOAD", login, nil},
 	{"SHOW ALTER TABLE COLUMN", login, nil},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"dorisgo/meta"
 	"dorisgo/value"
@@ -56,6 +57,18 @@ func column(c *context, name string) *meta.Column {
 		return nil
 	}
 	return &c.Columns[i]
+}
+
+// maxGroupName is the longest name of a colocation group, in bytes.
+const maxGroupName = 256
+
+// parseColocateWith reads the name of a group; an empty one leaves the group.
+func parseColocateWith(c *context, name, v string) error {
+	if len(v) > maxGroupName || !utf8.ValidString(v) {
+		return bad("%s must be a UTF-8 name of at most %d bytes", name, maxGroupName)
+	}
+	c.p.ColocateWith = v
+	return nil
 }
 
 func parseInMemory(_ *context, name, v string) error {

@@ -28,6 +28,7 @@ var table = []entry{
 	{name: "default." + replicationNum, alterOnly: true, mutable: true, parse: parseReplicationNum},
 	{name: "min_load_replica_num", parse: oneOf("-1"), show: always("-1")},
 	{name: "bloom_filter_columns", parse: parseBloomFilter, show: nonEmpty(func(p *meta.Properties) string { return p.BloomFilterColumns })},
+	{name: "colocate_with", mutable: true, parse: parseColocateWith, show: nonEmpty(func(p *meta.Properties) string { return p.ColocateWith })},
 	{name: "is_being_synced", parse: oneOf("false"), show: always("false")},
 	{name: "in_memory", parse: parseInMemory},
 	{name: "storage_medium", parse: parseStorageMedium, show: shown(func(p *meta.Properties) string { return p.StorageMedium })},

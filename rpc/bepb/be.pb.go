@@ -2202,7 +2202,7 @@ type QueryTable struct {
 	// tablets are read on the backend that gets the request.
 	Tablets []*ScanTablet `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
 	// parts are queries whose rows belong to the relation as well.
-	Parts []*QueryPart `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty"`
+	Parts []*QueryPart `protobuf:"bytes,7,rep,name=parts,proto3" json:"parts,omitempty"`
 	// blocks are rows that come with the request, in the block codec.
 	Blocks        [][]byte `protobuf:"bytes,6,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3004,15 +3004,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x04 \x01(\x03R\tbackendId\x12\"\n" +
-	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xea\x01\n" +
+	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xf0\x01\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x122\n" +
 	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
 	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12-\n" +
-	"\x05parts\x18\x05 \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
-	"\x06blocks\x18\x06 \x03(\fR\x06blocks\"\\\n" +
+	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
+	"\x06blocks\x18\x06 \x03(\fR\x06blocksJ\x04\b\x05\x10\x06\"\\\n" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +

@@ -318,6 +318,7 @@ type Properties struct {
 	TimeSeriesGoalSizeMb     int64                  `protobuf:"varint,18,opt,name=time_series_goal_size_mb,json=timeSeriesGoalSizeMb,proto3" json:"time_series_goal_size_mb,omitempty"`
 	TimeSeriesFileCount      int64                  `protobuf:"varint,19,opt,name=time_series_file_count,json=timeSeriesFileCount,proto3" json:"time_series_file_count,omitempty"`
 	TimeSeriesTimeThresholdS int64                  `protobuf:"varint,20,opt,name=time_series_time_threshold_s,json=timeSeriesTimeThresholdS,proto3" json:"time_series_time_threshold_s,omitempty"`
+	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -490,6 +491,13 @@ func (x *Properties) GetTimeSeriesTimeThresholdS() int64 {
 		return x.TimeSeriesTimeThresholdS
 	}
 	return 0
+}
+
+func (x *Properties) GetColocateWith() string {
+	if x != nil {
+		return x.ColocateWith
+	}
+	return ""
 }
 
 type Replica struct {
@@ -698,6 +706,9 @@ type Table struct {
 	Props         *Properties            `protobuf:"bytes,14,opt,name=props,proto3" json:"props,omitempty"`
 	NextColumnId  int32                  `protobuf:"varint,15,opt,name=next_column_id,json=nextColumnId,proto3" json:"next_column_id,omitempty"`
 	ModIndex      uint64                 `protobuf:"varint,16,opt,name=mod_index,json=modIndex,proto3" json:"mod_index,omitempty"`
+	CreatedMs     int64                  `protobuf:"varint,17,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
+	// Set for a view, which has no partitions.
+	View          *View `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -844,6 +855,80 @@ func (x *Table) GetModIndex() uint64 {
 	return 0
 }
 
+func (x *Table) GetCreatedMs() int64 {
+	if x != nil {
+		return x.CreatedMs
+	}
+	return 0
+}
+
+func (x *Table) GetView() *View {
+	if x != nil {
+		return x.View
+	}
+	return nil
+}
+
+type View struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Query         string                 `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
+	Outputs       []string               `protobuf:"bytes,2,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	Definer       string                 `protobuf:"bytes,3,opt,name=definer,proto3" json:"definer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *View) Reset() {
+	*x = View{}
+	mi := &file_metapb_catalog_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *View) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*View) ProtoMessage() {}
+
+func (x *View) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use View.ProtoReflect.Descriptor instead.
+func (*View) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *View) GetQuery() string {
+	if x != nil {
+		return x.Query
+	}
+	return ""
+}
+
+func (x *View) GetOutputs() []string {
+	if x != nil {
+		return x.Outputs
+	}
+	return nil
+}
+
+func (x *View) GetDefiner() string {
+	if x != nil {
+		return x.Definer
+	}
+	return ""
+}
+
 type RecycledTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
@@ -857,7 +942,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[9]
+	mi := &file_metapb_catalog_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +954,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[9]
+	mi := &file_metapb_catalog_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +967,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{9}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -932,7 +1017,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1029,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1042,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -1014,7 +1099,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1111,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1124,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Backend) GetId() int64 {
@@ -1171,7 +1256,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1268,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1281,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Tag) GetKey() string {
@@ -1238,7 +1323,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1335,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1348,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Frontend) GetId() string {
@@ -1366,7 +1451,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +1463,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +1476,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *User) GetName() string {
@@ -1446,7 +1531,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1543,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1556,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Role) GetName() string {
@@ -1500,7 +1585,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1597,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1610,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Grant) GetDb() string {
@@ -1573,7 +1658,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xc7\a\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xec\a\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -1597,7 +1682,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"autoBucket\x126\n" +
 	"\x18time_series_goal_size_mb\x18\x12 \x01(\x03R\x14timeSeriesGoalSizeMb\x123\n" +
 	"\x16time_series_file_count\x18\x13 \x01(\x03R\x13timeSeriesFileCount\x12>\n" +
-	"\x1ctime_series_time_threshold_s\x18\x14 \x01(\x03R\x18timeSeriesTimeThresholdS\"W\n" +
+	"\x1ctime_series_time_threshold_s\x18\x14 \x01(\x03R\x18timeSeriesTimeThresholdS\x12#\n" +
+	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\"W\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -1612,7 +1698,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x120\n" +
-	"\atablets\x18\x04 \x03(\v2\x16.dorisgo.metapb.TabletR\atablets\"\x84\x04\n" +
+	"\atablets\x18\x04 \x03(\v2\x16.dorisgo.metapb.TabletR\atablets\"\xcd\x04\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -1632,7 +1718,14 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05epoch\x18\r \x01(\x04R\x05epoch\x120\n" +
 	"\x05props\x18\x0e \x01(\v2\x1a.dorisgo.metapb.PropertiesR\x05props\x12$\n" +
 	"\x0enext_column_id\x18\x0f \x01(\x05R\fnextColumnId\x12\x1b\n" +
-	"\tmod_index\x18\x10 \x01(\x04R\bmodIndex\"\xb9\x01\n" +
+	"\tmod_index\x18\x10 \x01(\x04R\bmodIndex\x12\x1d\n" +
+	"\n" +
+	"created_ms\x18\x11 \x01(\x03R\tcreatedMs\x12(\n" +
+	"\x04view\x18\x12 \x01(\v2\x14.dorisgo.metapb.ViewR\x04view\"P\n" +
+	"\x04View\x12\x14\n" +
+	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
+	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
+	"\adefiner\x18\x03 \x01(\tR\adefiner\"\xb9\x01\n" +
 	"\rRecycledTable\x12+\n" +
 	"\x05table\x18\x01 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\x12#\n" +
 	"\rdatabase_name\x18\x02 \x01(\tR\fdatabaseName\x12\x1d\n" +
@@ -1717,7 +1810,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),      // 0: dorisgo.metapb.Database
 	(*Type)(nil),          // 1: dorisgo.metapb.Type
@@ -1728,14 +1821,15 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*Tablet)(nil),        // 6: dorisgo.metapb.Tablet
 	(*Partition)(nil),     // 7: dorisgo.metapb.Partition
 	(*Table)(nil),         // 8: dorisgo.metapb.Table
-	(*RecycledTable)(nil), // 9: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),    // 10: dorisgo.metapb.BackendDir
-	(*Backend)(nil),       // 11: dorisgo.metapb.Backend
-	(*Tag)(nil),           // 12: dorisgo.metapb.Tag
-	(*Frontend)(nil),      // 13: dorisgo.metapb.Frontend
-	(*User)(nil),          // 14: dorisgo.metapb.User
-	(*Role)(nil),          // 15: dorisgo.metapb.Role
-	(*Grant)(nil),         // 16: dorisgo.metapb.Grant
+	(*View)(nil),          // 9: dorisgo.metapb.View
+	(*RecycledTable)(nil), // 10: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),    // 11: dorisgo.metapb.BackendDir
+	(*Backend)(nil),       // 12: dorisgo.metapb.Backend
+	(*Tag)(nil),           // 13: dorisgo.metapb.Tag
+	(*Frontend)(nil),      // 14: dorisgo.metapb.Frontend
+	(*User)(nil),          // 15: dorisgo.metapb.User
+	(*Role)(nil),          // 16: dorisgo.metapb.Role
+	(*Grant)(nil),         // 17: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -1745,16 +1839,17 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	2,  // 4: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
 	7,  // 5: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
 	4,  // 6: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	8,  // 7: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	10, // 8: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	12, // 9: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	16, // 10: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	16, // 11: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	9,  // 7: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	8,  // 8: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	11, // 9: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	13, // 10: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	17, // 11: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	17, // 12: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -1768,7 +1863,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

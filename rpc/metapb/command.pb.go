@@ -78,6 +78,8 @@ type Command struct {
 	//	*Command_AddFrontend
 	//	*Command_CompareState
 	//	*Command_SettlePartition
+	//	*Command_PutView
+	//	*Command_DropView
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -535,6 +537,24 @@ func (x *Command) GetSettlePartition() *SettlePartition {
 	return nil
 }
 
+func (x *Command) GetPutView() *PutView {
+	if x != nil {
+		if x, ok := x.Body.(*Command_PutView); ok {
+			return x.PutView
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetDropView() *DropView {
+	if x != nil {
+		if x, ok := x.Body.(*Command_DropView); ok {
+			return x.DropView
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -711,6 +731,14 @@ type Command_SettlePartition struct {
 	SettlePartition *SettlePartition `protobuf:"bytes,55,opt,name=settle_partition,json=settlePartition,proto3,oneof"`
 }
 
+type Command_PutView struct {
+	PutView *PutView `protobuf:"bytes,60,opt,name=put_view,json=putView,proto3,oneof"`
+}
+
+type Command_DropView struct {
+	DropView *DropView `protobuf:"bytes,61,opt,name=drop_view,json=dropView,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -796,6 +824,10 @@ func (*Command_AddFrontend) isCommand_Body() {}
 func (*Command_CompareState) isCommand_Body() {}
 
 func (*Command_SettlePartition) isCommand_Body() {}
+
+func (*Command_PutView) isCommand_Body() {}
+
+func (*Command_DropView) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -1187,6 +1219,126 @@ func (x *DropTable) GetForce() bool {
 	return false
 }
 
+type PutView struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	View          *Table                 `protobuf:"bytes,2,opt,name=view,proto3" json:"view,omitempty"`
+	Mode          uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutView) Reset() {
+	*x = PutView{}
+	mi := &file_metapb_command_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutView) ProtoMessage() {}
+
+func (x *PutView) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutView.ProtoReflect.Descriptor instead.
+func (*PutView) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *PutView) GetDb() string {
+	if x != nil {
+		return x.Db
+	}
+	return ""
+}
+
+func (x *PutView) GetView() *Table {
+	if x != nil {
+		return x.View
+	}
+	return nil
+}
+
+func (x *PutView) GetMode() uint32 {
+	if x != nil {
+		return x.Mode
+	}
+	return 0
+}
+
+type DropView struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	IfExists      bool                   `protobuf:"varint,3,opt,name=if_exists,json=ifExists,proto3" json:"if_exists,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropView) Reset() {
+	*x = DropView{}
+	mi := &file_metapb_command_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropView) ProtoMessage() {}
+
+func (x *DropView) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropView.ProtoReflect.Descriptor instead.
+func (*DropView) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DropView) GetDb() string {
+	if x != nil {
+		return x.Db
+	}
+	return ""
+}
+
+func (x *DropView) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DropView) GetIfExists() bool {
+	if x != nil {
+		return x.IfExists
+	}
+	return false
+}
+
 type RecoverTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
@@ -1197,7 +1349,7 @@ type RecoverTable struct {
 
 func (x *RecoverTable) Reset() {
 	*x = RecoverTable{}
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1361,7 @@ func (x *RecoverTable) String() string {
 func (*RecoverTable) ProtoMessage() {}
 
 func (x *RecoverTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1374,7 @@ func (x *RecoverTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverTable.ProtoReflect.Descriptor instead.
 func (*RecoverTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{7}
+	return file_metapb_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RecoverTable) GetDb() string {
@@ -1250,7 +1402,7 @@ type AlterTableProps struct {
 
 func (x *AlterTableProps) Reset() {
 	*x = AlterTableProps{}
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1414,7 @@ func (x *AlterTableProps) String() string {
 func (*AlterTableProps) ProtoMessage() {}
 
 func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1427,7 @@ func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTableProps.ProtoReflect.Descriptor instead.
 func (*AlterTableProps) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+	return file_metapb_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AlterTableProps) GetTableId() int64 {
@@ -1308,7 +1460,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1472,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1485,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -1353,7 +1505,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1517,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1530,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -1405,7 +1557,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1569,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1582,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -1457,7 +1609,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1621,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1634,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -1509,7 +1661,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1673,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1686,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -1561,7 +1713,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1725,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1738,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DropUser) GetName() string {
@@ -1614,7 +1766,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1778,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1791,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetPassword) GetName() string {
@@ -1680,7 +1832,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1844,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1857,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetGrants) GetName() string {
@@ -1760,7 +1912,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +1924,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +1937,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateRole) GetName() string {
@@ -1812,7 +1964,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1976,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1989,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DropRole) GetName() string {
@@ -1866,7 +2018,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1878,7 +2030,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1891,7 +2043,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -1945,7 +2097,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2109,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2122,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -2097,7 +2249,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2261,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2274,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -2163,7 +2315,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2327,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2340,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -2216,7 +2368,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2228,7 +2380,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2241,7 +2393,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -2268,7 +2420,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2280,7 +2432,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2293,7 +2445,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -2319,7 +2471,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2483,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2496,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -2364,7 +2516,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2376,7 +2528,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2389,7 +2541,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -2420,7 +2572,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2432,7 +2584,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2445,7 +2597,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -2493,7 +2645,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2657,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2670,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -2544,7 +2696,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2556,7 +2708,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2569,7 +2721,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -2588,7 +2740,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2752,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2765,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -2632,7 +2784,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2796,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2809,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 type BeginTxn struct {
@@ -2678,7 +2830,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2842,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2855,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -2792,7 +2944,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +2956,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +2969,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -2888,7 +3040,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2900,7 +3052,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +3065,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -2956,7 +3108,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3120,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3133,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -3025,7 +3177,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3189,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3202,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -3091,7 +3243,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +3255,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3268,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -3144,7 +3296,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3308,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3321,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -3202,7 +3354,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3214,7 +3366,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3227,7 +3379,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -3247,7 +3399,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3259,7 +3411,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3424,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -3301,7 +3453,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3313,7 +3465,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3326,7 +3478,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -3373,7 +3525,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3385,7 +3537,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3398,7 +3550,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -3467,7 +3619,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3479,7 +3631,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3492,7 +3644,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -3519,7 +3671,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3531,7 +3683,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3544,7 +3696,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -3571,7 +3723,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3735,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3748,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -3623,7 +3775,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3635,7 +3787,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3648,7 +3800,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -3681,7 +3833,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3693,7 +3845,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3706,7 +3858,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -3762,7 +3914,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xf6\x17\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xe5\x18\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -3820,7 +3972,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\tset_roles\x181 \x01(\v2\x18.dorisgo.metapb.SetRolesH\x00R\bsetRoles\x12@\n" +
 	"\fadd_frontend\x182 \x01(\v2\x1b.dorisgo.metapb.AddFrontendH\x00R\vaddFrontend\x12C\n" +
 	"\rcompare_state\x183 \x01(\v2\x1c.dorisgo.metapb.CompareStateH\x00R\fcompareState\x12L\n" +
-	"\x10settle_partition\x187 \x01(\v2\x1f.dorisgo.metapb.SettlePartitionH\x00R\x0fsettlePartitionB\x06\n" +
+	"\x10settle_partition\x187 \x01(\v2\x1f.dorisgo.metapb.SettlePartitionH\x00R\x0fsettlePartition\x124\n" +
+	"\bput_view\x18< \x01(\v2\x17.dorisgo.metapb.PutViewH\x00R\aputView\x127\n" +
+	"\tdrop_view\x18= \x01(\v2\x18.dorisgo.metapb.DropViewH\x00R\bdropViewB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -3855,7 +4009,15 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x03 \x01(\bR\bifExists\x12\x14\n" +
-	"\x05force\x18\x04 \x01(\bR\x05force\"2\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"X\n" +
+	"\aPutView\x12\x0e\n" +
+	"\x02db\x18\x01 \x01(\tR\x02db\x12)\n" +
+	"\x04view\x18\x02 \x01(\v2\x15.dorisgo.metapb.TableR\x04view\x12\x12\n" +
+	"\x04mode\x18\x03 \x01(\rR\x04mode\"K\n" +
+	"\bDropView\x12\x0e\n" +
+	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
+	"\tif_exists\x18\x03 \x01(\bR\bifExists\"2\n" +
 	"\fRecoverTable\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"\x88\x01\n" +
@@ -4073,7 +4235,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -4082,58 +4244,60 @@ var file_metapb_command_proto_goTypes = []any{
 	(*DropDatabase)(nil),        // 4: dorisgo.metapb.DropDatabase
 	(*CreateTable)(nil),         // 5: dorisgo.metapb.CreateTable
 	(*DropTable)(nil),           // 6: dorisgo.metapb.DropTable
-	(*RecoverTable)(nil),        // 7: dorisgo.metapb.RecoverTable
-	(*AlterTableProps)(nil),     // 8: dorisgo.metapb.AlterTableProps
-	(*RaiseTableEpoch)(nil),     // 9: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 10: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 11: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 12: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 13: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 14: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 15: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 16: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 17: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 18: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 19: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 20: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 21: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 22: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 23: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 24: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 25: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 26: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 27: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 28: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 29: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 30: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 31: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 32: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 33: dorisgo.metapb.CommitTxn
-	(*FinishTwoPhase)(nil),      // 34: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 35: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 36: dorisgo.metapb.TakeOver
-	(*PublishDone)(nil),         // 37: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 38: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 39: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 40: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 41: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 42: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 43: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 44: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 45: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 46: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 47: dorisgo.metapb.Result
-	nil,                         // 48: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Table)(nil),               // 49: dorisgo.metapb.Table
-	(*Properties)(nil),          // 50: dorisgo.metapb.Properties
-	(*User)(nil),                // 51: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 52: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 53: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 54: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 55: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 56: dorisgo.metapb.GroupRecord
-	(*PartitionCommit)(nil),     // 57: dorisgo.metapb.PartitionCommit
-	(*Txn)(nil),                 // 58: dorisgo.metapb.Txn
+	(*PutView)(nil),             // 7: dorisgo.metapb.PutView
+	(*DropView)(nil),            // 8: dorisgo.metapb.DropView
+	(*RecoverTable)(nil),        // 9: dorisgo.metapb.RecoverTable
+	(*AlterTableProps)(nil),     // 10: dorisgo.metapb.AlterTableProps
+	(*RaiseTableEpoch)(nil),     // 11: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 12: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 13: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 14: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 15: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 16: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 17: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 18: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 19: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 20: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 21: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 22: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 23: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 24: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 25: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 26: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 27: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 28: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 29: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 30: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 31: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 32: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 33: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 34: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 35: dorisgo.metapb.CommitTxn
+	(*FinishTwoPhase)(nil),      // 36: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 37: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 38: dorisgo.metapb.TakeOver
+	(*PublishDone)(nil),         // 39: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 40: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 41: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 42: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 43: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 44: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 45: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 46: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 47: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 48: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 49: dorisgo.metapb.Result
+	nil,                         // 50: dorisgo.metapb.InitCluster.ConfigEntry
+	(*Table)(nil),               // 51: dorisgo.metapb.Table
+	(*Properties)(nil),          // 52: dorisgo.metapb.Properties
+	(*User)(nil),                // 53: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 54: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 55: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 56: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 57: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 58: dorisgo.metapb.GroupRecord
+	(*PartitionCommit)(nil),     // 59: dorisgo.metapb.PartitionCommit
+	(*Txn)(nil),                 // 60: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -4142,65 +4306,68 @@ var file_metapb_command_proto_depIdxs = []int32{
 	4,  // 3: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
 	5,  // 4: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
 	6,  // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	7,  // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	8,  // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	9,  // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	10, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	11, // 10: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	12, // 11: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	13, // 12: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	14, // 13: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	15, // 14: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	16, // 15: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	20, // 16: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	21, // 17: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	22, // 18: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	24, // 19: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	25, // 20: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	29, // 21: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	30, // 22: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	32, // 23: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	33, // 24: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	34, // 25: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	35, // 26: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	36, // 27: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	37, // 28: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	38, // 29: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	39, // 30: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	41, // 31: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	42, // 32: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	45, // 33: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	46, // 34: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	23, // 35: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	43, // 36: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	44, // 37: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	17, // 38: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	18, // 39: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	19, // 40: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	26, // 41: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	31, // 42: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	27, // 43: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	48, // 44: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	49, // 45: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	50, // 46: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	51, // 47: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	52, // 48: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	40, // 49: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	53, // 50: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	54, // 51: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	28, // 52: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	55, // 53: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	56, // 54: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	55, // 55: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	57, // 56: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	55, // 57: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	40, // 58: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	58, // 59: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	60, // [60:60] is the sub-list for method output_type
-	60, // [60:60] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	9,  // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	10, // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	11, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	12, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	13, // 10: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	14, // 11: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	15, // 12: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	16, // 13: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	17, // 14: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	18, // 15: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	22, // 16: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	23, // 17: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	24, // 18: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	26, // 19: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	27, // 20: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	31, // 21: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	32, // 22: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	34, // 23: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	35, // 24: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	36, // 25: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	37, // 26: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	38, // 27: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	39, // 28: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	40, // 29: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	41, // 30: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	43, // 31: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	44, // 32: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	47, // 33: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	48, // 34: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	25, // 35: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	45, // 36: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	46, // 37: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	19, // 38: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	20, // 39: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	21, // 40: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	28, // 41: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	33, // 42: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	29, // 43: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	7,  // 44: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	8,  // 45: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	50, // 46: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	51, // 47: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	51, // 48: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	52, // 49: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	53, // 50: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	54, // 51: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	42, // 52: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	55, // 53: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	56, // 54: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	30, // 55: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	57, // 56: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	58, // 57: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	57, // 58: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	59, // 59: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	57, // 60: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	42, // 61: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	60, // 62: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -4254,6 +4421,8 @@ func file_metapb_command_proto_init() {
 		(*Command_AddFrontend)(nil),
 		(*Command_CompareState)(nil),
 		(*Command_SettlePartition)(nil),
+		(*Command_PutView)(nil),
+		(*Command_DropView)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4261,7 +4430,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

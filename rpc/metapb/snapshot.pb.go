@@ -44,6 +44,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_End
 	//	*SnapshotRecord_Requests
 	//	*SnapshotRecord_Role
+	//	*SnapshotRecord_View
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -230,6 +231,15 @@ func (x *SnapshotRecord) GetRole() *Role {
 	return nil
 }
 
+func (x *SnapshotRecord) GetView() *Table {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_View); ok {
+			return x.View
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -298,6 +308,10 @@ type SnapshotRecord_Role struct {
 	Role *Role `protobuf:"bytes,16,opt,name=role,proto3,oneof"`
 }
 
+type SnapshotRecord_View struct {
+	View *Table `protobuf:"bytes,17,opt,name=view,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -329,6 +343,8 @@ func (*SnapshotRecord_End) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_Requests) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Role) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_View) isSnapshotRecord_Body() {}
 
 // SnapshotHead is the first record.
 type SnapshotHead struct {
@@ -1120,7 +1136,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\xe1\x06\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\x8e\a\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1139,7 +1155,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\tpartition\x18\r \x01(\v2\x1e.dorisgo.metapb.PartitionStateH\x00R\tpartition\x12/\n" +
 	"\x03end\x18\x0e \x01(\v2\x1b.dorisgo.metapb.SnapshotEndH\x00R\x03end\x126\n" +
 	"\brequests\x18\x0f \x01(\v2\x18.dorisgo.metapb.RequestsH\x00R\brequests\x12*\n" +
-	"\x04role\x18\x10 \x01(\v2\x14.dorisgo.metapb.RoleH\x00R\x04roleB\x06\n" +
+	"\x04role\x18\x10 \x01(\v2\x14.dorisgo.metapb.RoleH\x00R\x04role\x12+\n" +
+	"\x04view\x18\x11 \x01(\v2\x15.dorisgo.metapb.TableH\x00R\x04viewB\x06\n" +
 	"\x04body\"\x87\x03\n" +
 	"\fSnapshotHead\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
@@ -1261,17 +1278,18 @@ var file_metapb_snapshot_proto_depIdxs = []int32{
 	11, // 13: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
 	6,  // 14: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
 	19, // 15: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
-	3,  // 16: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	2,  // 17: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	20, // 18: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	5,  // 19: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	9,  // 20: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	10, // 21: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	13, // 16: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
+	3,  // 17: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	2,  // 18: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	20, // 19: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	5,  // 20: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	9,  // 21: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	10, // 22: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1299,6 +1317,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_End)(nil),
 		(*SnapshotRecord_Requests)(nil),
 		(*SnapshotRecord_Role)(nil),
+		(*SnapshotRecord_View)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -1,0 +1,108 @@
+package meta
+
+import (
+	"cmp"
+	"slices"
+
+	"dorisgo/doriserr"
+)
+
+// View is what a view has in place of rows. Views share the namespace of tables, but only
+// Relation and Relations return them: code that loads, places or repairs never meets one.
+type View struct {
+	// Query is a SELECT. Tables that it names without a database are in the view's.
+	Query string
+	// Outputs has, for each column of the view, the name of the query's column behind it,
+	// empty for an expression without an alias. It pins what * stood for.
+	Outputs []string
+	// Definer is the user who wrote the query, for SHOW only.
+	Definer string
+}
+
+// ViewMode says whether PutView expects the view to exist.
+type ViewMode uint8
+
+// The modes, named after their statements. The numbers are in the log.
+const (
+	CreateView ViewMode = iota
+	CreateViewIfNotExists
+	CreateOrReplaceView
+	AlterView
+)
+
+// Relation is a table or view by name, nil if there is none.
+func (s *State) Relation(dbID int64, name string) *Table {
+	return cmp.Or(s.TableByName(dbID, name), s.views[tableName{dbID, name}])
+}
+
+// Relations are the tables and views of a database (0: of all), by name then id.
+func (s *State) Relations(dbID int64) []*Table {
+	out := s.Tables(dbID)
+	for _, v := range s.views {
+		if dbID == 0 || v.DBID == dbID {
+			out = append(out, v)
+		}
+	}
+	slices.SortFunc(out, byNameThenID)
+	return out
+}
+
+// NotView is the error of a statement about a view that names a table.
+func NotView(db, name string) error {
+	return doriserr.New(doriserr.WrongObject, "'%s.%s' is not VIEW: it is a table", db, name)
+}
+
+// NotTable is the error of a statement or load that needs stored rows and names a view.
+func NotTable(db, name string) error {
+	return doriserr.New(doriserr.WrongObject, "'%s.%s' is not BASE TABLE: it is a view, which stores no rows and can only be queried", db, name)
+}
+
+func (s *State) putView(c *PutView) (Result, error) {
+	d, err := s.database(c.DB)
+	if err != nil {
+		return Result{}, err
+	}
+	if c.View == nil || c.View.View == nil || len(c.View.View.Outputs) != len(c.View.Columns) || c.Mode > AlterView {
+		return Result{}, doriserr.New(doriserr.Internal, "put_view needs a known mode and a query with an output for each column")
+	}
+	v := *c.View
+	switch old := s.Relation(d.ID, v.Name); {
+	case old == nil && c.Mode == AlterView:
+		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", v.Name)
+	case old == nil:
+		v.ID, v.CreatedMs = s.newID(), c.WallMs
+	case c.Mode == CreateViewIfNotExists:
+		return Result{ID: old.ID, Existed: true}, nil
+	case c.Mode == CreateView:
+		return Result{ID: old.ID}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", v.Name)
+	case old.View == nil:
+		return Result{}, NotView(d.Name, v.Name)
+	default:
+		v.ID, v.CreatedMs = old.ID, old.CreatedMs
+		if c.Mode == AlterView {
+			v.Comment = cmp.Or(v.Comment, old.Comment)
+		}
+	}
+	v.DBID, v.ModIndex = d.ID, s.index
+	v.Columns, v.View = slices.Clone(v.Columns), &View{v.View.Query, slices.Clone(v.View.Outputs), v.View.Definer}
+	s.views[tableName{d.ID, v.Name}] = &v
+	return Result{ID: v.ID}, nil
+}
+
+func (s *State) dropView(c *DropView) (Result, error) {
+	d, err := s.database(c.DB)
+	if err != nil {
+		return Result{}, err
+	}
+	v := s.Relation(d.ID, c.Name)
+	switch {
+	case v == nil && c.IfExists:
+		return Result{}, nil
+	case v == nil:
+		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", c.Name)
+	case v.View == nil:
+		return Result{}, NotView(d.Name, c.Name)
+	}
+	delete(s.views, tableName{d.ID, c.Name})
+	return Result{ID: v.ID}, nil
+}
