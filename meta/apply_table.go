@@ -106,6 +106,9 @@ func (s *State) dropTable(c *DropTable) (Result, error) {
 		return Result{}, err
 	}
 	t := s.Relation(d.ID, c.Name)
+	if t != nil && c.TableID != 0 && t.ID != c.TableID {
+		t = nil
+	}
 	// MySQL's dumps clear a view's name with DROP TABLE IF EXISTS, then DROP VIEW IF EXISTS.
 	if c.IfExists && (t == nil || t.View != nil) {
 		return Result{}, nil

@@ -91,6 +91,7 @@ func TestDDLTexts(t *testing.T) {
 	r.refused(&CreateTable{DB: "x", Table: r.newTable("t")}, doriserr.UnknownDatabase, "Unknown database 'x'")
 	r.refused(&CreateTable{DB: "d", Table: r.newTable("t")}, doriserr.TableExists, "Table 't' already exists")
 	r.refused(&DropTable{DB: "d", Name: "x"}, doriserr.UnknownTable, "Unknown table 'x'")
+	r.refused(&DropTable{DB: "d", Name: "t", TableID: r.table("t").ID + 1}, doriserr.UnknownTable, "Unknown table 't'")
 	r.refused(&CreateUser{User: User{Name: "root"}}, doriserr.UserExists, "User 'root'@'%' already exist")
 	r.refused(&DropUser{Name: "root"}, doriserr.NoPrivilege, "Can not drop user root")
 	r.refused(&SetPassword{Name: "x"}, doriserr.Analysis, "user 'x'@'%' does not exist")

@@ -44,7 +44,7 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 	case *DropTable:
 		p.RequestId = idToPB(c.RequestID)
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_DropTable{DropTable: &metapb.DropTable{Db: c.DB, Name: c.Name, IfExists: c.IfExists, Force: c.Force}}
+		p.Body = &metapb.Command_DropTable{DropTable: &metapb.DropTable{Db: c.DB, Name: c.Name, TableId: c.TableID, IfExists: c.IfExists, Force: c.Force}}
 	case *PutView:
 		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_PutView{PutView: &metapb.PutView{Db: c.DB, View: tablePB(c.View), Mode: uint32(c.Mode)}}
@@ -205,7 +205,7 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &CreateTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Table: tableOrNil(b.GetTable()), IfNotExists: b.GetIfNotExists()}, nil
 	case *metapb.Command_DropTable:
 		b := v.DropTable
-		return &DropTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Name: b.GetName(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
+		return &DropTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Name: b.GetName(), TableID: b.GetTableId(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
 	case *metapb.Command_PutView:
 		b := v.PutView
 		return &PutView{WallMs: p.GetWallMs(), DB: b.GetDb(), View: tableOrNil(b.GetView()), Mode: ViewMode(b.GetMode())}, nil

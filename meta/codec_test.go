@@ -99,7 +99,7 @@ func TestOptionalFieldsSurviveTheLog(t *testing.T) {
 		&RegisterFrontend{RequestID: [16]byte{4}, Frontend: Frontend{ID: "fe", Number: 5, BootEpoch: 6, FeatureLevel: 7}},
 		&RegisterBackend{UUID: "u", FeatureLevel: 8},
 		&InitCluster{ClusterID: "c", MetaEpoch: 1, Config: map[string]string{"k": "v", "a": "b"}, NativeHash: []byte{1}, SHA2Hash: []byte{2}},
-		&Statement{Frontend: "fe", BootEpoch: 7, Seq: 8, Done: 9, Command: &DropTable{Name: "t", WallMs: 10}},
+		&Statement{Frontend: "fe", BootEpoch: 7, Seq: 8, Done: 9, Command: &DropTable{Name: "t", WallMs: 10, TableID: 11}},
 	} {
 		data, err := EncodeCommand(c, 1)
 		if err != nil {

@@ -70,6 +70,8 @@ type DropTable struct {
 	IfExists  bool
 	Force     bool
 	WallMs    int64
+	// TableID, unless 0, spares another table that has taken the name.
+	TableID int64
 }
 
 // PutView creates or replaces a view. Apply gives the ids; Result.ID is the view's.

@@ -1157,6 +1157,7 @@ type DropTable struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	IfExists      bool                   `protobuf:"varint,3,opt,name=if_exists,json=ifExists,proto3" json:"if_exists,omitempty"`
 	Force         bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	TableId       int64                  `protobuf:"varint,5,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1217,6 +1218,13 @@ func (x *DropTable) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *DropTable) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
 }
 
 type PutView struct {
@@ -4004,12 +4012,13 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\vCreateTable\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12+\n" +
 	"\x05table\x18\x02 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\x12\"\n" +
-	"\rif_not_exists\x18\x03 \x01(\bR\vifNotExists\"b\n" +
+	"\rif_not_exists\x18\x03 \x01(\bR\vifNotExists\"}\n" +
 	"\tDropTable\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x03 \x01(\bR\bifExists\x12\x14\n" +
-	"\x05force\x18\x04 \x01(\bR\x05force\"X\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\x12\x19\n" +
+	"\btable_id\x18\x05 \x01(\x03R\atableId\"X\n" +
 	"\aPutView\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12)\n" +
 	"\x04view\x18\x02 \x01(\v2\x15.dorisgo.metapb.TableR\x04view\x12\x12\n" +
