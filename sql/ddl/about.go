@@ -13,6 +13,12 @@ func About(s Statement) (kind string, on TableName) {
 		return "CREATE TABLE", s.Name
 	case *DropTable:
 		return "DROP TABLE", s.Name
+	case *CreateTableLike:
+		return "CREATE TABLE", s.Name
+	case *CreateTableAs:
+		return "CREATE TABLE", s.Table.Name
+	case *LoadData:
+		return "INSERT", s.Name
 	case *TruncateTable:
 		return "TRUNCATE TABLE", s.Name
 	case *AlterTableSet:

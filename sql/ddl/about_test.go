@@ -15,7 +15,7 @@ import (
 // TestEveryStatementHasARule: the structs of this package that no other one has a part
 // of are statements. About has to name each, by a name that has a row in package priv.
 func TestEveryStatementHasARule(t *testing.T) {
-	structs, parts := map[string]bool{}, map[string]bool{"BuildOptions": true}
+	structs, parts := map[string]bool{}, map[string]bool{"BuildOptions": true, "QueryColumn": true}
 	named, kinds := map[string]bool{}, []string{}
 	for file, source := range sources(t) {
 		ast.Inspect(source, func(n ast.Node) bool {

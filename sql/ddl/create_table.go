@@ -11,14 +11,25 @@ import (
 // createTable reads what follows CREATE TABLE.
 func (p *parser) createTable() Statement {
 	s := &CreateTable{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.table()}
-	if p.isWord("LIKE") {
-		p.unsupported("CREATE TABLE LIKE")
+	if p.accept("LIKE") {
+		return p.createTableLike(s)
 	}
-	if p.isSign('(') {
+	var names []string
+	switch {
+	case !p.isSign('(') || p.atQuery():
+	case p.atNames():
+		names = p.names()
+	default:
 		p.tableElements(s)
 	}
 	for !p.atEnd() {
+		if p.accept("AS") || p.atQuery() {
+			return p.createTableAs(s, names)
+		}
 		p.tableClause(s)
+	}
+	if names != nil {
+		p.wrong(p.peek(), "AS SELECT, or a type for each column")
 	}
 	return s
 }
@@ -125,8 +136,6 @@ func (p *parser) tableClause(s *CreateTable) {
 		s.Properties = append(s.Properties, p.properties()...)
 	case p.accept("BROKER"):
 		p.unsupported("CREATE TABLE with BROKER")
-	case p.isWord("AS", "SELECT", "WITH"):
-		p.unsupported("CREATE TABLE AS SELECT")
 	default:
 		p.accept("DEFAULT")
 		p.refuseClause()

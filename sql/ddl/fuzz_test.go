@@ -14,6 +14,8 @@ func FuzzParse(f *testing.F) {
 		"set @@global.a = concat(1, (2)), names utf8 collate x, transaction isolation level read committed, @x := -1",
 		"grant select_priv, all on *.*.* to 'u'@'%'", "alter system add backend 'a:1' properties (a=1)",
 		"create user u@h identified by password '*A'", "explain verbose select 1", "begin with label l", "kill query 'x'",
+		"create table t (a, b) properties (a=1) as (select 1, 2)", "create table t like d.u",
+		"load data local infile 'f' into table t fields terminated by ',' enclosed by '\"' ignore 1 lines (a, @b) set (c = f(@b, 'x')) properties (timeout=1)",
 		"alter table t set ('a'='b')", "lock tables a as b read", "show variables where ((((a=1))))", "set a='",
 	} {
 		f.Add(s, false)

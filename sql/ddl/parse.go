@@ -63,6 +63,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"SAVEPOINT": func(p *parser) Statement { return &Savepoint{Name: p.name()} },
 	"RELEASE":   (*parser).release,
 	"KILL":      (*parser).kill,
+	"LOAD":      (*parser).loadData,
 	"LOCK":      (*parser).lock,
 	"UNLOCK":    (*parser).unlock,
 	"SYNC":      func(*parser) Statement { return &Sync{} },
@@ -71,7 +72,7 @@ var firstWords = map[string]func(*parser) Statement{
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
 	"ANALYZE", "BACKUP", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
-	"LOAD", "OPTIMIZE", "PAUSE", "RECOVER", "REFRESH", "RENAME", "REPLACE", "RESTORE",
+	"OPTIMIZE", "PAUSE", "RECOVER", "REFRESH", "RENAME", "REPLACE", "RESTORE",
 	"RESUME", "STOP", "SWITCH", "UNINSTALL", "UNSET", "WARM",
 }
 

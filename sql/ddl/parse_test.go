@@ -332,8 +332,6 @@ func TestSyntaxErrors(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for sql, want := range map[string]string{
-		"create table t like u":                                   "CREATE TABLE LIKE is not supported",
-		"create table t as select 1":                              "CREATE TABLE AS SELECT is not supported",
 		"create table t (a int auto_increment)":                   "AUTO_INCREMENT of column a is not supported",
 		"create table t (a array<int>)":                           "type array is not supported",
 		"create table t (a datetime on update current_timestamp)": "ON UPDATE of column a is not supported",
@@ -361,7 +359,7 @@ func TestRefused(t *testing.T) {
 		"truncate table t partition (p)":                          "TRUNCATE of single partitions is not supported",
 		"use hive.d":                                              "catalog hive is not supported",
 		"backup snapshot s to r":                                  "statement BACKUP is not supported",
-		"load label l (x)":                                        "statement LOAD is not supported",
+		"load label l (x)":                                        "LOAD LABEL is not supported",
 		"show routine load":                                       "SHOW ROUTINE is not supported",
 		"admin check partition p":                                 "ADMIN CHECK is not supported",
 		"alter system set x":                                      "ALTER SYSTEM SET is not supported",

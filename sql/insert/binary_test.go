@@ -284,7 +284,7 @@ func TestPrepareErrors(t *testing.T) {
 		"insert into t values ('a":                                    "unterminated text",
 		"insert into t values (?);":                                   "",
 		"insert into t values (1;2)":                                  "mismatched input ';'",
-		"insert into t set a = ?":                                     "mismatched input 'set'",
+		"insert into t (a) set a = ?":                                 "mismatched input 'set'",
 		"insert into t values (?" + strings.Repeat(",?", 65534) + ")": "",
 		"insert into t values (?" + strings.Repeat(",?", 65535) + ")": "Prepared statement contains too many placeholders",
 	} {

@@ -157,6 +157,12 @@ func (d *Decoder) readRow(b *block.Block) error {
 	if n+1 != len(t.cols) {
 		return d.columnCount()
 	}
+	return d.endRow(b, bad)
+}
+
+// endRow completes a row with its defaults, or drops a bad one.
+func (d *Decoder) endRow(b *block.Block, bad bool) error {
+	t := d.target
 	if bad {
 		d.res.Filtered++
 		b.Truncate(b.Rows())

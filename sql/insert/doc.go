@@ -10,7 +10,8 @@
 //	Decoder.Text / Decoder.Binary              -> rows in the block, counts, or an error
 //
 // Prepare counts and checks the parameters of a statement; Params takes an
-// execute packet apart.
+// execute packet apart. Converter applies the same rules to the result of a query,
+// and SetAsValues rewrites INSERT ... SET.
 //
 // Invariants, each with the test that breaks without it:
 //   - a statement is atomic: after an error the block is as it was

@@ -36,7 +36,7 @@ func FuzzText(f *testing.F) {
 		"insert into t values (1,2,3,4,5,6.5,7.25,'2024-01-01','2024-01-01 1:2:3','x','{}')",
 		"insert into d.t () values (null,-1,x'01',0x1F,1e3,.5,2.,date'2024-01-01',now(),concat('a',1),default);",
 		"INSERT INTO t VALUES (),(1,'\\'", "insert into t partition(p) with label l (b,t) values (true,'1')--",
-		"insert into t values (-(1+2)*3/0%1,,)", "insert into t (a) select 1",
+		"insert into t values (-(1+2)*3/0%1,,)", "insert into t (a) select 1", "insert into t set a = f(1, ?), `b` = 'x';",
 	} {
 		f.Add([]byte(s), uint8(0))
 		f.Add([]byte(s), uint8(7))

@@ -23,6 +23,8 @@ type Header struct {
 	// TABLE.
 	Select    bool
 	Overwrite bool
+	// Set marks INSERT ... SET, whose SET starts at ValuesPos: see SetAsValues.
+	Set bool
 }
 
 // Headers remembers the last header of a session, as clients send the same
@@ -44,7 +46,7 @@ func (c *Headers) Parse(sql []byte) (*Header, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !h.Select {
+	if !h.Select && !h.Set {
 		c.text, c.last = append(c.text[:0], sql[:h.ValuesPos]...), &h
 	}
 	return &h, nil
@@ -154,6 +156,9 @@ func (p *headerParser) clause() (done bool, err error) {
 	switch {
 	case p.is(t, "VALUES"), p.is(t, "VALUE"):
 		p.h.ValuesPos = t.End
+		return true, nil
+	case p.is(t, "SET") && p.h.Columns == nil:
+		p.h.Set, p.h.ValuesPos = true, t.Pos
 		return true, nil
 	case p.is(t, "SELECT"):
 		return p.query(t)

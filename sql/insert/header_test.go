@@ -49,7 +49,7 @@ func TestParseHeaderErrors(t *testing.T) {
 		"":                                    "mismatched input '<EOF>' expecting INSERT(line 1, pos 0)",
 		"insert":                              "mismatched input '<EOF>' expecting {'INTO', 'OVERWRITE'}(line 1, pos 6)",
 		"insert into":                         "mismatched input '<EOF>' expecting identifier(line 1, pos 11)",
-		"insert into\nt\nset a=1":             "mismatched input 'set' expecting {'(', 'PARTITION', 'SELECT', 'VALUES', 'WITH'}(line 3, pos 0)",
+		"insert into\nt\nlet a=1":             "mismatched input 'let' expecting {'(', 'PARTITION', 'SELECT', 'VALUES', 'WITH'}(line 3, pos 0)",
 		"insert into t (a b) values":          "mismatched input 'b' expecting {')', ','}(line 1, pos 17)",
 		"insert into t (a,) values":           "mismatched input ')' expecting identifier(line 1, pos 17)",
 		"insert into t (`a":                   "unterminated text starting with '`a'(line 1, pos 15)",

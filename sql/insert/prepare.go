@@ -49,6 +49,12 @@ func Prepare(sql []byte, noBackslash bool) (*Prepared, error) {
 	if err != nil {
 		return nil, err
 	}
+	if h.Set {
+		if sql, err = SetAsValues(sql, &h, noBackslash); err != nil {
+			return nil, err
+		}
+		return Prepare(sql, noBackslash)
+	}
 	p := &Prepared{Header: &h, SQL: append([]byte(nil), sql...)}
 	if h.Select {
 		p.Params, err = CountParams(sql, noBackslash)

@@ -1,0 +1,137 @@
+package ddl
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// CreateTableLike is CREATE TABLE name LIKE source.
+type CreateTableLike struct {
+	Name, Source TableName
+	IfNotExists  bool
+}
+
+// CreateTableAs is CREATE TABLE name [(names)] [clauses] [AS] query.
+type CreateTableAs struct {
+	// Table has no columns: see Define.
+	Table *CreateTable
+	// Names replace those of the query's columns, unless nil.
+	Names []string
+	Query string
+}
+
+func (p *parser) createTableLike(t *CreateTable) Statement {
+	s := &CreateTableLike{Name: t.Name, IfNotExists: t.IfNotExists, Source: p.table()}
+	if p.accept("WITH", "ROLLUP") {
+		p.unsupported("ROLLUP")
+	}
+	return s
+}
+
+func (p *parser) createTableAs(t *CreateTable, names []string) Statement {
+	if len(t.Columns) > 0 {
+		p.fail(doriserr.New(doriserr.Unsupported, "column definitions are not supported in CREATE TABLE AS SELECT: list only the names, and CAST in the query"))
+	}
+	if !p.atQuery() && !p.isWord("VALUES") {
+		p.wrong(p.peek(), "a query")
+	}
+	return &CreateTableAs{Table: t, Names: names, Query: p.rest()}
+}
+
+// atQuery reports whether a query comes next, in parentheses or not.
+func (p *parser) atQuery() bool {
+	ahead := *p
+	for ahead.acceptSign('(') {
+	}
+	return ahead.isWord("SELECT", "WITH")
+}
+
+// atNames reports whether the next parenthesis opens a list of names without types.
+func (p *parser) atNames() bool {
+	ahead := *p
+	ahead.next()
+	ahead.next()
+	return ahead.isSign(',') || ahead.isSign(')')
+}
+
+// QueryColumn is a column of a query's result.
+type QueryColumn struct {
+	Name string
+	Type value.Type
+	// Computed is false for a table's column that passes unchanged.
+	Computed bool
+}
+
+// queryTableBuckets is Doris' number of buckets for CREATE TABLE AS SELECT.
+const queryTableBuckets = 10
+
+// Define returns the plain CREATE TABLE for a query with the given columns.
+func (c *CreateTableAs) Define(cols []QueryColumn) (*CreateTable, error) {
+	if c.Names != nil && len(c.Names) != len(cols) {
+		return nil, doriserr.New(doriserr.ColumnCount, "the table has %d column names and the query %d columns", len(c.Names), len(cols))
+	}
+	t := *c.Table
+	for i, col := range cols {
+		if c.Names != nil {
+			col.Name = c.Names[i]
+		} else if checkColumnName(col.Name) != nil { // the text of an expression
+			col.Name = "__" + strconv.Itoa(i)
+		}
+		typ := col.storedType(i == 0 || t.placesBy(col.Name))
+		t.Columns = append(t.Columns, nullableColumn(col.Name, typ))
+		if i == 0 {
+			t.defaultLayout(&meta.Column{Name: col.Name, Type: typ})
+		}
+	}
+	return &t, nil
+}
+
+// placesBy reports whether rows are sorted or distributed by a column.
+func (c *CreateTable) placesBy(column string) bool {
+	same := func(name string) bool { return strings.EqualFold(name, column) }
+	return slices.ContainsFunc(c.KeyColumns, same) || c.Distribution != nil && slices.ContainsFunc(c.Distribution.Columns, same)
+}
+
+// defaultLayout hashes by the first column. If its type rules that out, the table is
+// distributed at random and has no key.
+func (c *CreateTable) defaultLayout(first *meta.Column) {
+	d := &Distribution{Buckets: queryTableBuckets}
+	if keyTypeError(first) == nil {
+		d.Columns = []string{first.Name}
+	} else if c.Keys == 0 && !slices.ContainsFunc(c.Properties, func(p Property) bool { return strings.EqualFold(p.Key, noKeysProperty) }) {
+		c.Properties = append(slices.Clip(c.Properties), Property{Key: noKeysProperty, Value: "true"})
+	}
+	if c.Distribution == nil {
+		c.Distribution = d
+	}
+}
+
+// storedType is the type of the column in the new table. A key cannot be a STRING, and
+// the length of a computed text is only a guess.
+func (c *QueryColumn) storedType(key bool) value.Type {
+	t := c.Type
+	sized := t.Kind == value.Char || t.Kind == value.VarChar
+	if t.Kind == value.String && key || sized && (c.Computed || t.Length == 0) {
+		return value.Type{Kind: value.VarChar, Length: value.MaxVarCharLength}
+	}
+	return t
+}
+
+func nullableColumn(name string, t value.Type) ColumnDef {
+	c := ColumnDef{Name: name, Nullable: true}
+	c.TypeName, _, _ = strings.Cut(t.String(), "(")
+	switch t.Kind {
+	case value.Decimal:
+		c.TypeParams = []int{int(t.Precision), int(t.Scale)}
+	case value.DateTime:
+		c.TypeParams = []int{int(t.Scale)}
+	case value.Char, value.VarChar:
+		c.TypeParams = []int{int(t.Length)}
+	}
+	return c
+}

@@ -1,0 +1,77 @@
+package insert
+
+import (
+	"errors"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/value"
+)
+
+// CheckWidth refuses a query of n columns unless the target takes as many.
+func (g *Target) CheckWidth(n int) error {
+	if n == g.Width() {
+		return nil
+	}
+	return doriserr.New(doriserr.ColumnCount, "Column count doesn't match value count: the query has %d columns, the INSERT takes %d", n, g.Width())
+}
+
+// Converter turns the result of a query into rows of a table. Each value is treated
+// as its literal would be in VALUES. A Converter belongs to one goroutine.
+type Converter struct{ d Decoder }
+
+// NewConverter returns the converter for one statement.
+func NewConverter(t *Target) *Converter { return &Converter{Decoder{target: t}} }
+
+// Result counts the rows of all blocks so far.
+func (c *Converter) Result() Result { return c.d.res }
+
+// Append converts the rows of src and appends them to dst, which has the columns of
+// the target's table. After an error dst is as before and the statement has failed.
+func (c *Converter) Append(dst, src *block.Block) error {
+	if err := c.d.target.CheckWidth(src.NumCols()); err != nil {
+		return err
+	}
+	base := dst.Rows()
+	for row := range src.Rows() {
+		if err := c.row(dst, src, row); err != nil {
+			dst.Truncate(base)
+			if errors.Is(err, block.ErrFull) {
+				return doriserr.Wrap(doriserr.ExceededLimit, err, "the rows of the query are too large")
+			}
+			return err
+		}
+	}
+	c.d.res.Loaded += dst.Rows() - base
+	return nil
+}
+
+func (c *Converter) row(dst, src *block.Block, row int) error {
+	d, bad := &c.d, false
+	d.row++
+	for i, at := range d.target.cols {
+		d.at = at
+		if err := c.value(dst.Col(at), src.Col(i), row); err != nil {
+			if err = d.rejected(dst.Col(at), err, &bad); err != nil {
+				return err
+			}
+		}
+	}
+	return d.endRow(dst, bad)
+}
+
+func (c *Converter) value(dst, src *block.Column, row int) error {
+	d := &c.d
+	switch t := src.Type(); {
+	case src.IsNull(row):
+		return d.null(dst)
+	case t.IsVar():
+		return d.text(dst, src.Raw(row))
+	case t == dst.Type() && t.Kind <= value.Double:
+		// Decimals and dates are not copied: the engine's exceed the range of a column.
+		dst.AppendFrom(src, row)
+		return nil
+	}
+	d.scratch = value.AppendText(d.scratch[:0], src.Type(), src.Raw(row))
+	return d.text(dst, d.scratch)
+}

@@ -1,0 +1,22 @@
+package token
+
+// Expression reads one element of a list and returns its text. It stops before a
+// comma, a closing parenthesis or the upper-case word stop, unless they are nested,
+// and at the end of the statement. An incomplete element has no text.
+func (l *Lexer) Expression(stop string) []byte {
+	start := l.Peek().Pos
+	for end, depth := start, 0; ; end = l.Next().End {
+		t := l.Peek()
+		last := t.Kind == EOF || t.Kind == Unterminated || t.Is(l.Src, ';')
+		switch {
+		case depth == 0 && (last || t.Is(l.Src, ',') || t.Is(l.Src, ')') || t.IsWord(l.Src, stop)):
+			return l.Src[start:end]
+		case last:
+			return nil
+		case t.Is(l.Src, '('):
+			depth++
+		case t.Is(l.Src, ')'):
+			depth--
+		}
+	}
+}
