@@ -121,7 +121,7 @@ func newHTTP(c *conf.BE, log *slog.Logger) func(*Node) (http.Handler, error) {
 		}
 		loader := n.Loader()
 		h, err := behttp.New(behttp.Options{
-			Loader: loader, Compile: n.Expressions.Compile, Spool: spool, OpenParquet: n.Expressions.OpenParquet, Errors: store, Advertise: n.HTTPAddr(), MemoryBytes: c.BodyMem.Get(),
+			Loader: loader, Compile: n.Expressions.Compile, Spool: spool, OpenParquet: n.Expressions.OpenParquet, Errors: store, Advertise: n.HTTPAddr(), HTTPS: c.HTTPS.Get(), MemoryBytes: c.BodyMem.Get(),
 			Limits: func() behttp.Limits {
 				l := behttp.DefaultLimits()
 				l.StreamingLoadMaxMB, l.StreamingLoadJSONMaxMB = c.MaxMB.Get(), c.MaxJSONMB.Get()
@@ -137,6 +137,7 @@ func newHTTP(c *conf.BE, log *slog.Logger) func(*Node) (http.Handler, error) {
 		if err != nil {
 			return nil, err
 		}
+		n.streamLoads.Store(h)
 		return h, nil
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/be/catalog"
+	behttp "dorisgo/be/http"
 	bemetrics "dorisgo/be/metrics"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/sink"
@@ -81,6 +82,8 @@ type Node struct {
 	// term is that of the leader that registered this life.
 	term    uint64
 	records records
+	// streamLoads runs LOAD DATA; it is nil until the node serves HTTP.
+	streamLoads atomic.Pointer[behttp.Server]
 	// counted is to where the directories have counted the boot epoch on.
 	counted atomic.Uint64
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
@@ -341,6 +344,7 @@ func (n *Node) serve() error {
 		},
 	}
 	server.ObeySince(n.identity.MetaEpoch, n.term)
+	server.ServeInsert, server.ServeLoadData = newInserter(n.loads, server.Exec.Query).serve, n.loadData
 	server.Register(n.rpc)
 	n.catchUp.since = time.Now()
 	n.run("gRPC", func() error { return n.rpc.Serve(cfg.RPC) })

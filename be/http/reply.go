@@ -40,11 +40,13 @@ type outcome struct {
 	total, begin, plan, read, write, commit time.Duration
 
 	errorURL, firstError string
+	// err is what message was made of, nil for a success.
+	err error
 }
 
 // fail fills in an error. Nothing is loaded then.
 func (o *outcome) fail(err error) {
-	o.status, o.message, o.counts.Loaded = statusFail, message(err), 0
+	o.err, o.status, o.message, o.counts.Loaded = err, statusFail, message(err), 0
 	if l, ok := errors.AsType[*txn.LabelUsed](err); ok {
 		o.status = statusLabelExists
 		switch l.State {

@@ -96,6 +96,8 @@ type Options struct {
 	Errors *errlog.Store
 	// Advertise is the host:port that clients reach this server by.
 	Advertise string
+	// HTTPS says that they do so over TLS, which a relayed load cannot see.
+	HTTPS bool
 	// Limits is asked at the start of every request.
 	Limits func() Limits
 	// MemoryBytes is the memory of all bodies that wait to become complete, and

@@ -26,19 +26,28 @@ func (s *Server) streamLoad(w http.ResponseWriter, r *http.Request) {
 
 // serveLoad answers a load; parse reads what its request asks for.
 func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, parse func(*http.Request, Limits) (h *head, db, table string, err error)) {
-	start := time.Now()
-	s.m.requests.Inc()
 	l := &request{s: s, r: r, parse: parse, limits: s.o.Limits(), length: r.ContentLength, out: outcome{status: statusSuccess, message: "OK"}}
 	if len(r.TransferEncoding) > 0 {
 		l.length = -1
 	}
-	rand.Read(l.id[:])
 	status := http.StatusOK
+	l.counted(func() { status = l.run(w) })
+	if status == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
+	}
+	l.answer(w, status, l.out.json())
+}
+
+// counted calls run if there is room for another load, and records the outcome.
+func (l *request) counted(run func()) {
+	s, start := l.s, time.Now()
+	s.m.requests.Inc()
+	rand.Read(l.id[:])
 	if !s.enter() {
 		l.out.fail(doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later"))
 	} else {
 		s.m.current.Inc()
-		status = l.run(w)
+		run()
 		s.m.current.Dec()
 		s.leave()
 	}
@@ -49,10 +58,6 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, parse func(*h
 	s.m.rows.Add(float64(o.counts.Loaded))
 	s.m.results.WithLabelValues(o.status).Inc()
 	l.finished(start)
-	if status == http.StatusUnauthorized {
-		w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
-	}
-	l.answer(w, status, o.json())
 }
 
 // deadlineSlack is by how much the connection's deadline is later than a load's.
@@ -110,18 +115,24 @@ func (l *request) run(w http.ResponseWriter) int {
 	_ = rc.SetReadDeadline(deadline.Add(deadlineSlack))
 	// A load that has failed meanwhile waits no longer for a sender who pauses.
 	l.body.interrupt = func() { _ = rc.SetReadDeadline(time.Now().Add(l.limits.DrainIdle)) }
+	l.loadBy(ctx, deadline)
+	return http.StatusOK
+}
+
+// loadBy runs the load, whose ctx ends at deadline, and notes a failure in the outcome.
+func (l *request) loadBy(ctx context.Context, deadline time.Time) {
 	if err := l.load(ctx); err != nil {
 		switch {
 		case doriserr.Is(err, doriserr.Unknown):
 			// It may have happened: never Fail (docs/protocol.md, rule 5).
-			l.out.status, l.out.message, l.out.counts.Loaded = statusUnknown, message(err), 0
+			l.out.fail(err)
+			l.out.status = statusUnknown
 		case !time.Now().Before(deadline) && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)):
 			l.out.fail(doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s, see header timeout", l.head.timeout))
 		default:
 			l.out.fail(err)
 		}
 	}
-	return http.StatusOK
 }
 
 // checkHead checks everything that needs neither login nor table.
@@ -208,7 +219,7 @@ func (l *request) load(ctx context.Context) (err error) {
 	l.out.firstError = src.rows.FirstError()
 	if name := log.Name(); name != "" {
 		scheme := "http"
-		if l.r.TLS != nil {
+		if l.r.TLS != nil || l.s.o.HTTPS {
 			scheme = "https"
 		}
 		l.out.errorURL = fmt.Sprintf("%s://%s/api/_load_error_log?file=%s", scheme, clientsAddr(l.s.o.Advertise, l.r.Host), name)

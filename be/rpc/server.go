@@ -23,6 +23,9 @@ type Server struct {
 	bepb.UnimplementedBackendServer
 	Engine *storage.Engine
 	Exec   *exec.Executor
+	// ServeInsert and ServeLoadData run the loads that FEs stream.
+	ServeInsert   func(bepb.Backend_InsertServer) error
+	ServeLoadData func(bepb.Backend_LoadDataServer) error
 	// WALs counts the WAL files of each table.
 	WALs func() map[int64]int
 	// StreamLoadRecords lists the finished Stream Loads of a database.
@@ -169,6 +172,16 @@ func (s *Server) Status(context.Context, *bepb.StatusRequest) (*bepb.StatusReply
 		reply.Wals[table] = int64(n)
 	}
 	return reply, nil
+}
+
+// Insert implements bepb.BackendServer.
+func (s *Server) Insert(stream bepb.Backend_InsertServer) error {
+	return doriserr.ToStatus(s.ServeInsert(stream))
+}
+
+// LoadData implements bepb.BackendServer.
+func (s *Server) LoadData(stream bepb.Backend_LoadDataServer) error {
+	return doriserr.ToStatus(s.ServeLoadData(stream))
 }
 
 // recordsAtOnce is how many records go in one message.

@@ -93,6 +93,24 @@ func (b *Backends) Query(ctx context.Context, be *meta.Backend, r *bepb.QueryReq
 	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_QueryClient, error) { return c.Query(ctx, r) })
 }
 
+// Insert opens the stream of an INSERT ... SELECT and returns when the BE has taken it.
+func (b *Backends) Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error) {
+	c, err := b.client(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_InsertClient, error) { return c.Insert(ctx) })
+}
+
+// LoadData opens the stream of a LOAD DATA and returns when the BE has taken it.
+func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error) {
+	c, err := b.client(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_LoadDataClient, error) { return c.LoadData(ctx) })
+}
+
 // Status asks a BE for its WAL counts.
 func (b *Backends) Status(ctx context.Context, be *meta.Backend) (*bepb.StatusReply, error) {
 	c, err := b.client(be)

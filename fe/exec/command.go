@@ -43,6 +43,8 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 		return s.show(ctx, st, sql, w)
 	case *ddl.Describe:
 		return s.describe(st, w)
+	case *ddl.LoadData:
+		return s.loadData(ctx, id, st, w)
 	case *ddl.Begin:
 		return s.begin(ctx, id, st, w)
 	case *ddl.Commit:
@@ -69,6 +71,9 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	if st, ok := stmt.(*ddl.TruncateTable); ok {
 		return s.truncate(ctx, st, w)
 	}
+	if st, ok := stmt.(*ddl.CreateTableAs); ok {
+		return s.createTableAs(ctx, id, st, w)
+	}
 	if order := s.order(stmt); order != nil {
 		return s.runOrder(ctx, order, sql, w)
 	}
@@ -89,6 +94,8 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists}, nil
 	case *ddl.DropDatabase:
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, nil
+	case *ddl.CreateTableLike:
+		return s.createTableLike(st)
 	case *ddl.CreateTable:
 		return s.createTable(st)
 	case *ddl.DropTable:

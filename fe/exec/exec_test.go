@@ -33,6 +33,7 @@ type world struct {
 	loads    []*bepb.LoadItem
 	targets  []int64
 	load     func(n int, item *bepb.LoadItem) (*bepb.LoadReply, error)
+	insert   func(*bepb.InsertRequest) error
 	query    error
 	answer   func(be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	records  map[int64][]*bepb.StreamLoadRecord

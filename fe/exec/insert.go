@@ -35,11 +35,17 @@ type cachedTarget struct {
 	target *insert.Target
 }
 
-// insert runs INSERT INTO … VALUES of a text. It returns the rows loaded.
+// insert runs an INSERT of the text protocol. It returns the rows loaded.
 func (s *Session) insert(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (int64, error) {
 	h, err := s.headers.Parse(sql)
 	if err != nil {
 		return 0, err
+	}
+	if h.Set {
+		if sql, err = insert.SetAsValues(sql, h, s.vars.NoBackslashEscapes()); err != nil {
+			return 0, err
+		}
+		return s.insert(ctx, id, sql, w)
 	}
 	return s.load(ctx, h, &statement{id: id, text: sql}, w)
 }
@@ -74,12 +80,6 @@ func (s *Session) bound(ctx context.Context, st *statement, mode meta.CommitMode
 // load decodes a statement's rows and hands them over, again if the table
 // changed meanwhile.
 func (s *Session) load(ctx context.Context, h *insert.Header, st *statement, w *mysql.ResultWriter) (int64, error) {
-	switch {
-	case h.Overwrite:
-		return 0, doriserr.New(doriserr.Unsupported, "INSERT OVERWRITE is not supported")
-	case h.Select:
-		return 0, doriserr.New(doriserr.Unsupported, "INSERT INTO ... SELECT is not supported yet: load with INSERT INTO ... VALUES or Stream Load")
-	}
 	defer func() {
 		if st.end != nil {
 			st.end()
@@ -105,18 +105,23 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 	if err != nil {
 		return 0, err
 	}
-	if len(h.Partitions) > 0 && (len(h.Partitions) > 1 || h.Partitions[0] != c.table.Name) {
-		return 0, doriserr.New(doriserr.Analysis, "partition %s does not exist in table %s", h.Partitions[0], c.table.Name)
+	if h.Select {
+		return s.insertSelect(ctx, c, st, w)
 	}
 	rows := s.block(c.table)
 	res, expressions, err := s.decode(h, st, c, rows)
 	if err != nil {
 		return 0, err
 	}
+	return s.store(ctx, c, st, s.mode(c.table, h, expressions), rows, res, w)
+}
+
+// store adds a statement's rows to the open transaction, or hands them to a BE.
+func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, rows *block.Block, res insert.Result, w *mysql.ResultWriter) (int64, error) {
 	if err := s.checkFiltered(&res); err != nil {
 		return 0, err
 	}
-	mode := s.mode(c.table, h, expressions)
+	h := c.header
 	if s.gathers() {
 		return int64(res.Loaded), s.addToTransaction(c, h.Label, mode, rows, &res, w)
 	}
@@ -143,6 +148,9 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 // while the table does not. Without a leader loads go on: what they name is checked
 // again by those who take them.
 func (s *Session) plan(ctx context.Context, h *insert.Header) (*cachedTarget, error) {
+	if h.Overwrite {
+		return nil, doriserr.New(doriserr.Unsupported, "INSERT OVERWRITE is not supported: use TRUNCATE TABLE and INSERT INTO")
+	}
 	if err := s.srv.Node.TryCatchUp(ctx); err != nil {
 		return nil, err
 	}
@@ -161,6 +169,9 @@ func (s *Session) plan(ctx context.Context, h *insert.Header) (*cachedTarget, er
 	db, t, err := s.srv.table(dbName, h.Table)
 	if err != nil {
 		return nil, err
+	}
+	if len(h.Partitions) > 0 && (len(h.Partitions) > 1 || h.Partitions[0] != t.Name) {
+		return nil, doriserr.New(doriserr.Analysis, "partition %s does not exist in table %s", h.Partitions[0], t.Name)
 	}
 	now, loc, strict := time.Now(), s.vars.Location(), s.vars.InsertStrict()
 	if c.header == h && c.table == t {
@@ -344,7 +355,7 @@ func (s *Server) Redirect(ctx context.Context, t *meta.Table, group bool) (*meta
 // insertError words the failure of a load. label is that of a transaction of its own.
 func (s *Session) insertError(err error, c *cachedTarget, st *statement, label string) error {
 	if kind := doriserr.KindOf(err); label != "" && (kind == doriserr.Unknown || kind == doriserr.Timeout) {
-		err = doriserr.New(kind, "%s. This says what became of it: SHOW TRANSACTION FROM %s WHERE label = '%s'", err, c.db, label)
+		err = withLookup(err, c.db, label)
 	}
 	if st.prepared == nil {
 		return err
@@ -355,6 +366,11 @@ func (s *Session) insertError(err error, c *cachedTarget, st *statement, label s
 			c.db, c.table.Name, queryID(st.id), err)
 	}
 	return err
+}
+
+// withLookup adds to an error how to find the outcome of its load.
+func withLookup(err error, db, label string) error {
+	return doriserr.New(doriserr.KindOf(err), "%s. This says what became of it: SHOW TRANSACTION FROM %s WHERE label = '%s'", err, db, label)
 }
 
 // awaitApplied waits until this FE sees what the BE reported.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
@@ -19,12 +18,12 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 		if err != nil {
 			return nil, err
 		}
-		if p.Header.Select || p.Header.Overwrite {
-			return nil, doriserr.New(doriserr.Unsupported, "INSERT INTO ... SELECT is not supported yet: load with INSERT INTO ... VALUES or Stream Load")
-		}
 		c, err := s.plan(ctx, p.Header)
 		if err != nil {
 			return nil, err
+		}
+		if p.Header.Select {
+			return &preparedText{session: s, sql: p.SQL, params: p.Params}, nil
 		}
 		if err := p.Check(c.target); err != nil {
 			return nil, err

@@ -40,13 +40,19 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 		err = s.querySchema(ctx, tr, out)
 		return out.rows, err
 	}
+	err = s.withReading(ctx, id, tr, func(r *reading) error { return s.srv.read(ctx, r, out) })
+	return out.rows, err
+}
+
+// withReading prepares a query for backends; it is valid until use returns.
+func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*reading) error) (err error) {
 	r := &reading{Query: plan.Query{ID: queryID(id), Statement: tr}, sizes: func() func(int64) int64 { return s.tableBytes(ctx, tr) }}
 	size := 0
 	defer func() { s.info.Budget.Give(size) }()
-	if r.Blocks, err = s.schemaBlocks(ctx, tr, &size); err == nil {
-		err = s.srv.read(ctx, r, out)
+	if r.Blocks, err = s.schemaBlocks(ctx, tr, &size); err != nil {
+		return err
 	}
-	return out.rows, err
+	return use(r)
 }
 
 // longQuery is from how many bytes on queries wait for each other's translation, which
@@ -200,6 +206,11 @@ func (s *Server) runQuery(ctx context.Context, id [16]byte, tr *translate.Transl
 // Until out was given something, a failure that another replica may not have is
 // answered by another plan.
 func (s *Server) read(ctx context.Context, r *reading, out rowSink) error {
+	return s.tryPlans(ctx, r, func(p *plan.Plan) (progress, error) { return s.runPlan(ctx, p, r.Statement, out) })
+}
+
+// tryPlans calls run with one plan after another, as long as its failures allow it.
+func (s *Server) tryPlans(ctx context.Context, r *reading, run func(*plan.Plan) (progress, error)) error {
 	var f failover
 	tr := r.Statement
 	r.Avoid = &f.avoid
@@ -208,7 +219,7 @@ func (s *Server) read(ctx context.Context, r *reading, out rowSink) error {
 		if err != nil {
 			return f.noPlan(err)
 		}
-		at, err := s.runPlan(ctx, p, tr, out)
+		at, err := run(p)
 		if err == nil {
 			return nil
 		}

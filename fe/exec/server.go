@@ -43,6 +43,8 @@ type Changer interface {
 type Backends interface {
 	Reach(ctx context.Context, be *meta.Backend) error
 	Load(ctx context.Context, be *meta.Backend, item *bepb.LoadItem) (*bepb.LoadReply, error)
+	Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error)
+	LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error)
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	Status(ctx context.Context, be *meta.Backend) (*bepb.StatusReply, error)
 	StreamLoads(ctx context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error)

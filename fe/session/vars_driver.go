@@ -110,7 +110,7 @@ var driverVars = []*Variable{
 	readOnly(text("gtid_mode", "OFF")),
 	readOnly(onOff("read_only", false)),
 	readOnly(onOff("super_read_only", false)),
-	readOnly(onOff("local_infile", false)),
+	readOnly(onOff("local_infile", true)),
 	readOnly(text("secure_file_priv", "NULL")),
 	readOnly(integer("innodb_read_only", 0)),
 	readOnly(text("event_scheduler", "OFF")),

@@ -230,6 +230,415 @@ func (x *LoadReply) GetIndex() uint64 {
 	return 0
 }
 
+type InsertRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           *InsertJob             `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Commit        bool                   `protobuf:"varint,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InsertRequest) Reset() {
+	*x = InsertRequest{}
+	mi := &file_bepb_be_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InsertRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InsertRequest) ProtoMessage() {}
+
+func (x *InsertRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InsertRequest.ProtoReflect.Descriptor instead.
+func (*InsertRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *InsertRequest) GetJob() *InsertJob {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *InsertRequest) GetCommit() bool {
+	if x != nil {
+		return x.Commit
+	}
+	return false
+}
+
+type InsertJob struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Query *QueryRequest          `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
+	// The table, label and timeouts; it has no rows.
+	Load *LoadItem `protobuf:"bytes,2,opt,name=load,proto3" json:"load,omitempty"`
+	// The columns that the query fills; empty for all.
+	Columns []string `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
+	// The statement's time in Unix microseconds, for defaults.
+	NowUs int64 `protobuf:"varint,4,opt,name=now_us,json=nowUs,proto3" json:"now_us,omitempty"`
+	// The session's time_zone and enable_insert_strict.
+	Zone          string `protobuf:"bytes,5,opt,name=zone,proto3" json:"zone,omitempty"`
+	Strict        bool   `protobuf:"varint,6,opt,name=strict,proto3" json:"strict,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InsertJob) Reset() {
+	*x = InsertJob{}
+	mi := &file_bepb_be_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InsertJob) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InsertJob) ProtoMessage() {}
+
+func (x *InsertJob) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InsertJob.ProtoReflect.Descriptor instead.
+func (*InsertJob) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *InsertJob) GetQuery() *QueryRequest {
+	if x != nil {
+		return x.Query
+	}
+	return nil
+}
+
+func (x *InsertJob) GetLoad() *LoadItem {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+func (x *InsertJob) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *InsertJob) GetNowUs() int64 {
+	if x != nil {
+		return x.NowUs
+	}
+	return 0
+}
+
+func (x *InsertJob) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *InsertJob) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
+type InsertReply struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Loaded     int64                  `protobuf:"varint,1,opt,name=loaded,proto3" json:"loaded,omitempty"`
+	Filtered   int64                  `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
+	FirstError []byte                 `protobuf:"bytes,3,opt,name=first_error,json=firstError,proto3" json:"first_error,omitempty"`
+	// Only in the reply to the commit order.
+	Outcome       *LoadReply `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InsertReply) Reset() {
+	*x = InsertReply{}
+	mi := &file_bepb_be_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InsertReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InsertReply) ProtoMessage() {}
+
+func (x *InsertReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InsertReply.ProtoReflect.Descriptor instead.
+func (*InsertReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *InsertReply) GetLoaded() int64 {
+	if x != nil {
+		return x.Loaded
+	}
+	return 0
+}
+
+func (x *InsertReply) GetFiltered() int64 {
+	if x != nil {
+		return x.Filtered
+	}
+	return 0
+}
+
+func (x *InsertReply) GetFirstError() []byte {
+	if x != nil {
+		return x.FirstError
+	}
+	return nil
+}
+
+func (x *InsertReply) GetOutcome() *LoadReply {
+	if x != nil {
+		return x.Outcome
+	}
+	return nil
+}
+
+type LoadDataRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Head  *LoadDataHead          `protobuf:"bytes,1,opt,name=head,proto3" json:"head,omitempty"`
+	Data  []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	// end marks a complete body. Without it nothing is committed.
+	End           bool `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadDataRequest) Reset() {
+	*x = LoadDataRequest{}
+	mi := &file_bepb_be_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadDataRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadDataRequest) ProtoMessage() {}
+
+func (x *LoadDataRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadDataRequest.ProtoReflect.Descriptor instead.
+func (*LoadDataRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LoadDataRequest) GetHead() *LoadDataHead {
+	if x != nil {
+		return x.Head
+	}
+	return nil
+}
+
+func (x *LoadDataRequest) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *LoadDataRequest) GetEnd() bool {
+	if x != nil {
+		return x.End
+	}
+	return false
+}
+
+type LoadDataHead struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Db    string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	Table string                 `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
+	// The user, whose privilege the FE has checked, and the client's host:port.
+	User   string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	Client string `protobuf:"bytes,4,opt,name=client,proto3" json:"client,omitempty"`
+	// Headers of a Stream Load.
+	Headers       map[string][]byte `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadDataHead) Reset() {
+	*x = LoadDataHead{}
+	mi := &file_bepb_be_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadDataHead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadDataHead) ProtoMessage() {}
+
+func (x *LoadDataHead) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadDataHead.ProtoReflect.Descriptor instead.
+func (*LoadDataHead) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *LoadDataHead) GetDb() string {
+	if x != nil {
+		return x.Db
+	}
+	return ""
+}
+
+func (x *LoadDataHead) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *LoadDataHead) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *LoadDataHead) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *LoadDataHead) GetHeaders() map[string][]byte {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
+type LoadDataReply struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Loaded   int64                  `protobuf:"varint,1,opt,name=loaded,proto3" json:"loaded,omitempty"`
+	Filtered int64                  `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
+	// What the client should know about filtered rows or a late publish.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadDataReply) Reset() {
+	*x = LoadDataReply{}
+	mi := &file_bepb_be_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadDataReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadDataReply) ProtoMessage() {}
+
+func (x *LoadDataReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadDataReply.ProtoReflect.Descriptor instead.
+func (*LoadDataReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *LoadDataReply) GetLoaded() int64 {
+	if x != nil {
+		return x.Loaded
+	}
+	return 0
+}
+
+func (x *LoadDataReply) GetFiltered() int64 {
+	if x != nil {
+		return x.Filtered
+	}
+	return 0
+}
+
+func (x *LoadDataReply) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type ColumnDesc struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	UniqueId  int32                  `protobuf:"varint,1,opt,name=unique_id,json=uniqueId,proto3" json:"unique_id,omitempty"`
@@ -248,7 +657,7 @@ type ColumnDesc struct {
 
 func (x *ColumnDesc) Reset() {
 	*x = ColumnDesc{}
-	mi := &file_bepb_be_proto_msgTypes[2]
+	mi := &file_bepb_be_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -260,7 +669,7 @@ func (x *ColumnDesc) String() string {
 func (*ColumnDesc) ProtoMessage() {}
 
 func (x *ColumnDesc) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[2]
+	mi := &file_bepb_be_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -273,7 +682,7 @@ func (x *ColumnDesc) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDesc.ProtoReflect.Descriptor instead.
 func (*ColumnDesc) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{2}
+	return file_bepb_be_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ColumnDesc) GetUniqueId() int32 {
@@ -354,7 +763,7 @@ type Rowset struct {
 
 func (x *Rowset) Reset() {
 	*x = Rowset{}
-	mi := &file_bepb_be_proto_msgTypes[3]
+	mi := &file_bepb_be_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -366,7 +775,7 @@ func (x *Rowset) String() string {
 func (*Rowset) ProtoMessage() {}
 
 func (x *Rowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[3]
+	mi := &file_bepb_be_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -379,7 +788,7 @@ func (x *Rowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rowset.ProtoReflect.Descriptor instead.
 func (*Rowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{3}
+	return file_bepb_be_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Rowset) GetId() []byte {
@@ -444,7 +853,7 @@ type WriteRowsetsRequest struct {
 
 func (x *WriteRowsetsRequest) Reset() {
 	*x = WriteRowsetsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[4]
+	mi := &file_bepb_be_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +865,7 @@ func (x *WriteRowsetsRequest) String() string {
 func (*WriteRowsetsRequest) ProtoMessage() {}
 
 func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[4]
+	mi := &file_bepb_be_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +878,7 @@ func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsRequest.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{4}
+	return file_bepb_be_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WriteRowsetsRequest) GetTxnId() int64 {
@@ -536,7 +945,7 @@ type WriteRowsetsReply struct {
 
 func (x *WriteRowsetsReply) Reset() {
 	*x = WriteRowsetsReply{}
-	mi := &file_bepb_be_proto_msgTypes[5]
+	mi := &file_bepb_be_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -548,7 +957,7 @@ func (x *WriteRowsetsReply) String() string {
 func (*WriteRowsetsReply) ProtoMessage() {}
 
 func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[5]
+	mi := &file_bepb_be_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -561,7 +970,7 @@ func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsReply.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{5}
+	return file_bepb_be_proto_rawDescGZIP(), []int{11}
 }
 
 // TabletReplica is a BE's replica of a tablet.
@@ -580,7 +989,7 @@ type TabletReplica struct {
 
 func (x *TabletReplica) Reset() {
 	*x = TabletReplica{}
-	mi := &file_bepb_be_proto_msgTypes[6]
+	mi := &file_bepb_be_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -592,7 +1001,7 @@ func (x *TabletReplica) String() string {
 func (*TabletReplica) ProtoMessage() {}
 
 func (x *TabletReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[6]
+	mi := &file_bepb_be_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -605,7 +1014,7 @@ func (x *TabletReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletReplica.ProtoReflect.Descriptor instead.
 func (*TabletReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{6}
+	return file_bepb_be_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TabletReplica) GetTabletId() int64 {
@@ -651,7 +1060,7 @@ type PublishTablet struct {
 
 func (x *PublishTablet) Reset() {
 	*x = PublishTablet{}
-	mi := &file_bepb_be_proto_msgTypes[7]
+	mi := &file_bepb_be_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +1072,7 @@ func (x *PublishTablet) String() string {
 func (*PublishTablet) ProtoMessage() {}
 
 func (x *PublishTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[7]
+	mi := &file_bepb_be_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +1085,7 @@ func (x *PublishTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishTablet.ProtoReflect.Descriptor instead.
 func (*PublishTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{7}
+	return file_bepb_be_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PublishTablet) GetTabletId() int64 {
@@ -728,7 +1137,7 @@ type PartitionsRequest struct {
 
 func (x *PartitionsRequest) Reset() {
 	*x = PartitionsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[8]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -740,7 +1149,7 @@ func (x *PartitionsRequest) String() string {
 func (*PartitionsRequest) ProtoMessage() {}
 
 func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[8]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -753,7 +1162,7 @@ func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsRequest.ProtoReflect.Descriptor instead.
 func (*PartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{8}
+	return file_bepb_be_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PartitionsRequest) GetMetaEpoch() uint64 {
@@ -796,7 +1205,7 @@ type PartitionTxns struct {
 
 func (x *PartitionTxns) Reset() {
 	*x = PartitionTxns{}
-	mi := &file_bepb_be_proto_msgTypes[9]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +1217,7 @@ func (x *PartitionTxns) String() string {
 func (*PartitionTxns) ProtoMessage() {}
 
 func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[9]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +1230,7 @@ func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTxns.ProtoReflect.Descriptor instead.
 func (*PartitionTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{9}
+	return file_bepb_be_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PartitionTxns) GetPartitionId() int64 {
@@ -858,7 +1267,7 @@ type PartitionsReply struct {
 
 func (x *PartitionsReply) Reset() {
 	*x = PartitionsReply{}
-	mi := &file_bepb_be_proto_msgTypes[10]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +1279,7 @@ func (x *PartitionsReply) String() string {
 func (*PartitionsReply) ProtoMessage() {}
 
 func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[10]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +1292,7 @@ func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReply.ProtoReflect.Descriptor instead.
 func (*PartitionsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{10}
+	return file_bepb_be_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PartitionsReply) GetReplicas() []*HeldReplica {
@@ -920,7 +1329,7 @@ type PublishedTxns struct {
 
 func (x *PublishedTxns) Reset() {
 	*x = PublishedTxns{}
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +1341,7 @@ func (x *PublishedTxns) String() string {
 func (*PublishedTxns) ProtoMessage() {}
 
 func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +1354,7 @@ func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedTxns.ProtoReflect.Descriptor instead.
 func (*PublishedTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{11}
+	return file_bepb_be_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PublishedTxns) GetTxns() *PartitionTxns {
@@ -984,7 +1393,7 @@ type WrittenRowsets struct {
 
 func (x *WrittenRowsets) Reset() {
 	*x = WrittenRowsets{}
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1405,7 @@ func (x *WrittenRowsets) String() string {
 func (*WrittenRowsets) ProtoMessage() {}
 
 func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1418,7 @@ func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WrittenRowsets.ProtoReflect.Descriptor instead.
 func (*WrittenRowsets) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{12}
+	return file_bepb_be_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WrittenRowsets) GetPartitionId() int64 {
@@ -1060,7 +1469,7 @@ type HeldReplica struct {
 
 func (x *HeldReplica) Reset() {
 	*x = HeldReplica{}
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1072,7 +1481,7 @@ func (x *HeldReplica) String() string {
 func (*HeldReplica) ProtoMessage() {}
 
 func (x *HeldReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1085,7 +1494,7 @@ func (x *HeldReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldReplica.ProtoReflect.Descriptor instead.
 func (*HeldReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{13}
+	return file_bepb_be_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HeldReplica) GetTabletId() int64 {
@@ -1130,7 +1539,7 @@ type PartitionBase struct {
 
 func (x *PartitionBase) Reset() {
 	*x = PartitionBase{}
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1551,7 @@ func (x *PartitionBase) String() string {
 func (*PartitionBase) ProtoMessage() {}
 
 func (x *PartitionBase) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1564,7 @@ func (x *PartitionBase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionBase.ProtoReflect.Descriptor instead.
 func (*PartitionBase) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{14}
+	return file_bepb_be_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PartitionBase) GetPartitionId() int64 {
@@ -1193,7 +1602,7 @@ type TabletHole struct {
 
 func (x *TabletHole) Reset() {
 	*x = TabletHole{}
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1614,7 @@ func (x *TabletHole) String() string {
 func (*TabletHole) ProtoMessage() {}
 
 func (x *TabletHole) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1627,7 @@ func (x *TabletHole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletHole.ProtoReflect.Descriptor instead.
 func (*TabletHole) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{15}
+	return file_bepb_be_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TabletHole) GetPartitionId() int64 {
@@ -1263,7 +1672,7 @@ type PublishVersion struct {
 
 func (x *PublishVersion) Reset() {
 	*x = PublishVersion{}
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1684,7 @@ func (x *PublishVersion) String() string {
 func (*PublishVersion) ProtoMessage() {}
 
 func (x *PublishVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1697,7 @@ func (x *PublishVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishVersion.ProtoReflect.Descriptor instead.
 func (*PublishVersion) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{16}
+	return file_bepb_be_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PublishVersion) GetTxnId() int64 {
@@ -1341,7 +1750,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1762,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1775,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{17}
+	return file_bepb_be_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PublishRequest) GetMetaEpoch() uint64 {
@@ -1418,7 +1827,7 @@ type PublishReply struct {
 
 func (x *PublishReply) Reset() {
 	*x = PublishReply{}
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1839,7 @@ func (x *PublishReply) String() string {
 func (*PublishReply) ProtoMessage() {}
 
 func (x *PublishReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1852,7 @@ func (x *PublishReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishReply.ProtoReflect.Descriptor instead.
 func (*PublishReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{18}
+	return file_bepb_be_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PublishReply) GetDoneTxnIds() []int64 {
@@ -1486,7 +1895,7 @@ type CloneTabletRequest struct {
 
 func (x *CloneTabletRequest) Reset() {
 	*x = CloneTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1907,7 @@ func (x *CloneTabletRequest) String() string {
 func (*CloneTabletRequest) ProtoMessage() {}
 
 func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1920,7 @@ func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletRequest.ProtoReflect.Descriptor instead.
 func (*CloneTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{19}
+	return file_bepb_be_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CloneTabletRequest) GetMetaEpoch() uint64 {
@@ -1576,7 +1985,7 @@ type CloneTabletReply struct {
 
 func (x *CloneTabletReply) Reset() {
 	*x = CloneTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1997,7 @@ func (x *CloneTabletReply) String() string {
 func (*CloneTabletReply) ProtoMessage() {}
 
 func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +2010,7 @@ func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletReply.ProtoReflect.Descriptor instead.
 func (*CloneTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{20}
+	return file_bepb_be_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CloneTabletReply) GetThrough() int64 {
@@ -1640,7 +2049,7 @@ type FetchTabletRequest struct {
 
 func (x *FetchTabletRequest) Reset() {
 	*x = FetchTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +2061,7 @@ func (x *FetchTabletRequest) String() string {
 func (*FetchTabletRequest) ProtoMessage() {}
 
 func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +2074,7 @@ func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletRequest.ProtoReflect.Descriptor instead.
 func (*FetchTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{21}
+	return file_bepb_be_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FetchTabletRequest) GetPartitionId() int64 {
@@ -1709,7 +2118,7 @@ type FetchTabletChunk struct {
 
 func (x *FetchTabletChunk) Reset() {
 	*x = FetchTabletChunk{}
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +2130,7 @@ func (x *FetchTabletChunk) String() string {
 func (*FetchTabletChunk) ProtoMessage() {}
 
 func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +2143,7 @@ func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletChunk.ProtoReflect.Descriptor instead.
 func (*FetchTabletChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{22}
+	return file_bepb_be_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FetchTabletChunk) GetPlan() *FetchTabletPlan {
@@ -1762,7 +2171,7 @@ type FetchTabletPlan struct {
 
 func (x *FetchTabletPlan) Reset() {
 	*x = FetchTabletPlan{}
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +2183,7 @@ func (x *FetchTabletPlan) String() string {
 func (*FetchTabletPlan) ProtoMessage() {}
 
 func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +2196,7 @@ func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletPlan.ProtoReflect.Descriptor instead.
 func (*FetchTabletPlan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{23}
+	return file_bepb_be_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FetchTabletPlan) GetKeep() int64 {
@@ -1824,7 +2233,7 @@ type FetchRowset struct {
 
 func (x *FetchRowset) Reset() {
 	*x = FetchRowset{}
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +2245,7 @@ func (x *FetchRowset) String() string {
 func (*FetchRowset) ProtoMessage() {}
 
 func (x *FetchRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +2258,7 @@ func (x *FetchRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRowset.ProtoReflect.Descriptor instead.
 func (*FetchRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{24}
+	return file_bepb_be_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *FetchRowset) GetRecord() []byte {
@@ -1885,7 +2294,7 @@ type CheckTabletRequest struct {
 
 func (x *CheckTabletRequest) Reset() {
 	*x = CheckTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2306,7 @@ func (x *CheckTabletRequest) String() string {
 func (*CheckTabletRequest) ProtoMessage() {}
 
 func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2319,7 @@ func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletRequest.ProtoReflect.Descriptor instead.
 func (*CheckTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{25}
+	return file_bepb_be_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CheckTabletRequest) GetPartitionId() int64 {
@@ -1952,7 +2361,7 @@ type CheckTabletReply struct {
 
 func (x *CheckTabletReply) Reset() {
 	*x = CheckTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1964,7 +2373,7 @@ func (x *CheckTabletReply) String() string {
 func (*CheckTabletReply) ProtoMessage() {}
 
 func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1977,7 +2386,7 @@ func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletReply.ProtoReflect.Descriptor instead.
 func (*CheckTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{26}
+	return file_bepb_be_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CheckTabletReply) GetSum() uint64 {
@@ -2008,7 +2417,7 @@ type DistrustReplicaRequest struct {
 
 func (x *DistrustReplicaRequest) Reset() {
 	*x = DistrustReplicaRequest{}
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2429,7 @@ func (x *DistrustReplicaRequest) String() string {
 func (*DistrustReplicaRequest) ProtoMessage() {}
 
 func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2442,7 @@ func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaRequest.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{27}
+	return file_bepb_be_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DistrustReplicaRequest) GetMetaEpoch() uint64 {
@@ -2086,7 +2495,7 @@ type DistrustReplicaReply struct {
 
 func (x *DistrustReplicaReply) Reset() {
 	*x = DistrustReplicaReply{}
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2507,7 @@ func (x *DistrustReplicaReply) String() string {
 func (*DistrustReplicaReply) ProtoMessage() {}
 
 func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2520,7 @@ func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaReply.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{28}
+	return file_bepb_be_proto_rawDescGZIP(), []int{34}
 }
 
 type ScanTablet struct {
@@ -2129,7 +2538,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2141,7 +2550,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2154,7 +2563,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{29}
+	return file_bepb_be_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -2211,7 +2620,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2632,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2645,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{30}
+	return file_bepb_be_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *QueryTable) GetName() string {
@@ -2291,7 +2700,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2712,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2725,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -2349,7 +2758,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2770,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2783,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{32}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -2423,7 +2832,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2435,7 +2844,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2448,7 +2857,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{33}
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -2473,7 +2882,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2894,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2907,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{34}
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
 }
 
 type StatusReply struct {
@@ -2511,7 +2920,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2932,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2945,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{35}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -2556,7 +2965,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2977,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2990,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{36}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -2600,7 +3009,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2612,7 +3021,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2625,7 +3034,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -2662,7 +3071,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +3083,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +3096,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -2835,7 +3244,40 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\x05R\x05state\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\bR\x05group\x12\x14\n" +
-	"\x05index\x18\x05 \x01(\x04R\x05index\"\x87\x02\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\"R\n" +
+	"\rInsertRequest\x12)\n" +
+	"\x03job\x18\x01 \x01(\v2\x17.dorisgo.bepb.InsertJobR\x03job\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\bR\x06commit\"\xc6\x01\n" +
+	"\tInsertJob\x120\n" +
+	"\x05query\x18\x01 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\x12*\n" +
+	"\x04load\x18\x02 \x01(\v2\x16.dorisgo.bepb.LoadItemR\x04load\x12\x18\n" +
+	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x15\n" +
+	"\x06now_us\x18\x04 \x01(\x03R\x05nowUs\x12\x12\n" +
+	"\x04zone\x18\x05 \x01(\tR\x04zone\x12\x16\n" +
+	"\x06strict\x18\x06 \x01(\bR\x06strict\"\x95\x01\n" +
+	"\vInsertReply\x12\x16\n" +
+	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
+	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1f\n" +
+	"\vfirst_error\x18\x03 \x01(\fR\n" +
+	"firstError\x121\n" +
+	"\aoutcome\x18\x04 \x01(\v2\x17.dorisgo.bepb.LoadReplyR\aoutcome\"g\n" +
+	"\x0fLoadDataRequest\x12.\n" +
+	"\x04head\x18\x01 \x01(\v2\x1a.dorisgo.bepb.LoadDataHeadR\x04head\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
+	"\x03end\x18\x03 \x01(\bR\x03end\"\xdf\x01\n" +
+	"\fLoadDataHead\x12\x0e\n" +
+	"\x02db\x18\x01 \x01(\tR\x02db\x12\x14\n" +
+	"\x05table\x18\x02 \x01(\tR\x05table\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x16\n" +
+	"\x06client\x18\x04 \x01(\tR\x06client\x12A\n" +
+	"\aheaders\x18\x05 \x03(\v2'.dorisgo.bepb.LoadDataHead.HeadersEntryR\aheaders\x1a:\n" +
+	"\fHeadersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"_\n" +
+	"\rLoadDataReply\x12\x16\n" +
+	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
+	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x87\x02\n" +
 	"\n" +
 	"ColumnDesc\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
@@ -3059,7 +3501,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04user\x18\x0f \x01(\tR\x04user\x12\x18\n" +
 	"\acomment\x18\x10 \x01(\tR\acomment\x12\x1f\n" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
-	"firstError2\xd5\x05\n" +
+	"firstError2\xe7\x06\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -3070,7 +3512,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12L\n" +
 	"\n" +
 	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12Q\n" +
-	"\vStreamLoads\x12 .dorisgo.bepb.StreamLoadsRequest\x1a\x1e.dorisgo.bepb.StreamLoadsReply0\x01B\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	"\vStreamLoads\x12 .dorisgo.bepb.StreamLoadsRequest\x1a\x1e.dorisgo.bepb.StreamLoadsReply0\x01\x12D\n" +
+	"\x06Insert\x12\x1b.dorisgo.bepb.InsertRequest\x1a\x19.dorisgo.bepb.InsertReply(\x010\x01\x12J\n" +
+	"\bLoadData\x12\x1d.dorisgo.bepb.LoadDataRequest\x1a\x1b.dorisgo.bepb.LoadDataReply(\x010\x01B\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_be_proto_rawDescOnce sync.Once
@@ -3084,103 +3528,120 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*LoadReply)(nil),              // 1: dorisgo.bepb.LoadReply
-	(*ColumnDesc)(nil),             // 2: dorisgo.bepb.ColumnDesc
-	(*Rowset)(nil),                 // 3: dorisgo.bepb.Rowset
-	(*WriteRowsetsRequest)(nil),    // 4: dorisgo.bepb.WriteRowsetsRequest
-	(*WriteRowsetsReply)(nil),      // 5: dorisgo.bepb.WriteRowsetsReply
-	(*TabletReplica)(nil),          // 6: dorisgo.bepb.TabletReplica
-	(*PublishTablet)(nil),          // 7: dorisgo.bepb.PublishTablet
-	(*PartitionsRequest)(nil),      // 8: dorisgo.bepb.PartitionsRequest
-	(*PartitionTxns)(nil),          // 9: dorisgo.bepb.PartitionTxns
-	(*PartitionsReply)(nil),        // 10: dorisgo.bepb.PartitionsReply
-	(*PublishedTxns)(nil),          // 11: dorisgo.bepb.PublishedTxns
-	(*WrittenRowsets)(nil),         // 12: dorisgo.bepb.WrittenRowsets
-	(*HeldReplica)(nil),            // 13: dorisgo.bepb.HeldReplica
-	(*PartitionBase)(nil),          // 14: dorisgo.bepb.PartitionBase
-	(*TabletHole)(nil),             // 15: dorisgo.bepb.TabletHole
-	(*PublishVersion)(nil),         // 16: dorisgo.bepb.PublishVersion
-	(*PublishRequest)(nil),         // 17: dorisgo.bepb.PublishRequest
-	(*PublishReply)(nil),           // 18: dorisgo.bepb.PublishReply
-	(*CloneTabletRequest)(nil),     // 19: dorisgo.bepb.CloneTabletRequest
-	(*CloneTabletReply)(nil),       // 20: dorisgo.bepb.CloneTabletReply
-	(*FetchTabletRequest)(nil),     // 21: dorisgo.bepb.FetchTabletRequest
-	(*FetchTabletChunk)(nil),       // 22: dorisgo.bepb.FetchTabletChunk
-	(*FetchTabletPlan)(nil),        // 23: dorisgo.bepb.FetchTabletPlan
-	(*FetchRowset)(nil),            // 24: dorisgo.bepb.FetchRowset
-	(*CheckTabletRequest)(nil),     // 25: dorisgo.bepb.CheckTabletRequest
-	(*CheckTabletReply)(nil),       // 26: dorisgo.bepb.CheckTabletReply
-	(*DistrustReplicaRequest)(nil), // 27: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 28: dorisgo.bepb.DistrustReplicaReply
-	(*ScanTablet)(nil),             // 29: dorisgo.bepb.ScanTablet
-	(*QueryTable)(nil),             // 30: dorisgo.bepb.QueryTable
-	(*QueryPart)(nil),              // 31: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 32: dorisgo.bepb.QueryRequest
-	(*QueryChunk)(nil),             // 33: dorisgo.bepb.QueryChunk
-	(*StatusRequest)(nil),          // 34: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 35: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 36: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 37: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 38: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 39: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 40: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 41: dorisgo.bepb.StatusReply.WalsEntry
+	(*InsertRequest)(nil),          // 2: dorisgo.bepb.InsertRequest
+	(*InsertJob)(nil),              // 3: dorisgo.bepb.InsertJob
+	(*InsertReply)(nil),            // 4: dorisgo.bepb.InsertReply
+	(*LoadDataRequest)(nil),        // 5: dorisgo.bepb.LoadDataRequest
+	(*LoadDataHead)(nil),           // 6: dorisgo.bepb.LoadDataHead
+	(*LoadDataReply)(nil),          // 7: dorisgo.bepb.LoadDataReply
+	(*ColumnDesc)(nil),             // 8: dorisgo.bepb.ColumnDesc
+	(*Rowset)(nil),                 // 9: dorisgo.bepb.Rowset
+	(*WriteRowsetsRequest)(nil),    // 10: dorisgo.bepb.WriteRowsetsRequest
+	(*WriteRowsetsReply)(nil),      // 11: dorisgo.bepb.WriteRowsetsReply
+	(*TabletReplica)(nil),          // 12: dorisgo.bepb.TabletReplica
+	(*PublishTablet)(nil),          // 13: dorisgo.bepb.PublishTablet
+	(*PartitionsRequest)(nil),      // 14: dorisgo.bepb.PartitionsRequest
+	(*PartitionTxns)(nil),          // 15: dorisgo.bepb.PartitionTxns
+	(*PartitionsReply)(nil),        // 16: dorisgo.bepb.PartitionsReply
+	(*PublishedTxns)(nil),          // 17: dorisgo.bepb.PublishedTxns
+	(*WrittenRowsets)(nil),         // 18: dorisgo.bepb.WrittenRowsets
+	(*HeldReplica)(nil),            // 19: dorisgo.bepb.HeldReplica
+	(*PartitionBase)(nil),          // 20: dorisgo.bepb.PartitionBase
+	(*TabletHole)(nil),             // 21: dorisgo.bepb.TabletHole
+	(*PublishVersion)(nil),         // 22: dorisgo.bepb.PublishVersion
+	(*PublishRequest)(nil),         // 23: dorisgo.bepb.PublishRequest
+	(*PublishReply)(nil),           // 24: dorisgo.bepb.PublishReply
+	(*CloneTabletRequest)(nil),     // 25: dorisgo.bepb.CloneTabletRequest
+	(*CloneTabletReply)(nil),       // 26: dorisgo.bepb.CloneTabletReply
+	(*FetchTabletRequest)(nil),     // 27: dorisgo.bepb.FetchTabletRequest
+	(*FetchTabletChunk)(nil),       // 28: dorisgo.bepb.FetchTabletChunk
+	(*FetchTabletPlan)(nil),        // 29: dorisgo.bepb.FetchTabletPlan
+	(*FetchRowset)(nil),            // 30: dorisgo.bepb.FetchRowset
+	(*CheckTabletRequest)(nil),     // 31: dorisgo.bepb.CheckTabletRequest
+	(*CheckTabletReply)(nil),       // 32: dorisgo.bepb.CheckTabletReply
+	(*DistrustReplicaRequest)(nil), // 33: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 34: dorisgo.bepb.DistrustReplicaReply
+	(*ScanTablet)(nil),             // 35: dorisgo.bepb.ScanTablet
+	(*QueryTable)(nil),             // 36: dorisgo.bepb.QueryTable
+	(*QueryPart)(nil),              // 37: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 38: dorisgo.bepb.QueryRequest
+	(*QueryChunk)(nil),             // 39: dorisgo.bepb.QueryChunk
+	(*StatusRequest)(nil),          // 40: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 41: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 42: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 43: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 44: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 45: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 46: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 47: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 48: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
-	2,  // 0: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	3,  // 1: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	6,  // 2: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	39, // 3: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	9,  // 4: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	13, // 5: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	11, // 6: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	12, // 7: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	9,  // 8: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	6,  // 9: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	7,  // 10: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	16, // 11: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	14, // 12: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	40, // 13: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	15, // 14: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	6,  // 15: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	14, // 16: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	23, // 17: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	24, // 18: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	2,  // 19: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	29, // 20: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	31, // 21: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	32, // 22: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	30, // 23: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	2,  // 24: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	2,  // 25: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	41, // 26: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	38, // 27: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	4,  // 28: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	32, // 29: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	34, // 30: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	19, // 31: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	21, // 32: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	25, // 33: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	27, // 34: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	8,  // 35: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	36, // 36: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	5,  // 37: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	33, // 38: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	35, // 39: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	20, // 40: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	22, // 41: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	26, // 42: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	28, // 43: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	10, // 44: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	37, // 45: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	37, // [37:46] is the sub-list for method output_type
-	28, // [28:37] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	3,  // 0: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
+	38, // 1: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	0,  // 2: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
+	1,  // 3: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
+	6,  // 4: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
+	45, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	8,  // 6: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	12, // 8: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	46, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	15, // 10: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	19, // 11: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	17, // 12: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	18, // 13: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	15, // 14: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	12, // 15: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	13, // 16: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	22, // 17: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	20, // 18: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	47, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	21, // 20: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	12, // 21: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	20, // 22: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	29, // 23: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	30, // 24: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	8,  // 25: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	35, // 26: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	37, // 27: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	38, // 28: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	36, // 29: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	8,  // 30: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	8,  // 31: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	48, // 32: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	44, // 33: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	10, // 34: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	38, // 35: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	40, // 36: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	25, // 37: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	27, // 38: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	31, // 39: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	33, // 40: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	14, // 41: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	42, // 42: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	2,  // 43: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	5,  // 44: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11, // 45: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	39, // 46: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	41, // 47: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	26, // 48: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	28, // 49: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	32, // 50: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	34, // 51: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	16, // 52: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	43, // 53: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	4,  // 54: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	7,  // 55: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	45, // [45:56] is the sub-list for method output_type
+	34, // [34:45] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -3188,14 +3649,14 @@ func file_bepb_be_proto_init() {
 	if File_bepb_be_proto != nil {
 		return
 	}
-	file_bepb_be_proto_msgTypes[2].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   42,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

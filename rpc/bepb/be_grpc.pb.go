@@ -30,6 +30,8 @@ const (
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
 	Backend_Partitions_FullMethodName      = "/dorisgo.bepb.Backend/Partitions"
 	Backend_StreamLoads_FullMethodName     = "/dorisgo.bepb.Backend/StreamLoads"
+	Backend_Insert_FullMethodName          = "/dorisgo.bepb.Backend/Insert"
+	Backend_LoadData_FullMethodName        = "/dorisgo.bepb.Backend/LoadData"
 )
 
 // BackendClient is the client API for Backend service.
@@ -54,6 +56,13 @@ type BackendClient interface {
 	Partitions(ctx context.Context, in *PartitionsRequest, opts ...grpc.CallOption) (*PartitionsReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error)
+	// Insert writes the result of a query into a table. The FE sends the job, the BE
+	// reports what it wrote, the FE orders the commit, the BE reports the outcome. A
+	// stream that ends before the order aborts the transaction.
+	Insert(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[InsertRequest, InsertReply], error)
+	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
+	// BE asks for the body with an empty reply, and its second reply is the outcome.
+	LoadData(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply], error)
 }
 
 type backendClient struct {
@@ -184,6 +193,32 @@ func (c *backendClient) StreamLoads(ctx context.Context, in *StreamLoadsRequest,
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_StreamLoadsClient = grpc.ServerStreamingClient[StreamLoadsReply]
 
+func (c *backendClient) Insert(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[InsertRequest, InsertReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[4], Backend_Insert_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[InsertRequest, InsertReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_InsertClient = grpc.BidiStreamingClient[InsertRequest, InsertReply]
+
+func (c *backendClient) LoadData(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[5], Backend_LoadData_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[LoadDataRequest, LoadDataReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_LoadDataClient = grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply]
+
 // BackendServer is the server API for Backend service.
 // All implementations must embed UnimplementedBackendServer
 // for forward compatibility.
@@ -206,6 +241,13 @@ type BackendServer interface {
 	Partitions(context.Context, *PartitionsRequest) (*PartitionsReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error
+	// Insert writes the result of a query into a table. The FE sends the job, the BE
+	// reports what it wrote, the FE orders the commit, the BE reports the outcome. A
+	// stream that ends before the order aborts the transaction.
+	Insert(grpc.BidiStreamingServer[InsertRequest, InsertReply]) error
+	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
+	// BE asks for the body with an empty reply, and its second reply is the outcome.
+	LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error
 	mustEmbedUnimplementedBackendServer()
 }
 
@@ -242,6 +284,12 @@ func (UnimplementedBackendServer) Partitions(context.Context, *PartitionsRequest
 }
 func (UnimplementedBackendServer) StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error {
 	return status.Error(codes.Unimplemented, "method StreamLoads not implemented")
+}
+func (UnimplementedBackendServer) Insert(grpc.BidiStreamingServer[InsertRequest, InsertReply]) error {
+	return status.Error(codes.Unimplemented, "method Insert not implemented")
+}
+func (UnimplementedBackendServer) LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error {
+	return status.Error(codes.Unimplemented, "method LoadData not implemented")
 }
 func (UnimplementedBackendServer) mustEmbedUnimplementedBackendServer() {}
 func (UnimplementedBackendServer) testEmbeddedByValue()                 {}
@@ -394,6 +442,20 @@ func _Backend_StreamLoads_Handler(srv interface{}, stream grpc.ServerStream) err
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_StreamLoadsServer = grpc.ServerStreamingServer[StreamLoadsReply]
 
+func _Backend_Insert_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(BackendServer).Insert(&grpc.GenericServerStream[InsertRequest, InsertReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_InsertServer = grpc.BidiStreamingServer[InsertRequest, InsertReply]
+
+func _Backend_LoadData_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(BackendServer).LoadData(&grpc.GenericServerStream[LoadDataRequest, LoadDataReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_LoadDataServer = grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]
+
 // Backend_ServiceDesc is the grpc.ServiceDesc for Backend service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -442,6 +504,18 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "StreamLoads",
 			Handler:       _Backend_StreamLoads_Handler,
 			ServerStreams: true,
+		},
+		{
+			StreamName:    "Insert",
+			Handler:       _Backend_Insert_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "LoadData",
+			Handler:       _Backend_LoadData_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "bepb/be.proto",

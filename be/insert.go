@@ -1,0 +1,165 @@
+package be
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/sql/insert"
+	"dorisgo/value"
+)
+
+// A statement gathers insertBlockBytes of rows for each write, and insertsAtOnce
+// statements do so at a time. The sink bounds the blocks that are being written.
+const (
+	insertBlockBytes = 16 << 20
+	insertsAtOnce    = 16
+)
+
+// queryFunc is exec.Executor.Query.
+type queryFunc func(context.Context, *bepb.QueryRequest, func(*bepb.QueryChunk) error) error
+
+// inserter runs INSERT ... SELECT (docs/protocol.md, H72 to H74). It is safe for
+// concurrent use.
+type inserter struct {
+	*loads
+	query      queryFunc
+	blockBytes int
+	slots      chan struct{}
+}
+
+func newInserter(l *loads, query queryFunc) *inserter {
+	return &inserter{loads: l, query: query, blockBytes: insertBlockBytes, slots: make(chan struct{}, insertsAtOnce)}
+}
+
+// serve runs one statement as one transaction, which it commits only when the FE
+// orders it.
+func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
+	if !in.inflight.admit() {
+		return doriserr.New(doriserr.Stopping, "backend %d is stopping", in.id)
+	}
+	defer in.inflight.leave()
+	first, err := stream.Recv()
+	if err != nil {
+		return doriserr.FromStatus(err)
+	}
+	ctx, item := stream.Context(), first.Job.GetLoad()
+	target, err := in.target(ctx, first.Job)
+	if err != nil {
+		return err
+	}
+	tx, err := in.begin(ctx, target.Table(), [16]byte(item.RequestId), item.Label, time.Duration(item.TimeoutMs)*time.Millisecond, txn.InsertStreaming)
+	if err != nil {
+		return err
+	}
+	conv := insert.NewConverter(target)
+	written, err := in.write(ctx, tx, target.Table(), first.Job.Query, conv)
+	if err == nil {
+		err = awaitCommitOrder(stream, conv.Result())
+	}
+	if err != nil {
+		in.abort(ctx, tx, err)
+		return err
+	}
+	out, err := in.commit(ctx, tx, written, int64(conv.Result().Filtered), cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, in.sink.VisibleWait))
+	if err != nil {
+		return err
+	}
+	return stream.Send(&bepb.InsertReply{Outcome: &bepb.LoadReply{Label: tx.Label, TxnId: tx.ID, State: int32(out.State), Index: out.Index}})
+}
+
+func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Target, error) {
+	if len(job.GetLoad().GetRequestId()) != 16 || job.Query == nil {
+		return nil, doriserr.New(doriserr.Internal, "an INSERT came without a request id or a query")
+	}
+	// The statement often follows a TRUNCATE. If the copy stays behind, begin reports it.
+	_ = in.catchUp(ctx)
+	t, err := in.table(ctx, job.Load.TableId, job.Load.SchemaVersion)
+	if err != nil {
+		return nil, err
+	}
+	zone, err := value.ParseZone(job.Zone)
+	if err != nil {
+		return nil, doriserr.Wrap(doriserr.Analysis, err, "cannot load in time_zone %s", job.Zone)
+	}
+	return insert.NewTarget(t, job.Columns, time.UnixMicro(job.NowUs), zone, job.Strict)
+}
+
+// awaitCommitOrder reports what was written, and returns nil if the FE wants it committed.
+func awaitCommitOrder(stream bepb.Backend_InsertServer, res insert.Result) error {
+	if err := stream.Send(&bepb.InsertReply{Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError)}); err != nil {
+		return doriserr.FromStatus(err)
+	}
+	if order, err := stream.Recv(); err != nil || !order.Commit {
+		return doriserr.New(doriserr.Canceled, "the frontend gave the statement up after %d rows were written and %d filtered", res.Loaded, res.Filtered)
+	}
+	return nil
+}
+
+// write streams the result of a query to the replicas of t.
+func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, q *bepb.QueryRequest, conv *insert.Converter) (*sink.Written, error) {
+	select {
+	case in.slots <- struct{}{}:
+		defer func() { <-in.slots }()
+	case <-ctx.Done():
+		return nil, fmt.Errorf("the statement waited for %d other INSERTs with a query: %w", insertsAtOnce, ctx.Err())
+	}
+	reading, stopReading := context.WithCancel(ctx)
+	defer stopReading()
+	next, stop := iter.Pull2(in.blocks(reading, t, q, conv))
+	defer stop()
+	written, err := in.sink.WriteStream(ctx, tx, t, func(ctx context.Context) (*block.Block, error) {
+		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
+		b, err, ok := next()
+		if !ok {
+			return nil, io.EOF
+		}
+		return b, err
+	})
+	if _, read := doriserr.PlaceOf(err); !read && doriserr.Is(err, doriserr.NoBackend) {
+		// The FE would blame this backend and run the query again on another one, in vain.
+		err = doriserr.New(doriserr.FewReplicas, "%s", err)
+	}
+	return written, err
+}
+
+// blocks runs a query and yields its result as rows of t.
+func (in *inserter) blocks(ctx context.Context, t *meta.Table, q *bepb.QueryRequest, conv *insert.Converter) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		var result *block.Block
+		rows, more := block.New(t.Types()), true
+		err := in.query(ctx, q, func(c *bepb.QueryChunk) error {
+			if result == nil && len(c.Columns) > 0 {
+				result = block.New(value.Types(schema.FromPB(c.Columns)))
+			}
+			if len(c.Block) == 0 {
+				return nil
+			}
+			result.Reset()
+			if _, err := block.DecodeAppend(result, c.Block); err != nil {
+				return err
+			}
+			if err := conv.Append(rows, result); err != nil || rows.Bytes() < in.blockBytes {
+				return err
+			}
+			if more = yield(rows, nil); !more {
+				return context.Canceled
+			}
+			rows = block.New(t.Types())
+			return nil
+		})
+		if more && (err != nil || rows.Rows() > 0) {
+			yield(rows, err)
+		}
+	}
+}
