@@ -56,7 +56,7 @@ func (f frontend) Authorize(_ context.Context, who priv.Who, rule *priv.Rule, on
 func (f frontend) table(db, table string) (d *meta.Database, t *meta.Table) {
 	f.n.Raft.View(func(st *meta.State) {
 		if d = st.DatabaseByName(db); d != nil {
-			t = st.TableByName(d.ID, table)
+			t = st.Relation(d.ID, table)
 		}
 	})
 	return d, t
@@ -65,6 +65,9 @@ func (f frontend) table(db, table string) (d *meta.Database, t *meta.Table) {
 // Table implements fehttp.Frontend.
 func (f frontend) Table(_ context.Context, db, table string) (fehttp.TableState, error) {
 	d, t := f.table(db, table)
+	if t != nil && t.View != nil {
+		return fehttp.TableState{}, meta.NotTable(db, table)
+	}
 	s := fehttp.TableState{DatabaseExists: d != nil, TableExists: t != nil}
 	if t != nil {
 		s.Props = t.Props
@@ -241,6 +244,9 @@ func (f frontend) Schema(ctx context.Context, db, table string) (fehttp.TableSch
 		return fehttp.TableSchema{}, err
 	}
 	d, t := f.table(db, table)
+	if t != nil && t.View != nil {
+		return fehttp.TableSchema{}, meta.NotTable(db, table)
+	}
 	if d == nil {
 		return fehttp.TableSchema{}, doriserr.New(doriserr.UnknownDatabase, "unknown database, database=%s", db)
 	}

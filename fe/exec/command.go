@@ -74,6 +74,9 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	if st, ok := stmt.(*ddl.CreateTableAs); ok {
 		return s.createTableAs(ctx, id, st, w)
 	}
+	if st, ok := stmt.(*ddl.PutView); ok {
+		return s.putView(ctx, st, w)
+	}
 	if order := s.order(stmt); order != nil {
 		return s.runOrder(ctx, order, sql, w)
 	}
@@ -104,6 +107,9 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 			err = errSchemaTable
 		}
 		return &meta.DropTable{DB: db, Name: st.Name.Table, IfExists: st.IfExists, Force: st.Force}, err
+	case *ddl.DropView:
+		db, err := s.dbOf(st.Name)
+		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
 	case *ddl.AlterTableSet:
 		return s.alterTable(st)
 	case *ddl.AlterTableKeys:

@@ -101,15 +101,7 @@ func (r *readable) Table(db, name string) (t *meta.Table, database bool) {
 		r.refused = cmp.Or(r.refused, err)
 		return nil, true
 	}
-	if own != nil {
-		return own.Table, true
-	}
-	r.session.srv.Node.View(func(st *meta.State) {
-		if d := st.DatabaseByName(db); d != nil {
-			t, database = st.TableByName(d.ID, name), true
-		}
-	})
-	return t, database || virtualDB(db)
+	return unrestricted{r.session.srv}.Table(db, name)
 }
 
 // column is a column of a result whose type is known.
@@ -134,6 +126,7 @@ func (s *Session) env() *translate.Env {
 			return plainValue(v), nil
 		},
 		UserVariable: func(name string) any { return plainValue(s.vars.UserVar(name)) },
+		ViewCatalog:  unrestricted{s.srv},
 	}
 }
 

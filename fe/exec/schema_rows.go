@@ -42,7 +42,7 @@ func (s *Session) visible() *schemaCatalog {
 	mine := s.rights()
 	s.srv.Node.View(func(st *meta.State) {
 		tables := map[int64][]*meta.Table{}
-		for _, t := range st.Tables(0) {
+		for _, t := range st.Relations(0) {
 			tables[t.DBID] = append(tables[t.DBID], t)
 		}
 		for _, d := range st.Databases() {
@@ -156,15 +156,14 @@ func (r *schemaReader) tables(yield func(...mysql.Cell) bool) error {
 // tableRow is a table's row in information_schema.tables, and most of it that of SHOW
 // TABLE STATUS.
 func (s *Session) tableRow(db string, t *meta.Table, size tableSize) []mysql.Cell {
-	kind, engine, options := "BASE TABLE", "Doris", mysql.Null
-	if db == meta.InformationSchema {
-		kind, engine = "SYSTEM VIEW", "SYSTEM VIEW"
-	} else {
+	kind, engine, _ := tableKind(db, t)
+	options := mysql.Null
+	if t.Buckets > 0 {
 		options = mysql.Text("buckets=" + itoa(t.Buckets) + " replication_num=" + itoa(t.Props.ReplicationNum))
 	}
 	return []mysql.Cell{internal, mysql.Text(db), mysql.Text(t.Name), mysql.Text(kind), mysql.Text(engine), mysql.Null, mysql.Null,
 		known(size.rows), known(size.average), known(size.bytes), mysql.Null, mysql.Null, mysql.Null, mysql.Null,
-		mysql.Null, s.changed(t), mysql.Null, collation, mysql.Null, options, mysql.Text(t.Comment)}
+		s.wallCell(t.CreatedMs), s.changed(t), mysql.Null, collation, mysql.Null, options, mysql.Text(t.Comment)}
 }
 
 // changed is when rows became visible in a table for the last time.
@@ -176,10 +175,15 @@ func (s *Session) changed(t *meta.Table) mysql.Cell {
 			last = max(last, v.VisibleTimeMs)
 		}
 	})
-	if last == 0 {
+	return s.wallCell(last)
+}
+
+// wallCell is a wall clock in Unix milliseconds in the session's time zone, NULL for 0.
+func (s *Session) wallCell(ms int64) mysql.Cell {
+	if ms == 0 {
 		return mysql.Null
 	}
-	return mysql.Text(time.UnixMilli(last).In(s.vars.Location()).Format(time.DateTime))
+	return mysql.Text(time.UnixMilli(ms).In(s.vars.Location()).Format(time.DateTime))
 }
 
 // tableSize is the number of a table's rows, their average length and the bytes of all
@@ -260,11 +264,12 @@ func (r *schemaReader) columns(yield func(...mysql.Cell) bool) error {
 	rights := r.s.rights()
 	for _, d := range r.databases {
 		for _, t := range d.tables {
+			t = r.s.retyped(d.name, t)
 			on, privileges := meta.Scope{DB: d.name, Table: t.Name}, ""
 			if rights.Allow(priv.Select, on) {
 				privileges = "select"
 			}
-			if rights.Allow(priv.Load, on) {
+			if rights.Allow(priv.Load, on) && t.View == nil {
 				privileges = strings.TrimPrefix(privileges+",insert", ",")
 			}
 			for i := range t.Columns {
@@ -369,6 +374,9 @@ func (r *schemaReader) tableOptions(yield func(...mysql.Cell) bool) error {
 			continue
 		}
 		for _, t := range d.tables {
+			if t.View != nil {
+				continue
+			}
 			var keys, hashed []string
 			for _, c := range t.Columns[:t.KeyCount] {
 				keys = append(keys, c.Name)
@@ -392,6 +400,9 @@ func (r *schemaReader) tableProperties(yield func(...mysql.Cell) bool) error {
 			continue
 		}
 		for _, t := range d.tables {
+			if t.View != nil {
+				continue
+			}
 			for _, p := range prop.Show(t) {
 				if !yield(internal, mysql.Text(d.name), mysql.Text(t.Name), mysql.Text(p.Key), mysql.Text(p.Value)) {
 					return nil

@@ -16,7 +16,7 @@ import (
 type schemaTable struct {
 	*meta.Table
 	// rows yields the rows that the user may see, with a cell for each column, until yield
-	// returns false. nil is for what dorisgo does not have: indexes, views, triggers.
+	// returns false. nil is for what dorisgo does not have: indexes, triggers.
 	rows func(r *schemaReader, yield func(...mysql.Cell) bool) error
 	// timeless tables do not read the catalog and work without a leader.
 	timeless bool
@@ -96,7 +96,7 @@ func init() {
 			CHARACTER_SET_CLIENT:32 COLLATION_CONNECTION:32 DATABASE_COLLATION:32`, nil},
 		{"user_privileges", "GRANTEE:81 TABLE_CATALOG:512 PRIVILEGE_TYPE IS_GRANTABLE:3", (*schemaReader).userPrivileges},
 		{"views", `TABLE_CATALOG:512 TABLE_SCHEMA TABLE_NAME VIEW_DEFINITION:8096 CHECK_OPTION:8 IS_UPDATABLE:3 DEFINER:77 SECURITY_TYPE:7
-			CHARACTER_SET_CLIENT:32 COLLATION_CONNECTION:32`, nil},
+			CHARACTER_SET_CLIENT:32 COLLATION_CONNECTION:32`, (*schemaReader).views},
 	} {
 		t := &meta.Table{Name: def.name, Keys: meta.DuplicateKeys}
 		for i, spec := range strings.Fields(def.columns) {

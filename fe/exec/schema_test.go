@@ -15,13 +15,15 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// TestInformationSchema runs the statements of a file as the user that each of its commands
+func TestInformationSchema(t *testing.T) { runScript(t, "testdata/information_schema.txt") }
+
+// runScript runs the statements of a file as the user that each of its commands
 // names. There is no backend that could answer.
-func TestInformationSchema(t *testing.T) {
+func runScript(t *testing.T, path string) {
 	w, session := start(t)
 	w.reports = map[int64]ReplicaReport{}
 	sessions := map[string]func(string) (*client.Result, error){}
-	datadriven.RunTest(t, "testdata/information_schema.txt", func(t *testing.T, d *datadriven.TestData) string {
+	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 		if sessions[d.Cmd] == nil {
 			sessions[d.Cmd] = session(d.Cmd)
 		}

@@ -273,10 +273,12 @@ func (s *Server) table(dbName, name string) (*meta.Database, *meta.Table, error)
 	var t *meta.Table
 	s.Node.View(func(st *meta.State) {
 		if db = st.DatabaseByName(dbName); db != nil {
-			t = st.TableByName(db.ID, name)
+			t = st.Relation(db.ID, name)
 		}
 	})
 	switch {
+	case t != nil && t.View != nil:
+		return nil, nil, meta.NotTable(dbName, name)
 	case t != nil:
 		return db, t, nil
 	case schemaTableOf(dbName, name) != nil:
@@ -287,14 +289,14 @@ func (s *Server) table(dbName, name string) (*meta.Database, *meta.Table, error)
 	return nil, nil, unknownTable(dbName, name)
 }
 
-// shownTable is a table whose definition a statement shows.
+// shownTable is a table or view whose definition a statement shows.
 func (s *Session) shownTable(n ddl.TableName) (*meta.Table, error) {
 	db, err := s.dbOf(n)
 	if err != nil {
 		return nil, err
 	}
-	if t := schemaTableOf(db, n.Table); t != nil {
-		return t.Table, nil
+	if t, _ := (unrestricted{s.srv}).Table(db, n.Table); t != nil {
+		return s.retyped(db, t), nil
 	}
 	_, t, err := s.srv.table(db, n.Table)
 	return t, err

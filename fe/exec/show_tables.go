@@ -26,7 +26,7 @@ func showDatabases(_ context.Context, s *Session, _ *ddl.Show) (*result, error) 
 	return r, nil
 }
 
-// tablesOf are the tables that the user sees in the database that a SHOW names or the
+// tablesOf are the tables and views that the user sees in the database that a SHOW names or the
 // session has.
 func (s *Session) tablesOf(name string) (string, []*meta.Table, error) {
 	if name == "" {
@@ -43,7 +43,7 @@ func (s *Session) tablesOf(name string) (string, []*meta.Table, error) {
 		return name, nil, nil
 	}
 	var tables []*meta.Table
-	s.srv.Node.View(func(st *meta.State) { tables = st.Tables(db.ID) })
+	s.srv.Node.View(func(st *meta.State) { tables = st.Relations(db.ID) })
 	mine := s.rights()
 	return name, slices.DeleteFunc(tables, func(t *meta.Table) bool { return !mine.See(meta.Scope{DB: name, Table: t.Name}) }), nil
 }
@@ -57,11 +57,11 @@ func showTables(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
 	if st.Full {
 		r.columns = append(r.columns, "Table_type", "Storage_format", "Inverted_index_storage_format")
 	}
-	kind, format := "BASE TABLE", "PARQUET"
-	if name == meta.InformationSchema {
-		kind, format = "SYSTEM VIEW", ""
-	}
 	for _, t := range tables {
+		if st.Kind == ddl.ShowViews && t.View == nil {
+			continue
+		}
+		kind, _, format := tableKind(name, t)
 		row := []string{t.Name}
 		if st.Full {
 			row = append(row, kind, format, "")
@@ -69,6 +69,17 @@ func showTables(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
 		r.rows = append(r.rows, row)
 	}
 	return r, nil
+}
+
+// tableKind is a table's type, engine and storage format, as lists of tables show them.
+func tableKind(db string, t *meta.Table) (kind, engine, format string) {
+	switch {
+	case db == meta.InformationSchema:
+		return "SYSTEM VIEW", "SYSTEM VIEW", ""
+	case t.View != nil:
+		return "VIEW", "View", ""
+	}
+	return "BASE TABLE", "Doris", "PARQUET"
 }
 
 func showTableStatus(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
@@ -101,7 +112,7 @@ func (s *Server) tableSize(t *meta.Table) tableSize {
 		n += rows
 		size += bytes
 	}
-	if len(parts) == 0 { // of information_schema
+	if len(parts) == 0 { // a view, or of information_schema
 		return tableSize{}
 	}
 	return tableSize{rows: itoa(n), average: itoa(size / max(n, 1)), bytes: itoa(size)}
@@ -200,10 +211,13 @@ func (s *Session) describe(st *ddl.Describe, w *mysql.ResultWriter) error {
 	return w.Rows(r.columns, r.rows, 0)
 }
 
-func showCreateTable(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
+func showCreateTable(ctx context.Context, s *Session, st *ddl.Show) (*result, error) {
 	t, err := s.shownTable(st.Table)
 	if err != nil {
 		return nil, err
+	}
+	if t.View != nil {
+		return showCreateView(ctx, s, st)
 	}
 	return &result{columns: []string{"Table", "Create Table"}, rows: [][]string{{t.Name, ddl.ShowCreate(t, prop.Show(t))}}}, nil
 }

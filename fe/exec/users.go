@@ -202,5 +202,8 @@ func (s *Session) scopeExists(g meta.Grant) error {
 		return err
 	}
 	_, _, err := s.srv.table(g.DB, g.Table)
+	if doriserr.Is(err, doriserr.WrongObject) { // a view
+		return nil
+	}
 	return err
 }

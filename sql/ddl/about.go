@@ -1,5 +1,7 @@
 package ddl
 
+import "dorisgo/meta"
+
 // About is the name of a statement's kind, by which package priv knows who may send
 // it, and the objects that it is about. The database is empty if the session's is
 // meant.
@@ -19,6 +21,13 @@ func About(s Statement) (kind string, on TableName) {
 		return "CREATE TABLE", s.Table.Name
 	case *LoadData:
 		return "INSERT", s.Name
+	case *PutView:
+		if s.Mode == meta.AlterView {
+			return "ALTER VIEW", s.Name
+		}
+		return "CREATE VIEW", s.Name
+	case *DropView:
+		return "DROP VIEW", s.Name
 	case *TruncateTable:
 		return "TRUNCATE TABLE", s.Name
 	case *AlterTableSet:

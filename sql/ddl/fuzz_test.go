@@ -16,6 +16,7 @@ func FuzzParse(f *testing.F) {
 		"create user u@h identified by password '*A'", "explain verbose select 1", "begin with label l", "kill query 'x'",
 		"create table t (a, b) properties (a=1) as (select 1, 2)", "create table t like d.u",
 		"load data local infile 'f' into table t fields terminated by ',' enclosed by '\"' ignore 1 lines (a, @b) set (c = f(@b, 'x')) properties (timeout=1)",
+		"create or replace algorithm=merge definer=u@h sql security definer view d.v (a comment 'x') comment 'y' as select /* c */ 'a' -- d",
 		"alter table t set ('a'='b')", "lock tables a as b read", "show variables where ((((a=1))))", "set a='",
 	} {
 		f.Add(s, false)
@@ -36,6 +37,10 @@ func FuzzParse(f *testing.F) {
 			}
 			if _, err := Parse(ShowCreate(tab, s.Properties)); err != nil {
 				t.Fatalf("%q is shown as %q: %v", sql, ShowCreate(tab, s.Properties), err)
+			}
+		case *PutView:
+			if _, err := Parse("CREATE VIEW v AS " + s.Query); err != nil {
+				t.Fatalf("%q is stored as %q: %v", sql, s.Query, err)
 			}
 		case *Show:
 			if s.Where != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/sql/token"
 )
 
@@ -109,6 +110,10 @@ func (p *parser) create() Statement {
 	switch {
 	case p.accept("TABLE"):
 		return p.createTable()
+	case p.accept("OR", "REPLACE"):
+		return p.putView(meta.CreateOrReplaceView)
+	case p.isView():
+		return p.putView(meta.CreateView)
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		s := &CreateDatabase{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.database()}
 		p.databaseCharset()
@@ -121,7 +126,7 @@ func (p *parser) create() Statement {
 		p.userOptions()
 		return s
 	}
-	p.refuse("CREATE", "a DATABASE, TABLE, USER or ROLE")
+	p.refuse("CREATE", "a DATABASE, TABLE, VIEW, USER or ROLE")
 	return nil
 }
 
@@ -149,12 +154,14 @@ func (p *parser) drop() Statement {
 		s := &DropDatabase{IfExists: p.accept("IF", "EXISTS"), Name: p.database()}
 		s.Force = p.accept("FORCE")
 		return s
+	case p.accept("VIEW"):
+		return &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
 	case p.accept("USER"):
 		return &DropUser{IfExists: p.accept("IF", "EXISTS"), User: p.user()}
 	case p.accept("ROLE"):
 		return &DropRole{IfExists: p.accept("IF", "EXISTS"), Name: p.nameOrString()}
 	}
-	p.refuse("DROP", "a DATABASE, TABLE, USER or ROLE")
+	p.refuse("DROP", "a DATABASE, TABLE, VIEW, USER or ROLE")
 	return nil
 }
 
@@ -181,12 +188,14 @@ func (p *parser) alter() Statement {
 	switch {
 	case p.accept("TABLE"):
 		return p.alterTable()
+	case p.isView():
+		return p.putView(meta.AlterView)
 	case p.accept("SYSTEM"):
 		return p.alterSystem()
 	case p.accept("USER"):
 		return p.alterUser()
 	}
-	p.refuse("ALTER", "a TABLE, SYSTEM or USER")
+	p.refuse("ALTER", "a TABLE, VIEW, SYSTEM or USER")
 	return nil
 }
 

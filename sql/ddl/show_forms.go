@@ -10,6 +10,8 @@ const (
 	ShowTables          ShowKind = "TABLES"
 	ShowOpenTables      ShowKind = "OPEN TABLES"
 	ShowViews           ShowKind = "VIEWS"
+	ShowView            ShowKind = "VIEW"
+	ShowCreateView      ShowKind = "CREATE VIEW"
 	ShowTableStatus     ShowKind = "TABLE STATUS"
 	ShowColumns         ShowKind = "COLUMNS"
 	ShowIndex           ShowKind = "INDEX"
@@ -100,6 +102,8 @@ var showForms = []showForm{
 	fullForm(ShowTables, onDatabase, "TABLES"),
 	form(ShowOpenTables, onDatabase, "OPEN", "TABLES"),
 	fullForm(ShowViews, onDatabase, "VIEWS"),
+	form(ShowView, onTable, "VIEW"),
+	form(ShowCreateView, namedTable, "CREATE", "VIEW"),
 	form(ShowTableStatus, onDatabase, "TABLE", "STATUS"),
 	fullForm(ShowColumns, onTable, "COLUMNS"),
 	fullForm(ShowColumns, onTable, "FIELDS"),

@@ -81,17 +81,19 @@ func (t *translator) aliasedTable(a *sqlparser.AliasedTableExpr, sc *scope) (str
 		if err != nil {
 			return "", err
 		}
-		name := quoteName("__d" + strconv.Itoa(t.derived))
-		t.derived++
-		if err := sc.add(&source{alias: a.As.String(), sql: name, cols: cols, spread: q.passed()}); err != nil {
-			return "", err
-		}
-		return "(" + t.inside(q) + ") AS " + name, nil
+		return t.derivedTable(q, &source{alias: a.As.String(), cols: cols}, sc)
 	}
 	return "", unsupported("%s", nodeName(a.Expr))
 }
 
-// table adds a table of the catalog or a subquery of WITH.
+// derivedTable adds a subquery or a view's query as a source.
+func (t *translator) derivedTable(q *query, src *source, sc *scope) (string, error) {
+	src.sql, src.spread = quoteName("__d"+strconv.Itoa(t.derived)), q.passed()
+	t.derived++
+	return "(" + t.inside(q) + ") AS " + src.sql, sc.add(src)
+}
+
+// table adds a table or view of the catalog or a subquery of WITH.
 func (t *translator) table(n sqlparser.TableName, a *sqlparser.AliasedTableExpr, sc *scope) (string, error) {
 	name, db := n.Name.String(), n.Qualifier.String()
 	alias := a.As.String()
@@ -120,6 +122,14 @@ func (t *translator) table(n sqlparser.TableName, a *sqlparser.AliasedTableExpr,
 		return "", doriserr.New(doriserr.UnknownTable, "Table [%s] does not exist in database [%s].", name, db)
 	case len(tbl.Columns) == 0:
 		return "", doriserr.New(doriserr.Internal, "table [%s] has no columns", name)
+	case tbl.View != nil && len(a.Partitions) > 0:
+		return "", meta.NotTable(db, name)
+	case tbl.View != nil:
+		q, cols, err := t.view(db, tbl, sc.level)
+		if err != nil {
+			return "", err
+		}
+		return t.derivedTable(q, &source{db: db, alias: alias, cols: cols}, sc)
 	}
 	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), DB: db, Table: tbl}, used: map[int]bool{}}
 	for _, p := range a.Partitions {

@@ -15,6 +15,9 @@ var parser = sync.OnceValues(func() (*sqlparser.Parser, error) {
 	return sqlparser.New(sqlparser.Options{MySQLServerVersion: "8.0.30"})
 })
 
+// baseRoom is how many bytes of SQL even the shortest statement may become.
+const baseRoom = 8 << 20
+
 // parse reads one statement, which must be a SELECT or UNION.
 func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error) {
 	if !utf8.ValidString(sql) {
@@ -35,7 +38,7 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 	if err != nil {
 		return nil, err
 	}
-	t.room = 8<<20 + 32*len(sql)
+	t.room = baseRoom + 32*len(sql)
 	parsed, err := p.Parse(text)
 	if err != nil {
 		if lacksAlias(toks) {

@@ -64,6 +64,8 @@ func (t *translator) rewrite(sql string, toks []tok) (string, error) {
 			r.groupingSets(i)
 		case k.is("COUNT") && i+2 < len(toks) && toks[i+1].text == "(" && toks[i+2].text == ")":
 			r.insert(toks[i+2].start, "*")
+		case r.isCatalog(i):
+			r.replace(k.start, toks[i+1].end, " ")
 		case k.isName():
 			r.replace(k.start, k.end, "`"+k.text+"`")
 		}

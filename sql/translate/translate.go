@@ -14,7 +14,7 @@ import (
 	"dorisgo/value"
 )
 
-// Catalog finds tables. Names are as the client wrote them.
+// Catalog finds tables and views. Names are as the client wrote them.
 type Catalog interface {
 	// Table returns nil if the database does not have the table; database says
 	// whether there is such a database at all.
@@ -24,6 +24,8 @@ type Catalog interface {
 // Env is what a statement depends on besides its text.
 type Env struct {
 	Catalog Catalog
+	// ViewCatalog finds what views read, which the user need not be allowed to; nil for Catalog.
+	ViewCatalog Catalog
 	// DB is the session's database, empty for none.
 	DB string
 	// User is the answer of user(), for example "root@%".
@@ -191,6 +193,7 @@ type translator struct {
 	aliased map[*sqlparser.ColName]bool
 	// ungrouped are the columns that Env.AnyGrouped lets through.
 	ungrouped map[*sqlparser.ColName]bool
+	views     expansion
 }
 
 // tableRef is a TableRef that collects its columns.

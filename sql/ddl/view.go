@@ -1,0 +1,163 @@
+package ddl
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"dorisgo/meta"
+	"dorisgo/sql/token"
+)
+
+// PutView is CREATE VIEW or ALTER VIEW.
+type PutView struct {
+	Name TableName
+	Mode meta.ViewMode
+	// Columns are the names and comments of the column list, nil without one.
+	Columns []meta.Column
+	Comment string
+	// Query is the SELECT without its comments.
+	Query string
+}
+
+// DropView is DROP VIEW.
+type DropView struct {
+	Name     TableName
+	IfExists bool
+}
+
+// isView reports whether a view follows CREATE or ALTER.
+func (p *parser) isView() bool { return p.isWord("VIEW", "ALGORITHM", "DEFINER", "SQL") }
+
+// putView reads what follows CREATE [OR REPLACE] or ALTER.
+func (p *parser) putView(mode meta.ViewMode) Statement {
+	p.viewOptions()
+	p.expect("VIEW")
+	if p.accept("IF", "NOT", "EXISTS") {
+		if mode != meta.CreateView {
+			p.fail(analysis("IF NOT EXISTS cannot be combined with OR REPLACE or ALTER"))
+		}
+		mode = meta.CreateViewIfNotExists
+	}
+	s := &PutView{Name: p.table(), Mode: mode}
+	if p.acceptSign('(') {
+		for more := true; more; more = p.acceptSign(',') {
+			s.Columns = append(s.Columns, meta.Column{Name: p.name(), Comment: p.optionalComment()})
+		}
+		p.expectSign(')')
+	}
+	s.Comment = p.optionalComment()
+	p.expect("AS")
+	s.Query = p.viewQuery()
+	return s
+}
+
+// viewOptions reads what MySQL's dumps put in front of VIEW. The definer is always the
+// user who sends the statement.
+func (p *parser) viewOptions() {
+	if p.accept("ALGORITHM") {
+		p.expectSign('=')
+		if p.acceptOne("UNDEFINED", "MERGE", "TEMPTABLE") == "" {
+			p.wrong(p.peek(), "{'MERGE', 'TEMPTABLE', 'UNDEFINED'}")
+		}
+	}
+	if p.accept("DEFINER") {
+		p.expectSign('=')
+		p.userOrMe()
+	}
+	if p.accept("SQL", "SECURITY", "INVOKER") {
+		p.unsupported("SQL SECURITY INVOKER")
+	}
+	p.accept("SQL", "SECURITY", "DEFINER")
+}
+
+func (p *parser) optionalComment() string {
+	if p.accept("COMMENT") {
+		return p.str()
+	}
+	return ""
+}
+
+// viewQuery reads a query as text that means the same in every session. Comments go,
+// because dumps wrap the whole definition in one.
+func (p *parser) viewQuery() string {
+	if token.Classify(p.lex.Src[p.lex.Pos:]) != token.Query || p.atEnd() {
+		p.wrong(p.peek(), "a query")
+	}
+	var text []byte
+	for end := p.peek().Pos; !p.atEnd(); end = p.lex.Pos {
+		if p.accept("CHECK", "OPTION") {
+			p.unsupported("WITH CHECK OPTION")
+		}
+		t := p.next()
+		gap, word := p.lex.Src[end:t.Pos], p.text(t)
+		if len(bytes.TrimSpace(gap)) > 0 {
+			gap = []byte(" ")
+		}
+		switch {
+		case t.Kind == token.Unterminated:
+			p.wrong(t, "<EOF>")
+		case t.Kind == token.UserVar, t.Kind == token.Param:
+			p.fail(analysis("View's SELECT contains a variable or parameter: %s", token.Shown(word)))
+		case t.Kind == token.String && p.lex.NoBackslash:
+			word = token.AppendString(nil, token.Unquote(nil, word, true), false)
+		}
+		text = append(append(text, gap...), word...)
+	}
+	return string(text)
+}
+
+// Build checks the statement against the columns of its query and makes the view.
+func (s *PutView) Build(def *meta.View, columns []meta.Column) (*meta.Table, error) {
+	if err := CheckTableName(s.Name.Table); err != nil {
+		return nil, err
+	}
+	if s.Columns != nil && len(s.Columns) != len(columns) {
+		return nil, analysis("View's SELECT and view's field list have different column counts: %d and %d", len(columns), len(s.Columns))
+	}
+	v := &meta.Table{Name: s.Name.Table, Comment: s.Comment, View: def}
+	seen := map[string]bool{}
+	for i, c := range columns {
+		if s.Columns != nil {
+			c.Name, c.Comment = s.Columns[i].Name, s.Columns[i].Comment
+		}
+		if err := checkColumnName(c.Name); err != nil {
+			if s.Columns != nil || def.Outputs[i] != "" {
+				return nil, err
+			}
+			c.Name = "Name_exp_" + strconv.Itoa(i+1) // as MySQL calls an expression whose text will not do
+		}
+		if seen[strings.ToLower(c.Name)] {
+			return nil, analysis("Duplicate column name '%s': give the view a column list, or the column an alias", c.Name)
+		}
+		if !utf8.ValidString(c.Comment) || !utf8.ValidString(s.Comment) {
+			return nil, analysis("a comment of view '%s' is not valid UTF-8", v.Name)
+		}
+		seen[strings.ToLower(c.Name)] = true
+		v.Columns = append(v.Columns, c)
+	}
+	return v, nil
+}
+
+// CreateViewText is the statement that SHOW CREATE VIEW shows. It has no semicolon, which
+// would end the comment that dumps wrap it in.
+func CreateViewText(v *meta.Table) string {
+	b := token.AppendName([]byte("CREATE VIEW "), v.Name)
+	if !slices.EqualFunc(v.Columns, v.View.Outputs, func(c meta.Column, name string) bool { return c.Name == name && c.Comment == "" }) {
+		b = append(b, " ("...)
+		for i, c := range v.Columns {
+			b = appendComment(appendListed(b, i, c.Name), c.Comment)
+		}
+		b = append(b, ')')
+	}
+	return string(appendComment(b, v.Comment)) + " AS " + v.View.Query
+}
+
+func appendComment(b []byte, comment string) []byte {
+	if comment == "" {
+		return b
+	}
+	return appendQuoted(append(b, " COMMENT "...), comment, '\'')
+}

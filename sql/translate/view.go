@@ -1,0 +1,136 @@
+package translate
+
+import (
+	"slices"
+	"strings"
+
+	"vitess.io/vitess/go/vt/sqlparser"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// The limits on the views of one statement, counted at each use: a chain of views that each
+// read the one before twice doubles with every link.
+const (
+	maxViewDepth = 32
+	maxViewUses  = 256
+	maxViewBytes = 256 << 10
+)
+
+// expansion tracks the views of a statement.
+type expansion struct {
+	// open are the views being translated, outermost first.
+	open        []string
+	uses, bytes int
+}
+
+func (e *expansion) enter(name, query string) error {
+	cycle := slices.Index(e.open, name)
+	e.open, e.uses, e.bytes = append(e.open, name), e.uses+1, e.bytes+len(query)
+	switch {
+	case cycle >= 0:
+		return doriserr.New(doriserr.InvalidView, "View '%s' reads itself: %s", name, strings.Join(e.open[cycle:], " -> "))
+	case len(e.open) > maxViewDepth:
+		return doriserr.New(doriserr.ExceededLimit, "View '%s' nests more than %d views: merge some of them", e.open[0], maxViewDepth)
+	case e.uses > maxViewUses || e.bytes > maxViewBytes:
+		return doriserr.New(doriserr.ExceededLimit, "View '%s' expands the statement to more than %d uses of views or %d KB of their text: store an intermediate result in a table",
+			e.open[0], maxViewUses, maxViewBytes>>10)
+	}
+	return nil
+}
+
+func (e *expansion) leave() { e.open = e.open[:len(e.open)-1] }
+
+// view translates a view for a SELECT whose scope has the given level.
+func (t *translator) view(db string, v *meta.Table, level int) (*query, []*sourceColumn, error) {
+	name := db + "." + v.Name
+	defer t.views.leave()
+	if err := t.views.enter(name, v.View.Query); err != nil {
+		return nil, nil, err
+	}
+	q, err := t.viewQuery(db, v.View.Query, level)
+	var cols []*sourceColumn
+	if err == nil {
+		cols, err = viewColumns(v, q)
+	}
+	if err != nil && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {
+		err = doriserr.Wrap(doriserr.InvalidView, err, "View '%s' is invalid; restore what it reads or change it with ALTER VIEW", name)
+	}
+	return q, cols, err
+}
+
+// viewQuery translates a view's text in the view's database. Its scope has no parent, so
+// that neither a WITH nor a column of the statement around it can capture a name.
+func (t *translator) viewQuery(db, text string, level int) (*query, error) {
+	outer, casts, room := t.env, t.casts, t.room
+	defer func() { t.env, t.casts = outer, casts }()
+	env := *outer
+	env.DB, env.AnyGrouped = db, false
+	if env.ViewCatalog != nil {
+		env.Catalog = env.ViewCatalog
+	}
+	t.env = &env
+	stmt, err := t.parse(text)
+	if err != nil {
+		return nil, err
+	}
+	t.room = room // parse has refilled it
+	return t.query(stmt, &scope{level: level})
+}
+
+// viewColumns finds a view's columns in its query by name, as * may stand for others by now.
+func viewColumns(v *meta.Table, q *query) ([]*sourceColumn, error) {
+	places := map[string][]int{}
+	numbers := make(sqlparser.Columns, len(q.items)) // the query's own names may repeat
+	for i, name := range q.outputs() {
+		key := strings.ToLower(name)
+		places[key], numbers[i] = append(places[key], i), sqlparser.NewIdentifierCI(itoa(i))
+	}
+	all, err := outputs(q, numbers)
+	if err != nil {
+		return nil, err
+	}
+	cols := make([]*sourceColumn, len(v.Columns))
+	for i, name := range v.View.Outputs {
+		key := strings.ToLower(name)
+		if len(places[key]) == 0 {
+			return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s'", name)
+		}
+		cols[i], places[key] = all[places[key][0]], places[key][1:]
+		cols[i].name = v.Columns[i].Name
+	}
+	return cols, nil
+}
+
+func (q *query) outputs() []string {
+	names := make([]string, len(q.items))
+	for i := range q.items {
+		if q.items[i].named {
+			names[i] = q.items[i].name
+		}
+	}
+	return names
+}
+
+// Outputs is meta.View.Outputs for a view of this statement.
+func (tr *Translated) Outputs() []string { return tr.query.outputs() }
+
+// BindView checks a view, which need not be in the catalog yet, as a query of it would. It
+// returns hints for the types of its columns (see Column.Type) and the ids of the tables behind it.
+func BindView(db string, v *meta.Table, env *Env) (types []value.Type, tables []int64, err error) {
+	t := newTranslator(env)
+	t.room = baseRoom
+	_, cols, err := t.view(db, v, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, c := range cols {
+		types = append(types, c.typ)
+	}
+	for _, ref := range t.tables {
+		tables = append(tables, ref.Table.ID)
+	}
+	return types, tables, nil
+}
