@@ -23,7 +23,7 @@ func (w *twins) loadTPCH(scale float64) (queries []namedQuery) {
 	w.must(w.stock.Exec(fmt.Sprintf("CALL dbgen(sf = %g)", scale)))
 	w.load("testdata/tpch.sql")
 	for i, sql := range w.stockTexts("SELECT query FROM tpch_queries() ORDER BY query_nr") {
-		queries = append(queries, namedQuery{fmt.Sprint("Q", i+1), strings.TrimRight(sql, ";\n")})
+		queries = append(queries, namedQuery{name: fmt.Sprint("Q", i+1), sql: strings.TrimRight(sql, ";\n")})
 	}
 	if len(queries) != 22 {
 		w.t.Fatalf("got %d queries, want 22", len(queries))

@@ -25,10 +25,15 @@ type twins struct {
 	*session
 	cluster *Cluster
 	stock   *ducktest.Stock
+	loader  http.Handler
 }
 
 // namedQuery is valid in both dialects.
-type namedQuery struct{ name, sql string }
+type namedQuery struct {
+	name, sql string
+	// anyRows is set if only the number of rows is determined.
+	anyRows bool
+}
 
 // twinsPatience bounds a step of a benchmark on a busy machine.
 const twinsPatience = 5 * time.Minute
@@ -40,6 +45,11 @@ func startTwins(t testing.TB, backends int, tune func(*be.Config)) *twins {
 		cfg.DeadAfter, cfg.LookEvery, cfg.CompareEvery = time.Hour, time.Hour, time.Hour
 	}})
 	w := &twins{session: connect(t, c, 0), cluster: c, stock: openStock(t)}
+	quiet := slog.New(slog.DiscardHandler)
+	rejected, err := errlog.Open(errlog.Options{Dir: t.TempDir(), Logger: quiet})
+	w.must(err)
+	w.loader, err = behttp.New(behttp.Options{Loader: c.BEs[0].Node.Loader(), Errors: rejected, Logger: quiet})
+	w.must(err)
 	w.exec("CREATE DATABASE d")
 	w.exec("USE d")
 	return w
@@ -80,13 +90,8 @@ func (w *twins) load(schemaFile string) {
 	for statement := range strings.SplitSeq(strings.TrimSpace(string(schema)), ";\n") {
 		w.exec(statement)
 	}
-	quiet := slog.New(slog.DiscardHandler)
-	rejected, err := errlog.Open(errlog.Options{Dir: w.t.TempDir(), Logger: quiet})
-	w.must(err)
-	server, err := behttp.New(behttp.Options{Loader: w.cluster.BEs[0].Node.Loader(), Errors: rejected, Logger: quiet})
-	w.must(err)
 	for _, table := range w.tables() {
-		w.streamLoad(server, table)
+		w.streamLoad(table, "FROM "+table)
 	}
 	for _, table := range w.tables() {
 		want := w.stockTexts("SELECT count(*) FROM " + table)[0]
@@ -100,10 +105,11 @@ func (w *twins) load(schemaFile string) {
 	}
 }
 
-func (w *twins) streamLoad(server http.Handler, table string) {
+// streamLoad loads the result of a query of the stock engine into a table of the cluster.
+func (w *twins) streamLoad(table, query string) {
 	w.t.Helper()
 	path := filepath.Join(w.t.TempDir(), "rows.csv")
-	w.must(w.stock.Exec(fmt.Sprintf("COPY %s TO '%s' (HEADER false, DELIMITER '\t', QUOTE '')", table, path)))
+	w.must(w.stock.Exec(fmt.Sprintf("COPY (%s) TO '%s' (HEADER false, DELIMITER '\t', QUOTE '')", query, path)))
 	defer os.Remove(path)
 	body, err := os.Open(path)
 	w.must(err)
@@ -114,7 +120,7 @@ func (w *twins) streamLoad(server http.Handler, table string) {
 	r.SetBasicAuth("root", "")
 	r.Header.Set("columns", strings.Join(columns, ","))
 	reply := httptest.NewRecorder()
-	server.ServeHTTP(reply, r)
+	w.loader.ServeHTTP(reply, r)
 	if !strings.Contains(reply.Body.String(), `"Success"`) {
 		w.t.Fatalf("loading %s: %s", table, reply.Body)
 	}
@@ -141,7 +147,7 @@ func (w *twins) compare(queries []namedQuery) string {
 		got, err := w.joinedRows(q.sql, "\t", twinsPatience)
 		n := w.traffic() - before
 		if err == nil {
-			err = w.checkAnswer(q.sql, got)
+			err = w.checkAnswer(q, got)
 		}
 		if err != nil {
 			w.t.Errorf("%s: %v", q.name, err)
@@ -153,14 +159,14 @@ func (w *twins) compare(queries []namedQuery) string {
 	return table.String()
 }
 
-func (w *twins) checkAnswer(query string, got []string) error {
-	types := w.stockTexts("SELECT column_type FROM (DESCRIBE " + query + ")")
-	want := w.stockTexts("SELECT concat_ws('\t', *COLUMNS(*)) FROM (SELECT coalesce(COLUMNS(*)::VARCHAR, 'NULL') FROM (" + query + "))")
+func (w *twins) checkAnswer(q namedQuery, got []string) error {
+	types := w.stockTexts("SELECT column_type FROM (DESCRIBE " + q.sql + ")")
+	want := w.stockTexts("SELECT concat_ws('\t', *COLUMNS(*)) FROM (SELECT coalesce(COLUMNS(*)::VARCHAR, 'NULL') FROM (" + q.sql + "))")
 	if len(got) != len(want) {
 		return fmt.Errorf("got %d rows, want %d", len(got), len(want))
 	}
 	for i := range want {
-		if !sameRow(types, strings.Split(got[i], "\t"), strings.Split(want[i], "\t")) {
+		if !q.anyRows && !sameRow(types, strings.Split(got[i], "\t"), strings.Split(want[i], "\t")) {
 			return fmt.Errorf("row %d is %q, want %q", i+1, got[i], want[i])
 		}
 	}

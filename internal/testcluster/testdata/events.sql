@@ -1,0 +1,17 @@
+CREATE TABLE events (
+  id BIGINT NOT NULL,
+  ts DATETIME NOT NULL,
+  user_id INT NOT NULL,
+  product_id INT NOT NULL,
+  type VARCHAR(16) NOT NULL,
+  country VARCHAR(2) NOT NULL,
+  price DECIMAL(10,2) NOT NULL,
+  url VARCHAR(200) NOT NULL
+) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 10
+PROPERTIES ("replication_num" = "1");
+
+CREATE TABLE products (
+  id INT NOT NULL,
+  category VARCHAR(16) NOT NULL
+) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1
+PROPERTIES ("replication_num" = "1");
