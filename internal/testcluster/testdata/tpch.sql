@@ -18,7 +18,7 @@ CREATE TABLE lineitem (
   l_shipmode VARCHAR(10) NOT NULL,
   l_comment VARCHAR(44) NOT NULL
 ) DUPLICATE KEY(l_shipdate, l_orderkey) DISTRIBUTED BY HASH(l_orderkey) BUCKETS 6
-PROPERTIES ("replication_num" = "1");
+PROPERTIES ("replication_num" = "1", "colocate_with" = "lineitem_orders");
 
 CREATE TABLE orders (
   o_orderkey BIGINT NOT NULL,
@@ -31,7 +31,7 @@ CREATE TABLE orders (
   o_shippriority INT NOT NULL,
   o_comment VARCHAR(79) NOT NULL
 ) DUPLICATE KEY(o_orderkey, o_orderdate) DISTRIBUTED BY HASH(o_orderkey) BUCKETS 6
-PROPERTIES ("replication_num" = "1");
+PROPERTIES ("replication_num" = "1", "colocate_with" = "lineitem_orders");
 
 CREATE TABLE partsupp (
   ps_partkey INT NOT NULL,
@@ -40,7 +40,7 @@ CREATE TABLE partsupp (
   ps_supplycost DECIMAL(15,2) NOT NULL,
   ps_comment VARCHAR(199) NOT NULL
 ) DUPLICATE KEY(ps_partkey) DISTRIBUTED BY HASH(ps_partkey) BUCKETS 3
-PROPERTIES ("replication_num" = "1");
+PROPERTIES ("replication_num" = "1", "colocate_with" = "part_partsupp");
 
 CREATE TABLE part (
   p_partkey INT NOT NULL,
@@ -53,7 +53,7 @@ CREATE TABLE part (
   p_retailprice DECIMAL(15,2) NOT NULL,
   p_comment VARCHAR(23) NOT NULL
 ) DUPLICATE KEY(p_partkey) DISTRIBUTED BY HASH(p_partkey) BUCKETS 3
-PROPERTIES ("replication_num" = "1");
+PROPERTIES ("replication_num" = "1", "colocate_with" = "part_partsupp");
 
 CREATE TABLE customer (
   c_custkey INT NOT NULL,
