@@ -58,7 +58,7 @@ func (d *DB) MergeParquet(ctx context.Context, path string, in TableInput, sortC
 		if err := c.exec(ctx, `INSERT INTO "rows" SELECT * FROM "input"`); err != nil {
 			return err
 		}
-		if info.Rows, err = c.count(ctx, "rows"); err != nil {
+		if info.Rows, err = c.bigint(ctx, `SELECT count(*) FROM "rows"`); err != nil {
 			return err
 		}
 		info.Bytes, err = c.copyTo(ctx, path, in.Columns, selectSorted(in.Columns, sortCols))
@@ -127,11 +127,11 @@ func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, que
 	return size, nil
 }
 
-// count is the number of rows of a TEMP table.
-func (c *conn) count(ctx context.Context, table string) (int64, error) {
+// bigint runs a query that returns one BIGINT.
+func (c *conn) bigint(ctx context.Context, sql string) (int64, error) {
 	r := &Rows{conn: c, ctx: ctx}
 	var err error
-	if r.res, err = c.query(ctx, "SELECT count(*) FROM "+quoteIdent(table)); err != nil {
+	if r.res, err = c.query(ctx, sql); err != nil {
 		return 0, err
 	}
 	defer destroy(&r.res)

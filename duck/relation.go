@@ -135,7 +135,7 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 // scanFiles reads columns by their unique ids. Column names inside files are
 // for people: the schema map gives each id its present name and type.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
-	var sel, schema, files strings.Builder
+	var sel, schema strings.Builder
 	var rows int64
 	for i, col := range cols {
 		if i > 0 {
@@ -154,11 +154,7 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
 			col.UniqueID, quoteString(col.Name), quoteString(fileType(col.Type)), def)
 	}
-	for i, f := range list {
-		if i > 0 {
-			files.WriteString(", ")
-		}
-		files.WriteString(quoteString(f.Path))
+	for _, f := range list {
 		rows += f.Rows
 	}
 	extra := ""
@@ -169,7 +165,16 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 	if rowNumbers {
 		extra += ", file_row_number = true"
 	}
-	return fmt.Sprintf("SELECT %s FROM read_parquet([%s], schema = MAP {%s}%s) AS f", sel.String(), files.String(), schema.String(), extra)
+	return fmt.Sprintf("SELECT %s FROM read_parquet(%s, schema = MAP {%s}%s) AS f", sel.String(), pathList(list), schema.String(), extra)
+}
+
+// pathList is a SQL list of the files' paths.
+func pathList(files []File) string {
+	paths := make([]string, len(files))
+	for i, f := range files {
+		paths[i] = quoteString(f.Path)
+	}
+	return "[" + strings.Join(paths, ", ") + "]"
 }
 
 // hotRows are Blocks, then Rows.
