@@ -278,7 +278,8 @@ func (t *translator) distinctConcat(text, separator string, keys, ways []string)
 	}
 	pair := "{'text': " + text + ", 'keys': row(" + strings.Join(parts, ", ") + ")}"
 	all := t.aggregated(aggregate{distinct: true, call: "list(DISTINCT " + pair + " ORDER BY " + pair + ") FILTER (WHERE " + text + " IS NOT NULL)"})
-	once := "list_filter(" + all + ", lambda x, i: i = 1 OR (" + all + ")[i - 1].text <> x.text)"
-	sorted := "list_sort(list_transform(" + once + ", lambda x: {'keys': x.keys, 'text': x.text}), '" + way + "')"
-	return expr{sql: "array_to_string(list_transform(" + sorted + ", lambda x: x.text), " + quote(separator) + ")", typ: stringType}, nil
+	// In HAVING, DuckDB would take x.text for a column.
+	once := "list_filter(" + all + ", lambda x, i: i = 1 OR (" + all + ")[i - 1].text <> x['text'])"
+	sorted := "list_sort(list_transform(" + once + ", lambda x: {'keys': x['keys'], 'text': x['text']}), '" + way + "')"
+	return expr{sql: "array_to_string(list_transform(" + sorted + ", lambda x: x['text']), " + quote(separator) + ")", typ: stringType}, nil
 }

@@ -167,6 +167,10 @@ func (t *translator) window(f sqlparser.Expr, over *sqlparser.OverClause, sc *sc
 		return expr{}, err
 	}
 	if w, ok := windowFuncs[name]; ok {
+		if name == "dense_rank" && keys == "" {
+			// Both are 1, and DuckDB's dense_rank can crash the process in such a window.
+			w = windowFuncs["rank"]
+		}
 		a, err := t.exprs(args, sc)
 		if err != nil {
 			return expr{}, err
