@@ -122,3 +122,9 @@ endif
 ## REPLICATEST_FOR and REPLICATEST_SEED change the time and the seed.
 model: compiler
 	REPLICATEST_FOR=$${REPLICATEST_FOR:-30m} go test -count 1 -timeout 0 -v -run TestReplication ./internal/replicatest
+
+.PHONY: random
+## random: half an hour of random queries over several backends against DuckDB and MariaDB.
+## RANDTEST_FOR and RANDTEST_SEED change the time and the seed; RANDTEST_MARIADB= leaves MariaDB out.
+random: compiler
+	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -v -run TestRandomQueries ./query/randtest

@@ -1,0 +1,16 @@
+// Package randtest checks the translator, the planner and the executor with random
+// statements over random tables. It has only tests.
+//
+// A seed makes a world: tables, their rows, their placement on 1, 3 or 7 backends, and
+// statements. Each statement is a typed tree that prints as MySQL text, which the
+// backends run, and as DuckDB text, which a stock engine runs on plain tables. The rows
+// must be the same. Some statements also run with a condition p, NOT p and p IS NULL,
+// which together must return all rows. The long run, make random, also asks MariaDB
+// wherever Doris and MySQL agree.
+//
+// A statement that fails is shrunk, and printed with its plan, its tables and the seed.
+//
+//	RANDTEST_SEED     the first seed: 1, or the time if RANDTEST_FOR is set
+//	RANDTEST_FOR      how long to go on with further seeds, such as 30m
+//	RANDTEST_MARIADB  the mariadbd binary, of which a private instance is started
+package randtest

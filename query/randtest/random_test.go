@@ -1,0 +1,191 @@
+package randtest
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	// shortRun is how many worlds a run without RANDTEST_FOR has.
+	shortRun           = 4
+	statementsPerWorld = 50
+	// patience is after how long a statement counts as hung.
+	patience = 2 * time.Minute
+	// maxShrinks bounds the attempts to shrink a statement.
+	maxShrinks = 1000
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// tally counts what a run has covered.
+type tally map[string]int
+
+func (t tally) add(name string, happened bool) {
+	n := t[name]
+	if happened {
+		n++
+	}
+	t[name] = n
+}
+
+func TestRandomQueries(t *testing.T) {
+	first, length, err := uint64(1), time.Duration(0), error(nil)
+	if s := os.Getenv("RANDTEST_FOR"); s != "" {
+		length, err = time.ParseDuration(s)
+		must(t, err)
+		first = uint64(time.Now().UnixMilli())
+	}
+	if s := os.Getenv("RANDTEST_SEED"); s != "" {
+		first, err = strconv.ParseUint(s, 10, 64)
+		must(t, err)
+	}
+	c := &checker{running: filepath.Join(t.TempDir(), "running.sql")}
+	if binary := os.Getenv("RANDTEST_MARIADB"); binary != "" {
+		c.maria = newMariaDB(t, binary)
+	}
+	t.Logf("RANDTEST_SEED=%d; if the engine crashes, its statement is in %s", first, c.running)
+	seen, end := tally{}, time.Now().Add(length)
+	for seed := first; seed < first+shortRun || time.Now().Before(end); seed++ {
+		// go test -failfast ends the run with the first world that fails.
+		ran := false
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			ran = true
+			c.runWorld(t, seed, seen)
+		})
+		if !ran {
+			return
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(seen)) {
+		t.Logf("%7d %s", seen[name], name)
+		if seen[name] == 0 {
+			t.Errorf("the run did not cover: %s", name)
+		}
+	}
+	if all, compared := seen["statements"], seen["compared with DuckDB"]; compared < all*95/100 {
+		t.Errorf("DuckDB answered only %d of %d statements", compared, all)
+	}
+}
+
+// checker runs statements in one world after another.
+type checker struct {
+	t       *testing.T
+	cluster *cluster
+	// maria is nil if MariaDB is not asked.
+	duck, maria *oracle
+	// running is a file with the statement that is being checked.
+	running string
+}
+
+func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
+	w := newWorld(seed)
+	c.t, c.cluster, c.duck = t, newCluster(t, w, newDice(seed, 1)), newDuckDB(t)
+	c.duck.load(t, w)
+	if c.maria != nil {
+		c.maria.load(t, w)
+	}
+	for i := range uint64(statementsPerWorld) {
+		st := newStatement(w, newDice(seed, 2+i))
+		seen.add("statements", true)
+		if f := c.check(st, seen); f != nil {
+			f = c.shrink(st, f)
+			p, _ := c.cluster.plan(st)
+			t.Errorf("RANDTEST_SEED=%d, statement %d: %s: %s\nMySQL:  %s\nDuckDB: %s\n%s%v",
+				seed, i, f.check, f.detail, st.print(mySQL), st.print(duckDB), w.describe(st.print(duckDB)), p)
+			continue
+		}
+		if p, err := c.cluster.plan(st); err == nil {
+			for name, used := range c.cluster.strategies(p) {
+				seen.add("plan: "+name, used)
+			}
+		}
+	}
+}
+
+// failure is a check that a statement did not pass.
+type failure struct{ check, detail string }
+
+// gist is the beginning of an error, without the names and numbers that follow.
+func gist(err error) string {
+	s := err.Error() + "\n"
+	return s[:min(strings.IndexAny(s, "\n\"'"), 70)]
+}
+
+func (c *checker) check(st *statement, seen tally) *failure {
+	must(c.t, os.WriteFile(c.running, fmt.Appendf(nil, "-- %s\n%s;\n%s;\n", c.t.Name(), st.print(mySQL), st.print(duckDB)), 0o600))
+	want, err := c.duck.query(c.t.Context(), st)
+	if err != nil {
+		seen.add("refused by DuckDB: "+gist(err), true)
+		return nil
+	}
+	got, err := c.cluster.query(c.t.Context(), st)
+	if err != nil {
+		return &failure{gist(err), err.Error()}
+	}
+	seen.add("compared with DuckDB", true)
+	seen.add("statements with rows", len(want) > 0)
+	if d := difference(got, want, st.ordered()); d != "" {
+		return &failure{"against DuckDB", d}
+	}
+	if c.maria != nil && st.portable() {
+		want, err := c.maria.query(c.t.Context(), st)
+		if seen.add("compared with MariaDB", err == nil); err != nil {
+			seen.add("refused by MariaDB: "+gist(err), true)
+		} else if d := difference(got, want, st.ordered()); d != "" {
+			return &failure{"against MariaDB", d}
+		}
+	}
+	if seen.add("split by a condition", st.split != nil); st.split != nil {
+		return c.checkSplit(st, got)
+	}
+	return nil
+}
+
+// checkSplit needs no oracle: a condition is true, false or NULL for each row.
+func (c *checker) checkSplit(st *statement, whereTrue []row) *failure {
+	was := *st.split
+	defer func() { *st.split = was }()
+	var results [3][]row
+	for i, f := range []string{"(NOT $1)", "($1 IS NULL)", "TRUE"} {
+		*st.split = *form(clause, f, was.args...)
+		var err error
+		if results[i], err = c.cluster.query(c.t.Context(), st); err != nil {
+			return &failure{"the last condition as " + f, err.Error()}
+		}
+	}
+	if d := difference(slices.Concat(whereTrue, results[0], results[1]), results[2], false); d != "" {
+		return &failure{"the last condition as p, NOT p and p IS NULL against all rows", d}
+	}
+	return nil
+}
+
+// shrink simplifies a statement as long as it fails the same check.
+func (c *checker) shrink(st *statement, f *failure) *failure {
+	attempts := 0
+	fails := func() bool {
+		if attempts++; attempts > maxShrinks {
+			return false
+		}
+		again := c.check(st, tally{})
+		if again == nil || again.check != f.check {
+			return false
+		}
+		f = again
+		return true
+	}
+	for st.shrink(fails) {
+	}
+	return f
+}
