@@ -43,8 +43,8 @@ func TestShowBackendsHasTheDisks(t *testing.T) {
 		{1, "UsedPct", ""},
 	} {
 		for i, c := range r.Columns {
-			if c == tt.column && *r.Rows[tt.row][i] != tt.want {
-				t.Errorf("backend %d: %s is %q, want %q", tt.row, c, *r.Rows[tt.row][i], tt.want)
+			if c == tt.column && line(r.Rows[tt.row][i:i+1]) != tt.want {
+				t.Errorf("backend %d: %s is %q, want %q", tt.row, c, line(r.Rows[tt.row][i:i+1]), tt.want)
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 			return err
 		}
 		return w.OK(0, 0, "")
-	case *ddl.UnlockTables, *ddl.Sync:
+	case *ddl.UnlockTables, *ddl.Sync, *ddl.Switch:
 		return w.OK(0, 0, "")
 	case *ddl.Kill:
 		return s.kill(ctx, st, w)
@@ -149,7 +149,7 @@ func (s *Session) change(ctx context.Context, w *mysql.ResultWriter, c meta.Comm
 	if _, err := s.srv.Changer.Change(ctx, c); err != nil {
 		return err
 	}
-	return w.OK(0, 0, "")
+	return w.OK(0, uint64(len(s.warnings)), "")
 }
 
 // truncate empties a table. The new epoch makes BEs seal the groups of before;

@@ -40,6 +40,9 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	t.Partitions = []*meta.Partition{part}
+	for _, index := range st.Indexes {
+		s.warn("index '" + index.Name + "' is not built: dorisgo has no secondary indexes, and queries scan the column")
+	}
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 

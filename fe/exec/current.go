@@ -21,7 +21,7 @@ func (s *Session) tryCatchUp(ctx context.Context) error { return s.srv.Node.TryC
 // catchUpFor makes the state as current as a statement needs it.
 func (s *Session) catchUpFor(ctx context.Context, stmt ddl.Statement) error {
 	switch st := stmt.(type) {
-	case *ddl.Set, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.UnlockTables, *ddl.Sync, *ddl.Kill, *ddl.Explain:
+	case *ddl.Set, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.UnlockTables, *ddl.Sync, *ddl.Switch, *ddl.Kill, *ddl.Explain:
 		return nil
 	case *ddl.Use, *ddl.Describe:
 		return s.catchUp(ctx)

@@ -540,7 +540,7 @@ func TestShowForms(t *testing.T) {
 		for _, row := range r.Rows {
 			cells := make([]string, len(row))
 			for i, c := range row {
-				cells[i] = *c
+				cells[i] = line([]*string{c})
 			}
 			rows = append(rows, strings.Join(cells, " "))
 		}

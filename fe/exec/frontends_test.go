@@ -57,8 +57,8 @@ func TestFrontends(t *testing.T) {
 				case "Host", "Role", "Join", "Alive", "ReplayedJournalId", "ErrMsg":
 					of = append(of, *row[i])
 				case "LastStartTime", "LiveSince":
-					if want := map[bool]string{true: started, false: "\\N"}[c == "LastStartTime" || strings.Contains(strings.Join(of, " "), " true true ")]; *row[i] != want {
-						t.Errorf("%s: %s is %s, want %s", of[0], c, *row[i], want)
+					if want := map[bool]string{true: started, false: "NULL"}[c == "LastStartTime" || strings.Contains(strings.Join(of, " "), " true true ")]; line(row[i:i+1]) != want {
+						t.Errorf("%s: %s is %s, want %s", of[0], c, line(row[i:i+1]), want)
 					}
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"time"
 
 	"dorisgo/block"
@@ -92,6 +93,7 @@ func (s *Session) UseDB(ctx context.Context, db string) error {
 }
 
 func (s *Session) use(db string) error {
+	db = strings.TrimPrefix(db, "internal.") // as the login and COM_INIT_DB may name it
 	if err := s.allowed("USE", meta.Scope{DB: db}); err != nil {
 		return err
 	}

@@ -20,6 +20,8 @@ type result struct {
 	rows    [][]string
 	// like is the column that LIKE matches.
 	like int
+	// totals come last, whatever the statement filters or sorts.
+	totals [][]string
 }
 
 // showForm is one kind of SHOW.
@@ -59,6 +61,8 @@ func init() {
 		ddl.ShowFrontends:       {show: showFrontends},
 		ddl.ShowFrontendConfig:  {show: showFrontendConfig},
 		ddl.ShowPartitions:      {showPartitions, (*Session).tryCatchUp, true},
+		ddl.ShowData:            {showData, (*Session).catchUp, true},
+		ddl.ShowDataSkew:        {showDataSkew, (*Session).catchUp, true},
 		ddl.ShowTablets:         {showTablets, (*Session).tryCatchUp, true},
 		ddl.ShowTablet:          {show: showTablet, catchUp: (*Session).catchUp},
 		ddl.ShowReplicaStatus:   {showReplicaStatus, (*Session).tryCatchUp, true},
@@ -163,7 +167,7 @@ func (r *result) narrow(st *ddl.Show) error {
 				if i < 0 {
 					return "", false
 				}
-				return row[i], true
+				return row[i], row[i] != mysql.NullText
 			})
 		})
 	}
@@ -186,11 +190,15 @@ func (r *result) narrow(st *ddl.Show) error {
 	if st.Limit >= 0 {
 		r.rows = r.rows[:min(int(st.Limit), len(r.rows))]
 	}
+	r.rows = append(r.rows, r.totals...)
 	return nil
 }
 
-// compareCells orders cells as numbers if both are whole ones, else as texts.
+// compareCells orders cells as numbers if both are whole ones or sizes, else as texts.
 func compareCells(a, b string) int {
+	if x, y := bytesOf(a), bytesOf(b); x >= 0 && y >= 0 {
+		return cmp.Compare(x, y)
+	}
 	x, errX := strconv.ParseInt(a, 10, 64)
 	y, errY := strconv.ParseInt(b, 10, 64)
 	if errX == nil && errY == nil {

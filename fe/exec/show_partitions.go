@@ -3,6 +3,9 @@ package exec
 import (
 	"context"
 	"fmt"
+	"math"
+	"slices"
+	"strconv"
 	"strings"
 
 	"dorisgo/meta"
@@ -19,7 +22,7 @@ func showPartitions(_ context.Context, s *Session, st *ddl.Show) (*result, error
 	if err != nil {
 		return nil, err
 	}
-	r := &result{columns: []string{"PartitionId", "PartitionName", "VisibleVersion", "VisibleVersionTime", "State", "PartitionKey", "Range", "DistributionKey",
+	r := &result{like: 1, columns: []string{"PartitionId", "PartitionName", "VisibleVersion", "VisibleVersionTime", "State", "PartitionKey", "Range", "DistributionKey",
 		"Buckets", "ReplicationNum", "StorageMedium", "CooldownTime", "RemoteStoragePolicy", "LastConsistencyCheckTime", "DataSize", "IsInMemory",
 		"ReplicaAllocation", "IsMutable", "SyncWithBaseTables", "UnsyncTables", "CommittedVersion", "RowCount"}}
 	for i := range parts {
@@ -50,11 +53,24 @@ func distributionKey(t *meta.Table) string {
 // byteText is a number of bytes as Doris prints it: 1.500 KB.
 func byteText(n int64) string {
 	v, unit := float64(n), ""
-	for _, u := range []string{"KB", "MB", "GB", "TB"} {
+	for _, u := range byteUnits[1:] {
 		if v < 1024 {
 			break
 		}
 		v, unit = v/1024, u
 	}
 	return fmt.Sprintf("%.3f %s", v, unit)
+}
+
+var byteUnits = []string{"", "KB", "MB", "GB", "TB"}
+
+// bytesOf reads what byteText wrote; it is negative for another text.
+func bytesOf(text string) float64 {
+	number, unit, cut := strings.Cut(text, " ")
+	v, err := strconv.ParseFloat(number, 64)
+	power := slices.Index(byteUnits, unit)
+	if !cut || err != nil || power < 0 {
+		return -1
+	}
+	return math.Ldexp(v, 10*power)
 }

@@ -8,21 +8,25 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
 )
 
 // procs are the paths of SHOW PROC that we answer, with Doris' columns.
-var procs = map[string]func(s *Session) (*result, error){
+var procs = map[string]func(context.Context, *Session, *ddl.Show) (*result, error){
+	"/backends":                        showBackends,
+	"/frontends":                       showFrontends,
+	"/colocation_group":                showColocations,
 	"/cluster_health/tablet_health":    showTabletHealth,
 	"/cluster_balance/running_tablets": showRunningTablets,
 }
 
-func showProc(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
+func showProc(ctx context.Context, s *Session, st *ddl.Show) (*result, error) {
 	show := procs[strings.TrimSuffix(st.Name, "/")]
 	if show == nil {
-		return nil, doriserr.New(doriserr.Unsupported, "SHOW PROC '%s' is not supported, the paths are %s", st.Name, strings.Join(slices.Sorted(maps.Keys(procs)), " and "))
+		return nil, doriserr.New(doriserr.Unsupported, "SHOW PROC '%s' is not supported, the paths are %s", st.Name, strings.Join(slices.Sorted(maps.Keys(procs)), ", "))
 	}
-	return show(s)
+	return show(ctx, s, st)
 }
 
 // tabletHealth counts the tablets of a database by what they lack.
@@ -66,7 +70,7 @@ func (h *tabletHealth) add(want int, visible int64, t *tabletState) {
 	}
 }
 
-func showTabletHealth(s *Session) (*result, error) {
+func showTabletHealth(_ context.Context, s *Session, _ *ddl.Show) (*result, error) {
 	r := &result{columns: []string{"DbId", "DbName", "TabletNum", "HealthyNum", "ReplicaMissingNum", "VersionIncompleteNum", "ReplicaRelocatingNum", "RedundantNum",
 		"ReplicaMissingForTagNum", "ForceRedundantNum", "ColocateMismatchNum", "ColocateRedundantNum", "NeedFurtherRepairNum", "UnrecoverableNum",
 		"ReplicaCompactionTooSlowNum", "InconsistentNum", "OversizeNum", "CloningNum"}}
@@ -106,7 +110,7 @@ func showTabletHealth(s *Session) (*result, error) {
 	return r, nil
 }
 
-func showRunningTablets(s *Session) (*result, error) {
+func showRunningTablets(_ context.Context, s *Session, _ *ddl.Show) (*result, error) {
 	r := &result{columns: []string{"TabletId", "Type", "Medium", "Status", "State", "SchedCode", "Priority", "RealPriorityVal", "SrcBe", "SrcPath", "DestBe", "DestPath",
 		"Timeout", "Create", "LstSched", "LstVisit", "Finished", "ReplicaSize", "Rate", "FailedSched", "FailedRunning", "VisibleVer", "CmtVer", "ErrMsg"}}
 	if s.srv.Repairs == nil {
@@ -121,4 +125,44 @@ func showRunningTablets(s *Session) (*result, error) {
 		r.rows = append(r.rows, row)
 	}
 	return r, nil
+}
+
+// showColocations lists the groups of colocated tables. A group has the id of its oldest table.
+func showColocations(_ context.Context, s *Session, _ *ddl.Show) (*result, error) {
+	r := &result{columns: []string{"GroupId", "GroupName", "TableIds", "BucketsNum", "ReplicaAllocation", "DistCols", "IsStable", "ErrorMsg"}}
+	var groups map[meta.Colocation][]*meta.Table
+	s.srv.Node.View(func(st *meta.State) { groups = st.Colocations() })
+	for g, tables := range groups {
+		first, name, apart := tables[0], g.Name, ""
+		if g.DBID != 0 {
+			name = itoa(g.DBID) + "_" + name
+		}
+		var ids, types []string
+		for _, t := range tables {
+			ids = append(ids, itoa(t.ID))
+			for _, p := range t.Partitions {
+				if !slices.EqualFunc(p.Tablets, first.Partitions[0].Tablets, sameBackends) {
+					apart = "some buckets of table " + t.Name + " are apart from those of " + first.Name
+				}
+			}
+		}
+		for _, t := range first.DistTypes() {
+			types = append(types, t.String())
+		}
+		r.rows = append(r.rows, []string{itoa(g.DBID) + "." + ids[0], name, strings.Join(ids, ", "), itoa(first.Buckets),
+			prop.Allocation(first.Props.ReplicationNum), strings.Join(types, ", "), boolText(apart == ""), apart})
+	}
+	slices.SortFunc(r.rows, slices.Compare)
+	return r, nil
+}
+
+func sameBackends(a, b *meta.Tablet) bool {
+	cloning := func(t *meta.Tablet) map[int64]bool {
+		on := map[int64]bool{}
+		for _, r := range t.Replicas {
+			on[r.BackendID] = r.Cloning
+		}
+		return on
+	}
+	return maps.Equal(cloning(a), cloning(b))
 }

@@ -78,11 +78,11 @@ func shown(tb *meta.Table, r *client.Result, columns ...string) string {
 		for i, c := range r.Columns {
 			for _, want := range columns {
 				if c == want {
-					cells = append(cells, replace.Replace(*row[i]))
+					cells = append(cells, replace.Replace(line(row[i:i+1])))
 				}
 			}
 			if len(columns) == 0 {
-				cells = append(cells, replace.Replace(*row[i]))
+				cells = append(cells, replace.Replace(line(row[i:i+1])))
 			}
 		}
 		out.WriteString(strings.Join(cells, "|") + "\n")
@@ -120,17 +120,17 @@ tablet1|replica1.2|be0|3|-1|3|3|-1|1|false|false|NORMAL|OK
 			[]string{"BackendId", "ReplicaNum", "ReplicaSize", "NumPercent", "SizePercent"}, "be0|2|2000|33.33 %|33.33 %\nbe1|2|2000|33.33 %|33.33 %\nbe2|2|2000|33.33 %|33.33 %\n"},
 		{"SHOW TABLETS FROM db.t", "TabletId ReplicaId BackendId SchemaHash Version LstSuccessVersion LstFailedVersion LstFailedTime LocalDataSize RemoteDataSize RowCount State " +
 			"LstConsistencyCheckTime CheckVersion VisibleVersionCount VersionCount QueryHits PathHash Path MetaUrl CompactionStatus CooldownReplicaId CooldownMetaId", nil,
-			`tablet0|replica0.0|be0|-1|3|3|-1|\N|1000|0|3|NORMAL|\N|-1|2|2|0|-1||||-1|
-tablet0|replica0.1|be1|-1|3|3|-1|\N|1000|0|2|NORMAL|\N|-1|2|2|0|-1||||-1|
-tablet0|replica0.2|be2|-1|2|2|3|\N|1000|0|1|NORMAL|\N|-1|2|2|0|-1||||-1|
-tablet1|replica1.0|be1|-1|3|3|-1|\N|1000|0|13|NORMAL|\N|-1|1|1|0|-1||||-1|
-tablet1|replica1.1|be2|-1|3|3|-1|\N|1000|0|12|NORMAL|\N|-1|1|1|0|-1||||-1|
-tablet1|replica1.2|be0|-1|3|3|-1|\N|1000|0|11|NORMAL|\N|-1|1|1|0|-1||||-1|
+			`tablet0|replica0.0|be0|-1|3|3|-1|NULL|1000|0|3|NORMAL|NULL|-1|2|2|0|-1||||-1|
+tablet0|replica0.1|be1|-1|3|3|-1|NULL|1000|0|2|NORMAL|NULL|-1|2|2|0|-1||||-1|
+tablet0|replica0.2|be2|-1|2|2|3|NULL|1000|0|1|NORMAL|NULL|-1|2|2|0|-1||||-1|
+tablet1|replica1.0|be1|-1|3|3|-1|NULL|1000|0|13|NORMAL|NULL|-1|1|1|0|-1||||-1|
+tablet1|replica1.1|be2|-1|3|3|-1|NULL|1000|0|12|NORMAL|NULL|-1|1|1|0|-1||||-1|
+tablet1|replica1.2|be0|-1|3|3|-1|NULL|1000|0|11|NORMAL|NULL|-1|1|1|0|-1||||-1|
 `},
 		{"SHOW TABLETS FROM t PARTITION (t) WHERE Version = 3 ORDER BY RowCount LIMIT 1, 2", "", []string{"ReplicaId"}, "replica0.0\nreplica1.2\n"},
 		{fmt.Sprintf("SHOW TABLET %d", tb.Partitions[0].Tablets[1].ID), "DbName TableName PartitionName IndexName DbId TableId PartitionId IndexId IsSync Order QueryHits DetailCmd", nil,
 			"db|t|t|t|db|table|part|table|true|1|0|SHOW TABLETS FROM `db`.`t` WHERE TabletId = tablet1;\n"},
-		{"SHOW TABLET 1", "", nil, `\N|\N|\N|\N|-1|-1|-1|-1|false|-1|0|\N` + "\n"},
+		{"SHOW TABLET 1", "", nil, `NULL|NULL|NULL|NULL|-1|-1|-1|-1|false|-1|0|NULL` + "\n"},
 		{"SHOW TABLE STATUS FROM db", "", []string{"Name", "Rows", "Avg_row_length", "Data_length", "Create_options"}, "t|16|375|6000|buckets=2 replication_num=3\n"},
 		{"SHOW PROC '/cluster_health/tablet_health'", "", []string{"DbName", "TabletNum", "HealthyNum", "ReplicaMissingNum", "VersionIncompleteNum", "UnrecoverableNum", "CloningNum"}, "db|2|0|2|0|0|1\n"},
 		{"SHOW PROC '/cluster_balance/running_tablets/'", "", []string{"TabletId", "State", "SrcBe", "DestBe"}, "tablet0|RUNNING|be0|be2\n"},
@@ -166,7 +166,7 @@ func TestShowMissingReplicas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "tablet0|-1|-1|-1|-1|-1|-1|-1|-1|\\N|\\N|\\N|MISSING\ntablet1|-1|-1|-1|-1|-1|-1|-1|-1|\\N|\\N|\\N|MISSING\n"; shown(tb, r) != want {
+	if want := "tablet0|-1|-1|-1|-1|-1|-1|-1|-1|NULL|NULL|NULL|MISSING\ntablet1|-1|-1|-1|-1|-1|-1|-1|-1|NULL|NULL|NULL|MISSING\n"; shown(tb, r) != want {
 		t.Errorf("missing:\n%s, want\n%s", shown(tb, r), want)
 	}
 	for stmt, want := range map[string]string{"SHOW TABLETS FROM t LIMIT 1": "-1", "SHOW PARTITIONS FROM t": ""} {

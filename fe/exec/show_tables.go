@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -93,6 +94,9 @@ func showTableStatus(_ context.Context, s *Session, st *ddl.Show) (*result, erro
 		row := []string{t.Name}
 		// Behind the name and the type the columns are the same.
 		for _, cell := range s.tableRow(db, t, s.srv.tableSize(t))[4:] {
+			if cell.Null {
+				cell.Text = mysql.NullText
+			}
 			row = append(row, cell.Text)
 		}
 		r.rows = append(r.rows, row)
@@ -103,19 +107,11 @@ func showTableStatus(_ context.Context, s *Session, st *ddl.Show) (*result, erro
 // tableSize is what backends have reported to this frontend.
 func (s *Server) tableSize(t *meta.Table) tableSize {
 	parts, _ := s.partitionStates(t, nil, "") // errors are about names
-	n, size := int64(0), int64(0)
-	for i := range parts {
-		rows, bytes, known := parts[i].sizes()
-		if !known {
-			return tableSize{}
-		}
-		n += rows
-		size += bytes
-	}
-	if len(parts) == 0 { // a view, or of information_schema
+	a := amountOf(parts...)
+	if a.unknown || len(parts) == 0 { // views and information_schema have none
 		return tableSize{}
 	}
-	return tableSize{rows: itoa(n), average: itoa(size / max(n, 1)), bytes: itoa(size)}
+	return tableSize{rows: itoa(a.rows), average: itoa(a.bytes / max(a.rows, 1)), bytes: itoa(a.bytes)}
 }
 
 func showColumns(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
@@ -168,11 +164,22 @@ func columnsOf(t *meta.Table, full bool) *result {
 			if c.Key {
 				key = "YES"
 			}
-			r.rows = append(r.rows, []string{c.Name, c.Type.String(), "", strings.ToUpper(yesNo(c.Nullable)), key, defaultText(c), "", "", c.Comment})
+			r.rows = append(r.rows, []string{c.Name, c.Type.String(), cmp.Or(measuresOf(c.Type).collation.Text, mysql.NullText), strings.ToUpper(yesNo(c.Nullable)), key, defaultText(c), "", "", c.Comment})
 			continue
 		}
 		r.rows = append(r.rows, []string{c.Name, c.Type.String(), yesNo(c.Nullable), key, defaultText(c), extra(t, c)})
 	}
+	return r
+}
+
+// allColumnsOf is DESC t ALL, which lists a table's rollups. The table is its own only one.
+func allColumnsOf(t *meta.Table) *result {
+	r := &result{columns: []string{"IndexName", "IndexKeysType", "Field", "Type", "InternalType", "Null", "Key", "Default", "Extra", "Visible", "DefineExpr", "WhereClause"}}
+	for _, c := range columnsOf(t, false).rows {
+		r.rows = append(r.rows, slices.Concat([]string{"", ""}, c[:2], c[1:], []string{"true", "", ""}))
+	}
+	r.rows[0][0] = t.Name
+	r.rows[0][1] = map[meta.KeysType]string{meta.DuplicateKeys: "DUP_KEYS", meta.UniqueKeys: "UNIQUE_KEYS", meta.AggregateKeys: "AGG_KEYS"}[t.Keys]
 	return r
 }
 
@@ -185,7 +192,7 @@ func extra(t *meta.Table, c *meta.Column) string {
 
 func defaultText(c *meta.Column) string {
 	if c.Default == nil {
-		return "NULL"
+		return mysql.NullText
 	}
 	switch c.Default.Kind {
 	case meta.DefaultLiteral:
@@ -195,7 +202,7 @@ func defaultText(c *meta.Column) string {
 	case meta.DefaultCurrentDate:
 		return "CURRENT_DATE"
 	}
-	return "NULL"
+	return mysql.NullText
 }
 
 // describe runs DESC t.
@@ -205,6 +212,9 @@ func (s *Session) describe(st *ddl.Describe, w *mysql.ResultWriter) error {
 		return err
 	}
 	r := columnsOf(t, false)
+	if st.All && t.Buckets > 0 {
+		r = allColumnsOf(t)
+	}
 	if st.Column != "" {
 		r.rows = slices.DeleteFunc(r.rows, func(row []string) bool { return !ddl.Like(st.Column, row[0]) })
 	}

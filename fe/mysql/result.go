@@ -135,6 +135,9 @@ func (w *ResultWriter) Row(cells ...Cell) error {
 	return out.end()
 }
 
+// NullText is the text that Rows sends as NULL.
+const NullText = `\N`
+
 // Rows writes a whole result set of string columns, without NULLs: the form of
 // most SHOW statements. It includes Columns and End.
 func (w *ResultWriter) Rows(names []string, rows [][]string, warnings uint64) error {
@@ -148,7 +151,7 @@ func (w *ResultWriter) Rows(names []string, rows [][]string, warnings uint64) er
 	cells := make([]Cell, len(names))
 	for _, row := range rows {
 		for i := range cells {
-			cells[i] = Cell{Null: i >= len(row)}
+			cells[i] = Cell{Null: i >= len(row) || row[i] == NullText}
 			if i < len(row) {
 				cells[i].Text = row[i]
 			}

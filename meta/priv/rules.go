@@ -130,6 +130,8 @@ var rules = []Rule{
 	{"SHOW PROCEDURE STATUS", login, nil},
 	{"SHOW FUNCTION STATUS", login, nil},
 	{"SHOW DATA", within, objects}, // of the tables that the user sees
+	{"SHOW DATA FROM", table, objects},
+	{"SHOW DATA SKEW", table, objects},
 	{"SHOW PROC", cluster, []Privilege{Admin, Node}},
 	{"SHOW LOAD", login, nil},
 	{"SHOW ALTER TABLE COLUMN", login, nil},

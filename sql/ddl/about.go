@@ -89,6 +89,8 @@ func others(s Statement) string {
 		return "LOCK TABLES"
 	case *UnlockTables:
 		return "UNLOCK TABLES"
+	case *Switch:
+		return "SWITCH"
 	case *Sync:
 		return "SYNC"
 	case *Kill:

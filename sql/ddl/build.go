@@ -28,7 +28,7 @@ const noKeysProperty = "enable_duplicate_without_keys_by_default"
 func (c *CreateTable) Build(o BuildOptions) (*meta.Table, error) {
 	b := builder{c: c, t: &meta.Table{Name: c.Name.Table, Comment: c.Comment, Keys: c.Keys}}
 	for _, step := range []func() error{
-		b.clauses, b.columns, b.keys, b.types, func() error { return b.distribution(o) }, b.model,
+		b.clauses, b.columns, b.keys, b.types, b.indexes, func() error { return b.distribution(o) }, b.model,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -62,8 +62,6 @@ func (b *builder) clauses() error {
 		return unsupported("ROLLUP")
 	case len(c.ClusterBy) > 0:
 		return unsupported("CLUSTER BY")
-	case len(c.Indexes) > 0:
-		return unsupported("INDEX %s", c.Indexes[0])
 	case len(c.Columns) == 0:
 		return analysis("table should contain at least one column")
 	}

@@ -33,10 +33,3 @@ func (c *ColumnDef) columnType() (value.Type, error) {
 	}
 	return t, err
 }
-
-// isTypeWord reports whether a word is the name of a type.
-func isTypeWord(b []byte) bool {
-	_, err := value.ParseType(string(b))
-	e, ok := errors.AsType[*value.TypeError](err)
-	return err == nil || ok && e.Unsupported
-}

@@ -40,8 +40,8 @@ func (p *parser) tableElements(s *CreateTable) {
 	p.expectSign('(')
 	for {
 		p.refuseConstraint()
-		if name, ok := p.index(); ok {
-			s.Indexes = append(s.Indexes, name)
+		if index, ok := p.index(); ok {
+			s.Indexes = append(s.Indexes, index)
 		} else {
 			s.Columns = append(s.Columns, p.columnDef())
 		}
@@ -83,28 +83,6 @@ func (p *parser) refuseConstraint() {
 	if key {
 		p.refuseClause()
 	}
-}
-
-// index reads INDEX name (columns) ...; a column may be called index as well.
-func (p *parser) index() (name string, ok bool) {
-	pos := p.lex.Pos
-	if p.accept("INDEX") {
-		p.accept("IF", "NOT", "EXISTS")
-		t := p.next()
-		if (t.Kind == token.Word || t.Kind == token.Quoted) && p.isSign('(') && !isTypeWord(p.text(t)) {
-			p.skipParens()
-			for !p.atEnd() && !p.isSign(',') && !p.isSign(')') {
-				if p.isSign('(') {
-					p.skipParens()
-					continue
-				}
-				p.next()
-			}
-			return token.Name(p.text(t)), true
-		}
-	}
-	p.lex.Pos = pos
-	return "", false
 }
 
 // tableClause reads one clause after the columns. Their order is free.

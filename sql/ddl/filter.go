@@ -8,7 +8,7 @@ import (
 
 // Match reports whether a row passes the filter. get gives the text of a column
 // by its name, to be matched without case; ok is false for one that the row
-// has not, which no comparison matches. Equality knows no case, as in MySQL's
+// lacks or has NULL in, which only IS NULL matches. Equality knows no case, as in MySQL's
 // default collation; order is that of numbers if both sides are numbers.
 func (f *Filter) Match(get func(column string) (text string, ok bool)) bool {
 	switch f.Op {
@@ -20,8 +20,8 @@ func (f *Filter) Match(get func(column string) (text string, ok bool)) bool {
 		return !f.Left.Match(get)
 	}
 	v, ok := get(f.Column)
-	if !ok {
-		return false
+	if !ok || f.Op == FilterIsNull {
+		return !ok && f.Op == FilterIsNull
 	}
 	switch f.Op {
 	case FilterLike:

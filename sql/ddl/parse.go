@@ -67,6 +67,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"LOAD":      (*parser).loadData,
 	"LOCK":      (*parser).lock,
 	"UNLOCK":    (*parser).unlock,
+	"SWITCH":    func(p *parser) Statement { p.internal(p.name()); return &Switch{} },
 	"SYNC":      func(*parser) Statement { return &Sync{} },
 }
 
@@ -74,7 +75,7 @@ var firstWords = map[string]func(*parser) Statement{
 var refusedWords = []string{
 	"ANALYZE", "BACKUP", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
 	"OPTIMIZE", "PAUSE", "RECOVER", "REFRESH", "RENAME", "REPLACE", "RESTORE",
-	"RESUME", "STOP", "SWITCH", "UNINSTALL", "UNSET", "WARM",
+	"RESUME", "STOP", "UNINSTALL", "UNSET", "WARM",
 }
 
 func (p *parser) statement() Statement {

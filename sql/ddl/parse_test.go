@@ -92,7 +92,7 @@ func TestParse(t *testing.T) {
 		{"alter table d.t enable keys", &AlterTableKeys{TableName{"d", "t"}}},
 		{"sync;", &Sync{}},
 		{"create table t (a int, index i (a), ) duplicate key(a)", &CreateTable{
-			Name: TableName{Table: "t"}, Columns: []ColumnDef{{Name: "a", TypeName: "int", Nullable: true}}, Indexes: []string{"i"},
+			Name: TableName{Table: "t"}, Columns: []ColumnDef{{Name: "a", TypeName: "int", Nullable: true}}, Indexes: []IndexDef{{Name: "i", Columns: []string{"a"}, Using: "INVERTED"}},
 			Keys: meta.DuplicateKeys, KeyColumns: []string{"a"},
 		}},
 	} {
@@ -410,7 +410,7 @@ func TestParseCreateTable(t *testing.T) {
 			{Name: "n", TypeName: "int", Nullable: true, Default: &meta.Default{Kind: meta.DefaultNull}},
 			{Name: "s", TypeName: "bigint", Nullable: true, Aggregate: "SUM"},
 		},
-		Indexes: []string{"idx"}, Engine: "OLAP", Keys: meta.DuplicateKeys, KeyColumns: []string{"id"}, Comment: "tab",
+		Indexes: []IndexDef{{"idx", []string{"name"}, "INVERTED", []Property{{"a", "b"}}}}, Engine: "OLAP", Keys: meta.DuplicateKeys, KeyColumns: []string{"id"}, Comment: "tab",
 		Partition:    "AUTO PARTITION BY RANGE(date_trunc(day, 'day')) (partition p values less than ('x)'))",
 		Distribution: &Distribution{Columns: []string{"id", "name"}, Buckets: 3}, Rollup: true,
 		Properties: []Property{{"replication_num", "1"}},

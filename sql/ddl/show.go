@@ -86,6 +86,10 @@ func countWord(k ShowKind) string {
 // showObject reads what the form is about.
 func (p *parser) showObject(o showObject, s *Show) {
 	switch o {
+	case onCatalog:
+		if p.acceptOne("FROM", "IN") != "" {
+			p.internal(p.name())
+		}
 	case onDatabase:
 		if p.acceptOne("FROM", "IN") != "" {
 			s.DB = p.database()
@@ -188,6 +192,7 @@ const (
 	FilterGreaterEqual
 	FilterLike
 	FilterIn
+	FilterIsNull
 )
 
 // Filter is the WHERE of a SHOW statement: a tree of comparisons of a column
@@ -253,8 +258,12 @@ func (p *parser) comparison() *Filter {
 	if p.acceptSign('.') {
 		f.Column = p.name()
 	}
+	is := p.accept("IS")
 	negated := p.accept("NOT")
 	switch {
+	case is:
+		p.expect("NULL")
+		f.Op = FilterIsNull
 	case p.accept("LIKE"):
 		f.Op, f.Values = FilterLike, []string{p.operand()}
 	case p.accept("IN"):

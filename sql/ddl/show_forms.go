@@ -50,6 +50,7 @@ const (
 	ShowProcedureStatus ShowKind = "PROCEDURE STATUS"
 	ShowFunctionStatus  ShowKind = "FUNCTION STATUS"
 	ShowData            ShowKind = "DATA"
+	ShowDataSkew        ShowKind = "DATA SKEW"
 	ShowProc            ShowKind = "PROC"
 	ShowLoad            ShowKind = "LOAD"
 	ShowStreamLoad      ShowKind = "STREAM LOAD"
@@ -62,6 +63,7 @@ type showObject uint8
 
 const (
 	onNothing     showObject = iota
+	onCatalog                // [FROM|IN catalog]
 	onDatabase               // [FROM|IN db]
 	onTable                  // FROM|IN table [FROM|IN db]
 	onMaybeTable             // [FROM|IN table [FROM|IN db]]
@@ -96,8 +98,8 @@ func scopedForm(kind ShowKind, words ...string) showForm {
 
 // showForms are tried in order: what starts like another one stands first.
 var showForms = []showForm{
-	form(ShowDatabases, onNothing, "DATABASES"),
-	form(ShowDatabases, onNothing, "SCHEMAS"),
+	form(ShowDatabases, onCatalog, "DATABASES"),
+	form(ShowDatabases, onCatalog, "SCHEMAS"),
 	form(ShowCatalogs, onNothing, "CATALOGS"),
 	fullForm(ShowTables, onDatabase, "TABLES"),
 	form(ShowOpenTables, onDatabase, "OPEN", "TABLES"),
@@ -150,6 +152,7 @@ var showForms = []showForm{
 	form(ShowEvents, onDatabase, "EVENTS"),
 	form(ShowProcedureStatus, onNothing, "PROCEDURE", "STATUS"),
 	form(ShowFunctionStatus, onNothing, "FUNCTION", "STATUS"),
+	form(ShowDataSkew, onPartitions, "DATA", "SKEW"),
 	form(ShowData, onMaybeTable, "DATA"),
 	form(ShowProc, namedPath, "PROC"),
 	form(ShowLoad, onDatabase, "LOAD"),

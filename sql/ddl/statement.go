@@ -30,8 +30,7 @@ type CreateTable struct {
 	Name        TableName
 	IfNotExists bool
 	Columns     []ColumnDef
-	// Indexes are the names of the INDEX clauses.
-	Indexes []string
+	Indexes     []IndexDef
 	// Engine is upper case, empty if not given.
 	Engine string
 	// Keys is 0 without a key clause.
@@ -76,6 +75,9 @@ type AlterTableSet struct {
 
 // Use is USE [catalog.]db.
 type Use struct{ Database string }
+
+// Switch is SWITCH internal: the session stays in the only catalog.
+type Switch struct{}
 
 // Describe is DESC t [ALL], also in the spellings DESCRIBE and EXPLAIN. Column
 // is a name or pattern, empty for all.
