@@ -66,7 +66,7 @@ func (s *Session) buildView(ctx context.Context, db string, st *ddl.PutView) (*m
 }
 
 // viewColumns asks the frontend's engine for the columns of a query over empty tables: the
-// translator does not know every type, nor everything that the engine refuses.
+// translator does not know every type.
 func (s *Session) viewColumns(ctx context.Context, tr *translate.Translated) ([]meta.Column, error) {
 	engine, err := s.srv.schema.open(s.srv)
 	if err != nil {
@@ -83,14 +83,20 @@ func (s *Session) viewColumns(ctx context.Context, tr *translate.Translated) ([]
 		}
 		q.Tables = append(q.Tables, in)
 	}
-	rows, err := engine.Query(ctx, q)
-	if err != nil {
+	types := q.Types
+	switch rows, err := engine.Query(ctx, q); {
+	case err == nil:
+		defer rows.Close()
+		types = value.Types(rows.Columns())
+	case doriserr.Is(err, doriserr.Analysis):
+		// Not an error: a dump creates views over placeholders whose columns have no types yet.
+		s.warn("the view cannot be read as its tables and views are now: " + err.Error())
+	default:
 		return nil, err
 	}
-	defer rows.Close()
-	var columns []meta.Column
-	for i, c := range rows.Columns() {
-		columns = append(columns, meta.Column{Name: tr.Columns[i].Name, Type: c.Type, Nullable: true})
+	columns := make([]meta.Column, len(types))
+	for i, typ := range types {
+		columns[i] = meta.Column{Name: tr.Columns[i].Name, Type: cmp.Or(typ, value.Type{Kind: value.String}), Nullable: true}
 	}
 	return columns, nil
 }
