@@ -32,6 +32,7 @@ func newRunner(t *testing.T) *runner {
 	if err != nil {
 		t.Fatal(err)
 	}
+	addViews(cat)
 	dir := t.TempDir()
 	db, err := duck.Open(duck.Options{Dirs: []string{dir}, MemoryLimitBytes: 256 << 20})
 	if err != nil {
