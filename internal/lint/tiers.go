@@ -4,7 +4,7 @@ package lint
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
 	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/route", "trust"},
-	1: {"meta", "block", "rpc/peer", "rpc/schema", "gossip"},
+	1: {"meta", "block", "rpc/peer", "rpc/schema", "gossip", "filestore"},
 	2: {"duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
@@ -42,6 +42,8 @@ var doors = []door{
 		"as a client only", "client"},
 	{"software.sslmate.com/src/go-pkcs12", []string{"trust"},
 		"there is one way to a TLS configuration", "trust.Open"},
+	{"github.com/minio/minio-go", []string{"filestore"},
+		"one package decides which credentials are used and what errors reveal", "filestore.OpenS3"},
 	{"github.com/spf13/cobra", []string{"cmd/dorisgo"},
 		"flags are the command line's", "conf"},
 	{"github.com/schollz/progressbar", []string{"cmd/dorisgo"},

@@ -1,0 +1,45 @@
+// Package filestore reads and writes files that belong to users and not to the database:
+// in one directory of this machine, or in a bucket of an S3 service.
+//
+// Invariants:
+//   - No name leads out of the directory, neither by ".." nor by a symbolic link.
+//   - A file has its name only once it is complete and published.
+//   - Requests are signed with the keys that the caller gave, or not at all; errors
+//     contain neither keys nor the text of a server's reply.
+package filestore
+
+import (
+	"context"
+	"io"
+	"iter"
+)
+
+// Store is a directory or a bucket. Names are relative to it and use slashes.
+type Store interface {
+	// Open opens a file for reading.
+	Open(ctx context.Context, name string) (File, error)
+	// Create starts a file that nobody sees yet.
+	Create(name string) (Draft, error)
+	Close() error
+	// list yields at least the files whose names start with prefix and have depth slashes.
+	list(ctx context.Context, prefix string, depth int) iter.Seq2[string, error]
+}
+
+// File is one version of a file: reads never mix it with another that took its name.
+type File interface {
+	Size() int64
+	// Range reads n bytes, at least one, from an offset.
+	Range(ctx context.Context, offset, n int64) (io.ReadCloser, error)
+	Close() error
+}
+
+// Draft is a file in the making: Write, Finish, Publish. It belongs to one goroutine.
+type Draft interface {
+	Write(ctx context.Context, p []byte) error
+	// Finish makes the content durable and frees the buffers.
+	Finish(ctx context.Context) error
+	// Publish gives the file its name.
+	Publish(ctx context.Context) error
+	// Discard removes the file at any stage, even after Publish or the end of ctx.
+	Discard(ctx context.Context) error
+}
