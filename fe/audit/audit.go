@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/fe/exec"
+	"dorisgo/sql/token"
 )
 
 // maxStatement is how much of a statement's text is kept.
@@ -73,7 +74,7 @@ func (l *Log) flush() error {
 
 // Statement implements exec.Auditor.
 func (l *Log) Statement(e *exec.AuditEntry) {
-	text := string(e.Statement[:min(len(e.Statement), maxStatement)])
+	text := string(token.WithoutKeys(e.Statement[:min(len(e.Statement), maxStatement)]))
 	state := "OK"
 	if e.Err != nil {
 		state = "ERR"

@@ -11,8 +11,9 @@ import (
 var secret = regexp.MustCompile(`(?i)\bidentified\b|\bpassword\b[^=]*=|\bcluster_token\b`)
 
 // WithoutSecrets is a statement's text for logs and lists: of one that is not a query or a
-// change of rows, what follows the first sign of a password is left out.
+// change of rows, what follows the first sign of a password is left out. Keys are masked in all.
 func WithoutSecrets(sql []byte) []byte {
+	sql = WithoutKeys(sql)
 	if at := secretPos(sql); at < len(sql) {
 		return append(sql[:at:at], " ***"...)
 	}
@@ -33,4 +34,30 @@ func secretPos(sql []byte) int {
 		}
 	}
 	return len(sql)
+}
+
+// storeKey is a property with a key of an object store, and its value, whose end may be
+// missing.
+var storeKey = regexp.MustCompile(`(?is)((?:secret|access.?key|(?:session|aws).?token|s3\.\w*key)\w*(?:["']?(?:\s|/\*.*?\*/)*[=:]+|["']\s)(?:\s|/\*.*?\*/)*)` +
+	`(?:"(?:[^"\\]|\\.|"")*"?|'(?:[^'\\]|\\.|'')*'?|[^\s,)]+)`)
+
+// HasKeys reports whether a statement may have keys of an object store.
+func HasKeys(sql []byte) bool { return mentionsStore(sql) && storeKey.Match(sql) }
+
+// WithoutKeys is a statement with the keys of object stores masked. Paths and endpoints stay:
+// they are what an audit looks for.
+func WithoutKeys(sql []byte) []byte {
+	if !mentionsStore(sql) {
+		return sql
+	}
+	return storeKey.ReplaceAll(sql, []byte(`${1}"***"`))
+}
+
+// mentionsStore spares most statements the regular expression.
+func mentionsStore(sql []byte) bool {
+	if !bytes.Contains(sql, []byte("s3")) && !bytes.Contains(sql, []byte("S3")) && !bytes.Contains(sql, []byte("://")) {
+		return false
+	}
+	low := bytes.ToLower(sql)
+	return bytes.Contains(low, []byte("key")) || bytes.Contains(low, []byte("secret")) || bytes.Contains(low, []byte("token"))
 }

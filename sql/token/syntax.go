@@ -14,7 +14,7 @@ const maxShown = 64
 func SyntaxError(src []byte, t Token, expecting string) *doriserr.Error {
 	line, col := LineColumn(src, t.Pos)
 	shown := Shown(src[t.Pos:t.End])
-	if t.End > secretPos(src) {
+	if t.End > secretPos(src) || HasKeys(src[:t.End]) {
 		shown = "***"
 	}
 	if t.Kind == Unterminated {

@@ -88,7 +88,7 @@ func (s *Shell) Interactive(ctx context.Context, t Terminal) error {
 		}
 		s.pending.Add(line)
 		for st, ok := s.pending.Next(); ok; st, ok = s.pending.Next() {
-			if len(token.WithoutSecrets([]byte(st.Text))) == len(st.Text) {
+			if string(token.WithoutSecrets([]byte(st.Text))) == st.Text {
 				end := ";"
 				if st.Vertical {
 					end = `\G`
