@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -28,6 +29,7 @@ import (
 	"dorisgo/internal/health"
 	"dorisgo/meta"
 	"dorisgo/query/exec"
+	"dorisgo/query/files"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -53,6 +55,8 @@ type Config struct {
 	Heartbeat   time.Duration
 	// WaitGroups is wait_internal_group_commit_finish; nil is false.
 	WaitGroups func() bool
+	// UserFiles is user_files_secure_path.
+	UserFiles string
 	// NewHTTP makes the HTTP handler over the node.
 	NewHTTP func(n *Node) (http.Handler, error)
 }
@@ -73,6 +77,7 @@ type Node struct {
 	Expressions *exec.Expressions
 
 	queries, flushes *duck.DB
+	files            *files.Service
 	loads            *loads
 	sink             *sink.Sink
 	rpc              *peer.Server
@@ -163,8 +168,14 @@ func (n *Node) openEngines() (err error) {
 	queries := n.cfg.Duck
 	// As many scans for other BEs run beside the statements that are coordinated here.
 	queries.MaxConcurrent = 2 * statements(n.cfg.Duck)
+	scratch := filepath.Join(queries.TempDir, "files-of-queries")
+	queries.MaxConcurrent, queries.Dirs = queries.MaxConcurrent+files.MaxExports, append([]string{scratch}, queries.Dirs...)
 	if n.queries, err = duck.Open(queries); err != nil {
 		return fmt.Errorf("cannot open the query engine: %w", err)
+	}
+	n.files, err = files.New(files.Config{Host: n.cfg.Host, Directory: n.cfg.UserFiles, Duck: n.queries, Scratch: scratch, Room: n.resultFiles, Logger: n.log})
+	if err != nil {
+		return err
 	}
 	flush := n.cfg.Duck
 	// A flush, a compaction and the files of two large loads, a thread each.
@@ -337,10 +348,10 @@ func (n *Node) serve() error {
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.handle)
 	server := &berpc.Server{
-		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, StreamLoadRecords: n.records.list, Fetch: peers.Fetch,
+		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, StreamLoadRecords: n.records.list, Fetch: peers.Fetch, Files: n.files,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Statements: make(chan struct{}, statements(n.cfg.Duck)),
-			Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles},
+			Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
 		},
 	}
 	server.ObeySince(n.identity.MetaEpoch, n.term)

@@ -88,6 +88,7 @@ type BE struct {
 	QueryNum      Int  `key:"query_max_concurrency" default:"16" range:"1..1024" doc:"queries at a time; more wait"`
 	ResultBytes   Int  `key:"query_spool_limit" default:"10737418240" range:"0..1099511627776000" mutable:"true" doc:"disk space for results that clients have not read yet, in bytes; above it slow clients slow down their queries"`
 	SpillPath     Text `key:"spill_storage_root_path" default:"" doc:"directory for what does not fit into memory; empty is the first storage directory with .spill appended"`
+	UserFiles     Text `key:"user_files_secure_path" default:"" doc:"the only directory that local() reads and INTO OUTFILE writes, absolute; empty allows no local files"`
 
 	_ struct{} `section:"Logs"`
 

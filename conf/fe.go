@@ -86,6 +86,9 @@ type FE struct {
 	MaxBuckets   Int `key:"max_bucket_num_per_partition" default:"768" range:"1..65536" mutable:"true" doc:"buckets that a partition may have"`
 	TrashSeconds Int `key:"catalog_trash_expire_second" default:"86400" range:"0..2147483647" mutable:"cluster" doc:"how long the data of dropped databases, tables and partitions is kept, in seconds; there is no RECOVER statement yet"`
 
+	OutfileToLocal Bool `key:"enable_outfile_to_local" default:"false" doc:"let every user write query results into user_files_secure_path of the backends with INTO OUTFILE"`
+	S3Endpoints    Text `key:"s3_load_endpoint_white_list" default:"" doc:"the only endpoints that s3() and INTO OUTFILE may use, as host or host:port, separated by commas; empty allows administrators any endpoint and other users none"`
+
 	_ struct{} `section:"Replicas"`
 
 	RepairDelay      Int  `key:"tablet_repair_delay_factor_second" default:"60" range:"1..86400" mutable:"true" doc:"how long a backend may be away before its replicas are rebuilt on others, in seconds"`

@@ -61,6 +61,9 @@ func (c *BE) Validate() error {
 			v.add("group_commit_wal_path has to be an absolute path, not %q", dir)
 		}
 	}
+	if dir := c.UserFiles.Get(); dir != "" && !filepath.IsAbs(dir) {
+		v.add("user_files_secure_path has to be an absolute path, not %q", dir)
+	}
 	v.ordered("group_commit_replay_wal_retry_interval_seconds", &c.ReplayPause,
 		"group_commit_replay_wal_retry_interval_max_seconds", &c.ReplayPauseMax)
 	return v.err()

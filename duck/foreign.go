@@ -1,6 +1,7 @@
 package duck
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -19,6 +20,7 @@ import (
 type ForeignFile struct {
 	db   *DB
 	path string
+	what string
 	cols []foreignColumn
 }
 
@@ -27,9 +29,9 @@ type foreignColumn struct {
 }
 
 // OpenForeign reads the schema of a file inside Options.Dirs. A file that is no
-// Parquet, or is damaged where that shows, is a DataQuality error.
-func (d *DB) OpenForeign(ctx context.Context, path string) (*ForeignFile, error) {
-	f := &ForeignFile{db: d, path: path}
+// Parquet, or is damaged where that shows, is a DataQuality error, which calls it what.
+func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, error) {
+	f := &ForeignFile{db: d, path: path, what: what}
 	rows, err := d.Query(ctx, &Query{SQL: "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM read_parquet(" + quoteString(path) + "))"})
 	if err != nil {
 		return nil, f.wrong(err)
@@ -62,8 +64,8 @@ func (f *ForeignFile) Columns() []string {
 func (f *ForeignFile) wrong(err error) error {
 	switch doriserr.KindOf(err) {
 	case doriserr.Analysis, doriserr.Internal, doriserr.Unsupported:
-		text := strings.ReplaceAll(err.Error(), f.path, "the body")
-		return doriserr.New(doriserr.DataQuality, "cannot read the body as Parquet: %s", text)
+		text := strings.ReplaceAll(err.Error(), f.path, f.what)
+		return doriserr.New(doriserr.DataQuality, "cannot read %s as Parquet: %s", f.what, text)
 	}
 	return err
 }
@@ -71,10 +73,19 @@ func (f *ForeignFile) wrong(err error) error {
 // Read starts reading columns by their index; the caller closes the result,
 // which holds a slot of the DB.
 func (f *ForeignFile) Read(ctx context.Context, columns []int) (*ForeignRows, error) {
+	return f.ReadAs(ctx, columns, nil)
+}
+
+// ReadAs is Read, but numbers that already have the type wanted for their column come as
+// they are. Dates stay texts, since the engine allows years that Doris does not.
+func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
 	out := &ForeignRows{file: f}
 	exprs := make([]string, len(columns))
 	for i, c := range columns {
 		expr, isHex := f.cols[c].text()
+		if wanted != nil && f.cols[c].typ == sqlType(wanted[i]) && wanted[i].Kind != value.Date && wanted[i].Kind != value.DateTime {
+			expr = quoteIdent(f.cols[c].name)
+		}
 		exprs[i] = expr + fmt.Sprintf(" AS c%d", i)
 		out.hex = append(out.hex, isHex)
 	}
@@ -95,6 +106,8 @@ func (f *ForeignFile) Read(ctx context.Context, columns []int) (*ForeignRows, er
 func (c foreignColumn) text() (sql string, isHex bool) {
 	name := quoteIdent(c.name)
 	switch typ := c.typ; {
+	case c.nested():
+		return "CAST(to_json(" + name + ") AS VARCHAR)", false
 	case typ == "VARCHAR":
 		return name, false
 	case typ == "BLOB":
@@ -111,8 +124,6 @@ func (c foreignColumn) text() (sql string, isHex bool) {
 		return "strftime(make_timestamp(epoch_us(" + name + ")), '%Y-%m-%d %H:%M:%S.%f') || 'Z'", false
 	case strings.HasPrefix(typ, "TIMESTAMP"):
 		return "strftime(CAST(" + name + " AS TIMESTAMP), '%Y-%m-%d %H:%M:%S.%f')", false
-	case strings.HasSuffix(typ, "]") || strings.HasPrefix(typ, "STRUCT") || strings.HasPrefix(typ, "MAP"):
-		return "CAST(to_json(" + name + ") AS VARCHAR)", false
 	}
 	return "CAST(" + name + " AS VARCHAR)", false
 }
@@ -124,7 +135,7 @@ type ForeignRows struct {
 	hex  []bool
 }
 
-// Next returns the next rows as STRING columns, whose bytes may not be UTF-8, and
+// Next returns the next rows, whose texts may not be UTF-8, and
 // io.EOF after the last.
 func (r *ForeignRows) Next(ctx context.Context) (*block.Block, error) {
 	b, err := r.rows.Next(ctx)
@@ -144,10 +155,7 @@ func (r *ForeignRows) Next(ctx context.Context) (*block.Block, error) {
 
 // unhex turns the columns that need it, of which from is the first, into bytes.
 func (r *ForeignRows) unhex(b *block.Block, from int) (*block.Block, error) {
-	types := make([]value.Type, b.NumCols())
-	for i := range types {
-		types[i] = value.Type{Kind: value.String}
-	}
+	types := b.Types()
 	out := block.New(types)
 	for i := range types {
 		src, dst := b.Col(i), out.Col(i)
@@ -173,3 +181,77 @@ func (r *ForeignRows) unhex(b *block.Block, from int) (*block.Block, error) {
 
 // Close ends the reading.
 func (r *ForeignRows) Close() error { return r.rows.Close() }
+
+// Schema is the file's columns with the nearest types of Doris.
+func (f *ForeignFile) Schema() []value.Column {
+	cols := make([]value.Column, len(f.cols))
+	for i, c := range f.cols {
+		cols[i] = value.Column{Name: c.name, Type: c.nearest(), Nullable: true}
+	}
+	return cols
+}
+
+var foreignKinds = map[string]value.Kind{
+	"BOOLEAN": value.Boolean, "TINYINT": value.TinyInt, "SMALLINT": value.SmallInt, "INTEGER": value.Int, "BIGINT": value.BigInt,
+	"UTINYINT": value.SmallInt, "USMALLINT": value.Int, "UINTEGER": value.BigInt, "UBIGINT": value.LargeInt,
+	"FLOAT": value.Float, "DOUBLE": value.Double, "DATE": value.Date, "JSON": value.JSON,
+}
+
+func (c foreignColumn) nested() bool {
+	return strings.HasSuffix(c.typ, "]") || strings.HasPrefix(c.typ, "STRUCT") || strings.HasPrefix(c.typ, "MAP")
+}
+
+func (c foreignColumn) nearest() value.Type {
+	switch {
+	case c.nested():
+		return value.Type{Kind: value.JSON}
+	case strings.HasPrefix(c.typ, "TIMESTAMP"):
+		return value.Type{Kind: value.DateTime, Scale: value.MaxDateTimeScale}
+	}
+	t := value.Type{Kind: value.Decimal}
+	if _, err := fmt.Sscanf(c.typ, "DECIMAL(%d,%d)", &t.Precision, &t.Scale); err == nil {
+		return t
+	}
+	return value.Type{Kind: cmp.Or(foreignKinds[c.typ], value.String)}
+}
+
+// Span is the bytes of a file from Start up to End.
+type Span struct{ Start, End int64 }
+
+// Unused lists, in order, the parts of the file that hold other columns than the given
+// ones. Like OpenForeign, it reads only the footer.
+func (f *ForeignFile) Unused(ctx context.Context, columns []int) ([]Span, error) {
+	const nesting = ", " // joins the names in a path
+	used := map[string]bool{}
+	for _, c := range columns {
+		top, _, _ := strings.Cut(f.cols[c].name, nesting)
+		used[top] = true
+	}
+	// Some writers give a dictionary that does not exist the offset 0.
+	rows, err := f.db.Query(ctx, &Query{SQL: "SELECT path_in_schema, least(nullif(dictionary_page_offset, 0), data_page_offset) AS start, start + total_compressed_size " +
+		"FROM parquet_metadata(" + quoteString(f.path) + ") WHERE start > 0 AND total_compressed_size > 0 ORDER BY start"})
+	if err != nil {
+		return nil, f.wrong(err)
+	}
+	defer rows.Close()
+	var spans []Span
+	for {
+		b, err := rows.Next(ctx)
+		switch {
+		case errors.Is(err, io.EOF):
+			return spans, nil
+		case err != nil:
+			return nil, f.wrong(err)
+		}
+		for i := range b.Rows() {
+			top, _, _ := strings.Cut(string(b.Col(0).Raw(i)), nesting)
+			switch s, last := (Span{b.Col(1).Int64(i), b.Col(2).Int64(i)}), len(spans)-1; {
+			case used[top]:
+			case last >= 0 && spans[last].End == s.Start:
+				spans[last].End = s.End
+			default:
+				spans = append(spans, s)
+			}
+		}
+	}
+}

@@ -89,7 +89,7 @@ func TestForeignTypes(t *testing.T) {
 		{"CAST(NULL AS BLOB)", "NULL"},
 	} {
 		path := foreign(t, d, dir, "types.parquet", "SELECT "+tt.expr+` AS "A ""b"`)
-		f, err := d.OpenForeign(t.Context(), path)
+		f, err := d.OpenForeign(t.Context(), path, "the body")
 		if err != nil {
 			t.Errorf("%s: %v", tt.expr, err)
 			continue
@@ -107,7 +107,7 @@ func TestForeignTypes(t *testing.T) {
 func TestForeignRows(t *testing.T) {
 	d, dir := open(t)
 	path := foreign(t, d, dir, "rows.parquet", "SELECT range AS a, 'x' || range AS b, CAST('y' || range AS BLOB) AS c FROM range(10000)")
-	f, err := d.OpenForeign(t.Context(), path)
+	f, err := d.OpenForeign(t.Context(), path, "the body")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestForeignRows(t *testing.T) {
 		t.Errorf("no column: %d rows, %v", len(rows), err)
 	}
 	path = foreign(t, d, dir, "empty.parquet", "SELECT 1 AS a WHERE false")
-	if f, err = d.OpenForeign(t.Context(), path); err != nil {
+	if f, err = d.OpenForeign(t.Context(), path, "the body"); err != nil {
 		t.Fatal(err)
 	}
 	if rows, err := readForeign(t, f, 0); err != nil || len(rows) != 0 {
@@ -142,7 +142,7 @@ func TestForeignDamage(t *testing.T) {
 		if err := os.WriteFile(path, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		f, err := d.OpenForeign(t.Context(), path)
+		f, err := d.OpenForeign(t.Context(), path, "the body")
 		if err == nil {
 			_, err = readForeign(t, f, 0, 1)
 		}
@@ -164,14 +164,14 @@ func TestForeignDamage(t *testing.T) {
 		check("changed", bad, false)
 	}
 	check("good", whole, false)
-	f, err := d.OpenForeign(t.Context(), filepath.Join(dir, "good.parquet"))
+	f, err := d.OpenForeign(t.Context(), filepath.Join(dir, "good.parquet"), "the body")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if rows, err := readForeign(t, f, 0, 1); err != nil || len(rows) != 100 {
 		t.Errorf("after damaged files: %d rows, %v", len(rows), err)
 	}
-	if _, err := d.OpenForeign(t.Context(), "/etc/passwd"); err == nil || strings.Contains(err.Error(), "root:") {
+	if _, err := d.OpenForeign(t.Context(), "/etc/passwd", "the body"); err == nil || strings.Contains(err.Error(), "root:") {
 		t.Errorf("a file outside: %v", err)
 	}
 }

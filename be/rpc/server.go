@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/query/exec"
+	"dorisgo/query/files"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -26,6 +27,7 @@ type Server struct {
 	// ServeInsert and ServeLoadData run the loads that FEs stream.
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
+	Files         *files.Service
 	// WALs counts the WAL files of each table.
 	WALs func() map[int64]int
 	// StreamLoadRecords lists the finished Stream Loads of a database.
@@ -162,6 +164,9 @@ func (s *Server) publish(ctx context.Context, v *bepb.PublishVersion) ([]storage
 
 // Query implements bepb.BackendServer.
 func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) error {
+	if r.Outfile != nil {
+		return doriserr.ToStatus(s.Files.Export(stream.Context(), r, s.Exec.Query, stream.Send))
+	}
 	return doriserr.ToStatus(s.Exec.Query(stream.Context(), r, stream.Send))
 }
 

@@ -45,6 +45,8 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 		return s.describe(st, w)
 	case *ddl.LoadData:
 		return s.loadData(ctx, id, st, w)
+	case *ddl.DescribeFunction:
+		return s.describeFunction(ctx, st, w)
 	case *ddl.Begin:
 		return s.begin(ctx, id, st, w)
 	case *ddl.Commit:

@@ -32,11 +32,16 @@ func failedAt(p *plan.Plan, err error) (doriserr.Place, bool) {
 	if place, ok := doriserr.PlaceOf(err); ok {
 		return place, true
 	}
-	switch doriserr.KindOf(err) {
-	case doriserr.Unknown, doriserr.NoBackend, doriserr.Stopping:
+	if unreachable(err) {
 		return doriserr.Place{BackendID: p.Coordinator.ID}, true
 	}
 	return doriserr.Place{}, false
+}
+
+// unreachable reports whether err says that a backend is gone.
+func unreachable(err error) bool {
+	kind := doriserr.KindOf(err)
+	return kind == doriserr.Unknown || kind == doriserr.NoBackend || kind == doriserr.Stopping
 }
 
 // again reports whether the query is worth another plan after err, with which p
@@ -47,6 +52,9 @@ func (f *failover) again(p *plan.Plan, place doriserr.Place, at progress, err er
 		return false
 	}
 	unreached := place.TabletID == 0
+	if unreached && place.BackendID == p.Coordinator.ID && p.Request.GetOutfile() != nil {
+		return false // it may have written the files
+	}
 	if unreached && at == running && place.BackendID == p.Coordinator.ID {
 		if f.lost++; f.lost >= maxLost {
 			return false

@@ -26,9 +26,16 @@ import (
 func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.vars.QueryTimeout())
 	defer cancel()
+	sql, into, err := translate.CutOutfile(sql)
+	if err != nil {
+		return 0, err
+	}
 	tr, err := s.translate(ctx, sql, s.env())
 	if err != nil {
 		return 0, err
+	}
+	if into != nil {
+		return s.export(ctx, id, tr, into, w)
 	}
 	if tr.NoTable && tr.Constant != nil {
 		return int64(tr.Constant.Rows()), s.sendConstant(tr, w)
@@ -70,6 +77,9 @@ func (s *Session) translate(ctx context.Context, sql []byte, env *translate.Env)
 	}
 	tables := &readable{session: s, catchUp: sync.OnceValue(func() error { return s.catchUp(ctx) })}
 	env.Catalog = tables
+	if env.Files == nil {
+		env.Files = func(call *translate.FileCall) error { return s.bindFiles(ctx, call) }
+	}
 	tr, err := translate.Select(string(sql), env)
 	if tables.refused != nil {
 		return nil, tables.refused

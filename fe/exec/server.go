@@ -127,6 +127,9 @@ type Limits struct {
 	MaxBuckets int
 	// WaitGroups is wait_internal_group_commit_finish: async becomes sync.
 	WaitGroups bool
+	// OutfileToLocal is enable_outfile_to_local, S3Endpoints s3_load_endpoint_white_list.
+	OutfileToLocal bool
+	S3Endpoints    string
 }
 
 // Self is this FE for SHOW and functions.

@@ -2,9 +2,11 @@ package csv
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 
+	"dorisgo/doriserr"
 	"dorisgo/load"
 )
 
@@ -266,4 +268,33 @@ func (d *Decoder) plain(f []byte) []byte {
 func visible(s string) string {
 	q := fmt.Sprintf("%q", s)
 	return q[1 : len(q)-1]
+}
+
+// FirstRow returns up to limit fields of an input's first row, nil if there is none. The row
+// stays in the input; the lines before it are consumed.
+func FirstRow(in *load.Input, limit int, o Options) ([]string, error) {
+	if err := in.SkipBOM(); err != nil {
+		return nil, err
+	}
+	for d := NewDecoder(in, limit, o); ; d.searched = 0 {
+		line, n, err := d.next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil, nil
+		case err != nil:
+			return nil, err
+		case line == nil:
+			in.Advance(n)
+			continue
+		case o.Enclose == 0:
+			d.split(line)
+		case d.found < 0:
+			return nil, doriserr.New(doriserr.DataQuality, "Unterminated enclosed field in the first row")
+		}
+		fields := make([]string, len(d.fields))
+		for i, f := range d.fields {
+			fields[i] = string(f)
+		}
+		return fields, nil
+	}
 }

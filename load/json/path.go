@@ -184,3 +184,29 @@ func element(v value, index int) (value, bool) {
 	}
 	return value{}, false
 }
+
+// LastKey is the key that a path ends with, empty if it ends otherwise.
+func (p Path) LastKey() string {
+	if len(p) == 0 {
+		return ""
+	}
+	return string(p[len(p)-1].key)
+}
+
+// Keys lists the keys of an object that a Decoder has read, in order.
+func Keys(object []byte) (keys []string) {
+	s := scanner{object}
+	for i := skipBlanks(s.b, 1); s.b[i] == '"'; {
+		k, _, end := s.member(i, 0)
+		if end < 0 {
+			break
+		}
+		if text, ok := unescape(nil, k.raw); ok {
+			keys = append(keys, string(text))
+		}
+		if i = skipBlanks(s.b, end); s.b[i] == ',' {
+			i = skipBlanks(s.b, i+1)
+		}
+	}
+	return keys
+}

@@ -53,6 +53,9 @@ var rules = []Rule{
 	{"USE", within, objects},
 	{"SWITCH", login, nil},
 	{"DESCRIBE", table, objects},
+	{"DESCRIBE FUNCTION", login, nil}, // and what the function needs
+	{"READ LOCAL FILES", cluster, []Privilege{Admin}},
+	{"ANY S3 ENDPOINT", cluster, []Privilege{Admin}}, // while s3_load_endpoint_white_list is empty
 	{"EXPLAIN", login, nil},
 	{"SET", login, nil},
 	{"SET GLOBAL", cluster, []Privilege{Admin}},

@@ -39,6 +39,8 @@ type Executor struct {
 	Statements chan struct{}
 	// Spool has the rows that were computed and not sent yet.
 	Spool Spool
+	// ReadFiles sends the columns and rows of a table function.
+	ReadFiles func(context.Context, *bepb.FileScan, func(*bepb.QueryChunk) error) error
 }
 
 // Query runs a statement. send gets the columns first, then the rows, and is called by
@@ -87,6 +89,9 @@ func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send func(*b
 
 // run computes a statement: its columns, then its rows.
 func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, send func(*bepb.QueryChunk) error) error {
+	if r.Files != nil {
+		return e.ReadFiles(ctx, r.Files, send)
+	}
 	if e.Statements != nil && !r.Part {
 		select {
 		case e.Statements <- struct{}{}:

@@ -27,7 +27,7 @@ func (e *Expressions) OpenParquet(ctx context.Context, path string) (parquet.Fil
 	case <-e.life.Done():
 		return nil, stopping()
 	}
-	f, err := db.OpenForeign(ctx, path)
+	f, err := db.OpenForeign(ctx, path, "the body")
 	if err != nil {
 		<-e.reads
 		return nil, err

@@ -14,6 +14,9 @@ const maxSent = 32 << 20
 // allows it, with those whose buckets lie beside its own. The others are sent to all
 // backends, if that is less than to bring the large one together.
 func (r *reader) deal(b *translate.Block) []int {
+	if slices.ContainsFunc(b.Tables, r.isFiles) {
+		return nil // every backend would read them
+	}
 	spread := slices.DeleteFunc(slices.Clone(b.Spread), func(i int) bool { return r.Blocks[i] != nil })
 	if len(spread) == 0 {
 		return nil

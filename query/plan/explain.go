@@ -17,6 +17,9 @@ func (p *Plan) String() string {
 
 func write(sb *strings.Builder, indent string, backend int64, r *bepb.QueryRequest) {
 	sql := r.Sql
+	if r.Files != nil {
+		sql = "the files of " + r.Files.Function + "()"
+	}
 	if sql == "" {
 		sql = "the rows of " + r.Tables[0].Name + " as they are"
 	}

@@ -22,6 +22,8 @@ type Query struct {
 	// Blocks are rows of tables that no backend has, by their index in
 	// Statement.Tables.
 	Blocks map[int][][]byte
+	// Outfile, if it is set, takes the rows on the coordinator.
+	Outfile *bepb.Outfile
 	// Size is how many bytes a table has, 0 if that is not known.
 	Size func(table int64) int64
 	// Seed spreads queries over replicas: the same seed chooses the same ones.
@@ -89,6 +91,7 @@ func Make(st *meta.State, q *Query) (*Plan, error) {
 		hints[i].Type = c.Type
 	}
 	p.Request.ResultTypes = schema.ToPB(hints)
+	p.Request.Outfile = q.Outfile
 	if p.Request.Sql == "" {
 		for _, part := range p.Request.Tables[0].Parts {
 			part.Query.ResultTypes = p.Request.ResultTypes
@@ -132,6 +135,10 @@ func (r *reader) relation(i int) *bepb.QueryTable {
 // does not need.
 func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
 	t := r.relation(i)
+	if call := r.Statement.Tables[i].Files; call != nil {
+		t.Parts = []*bepb.QueryPart{r.filePart(call, t.Columns, at)}
+		return t
+	}
 	t.Blocks = r.Blocks[i]
 	away := map[int64]*bepb.QueryTable{}
 	for _, tb := range r.tables[i] {

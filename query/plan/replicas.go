@@ -41,6 +41,9 @@ func (t *tablet) on(id int64) *bepb.ScanTablet {
 func (r *reader) table(i int) error {
 	ref := &r.Statement.Tables[i]
 	r.tables = append(r.tables, nil)
+	if ref.Files != nil {
+		return r.reachable(ref.Files)
+	}
 	if r.Blocks[i] != nil {
 		return nil
 	}

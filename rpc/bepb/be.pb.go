@@ -2751,7 +2751,11 @@ type QueryRequest struct {
 	// What is known of the result's columns: parameters of types.
 	ResultTypes []*ColumnDesc `protobuf:"bytes,4,rep,name=result_types,json=resultTypes,proto3" json:"result_types,omitempty"`
 	// part says that the result is for a backend and not for a client.
-	Part          bool `protobuf:"varint,5,opt,name=part,proto3" json:"part,omitempty"`
+	Part bool `protobuf:"varint,5,opt,name=part,proto3" json:"part,omitempty"`
+	// files, in a part, takes the place of sql and tables.
+	Files *FileScan `protobuf:"bytes,6,opt,name=files,proto3" json:"files,omitempty"`
+	// outfile takes the rows; the result is then one row about the files.
+	Outfile       *Outfile `protobuf:"bytes,7,opt,name=outfile,proto3" json:"outfile,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2821,6 +2825,179 @@ func (x *QueryRequest) GetPart() bool {
 	return false
 }
 
+func (x *QueryRequest) GetFiles() *FileScan {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetOutfile() *Outfile {
+	if x != nil {
+		return x.Outfile
+	}
+	return nil
+}
+
+// FileScan is a call of local() or s3().
+type FileScan struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Function string                 `protobuf:"bytes,1,opt,name=function,proto3" json:"function,omitempty"`
+	// As the client wrote them, secrets included.
+	Properties map[string]string `protobuf:"bytes,2,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// names are all columns. If none is wanted, the result is the columns without rows.
+	Names    []string      `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
+	Wanted   []*ColumnDesc `protobuf:"bytes,4,rep,name=wanted,proto3" json:"wanted,omitempty"`
+	TimeZone string        `protobuf:"bytes,5,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// limit is how many rows are enough; 0 for all.
+	Limit         int64 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileScan) Reset() {
+	*x = FileScan{}
+	mi := &file_bepb_be_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileScan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileScan) ProtoMessage() {}
+
+func (x *FileScan) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
+func (*FileScan) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *FileScan) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *FileScan) GetProperties() map[string]string {
+	if x != nil {
+		return x.Properties
+	}
+	return nil
+}
+
+func (x *FileScan) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *FileScan) GetWanted() []*ColumnDesc {
+	if x != nil {
+		return x.Wanted
+	}
+	return nil
+}
+
+func (x *FileScan) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *FileScan) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// Outfile is the clause INTO OUTFILE.
+type Outfile struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Uri    string                 `protobuf:"bytes,1,opt,name=uri,proto3" json:"uri,omitempty"`
+	Format string                 `protobuf:"bytes,2,opt,name=format,proto3" json:"format,omitempty"`
+	// As the client wrote them, secrets included.
+	Properties map[string]string `protobuf:"bytes,3,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The names of the result's columns.
+	Columns       []string `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outfile) Reset() {
+	*x = Outfile{}
+	mi := &file_bepb_be_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outfile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outfile) ProtoMessage() {}
+
+func (x *Outfile) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
+func (*Outfile) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *Outfile) GetUri() string {
+	if x != nil {
+		return x.Uri
+	}
+	return ""
+}
+
+func (x *Outfile) GetFormat() string {
+	if x != nil {
+		return x.Format
+	}
+	return ""
+}
+
+func (x *Outfile) GetProperties() map[string]string {
+	if x != nil {
+		return x.Properties
+	}
+	return nil
+}
+
+func (x *Outfile) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 type QueryChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first chunk has the columns, the following ones rows in the block codec.
@@ -2832,7 +3009,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +3021,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +3034,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -2882,7 +3059,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +3071,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3084,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 type StatusReply struct {
@@ -2920,7 +3097,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3109,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3122,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -2965,7 +3142,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3154,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3167,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -3009,7 +3186,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3021,7 +3198,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3034,7 +3211,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -3071,7 +3248,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +3260,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +3273,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -3458,13 +3635,37 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xbe\x01\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\x9d\x02\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x10\n" +
 	"\x03sql\x18\x02 \x01(\tR\x03sql\x120\n" +
 	"\x06tables\x18\x03 \x03(\v2\x18.dorisgo.bepb.QueryTableR\x06tables\x12;\n" +
 	"\fresult_types\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\vresultTypes\x12\x12\n" +
-	"\x04part\x18\x05 \x01(\bR\x04part\"V\n" +
+	"\x04part\x18\x05 \x01(\bR\x04part\x12,\n" +
+	"\x05files\x18\x06 \x01(\v2\x16.dorisgo.bepb.FileScanR\x05files\x12/\n" +
+	"\aoutfile\x18\a \x01(\v2\x15.dorisgo.bepb.OutfileR\aoutfile\"\xa8\x02\n" +
+	"\bFileScan\x12\x1a\n" +
+	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
+	"\n" +
+	"properties\x18\x02 \x03(\v2&.dorisgo.bepb.FileScan.PropertiesEntryR\n" +
+	"properties\x12\x14\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\x120\n" +
+	"\x06wanted\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\x06wanted\x12\x1b\n" +
+	"\ttime_zone\x18\x05 \x01(\tR\btimeZone\x12\x14\n" +
+	"\x05limit\x18\x06 \x01(\x03R\x05limit\x1a=\n" +
+	"\x0fPropertiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x01\n" +
+	"\aOutfile\x12\x10\n" +
+	"\x03uri\x18\x01 \x01(\tR\x03uri\x12\x16\n" +
+	"\x06format\x18\x02 \x01(\tR\x06format\x12E\n" +
+	"\n" +
+	"properties\x18\x03 \x03(\v2%.dorisgo.bepb.Outfile.PropertiesEntryR\n" +
+	"properties\x12\x18\n" +
+	"\acolumns\x18\x04 \x03(\tR\acolumns\x1a=\n" +
+	"\x0fPropertiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
 	"\n" +
 	"QueryChunk\x122\n" +
 	"\acolumns\x18\x01 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12\x14\n" +
@@ -3528,7 +3729,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*LoadReply)(nil),              // 1: dorisgo.bepb.LoadReply
@@ -3569,16 +3770,20 @@ var file_bepb_be_proto_goTypes = []any{
 	(*QueryTable)(nil),             // 36: dorisgo.bepb.QueryTable
 	(*QueryPart)(nil),              // 37: dorisgo.bepb.QueryPart
 	(*QueryRequest)(nil),           // 38: dorisgo.bepb.QueryRequest
-	(*QueryChunk)(nil),             // 39: dorisgo.bepb.QueryChunk
-	(*StatusRequest)(nil),          // 40: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 41: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 42: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 43: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 44: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 45: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 46: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 47: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 48: dorisgo.bepb.StatusReply.WalsEntry
+	(*FileScan)(nil),               // 39: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 40: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 41: dorisgo.bepb.QueryChunk
+	(*StatusRequest)(nil),          // 42: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 43: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 44: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 45: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 46: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 47: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 48: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 49: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 50: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 51: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 52: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	3,  // 0: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
@@ -3586,11 +3791,11 @@ var file_bepb_be_proto_depIdxs = []int32{
 	0,  // 2: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	1,  // 3: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	6,  // 4: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	45, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	47, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	8,  // 6: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	12, // 8: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	46, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	48, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	15, // 10: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	19, // 11: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	17, // 12: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -3600,7 +3805,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	13, // 16: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	22, // 17: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	20, // 18: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	47, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	49, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	21, // 20: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	12, // 21: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	20, // 22: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -3612,36 +3817,41 @@ var file_bepb_be_proto_depIdxs = []int32{
 	38, // 28: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
 	36, // 29: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
 	8,  // 30: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	8,  // 31: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	48, // 32: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	44, // 33: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	10, // 34: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	38, // 35: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	40, // 36: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	25, // 37: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	27, // 38: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	31, // 39: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	33, // 40: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	14, // 41: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	42, // 42: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	2,  // 43: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	5,  // 44: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11, // 45: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	39, // 46: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	41, // 47: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	26, // 48: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	28, // 49: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	32, // 50: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	34, // 51: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	16, // 52: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	43, // 53: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	4,  // 54: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	7,  // 55: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	45, // [45:56] is the sub-list for method output_type
-	34, // [34:45] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	39, // 31: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	40, // 32: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	50, // 33: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	8,  // 34: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	51, // 35: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	8,  // 36: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	52, // 37: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	46, // 38: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	10, // 39: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	38, // 40: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	42, // 41: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	25, // 42: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	27, // 43: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	31, // 44: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	33, // 45: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	14, // 46: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	44, // 47: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	2,  // 48: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	5,  // 49: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11, // 50: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	41, // 51: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	43, // 52: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	26, // 53: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	28, // 54: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	32, // 55: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	34, // 56: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	16, // 57: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	45, // 58: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	4,  // 59: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	7,  // 60: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	50, // [50:61] is the sub-list for method output_type
+	39, // [39:50] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -3656,7 +3866,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -40,6 +40,8 @@ func About(s Statement) (kind string, on TableName) {
 		return "CANCEL LOAD", TableName{DB: s.DB}
 	case *Use:
 		return "USE", TableName{DB: s.Database}
+	case *DescribeFunction:
+		return "DESCRIBE FUNCTION", TableName{}
 	case *Describe:
 		return "DESCRIBE", s.Name
 	case *Show:

@@ -233,6 +233,11 @@ func (p *parser) describe() Statement {
 	if level != "" {
 		p.wrong(p.peek(), "a query")
 	}
+	start := p.lex.Pos
+	if p.accept("FUNCTION") && !p.atEnd() {
+		return &DescribeFunction{Call: p.rest()}
+	}
+	p.lex.Pos = start
 	s := &Describe{Name: p.table()}
 	if !p.atEnd() {
 		if s.All = p.accept("ALL"); !s.All {

@@ -34,6 +34,8 @@ func TestParse(t *testing.T) {
 		{`ALTER TABLE dt SET ("group_commit_interval_ms" = "2000")`, &AlterTableSet{TableName{"", "dt"}, props{{"group_commit_interval_ms", "2000"}}}},
 		{`alter table d.t set (a = 5, 'b' = true)`, &AlterTableSet{TableName{"d", "t"}, props{{"a", "5"}, {"b", "true"}}}},
 		{"use `my db`", &Use{"my db"}},
+		{"desc function s3('a' = 'b')", &DescribeFunction{Call: "s3('a' = 'b')"}},
+		{"desc function", &Describe{Name: TableName{"", "function"}}},
 		{"desc t", &Describe{Name: TableName{"", "t"}}},
 		{"describe d.t all", &Describe{Name: TableName{"d", "t"}, All: true}},
 		{"explain t 'c%'", &Describe{Name: TableName{"", "t"}, Column: "c%"}},

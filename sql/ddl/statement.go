@@ -79,6 +79,11 @@ type Use struct{ Database string }
 // Switch is SWITCH internal: the session stays in the only catalog.
 type Switch struct{}
 
+// DescribeFunction is DESC FUNCTION with the text of a table function's call.
+type DescribeFunction struct {
+	Call string
+}
+
 // Describe is DESC t [ALL], also in the spellings DESCRIBE and EXPLAIN. Column
 // is a name or pattern, empty for all.
 type Describe struct {

@@ -67,6 +67,9 @@ func (t *translator) parenthesis(list []sqlparser.TableExpr, sc *scope) (string,
 func (t *translator) aliasedTable(a *sqlparser.AliasedTableExpr, sc *scope) (string, error) {
 	switch e := a.Expr.(type) {
 	case sqlparser.TableName:
+		if call := t.fileCall(e); call != nil {
+			return t.files(call, a, sc)
+		}
 		return t.table(e, a, sc)
 	case *sqlparser.DerivedTable:
 		if e.Lateral {

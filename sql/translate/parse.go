@@ -2,12 +2,14 @@ package translate
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"unicode/utf8"
 
 	"vitess.io/vitess/go/vt/sqlparser"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/token"
 )
 
 // parser knows no state. Its version decides only about versioned comments.
@@ -34,6 +36,9 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 	if deepest(toks) > maxDepth {
 		return nil, tooDeep()
 	}
+	if sql, toks, err = t.fileCalls(sql, toks); err != nil {
+		return nil, err
+	}
 	text, err := t.rewrite(sql, toks)
 	if err != nil {
 		return nil, err
@@ -44,7 +49,11 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 		if lacksAlias(toks) {
 			return nil, doriserr.New(doriserr.Parse, "Every derived table must have its own alias")
 		}
-		return nil, doriserr.New(doriserr.Parse, "%s", err.Error())
+		msg := err.Error()
+		if token.HasKeys([]byte(text)) { // a stray quote hid a table function
+			msg, _, _ = strings.Cut(msg, " near ")
+		}
+		return nil, doriserr.New(doriserr.Parse, "%s", msg)
 	}
 	s, ok := parsed.(sqlparser.TableStatement)
 	if !ok {

@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
@@ -26,6 +27,8 @@ type Env struct {
 	Catalog Catalog
 	// ViewCatalog finds what views read, which the user need not be allowed to; nil for Catalog.
 	ViewCatalog Catalog
+	// Files completes a call of a table function; nil allows none.
+	Files func(*FileCall) error
 	// DB is the session's database, empty for none.
 	DB string
 	// User is the answer of user(), for example "root@%".
@@ -75,6 +78,8 @@ type TableRef struct {
 	// DB is the database, as the client or the session named it.
 	DB    string
 	Table *meta.Table
+	// Files is set if the rows are those of a table function.
+	Files *FileCall
 	// Columns are the indexes in Table.Columns that SQL uses, ascending; at
 	// least one, so that the relation has rows.
 	Columns []int
@@ -116,20 +121,21 @@ func Select(sql string, env *Env) (*Translated, error) {
 	q, err := t.query(stmt, nil)
 	if len(t.ungrouped) > 0 {
 		stmt = anyValues(stmt, t.ungrouped)
-		casts := t.casts
+		casts, calls := t.casts, t.calls
 		t = newTranslator(env)
-		t.casts, t.room = casts, room
+		t.casts, t.calls, t.room = casts, calls, room
 		q, err = t.query(stmt, nil)
 	}
 	if err != nil {
 		return nil, err
 	}
+	t.limitFiles(q)
 	names := outputNames(sql, len(q.items))
 	out := &Translated{Columns: make([]Column, len(q.items)), NoTable: len(t.tables) == 0, t: t, query: q}
 	for i := range q.items {
 		it := &q.items[i]
 		if !it.named && names != nil {
-			it.name = names[i]
+			it.name = string(token.WithoutKeys([]byte(names[i])))
 		}
 		out.Columns[i] = Column{Name: it.name, Type: it.typ, DB: it.db, Table: it.table, OrgName: it.org}
 	}
@@ -172,6 +178,8 @@ type translator struct {
 	casts   []value.Type
 	derived int
 	depth   int
+	// calls are the table functions.
+	calls []*FileCall
 	// subqueries are those around the present expression.
 	subqueries int
 	// room is how many bytes of SQL all expressions may still have.

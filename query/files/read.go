@@ -1,0 +1,191 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/filestore"
+	"dorisgo/load"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/value"
+)
+
+var stringType = value.Type{Kind: value.String}
+
+const (
+	maxColumns = 4096
+	maxName    = 1024
+)
+
+var errEnough = errors.New("no more rows are needed")
+
+// reading is one call of a table function.
+type reading struct {
+	*Source
+	s     *Service
+	store filestore.Store
+	// names are all columns, want those that the query uses.
+	names   []string
+	want    []value.Column
+	convert block.ConvertOptions
+	send    Send
+	// left is how many more rows the query can use.
+	left int64
+}
+
+// Read sends the rows of a table function, file after file. If the scan wants no columns,
+// it only sends those that there are.
+func (s *Service) Read(ctx context.Context, scan *bepb.FileScan, send Send) (err error) {
+	r := &reading{s: s, names: scan.Names, want: schema.FromPB(scan.Wanted), send: send, left: cmp.Or(scan.Limit, math.MaxInt64)}
+	if r.Source, err = ParseSource(scan.Function, scan.Properties); err != nil {
+		return err
+	}
+	leave, err := enter(ctx, s.reads)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	if r.store, err = s.open(&r.Location); err != nil {
+		return err
+	}
+	defer r.store.Close()
+	names, err := filestore.Glob(ctx, r.store, r.path)
+	if err != nil {
+		return err
+	}
+	if len(r.want) == 0 {
+		return r.describe(ctx, names)
+	}
+	if r.convert.Loc, err = value.ParseZone(scan.TimeZone); err != nil {
+		return err
+	}
+	if err := send(&bepb.QueryChunk{Columns: scan.Wanted}); err != nil {
+		return err
+	}
+	for _, name := range names {
+		err := r.visit(ctx, name, func(f *parquetFile) error { return f.read(ctx, r) }, r.readText)
+		if errors.Is(err, errEnough) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// visit opens a file for the function of its format. It skips empty files, such as the
+// success files of exports.
+func (r *reading) visit(ctx context.Context, name string, parquet func(*parquetFile) error, text func(*load.Input) error) error {
+	f, err := r.store.Open(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	switch {
+	case f.Size() == 0:
+	case r.format == "parquet":
+		err = r.s.withParquet(ctx, f, parquet)
+	default:
+		err = r.withText(ctx, name, f, text)
+	}
+	if err != nil {
+		return doriserr.Wrap(doriserr.KindOf(err), err, "file %s", name)
+	}
+	return nil
+}
+
+// describe sends the columns of the first file that has any.
+func (r *reading) describe(ctx context.Context, names []string) error {
+	cols := r.columns
+	for i := 0; len(cols) == 0 && i < len(names); i++ {
+		err := r.visit(ctx, names[i], func(f *parquetFile) error {
+			cols = f.engine.Schema()
+			return nil
+		}, func(f *load.Input) error {
+			fields, err := r.fieldNames(f)
+			for _, name := range fields {
+				cols = append(cols, value.Column{Name: name, Type: stringType})
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if len(cols) == 0 {
+		cols = []value.Column{{Name: "__dummy_col", Type: stringType}} // as in Doris
+	}
+	if len(cols) > maxColumns {
+		return doriserr.New(doriserr.ExceededLimit, "%s has more than %d columns", r.path, maxColumns)
+	}
+	for i := range cols {
+		name := columnName(cols[i].Name, i)
+		if len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r < ' ' }) {
+			return doriserr.New(doriserr.DataQuality, "%s has the invalid column name %.40q: check format and column_separator", r.path, name)
+		}
+		cols[i].Name = name
+	}
+	if name, ok := repeated(cols); ok {
+		return doriserr.New(doriserr.Analysis, "Duplicate column name '%s' in %s", name, r.path)
+	}
+	return r.send(&bepb.QueryChunk{Columns: schema.ToPB(cols)})
+}
+
+// columnName calls columns without a name c1, c2 and so on.
+func columnName(name string, index int) string {
+	if name == "" {
+		return "c" + strconv.Itoa(index+1)
+	}
+	return name
+}
+
+func repeated(cols []value.Column) (name string, ok bool) {
+	seen := map[string]bool{}
+	for _, c := range cols {
+		if seen[strings.ToLower(c.Name)] {
+			return c.Name, true
+		}
+		seen[strings.ToLower(c.Name)] = true
+	}
+	return "", false
+}
+
+// emit sends rows. from has, for each wanted column, the index in b of its values or their
+// texts, or -1.
+func (r *reading) emit(b *block.Block, from []int) error {
+	out := block.New(value.Types(r.want))
+	for i, want := range r.want {
+		dst := out.Col(i)
+		if from[i] >= 0 && !b.Col(from[i]).Type().IsVar() {
+			dst.AppendColumn(b.Col(from[i]))
+			continue
+		}
+		for row := range b.Rows() {
+			if from[i] < 0 || b.Col(from[i]).IsNull(row) {
+				dst.AppendNull()
+			} else if text := b.Col(from[i]).Raw(row); len(text) == 0 && !want.Type.IsVar() {
+				dst.AppendNull()
+			} else if err := dst.AppendText(text, &r.convert); err != nil {
+				return doriserr.Wrap(doriserr.DataQuality, err, "column %s", want.Name)
+			}
+		}
+	}
+	out.EndRows(b.Rows())
+	if err := r.send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, out)}); err != nil {
+		return fmt.Errorf("cannot pass on its rows: %w", err)
+	}
+	if r.left -= int64(b.Rows()); r.left <= 0 {
+		return errEnough
+	}
+	return nil
+}

@@ -1,0 +1,29 @@
+package plan
+
+import (
+	"cmp"
+
+	"dorisgo/doriserr"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/translate"
+)
+
+// isFiles reports whether the statement's table i is a table function.
+func (r *reader) isFiles(i int) bool { return r.Statement.Tables[i].Files != nil }
+
+// reachable refuses files on a backend that cannot be used.
+func (r *reader) reachable(call *translate.FileCall) error {
+	if b := r.st.Backend(call.Backend); call.Backend != 0 && (b == nil || !b.Alive || r.Avoid.HasBackend(b.ID)) {
+		return doriserr.New(doriserr.NoBackend, "backend %d, which has the files of %s(), is not alive", call.Backend, call.Function)
+	}
+	return nil
+}
+
+// filePart reads a table function for the backend at, which does it itself if it can.
+func (r *reader) filePart(call *translate.FileCall, wanted []*bepb.ColumnDesc, at int64) *bepb.QueryPart {
+	scan := &bepb.FileScan{Function: call.Function, Properties: call.Properties, Wanted: wanted, TimeZone: call.TimeZone, Limit: call.Limit}
+	for _, c := range call.Table.Columns {
+		scan.Names = append(scan.Names, c.Name)
+	}
+	return &bepb.QueryPart{BackendId: cmp.Or(call.Backend, at), Query: &bepb.QueryRequest{QueryId: r.ID, Part: true, Files: scan}}
+}
