@@ -96,7 +96,7 @@ func config(c *conf.BE, roots, wals []string) Config {
 			Dirs: roots, TempDir: spill, MemoryLimitBytes: c.QueryMemory.Bytes(mem), Threads: threads, MaxConcurrent: c.QueryNum.Int(),
 		},
 		FlushMemory: c.FlushMemory.Bytes(mem), LoadMemory: c.LoadMemory.Bytes(mem), ResultFiles: c.ResultBytes.Get,
-		WaitGroups: c.WaitInternal.Get, UserFiles: c.UserFiles.Get(),
+		WaitGroups: c.WaitInternal.Get, UserFiles: c.UserFiles.Get(), QueueTimeout: c.QueueTimeout.Seconds, SpillLimit: c.SpillBytes.Get(),
 	}
 }
 

@@ -49,6 +49,10 @@ type Config struct {
 	Duck        duck.Options
 	FlushMemory int64
 	LoadMemory  int64
+	// QueueTimeout bounds a statement's wait for its turn; nil is no bound.
+	QueueTimeout func() time.Duration
+	// SpillLimit bounds what queries spill to Duck.TempDir, in bytes; 0 leaves it to DuckDB.
+	SpillLimit int64
 	// ResultFiles is how many bytes of results may wait in files in Duck.TempDir for
 	// their clients; nil is none.
 	ResultFiles func() int64
@@ -170,6 +174,9 @@ func (n *Node) openEngines() (err error) {
 	queries.MaxConcurrent = 2 * statements(n.cfg.Duck)
 	scratch := filepath.Join(queries.TempDir, "files-of-queries")
 	queries.MaxConcurrent, queries.Dirs = queries.MaxConcurrent+files.MaxExports, append([]string{scratch}, queries.Dirs...)
+	if queries.SpillLimitBytes = n.cfg.SpillLimit; queries.SpillLimitBytes > 0 {
+		queries.SpillLimitBytes = max(1, min(queries.SpillLimitBytes, n.tempSpace()))
+	}
 	if n.queries, err = duck.Open(queries); err != nil {
 		return fmt.Errorf("cannot open the query engine: %w", err)
 	}
@@ -350,7 +357,8 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, StreamLoadRecords: n.records.list, Fetch: peers.Fetch, Files: n.files,
 		Exec: &exec.Executor{
-			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Statements: make(chan struct{}, statements(n.cfg.Duck)),
+			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries,
+			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
 			Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
 		},
 	}
@@ -474,14 +482,21 @@ func (n *Node) Background(f func(ctx context.Context)) { n.wg.Go(func() { f(n.ct
 // ErrorLogDir is where filtered rows of loads are kept for ErrorURL.
 func (n *Node) ErrorLogDir() string { return n.cfg.Roots[0] + ".errorlog" }
 
-// resultFiles is how many bytes of results may be in files now: no more than the disk
-// has left above its floor, which is for loads.
+// resultFiles is how many bytes of results may be in files now.
 func (n *Node) resultFiles() int64 {
-	u, err := n.cfg.FS.GetDiskUsage(n.cfg.Duck.TempDir)
-	if err != nil || n.cfg.ResultFiles == nil {
+	if n.cfg.ResultFiles == nil {
 		return 0
 	}
-	return min(n.cfg.ResultFiles(), int64(u.AvailBytes)-n.cfg.Storage.MinFreeBytes)
+	return min(n.cfg.ResultFiles(), n.tempSpace())
+}
+
+// tempSpace is what the disk of Duck.TempDir has left above its floor, which is for loads.
+func (n *Node) tempSpace() int64 {
+	u, err := n.cfg.FS.GetDiskUsage(n.cfg.Duck.TempDir)
+	if err != nil {
+		return 0
+	}
+	return int64(u.AvailBytes) - n.cfg.Storage.MinFreeBytes
 }
 
 // SpoolDir is where bodies are kept that can only be read from a file.

@@ -41,6 +41,9 @@ func clientError(err error) error {
 	text = firstLine(text)
 	switch class {
 	case "Out of Memory Error":
+		if strings.Contains(e.msg, "max_temp_directory_size") {
+			return doriserr.New(doriserr.ExceededLimit, "query needs more disk space than its backend has left for spilling (query_spill_limit)")
+		}
 		if text == "Allocation failure" || strings.HasSuffix(text, "(bad allocation)") {
 			return doriserr.New(doriserr.ExceededLimit, "query needs more memory than its backend has left (mem_limit)")
 		}

@@ -15,6 +15,8 @@ type Options struct {
 	// TempDir takes what does not fit into MemoryLimitBytes; an absolute path.
 	// Empty: nothing is spilled and such a query fails.
 	TempDir string
+	// SpillLimitBytes bounds what is in TempDir; 0 means nearly all of its disk.
+	SpillLimitBytes int64
 	// MemoryLimitBytes bounds DuckDB's buffers (they are outside GOMEMLIMIT).
 	// 0 means 1 GiB.
 	MemoryLimitBytes int64
@@ -58,11 +60,16 @@ func (o Options) settings() []string {
 	for _, d := range o.Dirs {
 		dirs = append(dirs, quoteString(filepath.Clean(d)+"/"))
 	}
+	spill := "90% of available disk space"
+	if o.SpillLimitBytes > 0 {
+		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
+	}
 	return []string{
 		"SET autoinstall_known_extensions=false",
 		"SET autoload_known_extensions=false",
 		"SET allow_community_extensions=false",
 		"SET temp_directory=" + quoteString(o.TempDir),
+		"SET max_temp_directory_size=" + quoteString(spill),
 		fmt.Sprintf("SET memory_limit='%dB'", o.MemoryLimitBytes),
 		fmt.Sprintf("SET threads=%d", o.Threads),
 		// Doris and MySQL: NULL is the smallest value.

@@ -65,7 +65,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	case *ddl.Kill:
 		return s.kill(ctx, st, w)
 	case *ddl.Explain:
-		return doriserr.New(doriserr.Unsupported, "EXPLAIN is not supported yet")
+		return s.explain(ctx, id, st, w)
 	}
 	if err := s.commitOpen(ctx, w); err != nil {
 		return err

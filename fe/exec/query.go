@@ -47,13 +47,16 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 		err = s.querySchema(ctx, tr, out)
 		return out.rows, err
 	}
-	err = s.withReading(ctx, id, tr, func(r *reading) error { return s.srv.read(ctx, r, out) })
+	err = s.withReading(ctx, id, tr, func(r *reading) error { return s.readProfiled(ctx, r, sql, out) })
 	return out.rows, err
 }
 
 // withReading prepares a query for backends; it is valid until use returns.
 func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*reading) error) (err error) {
-	r := &reading{Query: plan.Query{ID: queryID(id), Statement: tr}, sizes: func() func(int64) int64 { return s.tableBytes(ctx, tr) }}
+	r := &reading{
+		Query:  plan.Query{ID: queryID(id), Statement: tr, User: s.vars.User, GatherLimit: s.vars.Int("query_gather_limit_bytes")},
+		counts: func() func(int64) int64 { return s.srv.reportedRows(ctx, tr) },
+	}
 	size := 0
 	defer func() { s.info.Budget.Give(size) }()
 	if r.Blocks, err = s.schemaBlocks(ctx, tr, &size); err != nil {
@@ -195,9 +198,11 @@ func (s *sender) end() error { return s.w.End(0) }
 // reading is a query that backends run.
 type reading struct {
 	plan.Query
-	// sizes, if it is set, tells how many bytes tables have; it is asked once and only
-	// if the plan depends on that.
-	sizes func() func(table int64) int64
+	// counts, if it is set, makes Query.Rows. It is called only if the plan depends on them.
+	counts func() func(table int64) int64
+	// ran is the latest plan, profiles what its fragments reported.
+	ran      *plan.Plan
+	profiles []*bepb.FragmentProfile
 }
 
 // runQuery runs a query for out.
@@ -209,7 +214,7 @@ func (s *Server) runQuery(ctx context.Context, id [16]byte, tr *translate.Transl
 // Until out was given something, a failure that another replica may not have is
 // answered by another plan.
 func (s *Server) read(ctx context.Context, r *reading, out rowSink) error {
-	return s.tryPlans(ctx, r, func(p *plan.Plan) (progress, error) { return s.runPlan(ctx, p, r.Statement, out) })
+	return s.tryPlans(ctx, r, func(p *plan.Plan) (progress, error) { return s.runPlan(ctx, p, r, out) })
 }
 
 // tryPlans calls run with one plan after another, as long as its failures allow it.
@@ -253,7 +258,8 @@ const (
 )
 
 // runPlan runs a plan and says how far it came.
-func (s *Server) runPlan(ctx context.Context, p *plan.Plan, tr *translate.Translated, out rowSink) (progress, error) {
+func (s *Server) runPlan(ctx context.Context, p *plan.Plan, r *reading, out rowSink) (progress, error) {
+	r.ran = p
 	// Its end ends the stream.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -265,7 +271,7 @@ func (s *Server) runPlan(ctx context.Context, p *plan.Plan, tr *translate.Transl
 	if err != nil {
 		return running, doriserr.FromStatus(err)
 	}
-	types, _ := resultColumns(tr, head)
+	types, _ := resultColumns(r.Statement, head)
 	b := block.New(types)
 	for at := running; ; {
 		chunk, err := stream.Recv()
@@ -280,6 +286,10 @@ func (s *Server) runPlan(ctx context.Context, p *plan.Plan, tr *translate.Transl
 		}
 		if err != nil {
 			return at, out.end()
+		}
+		if chunk.Profiles != nil {
+			r.profiles = chunk.Profiles
+			continue
 		}
 		b.Reset()
 		if _, err := block.DecodeAppend(b, chunk.Block); err != nil {
@@ -330,10 +340,10 @@ func resultColumns(tr *translate.Translated, head *bepb.QueryChunk) ([]value.Typ
 func (s *Server) planQuery(r *reading) (p *plan.Plan, err error) {
 	r.Seed, r.Suspects = s.queries.Add(1), slices.Concat(s.suspects.list(time.Now()), s.Router.Silent())
 	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, &r.Query) })
-	if err != nil || !p.WantsSizes || r.sizes == nil {
+	if err != nil || !p.WantsRows || r.counts == nil {
 		return p, err
 	}
-	r.Size = r.sizes()
+	r.Rows = r.counts()
 	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, &r.Query) })
 	return p, err
 }

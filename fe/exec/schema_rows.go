@@ -3,7 +3,6 @@ package exec
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/token"
-	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
@@ -190,52 +188,28 @@ func (s *Session) wallCell(ms int64) mysql.Cell {
 // replicas, empty as long as nothing is known.
 type tableSize struct{ rows, average, bytes string }
 
-// sizes gives the sizes of a database's tables, if they are wanted.
+// sizes gives the sizes of a database's tables. Backends report them to the leader, which
+// is asked if this frontend does not lead and they are wanted.
 func (r *schemaReader) sizes(d shownDatabase, wanted bool) (func(*meta.Table) tableSize, error) {
 	if !wanted || d.name == meta.InformationSchema || len(d.tables) == 0 {
 		return func(*meta.Table) tableSize { return tableSize{} }, nil
 	}
-	sizes, err := r.s.sizesIn(r.ctx, d.name)
-	if doriserr.Is(err, doriserr.NotLeader) {
-		r.s.warn(withoutLeader)
-		return func(*meta.Table) tableSize { return tableSize{} }, nil
+	if r.s.srv.Colleagues == nil || r.s.srv.Node.IsLeader() {
+		return r.s.srv.tableSize, nil
 	}
-	return sizes, err
-}
-
-// sizesIn gives the sizes of a database's tables. Backends report them to the leader, which
-// is asked if this frontend does not lead; the error is NotLeader if there is none.
-func (s *Session) sizesIn(ctx context.Context, db string) (func(*meta.Table) tableSize, error) {
-	if s.srv.Colleagues == nil || s.srv.Node.IsLeader() {
-		return s.srv.tableSize, nil
-	}
-	list, err := s.onLeader(ctx, append([]byte("SHOW TABLE STATUS FROM "), token.AppendName(nil, db)...), askLeader)
-	if err != nil {
+	list, err := r.s.onLeader(r.ctx, append([]byte("SHOW TABLE STATUS FROM "), token.AppendName(nil, d.name)...), askLeader)
+	if err != nil && !doriserr.Is(err, doriserr.NotLeader) {
 		return nil, err
+	}
+	if err != nil {
+		r.s.warn(withoutLeader)
+		list = &result{}
 	}
 	byName := map[string]tableSize{}
 	for _, row := range list.rows {
 		byName[row[0]] = tableSize{row[4], row[5], row[6]}
 	}
 	return func(t *meta.Table) tableSize { return byName[t.Name] }, nil
-}
-
-// tableBytes gives the bytes of a statement's tables, 0 where they are not known.
-func (s *Session) tableBytes(ctx context.Context, tr *translate.Translated) func(table int64) int64 {
-	known := map[string]func(*meta.Table) tableSize{}
-	out := map[int64]int64{}
-	for _, ref := range tr.Tables {
-		if known[ref.DB] == nil {
-			sizes, err := s.sizesIn(ctx, ref.DB)
-			if err != nil {
-				// The statement runs without as well, only slower.
-				sizes = func(*meta.Table) tableSize { return tableSize{} }
-			}
-			known[ref.DB] = sizes
-		}
-		out[ref.Table.ID], _ = strconv.ParseInt(known[ref.DB](ref.Table).bytes, 10, 64)
-	}
-	return func(table int64) int64 { return out[table] }
 }
 
 // partitions has the one partition that each table has.

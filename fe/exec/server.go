@@ -150,8 +150,10 @@ type Server struct {
 	again    atomic.Uint64
 	suspects suspects
 	// long has room for the long queries that are translated at the same time.
-	long   chan struct{}
-	schema schemaEngine
+	long      chan struct{}
+	schema    schemaEngine
+	estimates estimates
+	profiles  profiles
 }
 
 type globals struct {

@@ -70,6 +70,7 @@ func init() {
 		ddl.ShowProc:            {showProc, (*Session).tryCatchUp, true},
 		ddl.ShowTransaction:     {show: showTransaction, catchUp: (*Session).prove},
 		ddl.ShowStreamLoad:      {show: showStreamLoad, catchUp: (*Session).prove},
+		ddl.ShowQueryProfile:    {show: showQueryProfile},
 		ddl.ShowLastInsert:      {show: showLastInsert},
 		ddl.ShowGrants:          {show: showGrants, catchUp: (*Session).catchUp},
 		ddl.ShowAllGrants:       {show: showGrants, catchUp: (*Session).catchUp},

@@ -107,7 +107,8 @@ var rules = []Rule{
 	{"SHOW ENGINES", login, nil},
 	{"SHOW COLLATION", login, nil},
 	{"SHOW CHARSET", login, nil},
-	{"SHOW PROCESSLIST", login, nil}, // connections of one's own
+	{"SHOW QUERY PROFILE", login, nil}, // of those whose connections the user sees
+	{"SHOW PROCESSLIST", login, nil},   // connections of one's own
 	{"SHOW PROCESSLIST OF OTHERS", cluster, []Privilege{Admin}},
 	{"SHOW BACKENDS", cluster, []Privilege{Admin, Node}},
 	{"SHOW FRONTENDS", cluster, []Privilege{Admin, Node}},

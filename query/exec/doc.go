@@ -1,5 +1,5 @@
-// Package exec runs queries on a BE: as the coordinator of a statement (Query)
-// and as the owner of tablets for another coordinator (Scan).
+// Package exec runs queries on a BE: whole statements as their coordinator, and
+// fragments for other coordinators. Start at Executor.Query.
 //
 // Before the first row each fragment pins its tablets at the versions that the
 // FE took: a Pebble snapshot and the files (docs/protocol.md, rule 13). Rows

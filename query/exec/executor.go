@@ -3,8 +3,8 @@ package exec
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -32,35 +32,38 @@ type Executor struct {
 	Storage Storage
 	Peers   Peers
 	Duck    *duck.DB
-	// Statements has room for the statements that are coordinated here at the
-	// same time. It must be less than what Duck runs at the same time: the
-	// parts for other BEs then always find a place, and BEs that coordinate for
-	// each other do not wait in a ring. nil sets no bound.
-	Statements chan struct{}
+	// Queue admits the statements that are coordinated here.
+	Queue Queue
 	// Spool has the rows that were computed and not sent yet.
 	Spool Spool
 	// ReadFiles sends the columns and rows of a table function.
 	ReadFiles func(context.Context, *bepb.FileScan, func(*bepb.QueryChunk) error) error
 }
 
-// Query runs a statement. send gets the columns first, then the rows, and is called by
-// one goroutine. A client that takes them slowly holds up no other query: the statement
-// runs ahead of it.
-func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send func(*bepb.QueryChunk) error) error {
+// sender takes a result: its columns, its rows, and its profiles if they were asked for.
+type sender = func(*bepb.QueryChunk) error
+
+// Query runs a statement. One goroutine calls send. A client that takes the rows slowly
+// holds up no other query: the statement runs ahead of it. Query may change r.
+func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send sender) error {
 	if r.Part {
-		return e.run(ctx, r, send)
+		return e.run(ctx, r, asPart, send)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	rows, done := e.Spool.result(), make(chan struct{})
-	var head *bepb.QueryChunk // set before the first block or the end comes
+	var head, tail *bepb.QueryChunk // set before the first block, and before the end
 	go func() {
 		defer close(done)
-		rows.end(e.run(ctx, r, func(c *bepb.QueryChunk) error {
-			if head == nil {
+		rows.end(e.run(ctx, r, asStatement, func(c *bepb.QueryChunk) error {
+			switch {
+			case head == nil:
 				head = c
-				return nil
+			case c.Profiles != nil:
+				tail = c
+			default:
+				return rows.add(ctx, c.Block)
 			}
-			return rows.add(ctx, c.Block)
+			return nil
 		}))
 	}()
 	defer func() {
@@ -78,6 +81,9 @@ func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send func(*b
 				return err
 			}
 		}
+		if err != nil && tail != nil {
+			return send(tail)
+		}
 		if err != nil {
 			return nil
 		}
@@ -87,43 +93,91 @@ func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send func(*b
 	}
 }
 
-// run computes a statement: its columns, then its rows.
-func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, send func(*bepb.QueryChunk) error) error {
-	if r.Files != nil {
-		return e.ReadFiles(ctx, r.Files, send)
+// role is what a request is to the statement.
+type role uint8
+
+const (
+	// asStatement takes a turn in the queue; asShared runs within that turn.
+	asStatement role = iota
+	asShared
+	// asPart has no turn, and so must not wait for other backends inside the engine.
+	asPart
+)
+
+// fragment is a request while it runs.
+type fragment struct {
+	*Executor
+	request *bepb.QueryRequest
+	profile profile
+	// pins and results are given back at the end.
+	pins    pins
+	results []*result
+}
+
+// pins are a statement's tablets here, at the versions that it reads.
+type pins []*storage.Snapshot
+
+func (f *fragment) close() {
+	for _, s := range f.pins {
+		s.Close()
 	}
-	if e.Statements != nil && !r.Part {
-		select {
-		case e.Statements <- struct{}{}:
-			defer func() { <-e.Statements }()
-		case <-ctx.Done():
-			return fmt.Errorf("the query waited for a free slot: %w", ctx.Err())
-		}
+	for _, r := range f.results {
+		r.close()
 	}
-	q := &duck.Query{SQL: r.Sql, Types: value.Types(schema.FromPB(r.ResultTypes))}
-	var held holdings
-	defer held.close()
-	for _, t := range r.Tables {
-		in, err := e.input(ctx, t, &held)
+}
+
+// run computes a request's result.
+func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send sender) error {
+	f, start := &fragment{Executor: e, request: r}, time.Now()
+	defer f.close()
+	if as == asStatement {
+		leave, err := e.Queue.enter(ctx, r.User, r.Heavy)
 		if err != nil {
 			return err
 		}
-		if r.Part && in.Rows != nil {
-			// Who waits for other backends must not have a place that they wait for.
-			if in.Rows, err = e.ahead(in.Rows, &held); err != nil {
+		defer leave()
+		f.profile.own.QueuedUs = time.Since(start).Microseconds()
+	}
+	if err := f.rows(ctx, as, f.profile.returning(send)); err != nil || !r.Profile {
+		return err
+	}
+	f.profile.own.Fragment, f.profile.own.BackendId, f.profile.own.ElapsedUs = r.Fragment, e.Self, time.Since(start).Microseconds()
+	return send(f.profile.chunk())
+}
+
+// rows sends the columns and the rows.
+func (f *fragment) rows(ctx context.Context, as role, send sender) error {
+	r := f.request
+	if r.Files != nil {
+		return f.ReadFiles(ctx, r.Files, send)
+	}
+	if err := f.share(ctx); err != nil {
+		return err
+	}
+	if r.Sql == "" && r.Tables[0].Parts != nil {
+		return f.forward(ctx, r.Tables[0].Parts, send)
+	}
+	q := &duck.Query{SQL: r.Sql, Types: value.Types(schema.FromPB(r.ResultTypes))}
+	for _, t := range r.Tables {
+		in, err := f.input(ctx, t)
+		if err != nil {
+			return err
+		}
+		if as == asPart && t.Parts != nil {
+			if in.Rows, err = f.ahead(in.Rows); err != nil {
 				return err
 			}
 		}
 		q.Tables = append(q.Tables, *in)
 	}
 	if r.Sql == "" {
-		return e.asItIs(ctx, r, &q.Tables[0], held.pins, send)
+		return f.asItIs(ctx, &q.Tables[0], f.pins, send)
 	}
-	return e.compute(ctx, q, held.pins, send)
+	return f.compute(ctx, q, f.pins, send)
 }
 
 // compute runs a statement in the engine.
-func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send func(*bepb.QueryChunk) error) error {
+func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send sender) error {
 	rows, err := e.Duck.Query(ctx, q)
 	if err != nil {
 		return e.blame(ctx, pins, err)
@@ -136,10 +190,7 @@ func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send f
 }
 
 // asItIs sends the rows of a relation. Only its files need the engine.
-func (e *Executor) asItIs(ctx context.Context, r *bepb.QueryRequest, in *duck.TableInput, pins pins, send func(*bepb.QueryChunk) error) error {
-	if len(in.Columns) == 0 {
-		return e.forward(ctx, r.Tables[0].Parts, send)
-	}
+func (e *Executor) asItIs(ctx context.Context, in *duck.TableInput, pins pins, send sender) error {
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
 		return err
 	}
@@ -176,38 +227,25 @@ func (e *Executor) stream(ctx context.Context, rows *duck.Rows, pins pins, send 
 	}
 }
 
-// pins are a statement's tablets here, at the versions that it reads.
-type pins []*storage.Snapshot
-
-// holdings are what a statement gives back at its end.
-type holdings struct {
-	pins    pins
-	results []*result
-}
-
-func (h *holdings) close() {
-	for _, s := range h.pins {
-		s.Close()
-	}
-	for _, r := range h.results {
-		r.close()
-	}
-}
-
 // input pins a relation's tablets here, and prepares the queries for its other rows.
-func (e *Executor) input(ctx context.Context, t *bepb.QueryTable, held *holdings) (*duck.TableInput, error) {
+func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableInput, error) {
 	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns)}
-	first := len(held.pins)
+	first := len(f.pins)
 	for _, tablet := range t.Tablets {
-		s, err := e.pin(ctx, tablet)
+		s, err := f.pin(ctx, tablet)
 		if err != nil {
 			return nil, err
 		}
-		held.pins = append(held.pins, s)
+		f.pins = append(f.pins, s)
 	}
-	for _, s := range held.pins[first:] {
-		if err := e.addLocal(ctx, in, s); err != nil {
+	for _, s := range f.pins[first:] {
+		if err := f.addLocal(ctx, in, s); err != nil {
 			return nil, err
+		}
+	}
+	if f.request.Profile {
+		if err := f.profile.read(ctx, f.Duck, in); err != nil {
+			return nil, f.blame(ctx, f.pins, err)
 		}
 	}
 	for _, p := range t.Blocks {
@@ -218,7 +256,7 @@ func (e *Executor) input(ctx context.Context, t *bepb.QueryTable, held *holdings
 		in.Blocks = append(in.Blocks, b)
 	}
 	if len(t.Parts) > 0 {
-		in.Rows = e.partRows(ctx, t.Parts)
+		in.Rows = f.partRows(ctx, t.Parts)
 	}
 	return in, nil
 }

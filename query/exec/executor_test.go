@@ -256,7 +256,7 @@ func TestErrors(t *testing.T) {
 func TestNoRing(t *testing.T) {
 	boxes := newBoxes(t, 2, 3)
 	for i, b := range boxes {
-		b.Statements = make(chan struct{}, 2)
+		b.Queue.Slots = 2
 		b.load(int64(101+i), schema1, numbered(t, i*1000, 300)) // a file: its scan needs DuckDB
 	}
 	all := []*bepb.QueryTable{table("t", columnsPB(id1), boxes[0].on(101), boxes[1].on(102))}
@@ -268,8 +268,10 @@ func TestNoRing(t *testing.T) {
 	}
 	wg.Wait()
 	// Who waits for a place gives up with its time.
-	for range cap(boxes[0].Statements) {
-		boxes[0].Statements <- struct{}{}
+	for range boxes[0].Queue.Slots {
+		if _, err := boxes[0].Queue.enter(t.Context(), "", false); err != nil {
+			t.Fatal(err)
+		}
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()

@@ -264,6 +264,7 @@ func (b *box) away(t *bepb.QueryTable, pushed string) *bepb.QueryTable {
 // query runs a statement and returns its rows as texts.
 func (b *box) query(ctx context.Context, sql string, tables ...*bepb.QueryTable) (rows []string, err error) {
 	var out *block.Block
+	tables = slices.Clone(tables)
 	for i, t := range tables {
 		tables[i] = b.away(t, "")
 	}

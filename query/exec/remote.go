@@ -30,7 +30,7 @@ type partChunk struct {
 
 // parts streams what queries on several backends give, all at the same time, a few
 // blocks ahead of who takes them.
-func (e *Executor) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[partChunk, error] {
+func (f *fragment) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[partChunk, error] {
 	return func(yield func(partChunk, error) bool) {
 		g, ctx := errgroup.WithContext(ctx)
 		ctx, cancel := context.WithCancel(ctx)
@@ -38,7 +38,7 @@ func (e *Executor) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[
 		for _, p := range list {
 			g.Go(func() error {
 				var columns []*bepb.ColumnDesc
-				err := e.part(ctx, p, func(c *bepb.QueryChunk) error {
+				err := f.part(ctx, p, func(c *bepb.QueryChunk) error {
 					if columns == nil {
 						columns = c.Columns
 					}
@@ -73,12 +73,13 @@ func (e *Executor) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[
 }
 
 // part runs a query on its backend.
-func (e *Executor) part(ctx context.Context, p *bepb.QueryPart, take func(*bepb.QueryChunk) error) error {
-	if p.BackendId == e.Self {
-		return e.run(ctx, p.Query, take)
+func (f *fragment) part(ctx context.Context, p *bepb.QueryPart, take sender) error {
+	take = f.profile.receiving(p.Query, p.BackendId != f.Self, take)
+	if p.BackendId == f.Self {
+		return f.run(ctx, p.Query, asPart, take)
 	}
 	rows, err := peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_QueryClient, error) {
-		return e.Peers.Query(ctx, p.BackendId, p.Query)
+		return f.Peers.Query(ctx, p.BackendId, p.Query)
 	})
 	if err != nil {
 		return err
@@ -99,9 +100,9 @@ func (e *Executor) part(ctx context.Context, p *bepb.QueryPart, take func(*bepb.
 
 // partRows are the rows of parts. Each part begins with a block without rows, which has
 // its types.
-func (e *Executor) partRows(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[*block.Block, error] {
+func (f *fragment) partRows(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
-		for c, err := range e.parts(ctx, list) {
+		for c, err := range f.parts(ctx, list) {
 			var b *block.Block
 			if err == nil {
 				b = block.New(value.Types(schema.FromPB(c.columns)))
@@ -117,9 +118,9 @@ func (e *Executor) partRows(ctx context.Context, list []*bepb.QueryPart) iter.Se
 }
 
 // forward sends the rows of parts as they come.
-func (e *Executor) forward(ctx context.Context, list []*bepb.QueryPart, send func(*bepb.QueryChunk) error) error {
+func (f *fragment) forward(ctx context.Context, list []*bepb.QueryPart, send sender) error {
 	begun := false
-	for c, err := range e.parts(ctx, list) {
+	for c, err := range f.parts(ctx, list) {
 		if err != nil {
 			return err
 		}
@@ -138,10 +139,50 @@ func (e *Executor) forward(ctx context.Context, list []*bepb.QueryPart, send fun
 	return nil
 }
 
+// maxShared bounds the results that travel with the requests of one statement, in bytes.
+const maxShared = 256 << 20
+
+// share computes the shared queries, and puts their rows into the requests that need them.
+func (f *fragment) share(ctx context.Context) error {
+	results, size := map[string]*bepb.QueryTable{}, 0
+	for _, s := range f.request.Shared {
+		fillShared(s.Query, results)
+		t := &bepb.QueryTable{}
+		err := f.run(ctx, s.Query, asShared, f.profile.receiving(s.Query, false, func(c *bepb.QueryChunk) error {
+			if size += len(c.Block); size > maxShared {
+				return doriserr.New(doriserr.ExceededLimit, "the subqueries return more than %d MB, which every backend would need: select fewer rows or columns in them", maxShared>>20)
+			}
+			if c.Block == nil {
+				t.Columns = c.Columns
+			} else {
+				t.Blocks = append(t.Blocks, c.Block)
+			}
+			return nil
+		}))
+		if err != nil {
+			return err
+		}
+		results[s.Name] = t
+	}
+	fillShared(f.request, results)
+	return nil
+}
+
+func fillShared(r *bepb.QueryRequest, results map[string]*bepb.QueryTable) {
+	for _, t := range r.Tables {
+		if rows := results[t.Name]; rows != nil {
+			t.Columns, t.Blocks = rows.Columns, rows.Blocks
+		}
+		for _, p := range t.Parts {
+			fillShared(p.Query, results)
+		}
+	}
+}
+
 // ahead takes all rows out of a stream before they are needed.
-func (e *Executor) ahead(rows iter.Seq2[*block.Block, error], held *holdings) (iter.Seq2[*block.Block, error], error) {
-	kept := e.Spool.result()
-	held.results = append(held.results, kept)
+func (f *fragment) ahead(rows iter.Seq2[*block.Block, error]) (iter.Seq2[*block.Block, error], error) {
+	kept := f.Spool.result()
+	f.results = append(f.results, kept)
 	var types []value.Type
 	for b, err := range rows {
 		if err != nil {

@@ -98,7 +98,7 @@ func TestSpoolIsShared(t *testing.T) {
 // TestSlowReaders: clients that take nothing keep no place, no engine and no tablet.
 func TestSlowReaders(t *testing.T) {
 	b := newBoxes(t, 1, 2)[0]
-	b.Statements = make(chan struct{}, 1)
+	b.Queue.Slots = 1
 	b.Spool.Dir, b.Spool.Files = t.TempDir(), func() int64 { return 1 << 30 }
 	b.Spool.memory.Add(spoolMemory) // taken by others
 	b.load(101, schema1, numbered(t, 1, 20_000))

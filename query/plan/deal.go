@@ -1,60 +1,76 @@
 package plan
 
 import (
-	"cmp"
+	"maps"
+	"math"
 	"slices"
 
 	"dorisgo/sql/translate"
 )
 
 // maxSent bounds what each backend gets of the tables that a leaf needs whole, in bytes.
-const maxSent = 32 << 20
+const maxSent = 256 << 20
 
-// deal chooses the tables of which each backend reads its own tablets: the largest one that
-// allows it, with those whose buckets lie beside its own. The others are sent to all
-// backends, if that is less than to bring the large one together.
-func (r *reader) deal(b *translate.Block) []int {
+// deal chooses the tables of which each backend reads its own tablets, such that the
+// fewest bytes travel. The others are sent to all of these backends. It returns nil if it
+// is cheaper to gather everything on the coordinator.
+func (r *reader) deal(b *translate.Block) (best []int) {
 	if slices.ContainsFunc(b.Tables, r.isFiles) {
 		return nil // every backend would read them
 	}
-	spread := slices.DeleteFunc(slices.Clone(b.Spread), func(i int) bool { return r.Blocks[i] != nil })
-	if len(spread) == 0 {
+	least := math.Inf(1)
+	for _, first := range b.Spread {
+		if !r.stored(first) {
+			continue
+		}
+		dealt := r.colocated(b, first)
+		if sent := r.sent(b, dealt); sent < least {
+			best, least = dealt, sent
+		}
+	}
+	if least == 0 {
+		return best
+	}
+	gathered := 0.0
+	for _, i := range b.Tables {
+		gathered += r.away(i, r.at)
+	}
+	if least >= gathered {
 		return nil
 	}
-	first := slices.MaxFunc(spread, func(i, k int) int { return cmp.Compare(r.size(i), r.size(k)) })
+	return best
+}
+
+// colocated is a table and those whose buckets lie beside its own.
+func (r *reader) colocated(b *translate.Block, first int) []int {
 	dealt := []int{first}
 	for n := 0; n < len(dealt); n++ {
 		for _, i := range b.Beside(dealt[n]) {
-			if !slices.Contains(dealt, i) && r.together(append(slices.Clone(dealt), i)) {
+			if r.stored(i) && !slices.Contains(dealt, i) && r.together(append(slices.Clone(dealt), i)) {
 				dealt = append(dealt, i)
 			}
 		}
 	}
-	sent := int64(0)
-	for _, i := range b.Tables {
-		if slices.Contains(dealt, i) || r.Blocks[i] != nil {
-			continue
-		}
-		size := r.size(i)
-		if size == 0 {
-			r.wantsSizes = true
-			return nil
-		}
-		sent += size
-	}
-	if sent > maxSent || sent > 0 && sent*int64(len(r.places(dealt))) > r.size(first) {
-		return nil
-	}
 	return dealt
 }
 
-// size is about how many bytes the statement needs of a table, 0 if that is not known.
-func (r *reader) size(i int) int64 {
-	if r.Size == nil {
-		return 0
+// sent is about how many bytes the backends of a leaf fetch, infinite if it is too much for one.
+func (r *reader) sent(b *translate.Block, dealt []int) (total float64) {
+	// Only a trial: the tablets are not given away yet.
+	defer func(load map[int64]int) { r.load = load }(maps.Clone(r.load))
+	for _, id := range slices.Sorted(maps.Keys(r.places(dealt))) {
+		own := 0.0
+		for _, i := range b.Tables {
+			if !slices.Contains(dealt, i) {
+				own += r.away(i, id)
+			}
+		}
+		if own > maxSent {
+			return math.Inf(1)
+		}
+		total += own
 	}
-	ref := &r.Statement.Tables[i]
-	return r.Size(ref.Table.ID) * int64(len(ref.Columns)) / int64(len(ref.Table.Columns))
+	return total
 }
 
 // slot is what tablets of several tables have in common that hold rows with equal keys.
@@ -85,26 +101,32 @@ func (r *reader) together(tables []int) bool {
 	return true
 }
 
-// places spreads the slots of some tables over backends: for each backend its tablets of
-// each table.
-func (r *reader) places(tables []int) map[int64]map[int][]*tablet {
-	out := map[int64]map[int][]*tablet{}
-	on, at := r.common(tables), map[slot]int64{}
+// places spreads the slots of some tables over backends. If pruning left none, the
+// coordinator gets an empty share: count(*) of nothing is still a row.
+func (r *reader) places(tables []int) map[int64]share {
+	empty := share{}
 	for _, i := range tables {
+		empty[i] = nil
+	}
+	on, at := r.common(tables), map[slot]int64{}
+	out := map[int64]share{}
+	for n, i := range tables {
 		for _, tb := range r.tables[i] {
-			id, chosen := at[tb.slot]
-			if !chosen {
-				id = r.choose(on[tb.slot])
-				at[tb.slot] = id
+			if n == 0 {
+				at[tb.slot] = r.choose(on[tb.slot])
+			}
+			id, needed := at[tb.slot] // the others matter only beside the first table
+			if !needed {
+				continue
 			}
 			if out[id] == nil {
-				out[id] = map[int][]*tablet{}
-				for _, k := range tables {
-					out[id][k] = nil
-				}
+				out[id] = maps.Clone(empty)
 			}
 			out[id][i] = append(out[id][i], tb)
 		}
+	}
+	if len(out) == 0 {
+		out[r.at] = empty
 	}
 	return out
 }

@@ -2,49 +2,142 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/translate"
 )
 
-// String is the plan as EXPLAIN shows it: each query with its backend, then where its
-// relations come from.
-func (p *Plan) String() string {
-	var sb strings.Builder
-	write(&sb, "", p.Coordinator.ID, p.Request)
-	return strings.TrimSuffix(sb.String(), "\n")
+// walk visits a request and all that it makes, each with its backend.
+func walk(r *bepb.QueryRequest, at int64, visit func(r *bepb.QueryRequest, at int64)) {
+	visit(r, at)
+	for _, t := range r.Tables {
+		for _, part := range t.Parts {
+			walk(part.Query, part.BackendId, visit)
+		}
+	}
+	for _, s := range r.Shared {
+		walk(s.Query, at, visit)
+	}
 }
 
-func write(sb *strings.Builder, indent string, backend int64, r *bepb.QueryRequest) {
-	sql := r.Sql
+// number gives requests that differ only in their tablets the same fragment number.
+func (p *Plan) number() {
+	numbers := map[string]int32{}
+	walk(p.Request, p.Coordinator.ID, func(r *bepb.QueryRequest, _ int64) {
+		n, ok := numbers[statement(r)]
+		if !ok {
+			n = int32(len(numbers))
+			numbers[statement(r)] = n
+		}
+		r.Fragment = n
+	})
+}
+
+func statement(r *bepb.QueryRequest) string {
 	if r.Files != nil {
-		sql = "the files of " + r.Files.Function + "()"
+		return "the files of " + r.Files.Function + "()" // its properties hold secrets
 	}
-	if sql == "" {
-		sql = "the rows of " + r.Tables[0].Name + " as they are"
+	if r.Sql == "" {
+		return "the rows of " + r.Tables[0].Name + " as they are"
 	}
-	fmt.Fprintf(sb, "%sbackend %d: %s\n", indent, backend, sql)
-	for _, t := range r.Tables {
-		fmt.Fprintf(sb, "%s  %s:", indent, t.Name)
-		if t.TableId != 0 {
-			names := make([]string, len(t.Columns))
-			for i, c := range t.Columns {
-				names[i] = c.Name
+	return r.Sql
+}
+
+// fragment is the requests of one number.
+type fragment struct {
+	requests []*bepb.QueryRequest
+	backends []int64
+}
+
+// String is the plan as EXPLAIN shows it.
+func (p *Plan) String() string { return strings.Join(p.Explain(nil), "\n") }
+
+// Explain describes each fragment: where it runs, its statement, where its relations come
+// from and, if there are profiles, what it did on each backend.
+func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
+	var all []fragment
+	walk(p.Request, p.Coordinator.ID, func(r *bepb.QueryRequest, at int64) {
+		if int(r.Fragment) == len(all) {
+			all = append(all, fragment{})
+		}
+		f := &all[r.Fragment]
+		f.requests, f.backends = append(f.requests, r), append(f.backends, at)
+	})
+	for n, f := range all {
+		backends := slices.Compact(slices.Sorted(slices.Values(f.backends)))
+		lines = append(lines, fmt.Sprintf("PLAN FRAGMENT %d, backends=%d", n, backends), "  "+statement(f.requests[0]))
+		for i, t := range f.requests[0].Tables {
+			lines = append(lines, "  "+t.Name+": "+p.source(f, i))
+		}
+		for _, id := range backends {
+			if line := profileOf(profiles, int32(n), id); line != "" {
+				lines = append(lines, line)
 			}
-			fmt.Fprintf(sb, " table %d (%s)", t.TableId, strings.Join(names, ", "))
-		}
-		if len(t.Tablets) > 0 {
-			sb.WriteString(" tablets")
-			for _, tablet := range t.Tablets {
-				fmt.Fprintf(sb, " %d", tablet.TabletId)
-			}
-		}
-		if t.Blocks != nil {
-			sb.WriteString(" rows of the frontend")
-		}
-		sb.WriteString("\n")
-		for _, part := range t.Parts {
-			write(sb, indent+"    ", part.BackendId, part.Query)
 		}
 	}
+	return lines
+}
+
+// source says where the rows of a fragment's relation come from.
+func (p *Plan) source(f fragment, relation int) string {
+	t := f.requests[0].Tables[relation]
+	if i := slices.IndexFunc(p.Request.Shared, func(s *bepb.SharedQuery) bool { return s.Name == t.Name }); i >= 0 {
+		return fmt.Sprintf("SHARED from fragment %d", p.Request.Shared[i].Query.Fragment)
+	}
+	i := slices.IndexFunc(p.r.Statement.Tables, func(ref translate.TableRef) bool { return ref.Name == t.Name })
+	if i < 0 {
+		return fmt.Sprintf("GATHER from fragment %d", t.Parts[0].Query.Fragment)
+	}
+	ref, names := &p.r.Statement.Tables[i], make([]string, len(t.Columns))
+	for n, c := range t.Columns {
+		names[n] = c.Name
+	}
+	s := fmt.Sprintf("TABLE %s (%s)", strings.TrimPrefix(ref.DB+"."+ref.Table.Name, "."), strings.Join(names, ", "))
+	if !p.r.stored(i) {
+		return s
+	}
+	partitions := map[int]bool{}
+	for _, tb := range p.r.tables[i] {
+		partitions[tb.slot.partition] = true
+	}
+	s += fmt.Sprintf(", partitions=%d/%d, tablets=%d/%d", len(partitions), len(ref.Table.Partitions), len(p.r.tables[i]), tabletCount(ref.Table))
+	if rows := p.r.rows(i); rows > 0 {
+		s += fmt.Sprintf(", about %.0f rows in %s", rows, bytesText(p.r.size(i)))
+	}
+	way := "GATHER"
+	if len(f.requests) > 1 {
+		way = "BROADCAST"
+	}
+	for _, r := range f.requests {
+		if parts := r.Tables[relation].Parts; parts != nil {
+			return fmt.Sprintf("%s, %s from fragment %d", s, way, parts[0].Query.Fragment)
+		}
+	}
+	return s
+}
+
+// profileOf sums up what a fragment did on a backend, "" if nothing is known.
+func profileOf(profiles []*bepb.FragmentProfile, fragment int32, backend int64) string {
+	var sum bepb.FragmentProfile
+	for _, p := range profiles {
+		if p.Fragment != fragment || p.BackendId != backend {
+			continue
+		}
+		sum.BackendId = backend
+		sum.RowsRead += p.RowsRead
+		sum.Files += p.Files
+		sum.BytesRead += p.BytesRead
+		sum.RowsReturned += p.RowsReturned
+		sum.BytesShipped += p.BytesShipped
+		sum.QueuedUs, sum.ElapsedUs = max(sum.QueuedUs, p.QueuedUs), max(sum.ElapsedUs, p.ElapsedUs)
+	}
+	if sum.BackendId == 0 {
+		return ""
+	}
+	return fmt.Sprintf("  backend %d: RowsRead=%d, Files=%d, BytesRead=%d, RowsReturned=%d, BytesShipped=%d, QueueTime=%s, Time=%s",
+		backend, sum.RowsRead, sum.Files, sum.BytesRead, sum.RowsReturned, sum.BytesShipped,
+		time.Duration(sum.QueuedUs)*time.Microsecond, time.Duration(sum.ElapsedUs)*time.Microsecond)
 }

@@ -25,5 +25,5 @@ func (r *reader) filePart(call *translate.FileCall, wanted []*bepb.ColumnDesc, a
 	for _, c := range call.Table.Columns {
 		scan.Names = append(scan.Names, c.Name)
 	}
-	return &bepb.QueryPart{BackendId: cmp.Or(call.Backend, at), Query: &bepb.QueryRequest{QueryId: r.ID, Part: true, Files: scan}}
+	return &bepb.QueryPart{BackendId: cmp.Or(call.Backend, at), Query: &bepb.QueryRequest{QueryId: r.ID, Part: true, Profile: r.Profile, Files: scan}}
 }

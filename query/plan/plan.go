@@ -3,7 +3,6 @@
 package plan
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -24,8 +23,14 @@ type Query struct {
 	Blocks map[int][][]byte
 	// Outfile, if it is set, takes the rows on the coordinator.
 	Outfile *bepb.Outfile
-	// Size is how many bytes a table has, 0 if that is not known.
-	Size func(table int64) int64
+	// Rows is how many rows a table has, 0 if that is not known.
+	Rows func(table int64) int64
+	// GatherLimit bounds the bytes that the coordinator is expected to gather; 0 is none.
+	GatherLimit int64
+	// User is who takes a turn in the coordinator's queue.
+	User string
+	// Profile has the result end with the profiles of all fragments.
+	Profile bool
 	// Seed spreads queries over replicas: the same seed chooses the same ones.
 	Seed uint64
 	// Avoid is what failed before; nil is nothing.
@@ -38,30 +43,23 @@ type Query struct {
 type Plan struct {
 	Coordinator *meta.Backend
 	Request     *bepb.QueryRequest
-	// WantsSizes says that another plan may be better, with a Query that has them.
-	WantsSizes bool
+	// WantsRows says that the plan may be better with Query.Rows.
+	WantsRows bool
+
+	r *reader
 }
 
 // TabletOn is a tablet that a backend reads for the plan, nil if there is none, and its
 // table.
 func (p *Plan) TabletOn(backend int64) (table int64, t *bepb.ScanTablet) {
-	return tabletOn(p.Request, backend)
-}
-
-func tabletOn(r *bepb.QueryRequest, backend int64) (table int64, t *bepb.ScanTablet) {
-	for _, in := range r.Tables {
-		for _, t := range in.Tablets {
-			if t.BackendId == backend {
-				return in.TableId, t
+	walk(p.Request, p.Coordinator.ID, func(r *bepb.QueryRequest, at int64) {
+		for _, in := range r.Tables {
+			if t == nil && at == backend && len(in.Tablets) > 0 {
+				table, t = in.TableId, in.Tablets[0]
 			}
 		}
-		for _, part := range in.Parts {
-			if table, t := tabletOn(part.Query, backend); t != nil {
-				return table, t
-			}
-		}
-	}
-	return 0, nil
+	})
+	return table, t
 }
 
 // Make plans a statement in the state as it is: call it within one View, so that
@@ -69,7 +67,7 @@ func tabletOn(r *bepb.QueryRequest, backend int64) (table int64, t *bepb.ScanTab
 // has all of its versions. A tablet that no backend can read fails the query
 // with NoBackend and is named.
 func Make(st *meta.State, q *Query) (*Plan, error) {
-	r := &reader{st: st, Query: q}
+	r := &reader{st: st, Query: q, gathers: map[string]float64{}}
 	for i := range q.Statement.Tables {
 		if err := r.table(i); err != nil {
 			return nil, err
@@ -79,13 +77,19 @@ func Make(st *meta.State, q *Query) (*Plan, error) {
 	if at == nil {
 		return nil, doriserr.New(doriserr.NoBackend, "No alive backend")
 	}
-	p := &Plan{Coordinator: at}
-	if r.readsAll(at.ID) {
-		p.Request = r.request(q.Statement.SQL, at.ID, nil)
-	} else {
-		p.Request = r.divided(at.ID)
+	r.at = at.ID
+	root := q.Statement.Whole()
+	if !r.readsAll(at.ID) {
+		root = q.Statement.Cut(r.deal)
 	}
-	p.WantsSizes = r.wantsSizes && q.Size == nil
+	p := &Plan{Coordinator: at, Request: r.request(root, at.ID, nil), r: r}
+	heavy, err := r.admit()
+	if err != nil {
+		return nil, err
+	}
+	p.Request.Part, p.Request.Shared, p.Request.User, p.Request.Heavy = false, r.shared, q.User, heavy
+	p.WantsRows = r.wantsRows
+	p.number()
 	hints := make([]value.Column, len(q.Statement.Columns))
 	for i, c := range q.Statement.Columns {
 		hints[i].Type = c.Type
@@ -100,88 +104,85 @@ func Make(st *meta.State, q *Query) (*Plan, error) {
 	return p, nil
 }
 
-// request is a statement on a backend, which reads all rows of its tables but of those
-// that are dealt out: only what own has of them.
-func (r *reader) request(sql string, at int64, own map[int][]*tablet) *bepb.QueryRequest {
-	out := &bepb.QueryRequest{QueryId: r.ID, Sql: sql}
-	for i := range r.Statement.Tables {
-		if !r.Statement.Tables[i].In(sql) {
-			continue
-		}
+// share is the tablets that one backend reads of the tables that are dealt out.
+type share map[int][]*tablet
+
+// request is a fragment on a backend, which needs all rows of the tables that own lacks.
+func (r *reader) request(f *translate.Fragment, at int64, own share) *bepb.QueryRequest {
+	out := &bepb.QueryRequest{QueryId: r.ID, Sql: f.SQL, Part: true, Profile: r.Profile}
+	for _, i := range f.Tables {
 		if tablets, dealt := own[i]; dealt {
-			t := r.relation(i)
-			for _, tb := range tablets {
-				t.Tablets = append(t.Tablets, tb.on(at))
-			}
-			out.Tables = append(out.Tables, t)
-			continue
+			out.Tables = append(out.Tables, r.relation(i, tablets, at))
+		} else {
+			out.Tables = append(out.Tables, r.gathered(i, at))
 		}
-		out.Tables = append(out.Tables, r.gathered(i, at))
+	}
+	for _, in := range f.Inputs {
+		out.Tables = append(out.Tables, r.input(in))
 	}
 	return out
 }
 
-// relation is a table without rows.
-func (r *reader) relation(i int) *bepb.QueryTable {
+// input is the result of a fragment as a relation.
+func (r *reader) input(f *translate.Fragment) *bepb.QueryTable {
+	if f.Dealt != nil {
+		return &bepb.QueryTable{Name: f.Name, Parts: r.parts(f, r.places(f.Dealt))}
+	}
+	if !slices.ContainsFunc(r.shared, func(s *bepb.SharedQuery) bool { return s.Name == f.Name }) {
+		q := r.request(f, r.at, nil) // which first adds those that it needs itself
+		r.shared = append(r.shared, &bepb.SharedQuery{Name: f.Name, Query: q})
+	}
+	return &bepb.QueryTable{Name: f.Name}
+}
+
+// parts are a leaf on each of its backends.
+func (r *reader) parts(f *translate.Fragment, places map[int64]share) (out []*bepb.QueryPart) {
+	for _, id := range slices.Sorted(maps.Keys(places)) {
+		out = append(out, &bepb.QueryPart{BackendId: id, Query: r.request(f, id, places[id])})
+	}
+	return out
+}
+
+// relation is some tablets of table i, read on one backend.
+func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	ref := &r.Statement.Tables[i]
 	cols := make([]value.Column, len(ref.Columns))
 	for n, c := range ref.Columns {
 		cols[n] = ref.Table.Columns[c].Stored()
 	}
-	return &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(cols)}
+	t := &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(cols), Blocks: r.Blocks[i]}
+	for _, tb := range tablets {
+		t.Tablets = append(t.Tablets, tb.on(at))
+	}
+	return t
 }
 
 // gathered is a table whose rows come to one backend. Others leave out what the statement
 // does not need.
 func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
-	t := r.relation(i)
-	if call := r.Statement.Tables[i].Files; call != nil {
-		t.Parts = []*bepb.QueryPart{r.filePart(call, t.Columns, at)}
-		return t
-	}
-	t.Blocks = r.Blocks[i]
-	away := map[int64]*bepb.QueryTable{}
+	var here []*tablet
+	away := map[int64]share{}
 	for _, tb := range r.tables[i] {
-		on := at
-		if !slices.Contains(tb.holders, at) {
-			on = r.choose(tb.holders)
-		}
-		if on == at {
-			t.Tablets = append(t.Tablets, tb.on(at))
+		if slices.Contains(tb.holders, at) {
+			here = append(here, tb)
 			continue
 		}
-		if away[on] == nil {
-			away[on] = r.relation(i)
-		}
-		away[on].Tablets = append(away[on].Tablets, tb.on(on))
+		id := r.choose(tb.holders)
+		away[id] = share{i: append(away[id][i], tb)}
 	}
-	for _, id := range slices.Sorted(maps.Keys(away)) {
-		q := &bepb.QueryRequest{QueryId: r.ID, Part: true, Tables: []*bepb.QueryTable{away[id]}, ResultTypes: t.Columns}
-		if pushed := r.Statement.Tables[i].Pushed; pushed != "" {
-			q.Sql = fmt.Sprintf("SELECT * FROM %q%s", t.Name, pushed)
-		}
-		t.Parts = append(t.Parts, &bepb.QueryPart{BackendId: id, Query: q})
+	t := r.relation(i, here, at)
+	if call := r.Statement.Tables[i].Files; call != nil {
+		t.Parts = []*bepb.QueryPart{r.filePart(call, t.Columns, at)}
+	}
+	if len(away) == 0 {
+		return t
+	}
+	t.Parts = r.parts(r.scan(i), away)
+	for _, part := range t.Parts {
+		part.Query.ResultTypes = t.Columns
+	}
+	if at == r.at {
+		r.gathers[r.Statement.Tables[i].Table.Name] += r.away(i, at)
 	}
 	return t
-}
-
-// divided has leaves of the statement run where the tablets are.
-func (r *reader) divided(at int64) *bepb.QueryRequest {
-	cut := r.Statement.Cut(r.deal)
-	out := r.request(cut.SQL, at, nil)
-	for _, l := range cut.Leaves {
-		t := &bepb.QueryTable{Name: l.Name}
-		places := r.places(l.Dealt)
-		if len(places) == 0 {
-			// Nothing is left of the table: a leaf without rows has columns all the same.
-			places[at] = map[int][]*tablet{l.Dealt[0]: nil}
-		}
-		for _, id := range slices.Sorted(maps.Keys(places)) {
-			q := r.request(l.SQL, id, places[id])
-			q.Part = true
-			t.Parts = append(t.Parts, &bepb.QueryPart{BackendId: id, Query: q})
-		}
-		out.Tables = append(out.Tables, t)
-	}
-	return out
 }

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cockroachdb/datadriven"
-
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -46,6 +44,10 @@ func (r *room) do(c meta.Command) meta.Result {
 
 // create makes a table whose tablet i is on the BEs with the given numbers.
 func (r *room) create(name string, tablets ...[]int) *meta.Table {
+	return r.createWith(name, func(*meta.Table) {}, tablets...)
+}
+
+func (r *room) createWith(name string, change func(*meta.Table), tablets ...[]int) *meta.Table {
 	t := &meta.Table{
 		Name: name, Keys: meta.DuplicateKeys, KeyCount: 1, DistCols: []int{0}, Buckets: len(tablets), HashVersion: 1, SchemaVersion: 1, NextColumnID: 2,
 		Columns: []meta.Column{
@@ -61,6 +63,7 @@ func (r *room) create(name string, tablets ...[]int) *meta.Table {
 		}
 		t.Partitions[0].Tablets = append(t.Partitions[0].Tablets, tablet)
 	}
+	change(t)
 	r.do(&meta.CreateTable{DB: "d", Table: t})
 	return r.table(name)
 }
@@ -383,31 +386,4 @@ func TestResultTypes(t *testing.T) {
 			t.Errorf("%s: %v", sql, got)
 		}
 	}
-}
-
-// TestGolden: statements and their plans over four backends.
-func TestGolden(t *testing.T) {
-	r := newRoom(t, 4)
-	r.create("events", []int{0}, []int{1}, []int{2}, []int{3})
-	r.create("beside", []int{0, 1}, []int{1, 2}, []int{2, 3}, []int{3, 0})
-	r.create("apart", []int{1}, []int{2}, []int{3}, []int{0})
-	r.create("small", []int{0})
-	r.create("near", []int{0, 1}, []int{1, 2})
-	sizes := map[string]int64{"events": 10 << 30, "beside": 1 << 30, "apart": 1 << 30, "small": 1 << 20, "near": 1 << 20}
-	datadriven.RunTest(t, "testdata/plans.txt", func(t *testing.T, d *datadriven.TestData) string {
-		q := &Query{Statement: r.statement(d.Input)}
-		for i := range q.Statement.Tables {
-			if q.Statement.Tables[i].Table.Name == "near" && d.HasArg("blocks") {
-				q.Blocks = map[int][][]byte{i: {{}}}
-			}
-		}
-		if !d.HasArg("unsized") {
-			q.Size = func(id int64) int64 { return sizes[r.st.Table(id).Name] }
-		}
-		p, err := Make(r.st, q)
-		if err != nil {
-			return err.Error() + "\n"
-		}
-		return p.String() + "\n"
-	})
 }

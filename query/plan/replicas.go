@@ -19,8 +19,22 @@ type reader struct {
 	// tables are the tablets that are read, for each table of the statement.
 	tables [][]*tablet
 	// load counts the tablets that each backend reads so far.
-	load       map[int64]int
-	wantsSizes bool
+	load map[int64]int
+	// at is the coordinator, gathers the bytes that it fetches of each table.
+	at        int64
+	gathers   map[string]float64
+	shared    []*bepb.SharedQuery
+	wantsRows bool
+}
+
+// stored reports whether the rows of table i are in tablets.
+func (r *reader) stored(i int) bool { return r.Blocks[i] == nil && !r.isFiles(i) }
+
+func tabletCount(t *meta.Table) (n int) {
+	for _, p := range t.Partitions {
+		n += len(p.Tablets)
+	}
+	return n
 }
 
 // tablet is one that the statement reads, and the backends that can.
@@ -44,13 +58,21 @@ func (r *reader) table(i int) error {
 	if ref.Files != nil {
 		return r.reachable(ref.Files)
 	}
-	if r.Blocks[i] != nil {
+	if !r.stored(i) {
 		return nil
 	}
 	// The definition may have changed since the statement was translated.
 	t := r.st.Table(ref.Table.ID)
 	if t == nil {
 		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", ref.Table.Name)
+	}
+	for _, id := range ref.Tablets {
+		has := func(p *meta.Partition) bool {
+			return slices.ContainsFunc(p.Tablets, func(tb *meta.Tablet) bool { return tb.ID == id })
+		}
+		if !slices.ContainsFunc(t.Partitions, has) {
+			return doriserr.New(doriserr.Analysis, "tablet %d does not exist in table %s: see SHOW TABLETS", id, t.Name)
+		}
 	}
 	buckets := bucketsOf(t, ref.Among)
 	for n, part := range t.Partitions {
@@ -62,7 +84,7 @@ func (r *reader) table(i int) error {
 			return fmt.Errorf("BUG: partition %d of table %s has no version", part.ID, t.Name)
 		}
 		for _, tb := range part.Tablets {
-			if buckets != nil && !slices.Contains(buckets, int32(tb.Bucket)) {
+			if buckets != nil && !slices.Contains(buckets, int32(tb.Bucket)) || ref.Tablets != nil && !slices.Contains(ref.Tablets, tb.ID) {
 				continue
 			}
 			on := r.holders(part, tb, v.Visible)
@@ -107,8 +129,7 @@ func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
 		}
 		b.EndRow()
 	}
-	out := b.Buckets(seq(len(types)), t.Buckets, make([]int32, 0, rows))
-	return out
+	return b.Buckets(seq(len(types)), t.Buckets, make([]int32, 0, rows))
 }
 
 func seq(n int) []int {

@@ -50,8 +50,8 @@ func (c *cluster) plan(st *statement) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return plan.Make(c.state, &plan.Query{ID: "q", Statement: tr, Seed: st.seed >> 1, Size: func(table int64) int64 {
-		return pick[int64](newDice(st.seed, uint64(table)), 0, 1e3, 1e3, 1e3, 1e5, 1e5, 1e7, 1e7, 1e9, 2e9)
+	return plan.Make(c.state, &plan.Query{ID: "q", Statement: tr, Seed: st.seed >> 1, Rows: func(table int64) int64 {
+		return pick[int64](newDice(st.seed, uint64(table)), 0, 1e2, 1e2, 1e2, 1e4, 1e4, 1e6, 1e6, 1e8, 1e9)
 	}})
 }
 

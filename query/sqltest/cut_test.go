@@ -26,41 +26,38 @@ func (r *runner) runCut(tr *translate.Translated, pick int) (*duck.Query, bool) 
 		}
 		return dealt
 	})
-	all := r.inputs(tr, hot)
-	used := func(sql string) (out []duck.TableInput) {
-		for i, ref := range tr.Tables {
-			if ref.In(sql) {
-				out = append(out, all[i])
-			}
+	return r.fragment(tr, cut, 0, map[string]duck.TableInput{}), len(cut.Inputs) > 0
+}
+
+// fragment is a fragment's query on backend n; done has the results of others so far.
+func (r *runner) fragment(tr *translate.Translated, f *translate.Fragment, n int, done map[string]duck.TableInput) *duck.Query {
+	r.t.Helper()
+	q, all := &duck.Query{SQL: f.SQL}, r.inputs(tr, hot)
+	for _, i := range f.Tables {
+		if slices.Contains(f.Dealt, i) {
+			all[i].Blocks[0] = r.share(&tr.Tables[i], all[i].Blocks[0], n)
 		}
-		return out
+		q.Tables = append(q.Tables, all[i])
 	}
-	q := &duck.Query{SQL: cut.SQL, Tables: used(cut.SQL)}
-	for _, l := range cut.Leaves {
-		in := duck.TableInput{Name: l.Name}
-		for n := range shares {
-			part := &duck.Query{SQL: l.SQL, Tables: used(l.SQL)}
-			for i, ref := range tr.Tables {
-				at := slices.IndexFunc(part.Tables, func(t duck.TableInput) bool { return t.Name == ref.Name })
-				if at >= 0 && slices.Contains(l.Dealt, i) {
-					part.Tables[at].Blocks = []*block.Block{r.share(&ref, part.Tables[at].Blocks[0], n)}
-				}
-			}
-			cols, b := r.all(part)
-			in.Columns, in.Blocks = cols, append(in.Blocks, b)
+	for _, from := range f.Inputs {
+		in, ok := done[from.Name]
+		for n := 0; !ok && (n == 0 || n < shares && from.Dealt != nil); n++ {
+			cols, b := r.all(r.fragment(tr, from, n, done))
+			in = duck.TableInput{Name: from.Name, Columns: cols, Blocks: append(in.Blocks, b)}
 		}
-		if cut.SQL == "" {
-			// Its columns may have the same name.
-			list := make([]string, len(in.Columns))
-			for i, c := range in.Columns {
-				in.Columns[i].Name = fmt.Sprint("c", i)
-				list[i] = fmt.Sprintf("c%d AS %q", i, c.Name)
-			}
-			q.SQL = "SELECT " + strings.Join(list, ", ") + ` FROM "` + l.Name + `"`
-		}
-		q.Tables = append(q.Tables, in)
+		done[from.Name], q.Tables = in, append(q.Tables, in)
 	}
-	return q, len(cut.Leaves) > 0
+	if f.SQL == "" {
+		// Its columns may have the same name.
+		in := q.Tables[0]
+		list := make([]string, len(in.Columns))
+		for i, c := range in.Columns {
+			in.Columns[i].Name = fmt.Sprint("c", i)
+			list[i] = fmt.Sprintf(`l.c%d AS "%s"`, i, strings.ReplaceAll(c.Name, `"`, `""`))
+		}
+		q.SQL = "SELECT " + strings.Join(list, ", ") + ` FROM "` + in.Name + `" AS l`
+	}
+	return q
 }
 
 // share is what backend n has of a table's rows.

@@ -2690,6 +2690,60 @@ func (x *QueryTable) GetBlocks() [][]byte {
 	return nil
 }
 
+// SharedQuery has a small result, which is computed once for all fragments that read it.
+// The coordinator fills in the columns and blocks of each QueryTable of its name.
+type SharedQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Query         *QueryRequest          `protobuf:"bytes,2,opt,name=query,proto3" json:"query,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SharedQuery) Reset() {
+	*x = SharedQuery{}
+	mi := &file_bepb_be_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedQuery) ProtoMessage() {}
+
+func (x *SharedQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
+func (*SharedQuery) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *SharedQuery) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SharedQuery) GetQuery() *QueryRequest {
+	if x != nil {
+		return x.Query
+	}
+	return nil
+}
+
 type QueryPart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	BackendId     int64                  `protobuf:"varint,1,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
@@ -2700,7 +2754,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2766,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2779,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -2745,6 +2799,14 @@ func (x *QueryPart) GetQuery() *QueryRequest {
 type QueryRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	QueryId string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
+	// shared run first, in order, on the coordinator.
+	Shared []*SharedQuery `protobuf:"bytes,11,rep,name=shared,proto3" json:"shared,omitempty"`
+	// user and heavy decide the statement's turn in the coordinator's queue.
+	User  string `protobuf:"bytes,12,opt,name=user,proto3" json:"user,omitempty"`
+	Heavy bool   `protobuf:"varint,13,opt,name=heavy,proto3" json:"heavy,omitempty"`
+	// profile asks for a last chunk with profiles, where this request is number fragment.
+	Profile  bool  `protobuf:"varint,14,opt,name=profile,proto3" json:"profile,omitempty"`
+	Fragment int32 `protobuf:"varint,15,opt,name=fragment,proto3" json:"fragment,omitempty"`
 	// Empty for the rows of the only table as they are, in any order.
 	Sql    string        `protobuf:"bytes,2,opt,name=sql,proto3" json:"sql,omitempty"`
 	Tables []*QueryTable `protobuf:"bytes,3,rep,name=tables,proto3" json:"tables,omitempty"`
@@ -2762,7 +2824,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2836,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2849,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -2795,6 +2857,41 @@ func (x *QueryRequest) GetQueryId() string {
 		return x.QueryId
 	}
 	return ""
+}
+
+func (x *QueryRequest) GetShared() []*SharedQuery {
+	if x != nil {
+		return x.Shared
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *QueryRequest) GetHeavy() bool {
+	if x != nil {
+		return x.Heavy
+	}
+	return false
+}
+
+func (x *QueryRequest) GetProfile() bool {
+	if x != nil {
+		return x.Profile
+	}
+	return false
+}
+
+func (x *QueryRequest) GetFragment() int32 {
+	if x != nil {
+		return x.Fragment
+	}
+	return 0
 }
 
 func (x *QueryRequest) GetSql() string {
@@ -2857,7 +2954,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +2966,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +2979,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -2942,7 +3039,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2954,7 +3051,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2967,7 +3064,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Outfile) GetUri() string {
@@ -3001,15 +3098,16 @@ func (x *Outfile) GetColumns() []string {
 type QueryChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first chunk has the columns, the following ones rows in the block codec.
-	Columns       []*ColumnDesc `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
-	Block         []byte        `protobuf:"bytes,2,opt,name=block,proto3" json:"block,omitempty"`
+	Columns       []*ColumnDesc      `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
+	Block         []byte             `protobuf:"bytes,2,opt,name=block,proto3" json:"block,omitempty"`
+	Profiles      []*FragmentProfile `protobuf:"bytes,15,rep,name=profiles,proto3" json:"profiles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3021,7 +3119,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3034,7 +3132,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -3051,6 +3149,124 @@ func (x *QueryChunk) GetBlock() []byte {
 	return nil
 }
 
+func (x *QueryChunk) GetProfiles() []*FragmentProfile {
+	if x != nil {
+		return x.Profiles
+	}
+	return nil
+}
+
+// FragmentProfile is what one request of a query did on its backend.
+type FragmentProfile struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Fragment  int32                  `protobuf:"varint,1,opt,name=fragment,proto3" json:"fragment,omitempty"`
+	BackendId int64                  `protobuf:"varint,2,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
+	// What its tablets hold; bytes are those of the columns that it reads.
+	RowsRead     int64 `protobuf:"varint,3,opt,name=rows_read,json=rowsRead,proto3" json:"rows_read,omitempty"`
+	Files        int64 `protobuf:"varint,4,opt,name=files,proto3" json:"files,omitempty"`
+	BytesRead    int64 `protobuf:"varint,5,opt,name=bytes_read,json=bytesRead,proto3" json:"bytes_read,omitempty"`
+	RowsReturned int64 `protobuf:"varint,6,opt,name=rows_returned,json=rowsReturned,proto3" json:"rows_returned,omitempty"`
+	// bytes_shipped went between this backend and the one that asked it.
+	BytesShipped  int64 `protobuf:"varint,7,opt,name=bytes_shipped,json=bytesShipped,proto3" json:"bytes_shipped,omitempty"`
+	QueuedUs      int64 `protobuf:"varint,8,opt,name=queued_us,json=queuedUs,proto3" json:"queued_us,omitempty"`
+	ElapsedUs     int64 `protobuf:"varint,9,opt,name=elapsed_us,json=elapsedUs,proto3" json:"elapsed_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FragmentProfile) Reset() {
+	*x = FragmentProfile{}
+	mi := &file_bepb_be_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FragmentProfile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FragmentProfile) ProtoMessage() {}
+
+func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
+func (*FragmentProfile) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *FragmentProfile) GetFragment() int32 {
+	if x != nil {
+		return x.Fragment
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetBackendId() int64 {
+	if x != nil {
+		return x.BackendId
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetRowsRead() int64 {
+	if x != nil {
+		return x.RowsRead
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetBytesRead() int64 {
+	if x != nil {
+		return x.BytesRead
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetRowsReturned() int64 {
+	if x != nil {
+		return x.RowsReturned
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetBytesShipped() int64 {
+	if x != nil {
+		return x.BytesShipped
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetQueuedUs() int64 {
+	if x != nil {
+		return x.QueuedUs
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetElapsedUs() int64 {
+	if x != nil {
+		return x.ElapsedUs
+	}
+	return 0
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3059,7 +3275,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3287,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3300,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 type StatusReply struct {
@@ -3097,7 +3313,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3325,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3338,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -3142,7 +3358,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3154,7 +3370,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3167,7 +3383,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -3186,7 +3402,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3198,7 +3414,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3211,7 +3427,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -3248,7 +3464,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3260,7 +3476,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3273,7 +3489,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -3631,13 +3847,21 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
 	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12-\n" +
 	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
-	"\x06blocks\x18\x06 \x03(\fR\x06blocksJ\x04\b\x05\x10\x06\"\\\n" +
+	"\x06blocks\x18\x06 \x03(\fR\x06blocksJ\x04\b\x05\x10\x06\"S\n" +
+	"\vSharedQuery\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\\\n" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\x9d\x02\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xb0\x03\n" +
 	"\fQueryRequest\x12\x19\n" +
-	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x10\n" +
+	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
+	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
+	"\x04user\x18\f \x01(\tR\x04user\x12\x14\n" +
+	"\x05heavy\x18\r \x01(\bR\x05heavy\x12\x18\n" +
+	"\aprofile\x18\x0e \x01(\bR\aprofile\x12\x1a\n" +
+	"\bfragment\x18\x0f \x01(\x05R\bfragment\x12\x10\n" +
 	"\x03sql\x18\x02 \x01(\tR\x03sql\x120\n" +
 	"\x06tables\x18\x03 \x03(\v2\x18.dorisgo.bepb.QueryTableR\x06tables\x12;\n" +
 	"\fresult_types\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\vresultTypes\x12\x12\n" +
@@ -3665,11 +3889,25 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x04 \x03(\tR\acolumns\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x01\n" +
 	"\n" +
 	"QueryChunk\x122\n" +
 	"\acolumns\x18\x01 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12\x14\n" +
-	"\x05block\x18\x02 \x01(\fR\x05block\"\x0f\n" +
+	"\x05block\x18\x02 \x01(\fR\x05block\x129\n" +
+	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\"\xa4\x02\n" +
+	"\x0fFragmentProfile\x12\x1a\n" +
+	"\bfragment\x18\x01 \x01(\x05R\bfragment\x12\x1d\n" +
+	"\n" +
+	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1b\n" +
+	"\trows_read\x18\x03 \x01(\x03R\browsRead\x12\x14\n" +
+	"\x05files\x18\x04 \x01(\x03R\x05files\x12\x1d\n" +
+	"\n" +
+	"bytes_read\x18\x05 \x01(\x03R\tbytesRead\x12#\n" +
+	"\rrows_returned\x18\x06 \x01(\x03R\frowsReturned\x12#\n" +
+	"\rbytes_shipped\x18\a \x01(\x03R\fbytesShipped\x12\x1b\n" +
+	"\tqueued_us\x18\b \x01(\x03R\bqueuedUs\x12\x1d\n" +
+	"\n" +
+	"elapsed_us\x18\t \x01(\x03R\telapsedUs\"\x0f\n" +
 	"\rStatusRequest\"\x7f\n" +
 	"\vStatusReply\x127\n" +
 	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x1a7\n" +
@@ -3729,7 +3967,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*LoadReply)(nil),              // 1: dorisgo.bepb.LoadReply
@@ -3768,34 +4006,36 @@ var file_bepb_be_proto_goTypes = []any{
 	(*DistrustReplicaReply)(nil),   // 34: dorisgo.bepb.DistrustReplicaReply
 	(*ScanTablet)(nil),             // 35: dorisgo.bepb.ScanTablet
 	(*QueryTable)(nil),             // 36: dorisgo.bepb.QueryTable
-	(*QueryPart)(nil),              // 37: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 38: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 39: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 40: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 41: dorisgo.bepb.QueryChunk
-	(*StatusRequest)(nil),          // 42: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 43: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 44: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 45: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 46: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 47: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 48: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 49: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 50: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 51: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 52: dorisgo.bepb.StatusReply.WalsEntry
+	(*SharedQuery)(nil),            // 37: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 38: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 39: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 40: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 41: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 42: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 43: dorisgo.bepb.FragmentProfile
+	(*StatusRequest)(nil),          // 44: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 45: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 46: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 47: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 48: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 49: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 50: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 51: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 52: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 53: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 54: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	3,  // 0: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	38, // 1: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	39, // 1: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	0,  // 2: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	1,  // 3: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	6,  // 4: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	47, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	49, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	8,  // 6: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	12, // 8: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	48, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	50, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	15, // 10: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	19, // 11: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	17, // 12: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -3805,7 +4045,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	13, // 16: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	22, // 17: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	20, // 18: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	49, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	51, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	21, // 20: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	12, // 21: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	20, // 22: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -3813,45 +4053,48 @@ var file_bepb_be_proto_depIdxs = []int32{
 	30, // 24: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
 	8,  // 25: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	35, // 26: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	37, // 27: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	38, // 28: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	36, // 29: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	8,  // 30: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	39, // 31: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	40, // 32: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	50, // 33: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	8,  // 34: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	51, // 35: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	8,  // 36: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	52, // 37: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	46, // 38: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	10, // 39: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	38, // 40: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	42, // 41: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	25, // 42: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	27, // 43: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	31, // 44: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	33, // 45: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	14, // 46: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	44, // 47: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	2,  // 48: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	5,  // 49: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11, // 50: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	41, // 51: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	43, // 52: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	26, // 53: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	28, // 54: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	32, // 55: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	34, // 56: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	16, // 57: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	45, // 58: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	4,  // 59: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	7,  // 60: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	50, // [50:61] is the sub-list for method output_type
-	39, // [39:50] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	38, // 27: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	39, // 28: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	39, // 29: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	37, // 30: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	36, // 31: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	8,  // 32: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	40, // 33: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	41, // 34: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	52, // 35: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	8,  // 36: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	53, // 37: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	8,  // 38: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	43, // 39: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	54, // 40: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	48, // 41: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	10, // 42: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	39, // 43: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	44, // 44: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	25, // 45: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	27, // 46: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	31, // 47: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	33, // 48: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	14, // 49: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	46, // 50: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	2,  // 51: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	5,  // 52: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11, // 53: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	42, // 54: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	45, // 55: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	26, // 56: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	28, // 57: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	32, // 58: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	34, // 59: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	16, // 60: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	47, // 61: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	4,  // 62: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	7,  // 63: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	53, // [53:64] is the sub-list for method output_type
+	42, // [42:53] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -3866,7 +4109,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   53,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -225,8 +225,11 @@ func (p *parser) alterTable() Statement {
 
 // describe reads what follows DESC, DESCRIBE or EXPLAIN.
 func (p *parser) describe() Statement {
-	level := p.acceptOne("VERBOSE", "PLAN", "PARSED", "ANALYZED", "REWRITTEN", "LOGICAL",
+	level := p.acceptOne("VERBOSE", "PLAN", "PARSED", "ANALYZE", "ANALYZED", "REWRITTEN", "LOGICAL",
 		"OPTIMIZED", "PHYSICAL", "SHAPE", "MEMO", "DISTRIBUTED", "TREE", "GRAPH", "ALL")
+	if level != "" {
+		p.accept("PLAN")
+	}
 	if p.isSign('(') || p.isWord("SELECT", "WITH", "INSERT", "UPDATE", "DELETE", "VALUES") {
 		return &Explain{Level: level, SQL: p.rest()}
 	}

@@ -115,6 +115,10 @@ func (p *parser) showObject(o showObject, s *Show) {
 		s.Name = p.node()
 	case namedPath:
 		s.Name = p.str()
+	case maybePath:
+		if p.peek().Kind == token.String {
+			s.Name = p.str()
+		}
 	case forUser:
 		if p.accept("FOR") {
 			s.User = p.userOrMe()

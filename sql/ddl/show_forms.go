@@ -52,6 +52,7 @@ const (
 	ShowData            ShowKind = "DATA"
 	ShowDataSkew        ShowKind = "DATA SKEW"
 	ShowProc            ShowKind = "PROC"
+	ShowQueryProfile    ShowKind = "QUERY PROFILE"
 	ShowLoad            ShowKind = "LOAD"
 	ShowStreamLoad      ShowKind = "STREAM LOAD"
 	ShowAlterColumn     ShowKind = "ALTER TABLE COLUMN"
@@ -72,6 +73,7 @@ const (
 	namedDatabase            // db
 	namedID                  // number or 'host:port'
 	namedPath                // 'path'
+	maybePath                // ['path']
 	forUser                  // [FOR user]
 )
 
@@ -155,6 +157,7 @@ var showForms = []showForm{
 	form(ShowDataSkew, onPartitions, "DATA", "SKEW"),
 	form(ShowData, onMaybeTable, "DATA"),
 	form(ShowProc, namedPath, "PROC"),
+	form(ShowQueryProfile, maybePath, "QUERY", "PROFILE"),
 	form(ShowLoad, onDatabase, "LOAD"),
 	form(ShowStreamLoad, onDatabase, "STREAM", "LOAD"),
 	form(ShowAlterColumn, onDatabase, "ALTER", "TABLE", "COLUMN"),

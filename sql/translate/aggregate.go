@@ -16,8 +16,9 @@ import (
 var aggregateFuncs map[string]function
 
 func init() {
+	// Exact: DuckDB's sketch is a tenth off on average, and cannot travel between backends.
 	distinct := function{1, 1, func(t *translator, a []expr) (expr, error) {
-		return expr{sql: t.agg("approx_count_distinct", "", a[0].sql), typ: bigType}, nil
+		return expr{sql: t.agg("count", "DISTINCT ", a[0].sql), typ: bigType}, nil
 	}}
 	aggregateFuncs = map[string]function{
 		"ndv": distinct, "approx_count_distinct": distinct,

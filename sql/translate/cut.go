@@ -2,204 +2,252 @@ package translate
 
 import (
 	"slices"
+	"strconv"
 
-	"vitess.io/vitess/go/vt/sqlparser"
+	"dorisgo/meta"
+	"dorisgo/value"
 )
 
-// Cut is a statement in pieces: its leaves run where the tablets lie.
-type Cut struct {
-	// SQL is the statement over the results of the leaves, and over the tables that are in
-	// none. Empty: the only leaf's result is that of the statement.
-	SQL    string
-	Leaves []Leaf
-}
-
-// Leaf is a SELECT of which each of several backends computes a part. The parts together,
-// in any order, are the relation Name with the columns c0, c1 and so on.
-type Leaf struct {
-	Name, SQL string
-	// Dealt are the tables, by their index in Translated.Tables, of which each backend
-	// reads other tablets; of the others each needs all rows.
+// Fragment is a SELECT over tables and over the results of other fragments. The root gives
+// the statement's result. Any other is a leaf, or else shared: a subquery with few rows
+// that runs once, before the leaves that need it, so that all of them see the same rows.
+type Fragment struct {
+	// Name is how others call its result, whose columns are c0, c1 and so on.
+	Name string
+	// SQL is empty in a root whose only leaf gives the result of the statement.
+	SQL string
+	// Tables are those that SQL names, by their indexes in Translated.Tables.
+	Tables []int
+	// Dealt makes the fragment a leaf: it runs on several backends, and their rows together
+	// are its result. Each reads its own tablets of these tables, and all rows of the others.
 	Dealt []int
+	// Inputs are the leaves and shared fragments that SQL names.
+	Inputs []*Fragment
 }
 
 // Block is a SELECT that can become a leaf. Tables are indexes in Translated.Tables.
 type Block struct {
-	// Tables are all that it mentions.
+	// Tables are all that the leaf would read.
 	Tables []int
-	// Spread are those of which one can be dealt out.
+	// Spread are those of which any one can be dealt out.
 	Spread []int
-	q      *query
-	t      *translator
+	beside map[int][]int
 }
 
-// Beside are the tables whose rows meet only rows of the table i in the bucket of the
-// same number: where they lie together they can be dealt out together.
-func (b *Block) Beside(i int) (out []int) {
-	a := b.t.tables[i]
-	for _, k := range b.Tables {
-		if other := b.t.tables[k]; other != a && b.q.once(other) && b.t.bucketsMeet(a, other) {
-			out = append(out, k)
+// Beside are the tables of which a bucket of table i needs only the bucket of the same
+// number. Where these lie together, they can be dealt out together.
+func (b *Block) Beside(i int) []int { return b.beside[i] }
+
+// cutter is the state of one Cut.
+type cutter struct {
+	t    *translator
+	deal func(*Block) []int
+	// fragments are what the numbers in texts stand for; shared has those of subqueries.
+	fragments []*Fragment
+	shared    map[*query]string
+	room      int
+}
+
+// Whole is the statement as one fragment.
+func (tr *Translated) Whole() *Fragment { return tr.whole }
+
+// Cut takes the statement apart, from the outside in, and returns the root. deal chooses
+// the tables of a block that are dealt out; if it returns nil, the block stays whole.
+func (tr *Translated) Cut(deal func(*Block) []int) *Fragment {
+	if tr.query.within == nil {
+		return tr.Whole()
+	}
+	c := &cutter{t: tr.t, deal: deal, shared: map[*query]string{}, room: tr.t.room}
+	root := c.fragment(c.writer(inRoot).query(tr.query))
+	if c.room < 0 {
+		return tr.Whole()
+	}
+	if root.SQL == "" {
+		root.Inputs = c.fragments[len(c.fragments)-1:] // the outermost one is made last
+	}
+	return root
+}
+
+func (c *cutter) writer(at place) *writer {
+	return &writer{t: c.t, cut: c, at: at, room: &c.room, written: map[*query]string{}}
+}
+
+// fragment finishes what a writer wrote.
+func (c *cutter) fragment(text string) *Fragment {
+	f := &Fragment{}
+	f.SQL = unmark.Replace(fill(text, func(kind byte, n int) string {
+		if kind == tableKind {
+			f.Tables = append(f.Tables, n)
+			return ""
+		}
+		f.Inputs = append(f.Inputs, c.fragments[n])
+		return quoteName(c.fragments[n].Name)
+	}))
+	slices.Sort(f.Tables)
+	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
+	return f
+}
+
+// add makes a fragment for others to read, and returns its mark.
+func (c *cutter) add(text string, dealt []int) string {
+	f := c.fragment(text)
+	f.Name, f.Dealt = "__f"+itoa(len(c.fragments)), dealt
+	c.fragments = append(c.fragments, f)
+	return numbered(fragmentKind, len(c.fragments)-1)
+}
+
+// maxShared is the largest LIMIT of a subquery that travels with the requests for leaves.
+const maxShared = 10_000
+
+// shareable reports whether a subquery has few rows and can run by itself.
+func (q *query) shareable() bool {
+	n, err := strconv.Atoi(q.limit)
+	few := q.grouped && q.group == "" || err == nil && n <= maxShared
+	return few && !q.correlated() && q.reads(func(*tableRef) bool { return true }) &&
+		!slices.ContainsFunc(q.items, func(it item) bool { return it.typ.Kind == value.Invalid }) &&
+		!slices.ContainsFunc(q.within[1:], func(in *query) bool { return in.readers > 1 })
+}
+
+// reads reports whether a query contains a table of some kind.
+func (q *query) reads(kind func(*tableRef) bool) bool {
+	return slices.ContainsFunc(q.within, func(in *query) bool { return slices.ContainsFunc(in.tables, kind) })
+}
+
+// unshared are the queries that would run in a leaf made of q, q first.
+func (q *query) unshared() []*query {
+	out, seen := []*query{q}, map[*query]bool{}
+	for i := 0; i < len(out); i++ {
+		for _, c := range out[i].children {
+			if !seen[c] && !c.shareable() {
+				out = append(out, c)
+			}
+			seen[c] = true
 		}
 	}
 	return out
 }
 
-// bucketsMeet reports whether a condition makes all columns equal by which two tables are
-// distributed.
-func (t *translator) bucketsMeet(a, b *tableRef) bool {
-	x, y := a.Table, b.Table
-	if len(x.DistCols) == 0 || len(x.DistCols) != len(y.DistCols) || x.Buckets != y.Buckets || x.HashVersion != y.HashVersion || len(x.Partitions) != 1 || len(y.Partitions) != 1 {
-		return false
-	}
-	for i, c := range x.DistCols {
-		l, r := columnAt{a, c}, columnAt{b, y.DistCols[i]}
-		if !slices.Contains(t.equals, [2]columnAt{l, r}) && !slices.Contains(t.equals, [2]columnAt{r, l}) {
-			return false
+// spread are the tables by whose buckets the rows of FROM fall apart: computed for each
+// bucket alone, they add up to the whole.
+func (t *translator) spread(q *query) (out []*tableRef) {
+	for _, s := range unpadded(q.sources) {
+		if ref := s.table(); ref != nil {
+			out = append(out, ref)
 		}
-	}
-	return true
-}
-
-type columnAt struct {
-	ref   *tableRef
-	index int
-}
-
-// together notes the columns of tables that a condition makes equal. The condition of a
-// join counts where it compares one side with the other: rows that differ do not meet.
-func (t *translator) together(cond sqlparser.Expr, lefts []*source, sc *scope) {
-	for _, c := range operands(cond, true) {
-		e, ok := c.(*sqlparser.ComparisonExpr)
-		if !ok || e.Operator != sqlparser.EqualOp {
+		in := s.query()
+		if in == nil || !in.transparent() {
 			continue
 		}
-		l, lok := e.Left.(*sqlparser.ColName)
-		r, rok := e.Right.(*sqlparser.ColName)
-		if !lok || !rok {
-			continue
+		items := make([]string, len(in.items))
+		for i, it := range in.items {
+			items[i] = it.sql
 		}
-		// Names that are unknown or ambiguous were refused before.
-		a, _ := sc.find(l)
-		b, _ := sc.find(r)
-		if a != nil && b != nil && (lefts == nil || slices.Contains(lefts, a.src) != slices.Contains(lefts, b.src)) {
-			t.equal(a, b)
-		}
-	}
-}
-
-// equal notes two columns whose values are compared as they are.
-func (t *translator) equal(a, b *sourceColumn) {
-	if a.ref != nil && b.ref != nil && a.typ.Kind == b.typ.Kind && a.typ.Scale == b.typ.Scale {
-		t.equals = append(t.equals, [2]columnAt{{a.ref, a.index}, {b.ref, b.index}})
-	}
-}
-
-// shares is what is known of a SELECT for the day that it is cut.
-type shares struct {
-	grouped, windows bool
-	// keys are the expressions of GROUP BY, sets says that they make several grouping sets.
-	keys    []expr
-	sets    bool
-	sources []*source
-	// mentions are all tables in the text, spread those whose rows are each in no more than
-	// one row of FROM. A query that names columns of the ones around it has none.
-	mentions, spread []*tableRef
-}
-
-// once reports whether a query mentions a table once.
-func (s *shares) once(ref *tableRef) bool {
-	i := slices.Index(s.mentions, ref)
-	return i >= 0 && !slices.Contains(s.mentions[i+1:], ref)
-}
-
-// passed are the tables whose rows are each in no more than one row of the result.
-func (q *query) passed() []*tableRef {
-	if q.arms != nil || q.grouped || q.windows || q.distinct || q.limit != "" {
-		return nil
-	}
-	return q.spread
-}
-
-// block watches over a SELECT; what it returns ends that.
-func (t *translator) block(sc *scope, q *query) func() {
-	first, volatile, outmost := len(t.mentions), t.volatile, t.outmost
-	t.outmost = sc.level
-	return func() {
-		q.sources, q.windows = sc.sources, sc.windows > 0 || q.qualify != ""
-		q.mentions = slices.Clone(t.mentions[first:])
-		if t.outmost == sc.level && t.volatile == volatile {
-			for _, s := range sc.sources {
-				if !s.padded {
-					q.spread = append(q.spread, slices.DeleteFunc(slices.Clone(s.spread), func(r *tableRef) bool { return !q.once(r) })...)
-				}
+		for _, ref := range t.spread(in) {
+			if t.local(in, ref) && (!in.distinct || t.covers(items, ref)) {
+				out = append(out, ref)
 			}
 		}
-		t.outmost = min(t.outmost, outmost)
 	}
+	return out
 }
 
-// Cut takes the statement apart. deal chooses, for a SELECT, the tables that are dealt
-// out; nil leaves it whole, and those within it are asked for.
-func (tr *Translated) Cut(deal func(*Block) []int) *Cut {
-	out := &Cut{}
-	w := &writer{t: tr.t, deal: deal, cut: out, room: tr.t.room}
-	out.SQL = unmark.Replace(w.query(tr.query))
+// local reports whether each group and window of q lies in one bucket of a spread table.
+func (t *translator) local(q *query, ref *tableRef) bool {
+	if q.grouped && !t.covers(q.commonKeys(), ref) {
+		return false
+	}
+	return !slices.ContainsFunc(q.windows, func(partition []string) bool { return !t.covers(partition, ref) })
+}
+
+// commonKeys are expressions that have one value in every group.
+func (q *query) commonKeys() (out []string) {
+	if q.sets {
+		return nil
+	}
+	for _, k := range q.keys {
+		out = append(out, k.sql)
+	}
 	return out
+}
+
+// covers reports whether rows that are equal in some expressions are in one tablet.
+func (t *translator) covers(exprs []string, ref *tableRef) bool {
+	missing := func(col int) bool {
+		return !slices.ContainsFunc(exprs, func(e string) bool {
+			c := t.origin(e)
+			return c != nil && c.ref == ref && c.index == col
+		})
+	}
+	return bucketed(ref.Table) && !slices.ContainsFunc(ref.Table.DistCols, missing)
+}
+
+// bucketed reports whether the distribution columns alone decide a row's tablet.
+func bucketed(t *meta.Table) bool { return len(t.DistCols) > 0 && len(t.Partitions) == 1 }
+
+// steady reports whether a query gives the same rows in whichever order it reads them.
+func (t *translator) steady(q *query) bool {
+	return q.limit == "" && q.windows == nil && !slices.ContainsFunc(q.calls, func(a *aggregate) bool {
+		switch a.name {
+		case "count", "min", "max", "bit_and", "bit_or", "bit_xor":
+			return false
+		case "sum", "avg":
+			c := expr{typ: t.types[a.arg]}.class()
+			return c != integer && c != decimal
+		}
+		return true
+	})
+}
+
+// block describes the leaf that some queries would make.
+func (t *translator) block(queries []*query, spread []*tableRef) *Block {
+	b := &Block{beside: map[int][]int{}}
+	for _, ref := range spread {
+		b.Spread = append(b.Spread, ref.number)
+	}
+	for _, q := range queries {
+		for _, ref := range q.tables {
+			b.Tables = append(b.Tables, ref.number)
+		}
+		for _, m := range q.matches {
+			if from := m.from.ref.number; m.sameBucket(q.matches) {
+				b.beside[from] = unique(append(b.beside[from], m.to.ref.number))
+			}
+		}
+	}
+	return b
 }
 
 // divide makes a leaf of a SELECT, and returns what is left to do with its rows.
-func (w *writer) divide(q *query) (rest string, ok bool) {
-	if len(q.spread) == 0 {
+func (c *cutter) divide(q *query) (rest string, ok bool) {
+	spread := c.t.spread(q)
+	if spread == nil || q.volatile || q.correlated() {
 		return "", false
 	}
-	b := &Block{q: q, t: w.t}
-	for i, ref := range w.t.tables {
-		if slices.Contains(q.mentions, ref) {
-			b.Tables = append(b.Tables, i)
-		}
-		if slices.Contains(q.spread, ref) {
-			b.Spread = append(b.Spread, i)
-		}
-	}
-	plain := !q.grouped && !q.windows && !q.distinct && q.limit == ""
-	if plain && len(b.Tables) == 1 && q != w.t.outermost {
-		return "", false // its rows are those that the table's backends send anyway
-	}
-	dealt := w.deal(b)
-	if dealt == nil {
+	queries := q.unshared()
+	b := c.t.block(queries, spread)
+	scan := len(b.Tables) == 1 && q.children == nil // its backends send just these rows anyway
+	merged := q.distinct || q.limit != ""
+	if scan && !q.grouped && q.windows == nil && !merged && q != c.t.outermost {
 		return "", false
 	}
-	l := &leaf{w: w, q: q, number: len(w.cut.Leaves)}
-	l.name = quoteName(LeafName(l.number))
-	w.cut.Leaves = append(w.cut.Leaves, Leaf{Name: LeafName(l.number), Dealt: dealt})
-	switch {
-	case plain && len(q.order) == 0 && q == w.t.outermost:
+	l := &leaf{c: c, q: q, dealt: c.deal(b)}
+	dealt := func(ref *tableRef) bool { return slices.Contains(l.dealt, ref.number) }
+	// What every backend computes for itself has to come out the same on all.
+	differs := func(in *query) bool { return !in.correlated() && !in.reads(dealt) && !c.t.steady(in) }
+	if l.dealt == nil || slices.ContainsFunc(queries[1:], differs) {
+		return "", false
+	}
+	l.spread = slices.DeleteFunc(spread, func(ref *tableRef) bool { return !dealt(ref) })
+	if slices.ContainsFunc(l.spread, func(ref *tableRef) bool { return c.t.local(q, ref) }) {
+		if merged || q.order != nil || q != c.t.outermost {
+			return l.whole(), true
+		}
 		l.list = []string{q.columns()}
 		l.write(q.clauses())
 		return "", true
-	case !q.windows && (!q.grouped || w.local(q, dealt)):
-		return l.whole(), true
 	}
-	if rest, ok = l.partial(); !ok && len(b.Tables) > 1 {
-		rest, ok = l.columns()
+	if rest, ok = l.partial(); ok || scan {
+		return rest, ok
 	}
-	if !ok {
-		w.cut.Leaves = w.cut.Leaves[:l.number]
-	}
-	return rest, ok
-}
-
-// LeafName is the relation of the leaf with an index.
-func LeafName(i int) string { return "__l" + itoa(i) }
-
-// local reports whether all rows of a group are in one bucket of a table that is dealt out.
-func (w *writer) local(q *query, dealt []int) bool {
-	return !q.sets && slices.ContainsFunc(dealt, func(i int) bool {
-		ref := w.t.tables[i]
-		loose := func(c int) bool {
-			return !slices.ContainsFunc(q.keys, func(k expr) bool { return k.sql == ref.column(c) })
-		}
-		return slices.Contains(q.spread, ref) && len(ref.Table.DistCols) > 0 && len(ref.Table.Partitions) == 1 && !slices.ContainsFunc(ref.Table.DistCols, loose)
-	})
+	return l.columns()
 }

@@ -16,6 +16,7 @@ func (t *translator) expr(e sqlparser.Expr, sc *scope) (expr, error) {
 		return expr{}, err
 	}
 	defer t.leave()
+	volatile := t.volatile
 	out, err := t.node(e, sc)
 	if err != nil {
 		return expr{}, err
@@ -27,6 +28,10 @@ func (t *translator) expr(e sqlparser.Expr, sc *scope) (expr, error) {
 	if out.lit == nil && !out.null {
 		out.sql = mark(out.sql)
 		t.types[out.sql] = out.typ
+	}
+	if t.volatile != volatile || t.volatiles[out.sql] { // the latter through an alias
+		t.volatiles[out.sql] = true
+		t.volatile++
 	}
 	if _, list := e.(sqlparser.ValTuple); !list && e != nil {
 		t.sqls[e] = out.sql
@@ -88,6 +93,7 @@ func (t *translator) node(e sqlparser.Expr, sc *scope) (expr, error) {
 		if err != nil {
 			return expr{}, err
 		}
+		q.wanted = map[int]bool{}
 		return expr{sql: "EXISTS (" + t.inside(q) + ")", typ: boolType}, nil
 	case *sqlparser.Subquery:
 		return t.scalar(e, sc)
@@ -148,9 +154,9 @@ func (t *translator) logic(e sqlparser.Expr, sc *scope) (expr, error) {
 		conds[i], parts[i] = c, c.sql
 	}
 	if !and {
-		return anyOf(conds), nil
+		return t.shaped(anyOf(conds).sql, t.either(parts)), nil
 	}
-	return expr{sql: "(" + strings.Join(parts, " AND ") + ")", typ: boolType}, nil
+	return t.shaped(joinedBy(" AND ", parts), shape{and: parts}), nil
 }
 
 // operands are those of a chain of AND, or of OR: e alone if it is none.

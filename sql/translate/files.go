@@ -88,7 +88,7 @@ func (t *translator) files(call *FileCall, a *sqlparser.AliasedTableExpr, sc *sc
 		}
 	}
 	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), Table: call.Table, Files: call}, used: map[int]bool{}}
-	t.tables, t.mentions = append(t.tables, ref), append(t.mentions, ref)
+	t.tables = append(t.tables, ref)
 	src := &source{alias: a.As.String(), sql: quoteName(ref.Name)}
 	if src.alias == "" {
 		src.alias = call.Function
@@ -101,8 +101,8 @@ func (t *translator) files(call *FileCall, a *sqlparser.AliasedTableExpr, sc *sc
 
 // limitFiles notes the LIMIT of a statement that only looks at the first rows of some files.
 func (t *translator) limitFiles(q *query) {
-	if len(t.tables) != 1 || t.tables[0].Files == nil || q.from != quoteName(t.tables[0].Name) ||
-		q.grouped || q.windows || q.distinct || len(q.where)+len(q.order) > 0 || q.having != "" || q.offset != "" {
+	if len(t.tables) != 1 || t.tables[0].Files == nil || len(q.tables) != 1 || q.children != nil ||
+		q.grouped || q.windows != nil || q.distinct || len(q.where)+len(q.order) > 0 || q.having+q.qualify != "" || q.offset != "" {
 		return
 	}
 	if n, err := strconv.ParseInt(q.limit, 10, 64); err == nil {

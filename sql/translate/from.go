@@ -76,7 +76,7 @@ func (t *translator) aliasedTable(a *sqlparser.AliasedTableExpr, sc *scope) (str
 			return "", unsupported("LATERAL")
 		}
 		// A subquery in FROM sees the queries round its SELECT, not its neighbours.
-		q, err := t.query(e.Select, &scope{parent: sc.parent, level: sc.level, ctes: sc.ctes})
+		q, err := t.query(e.Select, &scope{parent: sc.parent, ctes: sc.ctes})
 		if err != nil {
 			return "", err
 		}
@@ -91,7 +91,7 @@ func (t *translator) aliasedTable(a *sqlparser.AliasedTableExpr, sc *scope) (str
 
 // derivedTable adds a subquery or a view's query as a source.
 func (t *translator) derivedTable(q *query, src *source, sc *scope) (string, error) {
-	src.sql, src.spread = quoteName("__d"+strconv.Itoa(t.derived)), q.passed()
+	src.sql = quoteName("__d" + strconv.Itoa(t.derived))
 	t.derived++
 	return "(" + t.inside(q) + ") AS " + src.sql, sc.add(src)
 }
@@ -104,11 +104,11 @@ func (t *translator) table(n sqlparser.TableName, a *sqlparser.AliasedTableExpr,
 		alias = name
 	}
 	if c := sc.cte(name); c != nil && db == "" {
-		src := &source{alias: alias, sql: quoteName("__d" + strconv.Itoa(t.derived)), spread: c.query.passed()}
-		t.mentions = append(t.mentions, c.mentions...)
+		src := &source{alias: alias, sql: quoteName("__d" + strconv.Itoa(t.derived))}
+		c.query.readers++
 		t.derived++
 		for _, col := range c.cols {
-			src.cols = append(src.cols, &sourceColumn{name: col.name, sql: col.sql, typ: col.typ})
+			src.cols = append(src.cols, new(*col))
 		}
 		return numbered(cteKind, slices.Index(t.ctes, c)) + " AS " + src.sql, sc.add(src)
 	}
@@ -128,26 +128,42 @@ func (t *translator) table(n sqlparser.TableName, a *sqlparser.AliasedTableExpr,
 	case tbl.View != nil && len(a.Partitions) > 0:
 		return "", meta.NotTable(db, name)
 	case tbl.View != nil:
-		q, cols, err := t.view(db, tbl, sc.level)
+		q, cols, err := t.view(db, tbl)
 		if err != nil {
 			return "", err
 		}
 		return t.derivedTable(q, &source{db: db, alias: alias, cols: cols}, sc)
 	}
 	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), DB: db, Table: tbl}, used: map[int]bool{}}
-	for _, p := range a.Partitions {
-		name := p.String()
-		if !slices.ContainsFunc(tbl.Partitions, func(p *meta.Partition) bool { return p.Name == name }) {
-			return "", doriserr.New(doriserr.Analysis, "partition %s does not exist in table %s", name, tbl.Name)
-		}
-		ref.Partitions = append(ref.Partitions, name)
+	if err := ref.restrict(a.Partitions); err != nil {
+		return "", err
 	}
-	t.tables, t.mentions = append(t.tables, ref), append(t.mentions, ref)
-	src := &source{db: db, alias: alias, sql: quoteName(ref.Name), anyCase: strings.EqualFold(db, meta.InformationSchema), spread: []*tableRef{ref}}
+	t.tables = append(t.tables, ref)
+	src := &source{db: db, alias: alias, sql: quoteName(ref.Name), anyCase: strings.EqualFold(db, meta.InformationSchema)}
 	for i, c := range tbl.Columns {
 		src.cols = append(src.cols, &sourceColumn{name: c.Name, sql: quoteName(c.Name), typ: c.Type, ref: ref, index: i})
 	}
 	return src.sql, sc.add(src)
+}
+
+// restrict notes the names in PARTITION (...), where rewrite has put those of TABLET too.
+func (r *tableRef) restrict(names sqlparser.Partitions) error {
+	for _, n := range names {
+		name, tablet := strings.CutPrefix(n.String(), tabletMark)
+		if !tablet {
+			if !slices.ContainsFunc(r.Table.Partitions, func(p *meta.Partition) bool { return p.Name == name }) {
+				return doriserr.New(doriserr.Analysis, "partition %s does not exist in table %s", name, r.Table.Name)
+			}
+			r.Partitions = append(r.Partitions, name)
+			continue
+		}
+		id, err := strconv.ParseInt(name, 10, 64)
+		if err != nil {
+			return doriserr.New(doriserr.Analysis, "%s is not the id of a tablet", name)
+		}
+		r.Tablets = append(r.Tablets, id)
+	}
+	return nil
 }
 
 // add puts a source into the scope; two must not answer to the same name.
@@ -161,7 +177,7 @@ func (s *scope) add(src *source) error {
 		c.src = src
 	}
 	s.sources = append(s.sources, src)
-	s.joined++
+	s.joined = append(s.joined, src)
 	return nil
 }
 
@@ -172,6 +188,17 @@ type joinKind struct {
 	keepLeft, keepRight bool
 	// only is the side whose columns stay, as in a semi join.
 	only side
+}
+
+// drops are the sources whose rows the join leaves out unless they have a partner.
+func (k joinKind) drops(lefts, rights []*source) (out []*source) {
+	if !k.keepLeft {
+		out = append(out, lefts...)
+	}
+	if !k.keepRight {
+		out = append(out, rights...)
+	}
+	return out
 }
 
 type side uint8
@@ -247,19 +274,12 @@ func (t *translator) join(j *sqlparser.JoinTableExpr, sc *scope) (string, error)
 			return "", err
 		}
 		conds = append(conds, c)
-		// The condition drops no row of a side that the join keeps.
-		var dropped []*source
-		if !kind.keepLeft {
-			dropped = append(dropped, lefts...)
-		}
-		if !kind.keepRight {
-			dropped = append(dropped, rights...)
-		}
-		if err := t.push(j.Condition.On, dropped, sc); err != nil {
-			return "", err
-		}
-		t.together(j.Condition.On, lefts, sc)
 	}
+	on := strings.Join(conds, " AND ")
+	if len(conds) > 1 {
+		t.shapes[on] = shape{and: conds}
+	}
+	sc.require(on, kind.drops(lefts, rights))
 	if kind.keepLeft {
 		padded(rights)
 	}
@@ -280,9 +300,9 @@ func (t *translator) join(j *sqlparser.JoinTableExpr, sc *scope) (string, error)
 		if kind.word == "INNER JOIN" {
 			return left + " CROSS JOIN " + right, nil
 		}
-		conds = []string{"TRUE"}
+		on = "TRUE"
 	}
-	return left + " " + kind.word + " " + right + " ON " + strings.Join(conds, " AND "), nil
+	return left + " " + kind.word + " " + right + " ON " + on, nil
 }
 
 // usingNames are the columns that a join merges.
@@ -331,7 +351,6 @@ func (t *translator) using(name string, lefts, rights []*source, kind joinKind, 
 		return "", doriserr.New(doriserr.Analysis, "Column '%s' in from clause is ambiguous", name)
 	}
 	l, r := ls[0], rs[0]
-	t.equal(l, r)
 	if sc.merged == nil {
 		sc.merged = map[string]*sourceColumn{}
 	}
@@ -346,5 +365,5 @@ func (t *translator) using(name string, lefts, rights []*source, kind joinKind, 
 	if err != nil {
 		return "", err
 	}
-	return le.sql + " = " + re.sql, nil
+	return mark(t.shaped(le.sql+" = "+re.sql, shape{equal: []string{le.sql, re.sql}}).sql), nil
 }

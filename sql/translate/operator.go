@@ -53,12 +53,18 @@ func (t *translator) comparison(e *sqlparser.ComparisonExpr, sc *scope) (expr, e
 	if l, r, err = t.coerce(l, r); err != nil {
 		return expr{}, err
 	}
-	out := expr{sql: "(" + l.sql + " " + word + " " + r.sql + ")", typ: boolType}
+	var s shape
+	if e.Operator == sqlparser.EqualOp {
+		s.equal = []string{l.sql, r.sql}
+	}
+	// A literal that does not convert has become NULL, which <=> finds.
+	nullSafe := e.Operator == sqlparser.NullSafeEqualOp && (l.lit != nil || r.lit != nil)
+	if (s.equal != nil || nullSafe) && lit != nil && (l.sql == left.sql || r.sql == left.sql) {
+		s.among = &among{left.sql, []*literal{lit}}
+	}
+	out := t.shaped("("+l.sql+" "+word+" "+r.sql+")", s)
 	if e.Operator == sqlparser.EqualOp && hasLiteral {
 		out.equal = &[2]expr{l, r}
-	}
-	if e.Operator == sqlparser.EqualOp && lit != nil && (l.sql == left.sql || r.sql == left.sql) {
-		out.among = &among{left.sql, []*literal{lit}}
 	}
 	return out, nil
 }
@@ -143,9 +149,9 @@ func (t *translator) tupleEqual(l, r sqlparser.ValTuple, op sqlparser.Comparison
 	}
 	s := "(" + strings.Join(parts, " AND ") + ")"
 	if op == sqlparser.NotEqualOp {
-		s = "(NOT " + s + ")"
+		return expr{sql: "(NOT " + s + ")", typ: boolType}, nil
 	}
-	return expr{sql: s, typ: boolType}, nil
+	return t.shaped(s, shape{and: parts}), nil
 }
 
 func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
@@ -171,9 +177,11 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
-	lits := make([]*literal, len(rs))
-	for i, r := range rs {
-		lits[i] = r.lit
+	var lits []*literal
+	for _, r := range rs {
+		if !r.null {
+			lits = append(lits, r.lit)
+		}
 	}
 	if l.class() == text && slices.ContainsFunc(rs, func(r expr) bool { return r.class() == text }) {
 		// Strings among the elements: all are compared as strings.
@@ -202,20 +210,10 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 	if not != "" {
 		return expr{sql: "(NOT " + s + ")", typ: boolType}, nil
 	}
-	out := expr{sql: s, typ: boolType}
-	if len(lefts) == 1 && lefts[0] == l.sql {
-		out.among = &among{left: l.sql}
-		for i, r := range rs {
-			if lits[i] == nil && !r.null {
-				out.among = nil
-				break
-			}
-			if lits[i] != nil {
-				out.among.lits = append(out.among.lits, lits[i])
-			}
-		}
+	if len(lefts) > 1 || lefts[0] != l.sql || slices.Contains(lits, nil) {
+		return expr{sql: s, typ: boolType}, nil
 	}
-	return out, nil
+	return t.shaped(s, shape{among: &among{l.sql, lits}}), nil
 }
 
 func (t *translator) tupleIn(l, list sqlparser.ValTuple, not string, sc *scope) (expr, error) {
@@ -263,7 +261,10 @@ func (t *translator) inSubquery(left sqlparser.Expr, sub *sqlparser.Subquery, no
 	if len(parts) > 1 {
 		s = "(" + s + ")"
 	}
-	return expr{sql: "(" + s + " " + not + "IN (" + t.inside(q) + "))", typ: boolType}, nil
+	if s = "(" + s + " " + not + "IN (" + t.inside(q) + "))"; not != "" {
+		return expr{sql: s, typ: boolType}, nil // any NULL in the subquery decides it
+	}
+	return t.shaped(s, shape{equal: parts, in: q}), nil
 }
 
 func (t *translator) between(e *sqlparser.BetweenExpr, sc *scope) (expr, error) {

@@ -99,6 +99,8 @@ func (t *translator) limitNumber(e sqlparser.Expr) (string, error) {
 	if err != nil {
 		return "", doriserr.New(doriserr.Analysis, "LIMIT %s is out of range", l.Val)
 	}
-	// More than any table has, and still DuckDB's BIGINT.
-	return strconv.FormatUint(min(n, 1<<62), 10), nil
+	return strconv.FormatUint(min(n, maxLimit), 10), nil
 }
+
+// maxLimit is more rows than any table has, and still a BIGINT for DuckDB.
+const maxLimit = 1 << 62

@@ -5,61 +5,135 @@ import (
 	"strings"
 	"time"
 
-	"vitess.io/vitess/go/vt/sqlparser"
-
 	"dorisgo/value"
 )
 
-// What a backend may leave out of the rows that it sends for a table: rows that the
-// table's conjuncts refuse. The statement that the rows are for says them again, so that
-// too many rows are right and too few never are.
-
-// reach counts what ties a part of a statement to more than one table's rows.
-type reach struct {
-	tables, derived, outer, volatile int
+// filter is a condition on one source. Rows that fail it have no effect on the result, so
+// a backend need not send them. The statement still has the condition: a backend may send
+// too many rows, never too few.
+type filter struct {
+	sql   string
+	among *among
 }
 
-func (t *translator) reach() reach {
-	return reach{tables: len(t.tables), derived: t.derived, outer: t.outer, volatile: t.volatile}
+// push gives each source what a condition says of it alone.
+func (t *translator) push(c *condition) {
+	for _, sql := range t.conjuncts(c.sql) {
+		var sources []*source
+		for _, col := range t.usesOf(sql).cols {
+			sources = append(sources, col.src)
+		}
+		for _, src := range unique(sources) {
+			if own := t.implied(sql, src); own != "" && slices.Contains(c.filters, src) {
+				t.descend(filter{own, t.shapes[own].among}, src)
+			}
+		}
+	}
 }
 
-// push notes those conjuncts of a condition that concern one of the sources alone. No
-// join around the condition may make rows of NULLs for these sources: a condition is
-// true of such rows although the table has none of the kind.
-func (t *translator) push(cond sqlparser.Expr, sources []*source, sc *scope) error {
-	for _, c := range operands(cond, true) {
-		ref := owner(c, sources, sc)
-		if ref == nil {
-			continue
+// implied is a condition on src alone that holds wherever sql does, "" if none is known.
+func (t *translator) implied(sql string, src *source) string {
+	if t.owner(sql) == src {
+		return sql
+	}
+	var parts []string
+	for _, c := range t.shapes[sql].and {
+		if own := t.implied(c, src); own != "" {
+			parts = append(parts, own)
 		}
-		before := t.reach()
-		x, err := t.expr(c, sc)
-		if err != nil {
-			return err
-		}
-		if t.reach() != before {
-			continue
-		}
-		ref.filter = append(ref.filter, t.truthOf(x))
-		ref.equals(x)
+	}
+	if parts != nil {
+		return joinedBy(" AND ", parts)
+	}
+	for _, c := range t.shapes[sql].or {
+		parts = append(parts, t.implied(c, src))
+	}
+	if parts == nil || slices.Contains(parts, "") {
+		return ""
+	}
+	return joinedBy(" OR ", parts)
+}
+
+// owner is the source whose rows alone decide an expression, nil if there is none.
+func (t *translator) owner(sql string) *source {
+	if !t.spend(len(sql)) || slices.ContainsFunc(outermost(sql), func(e string) bool { return t.volatiles[e] }) {
+		return nil
+	}
+	u := t.usesOf(sql)
+	if u.cols == nil || u.calls != nil || u.children != nil {
+		return nil
+	}
+	if src := u.cols[0].src; !slices.ContainsFunc(u.cols, func(c *sourceColumn) bool { return c.src != src }) {
+		return src
 	}
 	return nil
+}
+
+// spend reports whether the rules may handle n more bytes of text. Filters can double with
+// each derived table that they pass, and none is needed for a right answer.
+func (t *translator) spend(n int) bool {
+	t.spent += n
+	return t.spent < t.room
+}
+
+// descend takes a filter down to the tables behind its source.
+func (t *translator) descend(f filter, src *source) {
+	if ref := src.table(); ref != nil {
+		ref.add(f)
+	} else if q := src.query(); q != nil {
+		t.enterWith(f, q)
+	}
+}
+
+// enterWith restates a filter on the result of a query as one on a source of that query.
+func (t *translator) enterWith(f filter, q *query) {
+	if !q.transparent() || !t.spend(len(f.sql)) {
+		return
+	}
+	if q.arms != nil {
+		for _, arm := range q.arms {
+			t.enterWith(f, arm)
+		}
+		return
+	}
+	var pairs []string
+	for _, c := range t.usesOf(f.sql).cols {
+		it := &q.items[c.index]
+		if it.typ != c.typ || it.as.Kind != value.Invalid || it.null || !q.separates(it.sql) || !t.spend(strings.Count(f.sql, c.text())*len(it.sql)) {
+			return
+		}
+		pairs = append(pairs, c.text(), it.sql)
+	}
+	f = f.replace(pairs...)
+	if src := t.owner(f.sql); slices.Contains(unpadded(q.sources), src) {
+		t.descend(f, src)
+	}
+}
+
+// replace takes pairs of an old and a new expression.
+func (f filter) replace(pairs ...string) filter {
+	r := strings.NewReplacer(pairs...)
+	if f.sql = r.Replace(f.sql); f.among != nil {
+		f.among = &among{r.Replace(f.among.left), f.among.lits}
+	}
+	return f
 }
 
 // maxAmong bounds the values that a column is looked up by.
 const maxAmong = 64
 
-// equals notes which values a column has in all rows that are needed.
-func (r *tableRef) equals(x expr) {
-	if x.among == nil || len(x.among.lits) > maxAmong {
+// add gives a table a filter, and notes which values that leaves to a column.
+func (r *tableRef) add(f filter) {
+	r.filters = append(r.filters, f)
+	if f.among == nil || len(f.among.lits) > maxAmong {
 		return
 	}
 	for i := range r.used {
-		if x.among.left != r.column(i) {
+		if f.among.left != r.column(i) {
 			continue
 		}
 		texts := []string{}
-		for _, l := range x.among.lits {
+		for _, l := range f.among.lits {
 			if !oneValue(r.Table.Columns[i].Type, l) {
 				return
 			}
@@ -68,49 +142,35 @@ func (r *tableRef) equals(x expr) {
 		if r.Among == nil {
 			r.Among = map[int][]string{}
 		}
-		r.Among[i] = texts
+		if old, ok := r.Among[i]; !ok || len(texts) < len(old) {
+			r.Among[i] = texts
+		}
 	}
 }
 
-// oneValue reports whether no more than one value of a type equals a literal, which has
-// its text. Of texts several equal a number, and of large integers a floating one.
+// keeps guesses the share of rows that pass.
+func (f filter) keeps() float64 {
+	if f.among != nil && len(f.among.lits) == 1 {
+		return 0.1
+	}
+	return 0.3
+}
+
+// oneValue reports whether no more than one value of a type equals a literal, and that
+// value has the literal's text. Several texts equal a number, and several large integers a
+// floating one.
 func oneValue(t value.Type, l *literal) bool {
 	switch (expr{typ: t}).class() {
 	case text:
 		return l.string
 	case integer, decimal:
-		return !l.string && !l.hex && strings.Trim(l.text, "-.0123456789") == ""
+		return !l.hex && len(l.text) <= value.MaxDecimalPrecision && strings.Trim(l.text, "-.0123456789") == ""
 	case date:
 		_, day := time.Parse(time.DateOnly, l.text)
 		_, moment := time.Parse(time.DateTime, l.text)
 		return l.string && (day == nil || moment == nil)
 	}
 	return false
-}
-
-// owner is the table of all columns in an expression, nil if there is not just one,
-// or it may be filled up with NULLs, or there is a subquery.
-func owner(e sqlparser.Expr, sources []*source, sc *scope) (ref *tableRef) {
-	ok := true
-	_ = sqlparser.Walk(func(n sqlparser.SQLNode) (bool, error) {
-		switch n := n.(type) {
-		case *sqlparser.Subquery:
-			ok = false
-		case *sqlparser.ColName:
-			// A name of a query around this one is not found.
-			c, err := sc.find(n)
-			if err != nil || c == nil || c.ref == nil || c.src.padded || (ref != nil && ref != c.ref) || !slices.Contains(sources, c.src) {
-				ok = false
-				break
-			}
-			ref = c.ref
-		}
-		return ok, nil
-	}, e)
-	if !ok {
-		return nil
-	}
-	return ref
 }
 
 // padded notes that a join fills rows up with NULLs for these sources.

@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -26,7 +25,7 @@ type query struct {
 	limit, offset   string
 	// named says that the columns carry their names for clients, not c0, c1, ...
 	named bool
-	shares
+	node
 }
 
 // sortItem is a key of ORDER BY, or the position of an output column, and its way.
@@ -94,11 +93,16 @@ func (q *query) tail() string {
 }
 
 // query translates a SELECT, UNION or parenthesized one.
-func (t *translator) query(stmt sqlparser.TableStatement, parent *scope) (*query, error) {
+func (t *translator) query(stmt sqlparser.TableStatement, parent *scope) (q *query, err error) {
 	if err := t.enter(); err != nil {
 		return nil, err
 	}
 	defer t.leave()
+	defer func(before int) {
+		if err == nil {
+			q.volatile = t.volatile != before
+		}
+	}(t.volatile)
 	switch s := stmt.(type) {
 	case *sqlparser.Select:
 		return t.selectQuery(s, parent)
@@ -119,7 +123,6 @@ func (t *translator) withs(w *sqlparser.With, s *scope) ([]*cte, error) {
 	s.ctes = map[string]*cte{}
 	var out []*cte
 	for _, c := range w.CTEs {
-		first := len(t.mentions)
 		q, err := t.query(c.Subquery, s)
 		if err != nil {
 			return nil, err
@@ -130,8 +133,7 @@ func (t *translator) withs(w *sqlparser.With, s *scope) ([]*cte, error) {
 		if err != nil {
 			return nil, err
 		}
-		e := &cte{sql: name, cols: cols, query: q, mentions: slices.Clone(t.mentions[first:])}
-		t.mentions = t.mentions[:first]
+		e := &cte{sql: name, cols: cols, query: q}
 		t.ctes = append(t.ctes, e)
 		out = append(out, e)
 		s.ctes[c.ID.String()] = e
@@ -155,8 +157,9 @@ func outputs(q *query, names sqlparser.Columns) ([]*sourceColumn, error) {
 			return nil, doriserr.New(doriserr.Analysis, "Duplicate column name '%s'", name)
 		}
 		seen[strings.ToLower(name)] = true
-		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ}
+		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i}
 	}
+	q.derived, q.wanted = true, map[int]bool{}
 	return cols, nil
 }
 
@@ -170,7 +173,7 @@ func (t *translator) selectQuery(s *sqlparser.Select, parent *scope) (*query, er
 	}
 	sc := parent.inner()
 	q := &query{distinct: s.Distinct}
-	defer t.block(sc, q)()
+	defer t.settle(q, sc)
 	var err error
 	if sc.named, err = namedWindows(s); err != nil {
 		return nil, err
@@ -181,7 +184,7 @@ func (t *translator) selectQuery(s *sqlparser.Select, parent *scope) (*query, er
 	if q.from, err = t.from(s.From, sc); err != nil {
 		return nil, err
 	}
-	if sc.joined > maxJoined {
+	if len(sc.joined) > maxJoined {
 		return nil, doriserr.New(doriserr.Analysis, "Too many tables; %d can be joined at most", maxJoined)
 	}
 	if s.Where != nil {
@@ -190,10 +193,7 @@ func (t *translator) selectQuery(s *sqlparser.Select, parent *scope) (*query, er
 			return nil, err
 		}
 		q.where = append(q.where, c)
-		if err := t.push(s.Where.Expr, sc.sources, sc); err != nil {
-			return nil, err
-		}
-		t.together(s.Where.Expr, nil, sc)
+		sc.require(c, sc.sources)
 	}
 	q.grouped = s.GroupBy != nil || aggregates(s)
 	sc.windowsHere = true
@@ -244,12 +244,12 @@ func refuseClauses(s *sqlparser.Select) error {
 }
 
 func (t *translator) item(se *sqlparser.AliasedExpr, sc *scope) (item, error) {
-	before := sc.windows
+	before := len(sc.windows)
 	e, err := t.expr(se.Expr, sc)
 	if err != nil {
 		return item{}, err
 	}
-	e.window = sc.windows != before
+	e.window = len(sc.windows) != before
 	it := item{expr: e, name: nodeName(se.Expr)}
 	if n, ok := se.Expr.(*sqlparser.ColName); ok {
 		it.name, it.named = n.Name.String(), true

@@ -58,6 +58,8 @@ func (t *translator) rewrite(sql string, toks []tok) (string, error) {
 			r.rows(i)
 		case k.text == "*" && i+2 < len(toks) && toks[i+1].is("EXCEPT") && toks[i+2].text == "(":
 			r.replace(toks[i+1].start, toks[i+1].end, ", "+exceptMark)
+		case k.is("TABLET"):
+			r.tablets(i)
 		case k.is("JOIN"):
 			r.join(i)
 		case k.is("GROUPING") && i+2 < len(toks) && toks[i+1].is("SETS") && toks[i+2].text == "(":
@@ -242,6 +244,30 @@ func (r *rewriter) join(i int) {
 			r.replace(r.toks[i-len(words)].start, r.toks[i].end, "CROSS JOIN "+name+" LEFT JOIN")
 			return
 		}
+	}
+}
+
+// tabletMark stands before the id of a tablet among the names of partitions.
+const tabletMark = "__tablet_"
+
+// tablets has "t TABLET (1, 2)" become "t PARTITION (__tablet_1, __tablet_2)", or extends
+// the PARTITION before it. toks[i] is a TABLET.
+func (r *rewriter) tablets(i int) {
+	end := i + 1
+	for sign := "("; end+2 < len(r.toks) && r.toks[end].text == sign && strings.Trim(r.toks[end+1].text, "0123456789") == ""; sign = "," {
+		end += 2
+	}
+	if i == 0 || end == i+1 || r.toks[end].text != ")" {
+		return
+	}
+	if open := r.pairs[i-1]; open > 0 && open < i && r.toks[open-1].is("PARTITION") {
+		r.replace(r.toks[i-1].start, r.toks[i-1].end, "")
+		r.replace(r.toks[i].start, r.toks[i+1].end, ",")
+	} else {
+		r.replace(r.toks[i].start, r.toks[i].end, "PARTITION")
+	}
+	for j := i + 2; j < end; j += 2 {
+		r.insert(r.toks[j].start, tabletMark)
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 // scope is where the names of one SELECT are looked up.
 type scope struct {
 	parent  *scope
-	level   int // of the scopes around it
 	sources []*source
-	// joined counts the sources, also those that a semi join has hidden.
-	joined int
+	// joined are all sources, also those that a semi join has hidden.
+	joined     []*source
+	conditions []condition
 	// merged are the columns of USING and NATURAL joins: the name alone means
 	// one of the two columns.
 	merged map[string]*sourceColumn
@@ -28,22 +28,17 @@ type scope struct {
 
 	// inAggregate counts the aggregate functions around the present expression.
 	inAggregate int
-	// windowsHere says that a window function may stand here; windows counts them, and
-	// named are the windows of a WINDOW clause.
+	// windowsHere says that a window function may stand here; windows has the PARTITION BY
+	// of each, and named are the windows of a WINDOW clause.
 	windowsHere bool
-	windows     int
+	windows     [][]string
 	named       sqlparser.WindowDefinitions
 	// groups are the expressions of GROUP BY, nil until they are known.
 	groups map[string]bool
 }
 
 // inner is a scope within s, which may be nil.
-func (s *scope) inner() *scope {
-	if s == nil {
-		return &scope{}
-	}
-	return &scope{parent: s, level: s.level + 1}
-}
+func (s *scope) inner() *scope { return &scope{parent: s} }
 
 // aliasMode says whether an unqualified name may be an alias.
 type aliasMode uint8
@@ -63,11 +58,15 @@ type source struct {
 	cols      []*sourceColumn
 	// padded says that an outer join makes rows of NULLs for it.
 	padded bool
-	// spread are the tables whose rows are each in no more than one row of the source.
-	spread []*tableRef
+	// in is the SELECT in whose FROM it stands.
+	in *query
 	// anyCase says that clients write db and alias in any case.
 	anyCase bool
 }
+
+// table and query are what the source reads; at most one is not nil.
+func (s *source) table() *tableRef { return s.cols[0].ref }
+func (s *source) query() *query    { return s.cols[0].of }
 
 // named reports whether the qualifier of a column, which may be empty, means the source.
 func (s *source) named(db, table string) bool {
@@ -82,8 +81,9 @@ type sourceColumn struct {
 	// name is what clients call it, sql its quoted name inside the source.
 	name, sql string
 	typ       value.Type
-	// ref and index are set for columns of tables.
+	// index is its place in the table ref, or in the result of the query of.
 	ref   *tableRef
+	of    *query
 	index int
 	// sides are the columns that a FULL JOIN merges: whichever is not NULL counts.
 	sides []*sourceColumn
@@ -94,8 +94,6 @@ type cte struct {
 	sql   string
 	cols  []*sourceColumn
 	query *query
-	// mentions are the tables in it.
-	mentions []*tableRef
 }
 
 func (c *sourceColumn) expr() expr {
@@ -149,9 +147,6 @@ func (t *translator) column(n *sqlparser.ColName, s *scope) (expr, error) {
 	bare := n.Qualifier.IsEmpty()
 	key := strings.ToLower(n.Name.String())
 	for in := s; in != nil; in = in.parent {
-		if in != s {
-			t.outer++
-		}
 		// Inside an aggregate function a name is a column.
 		mode := in.mode
 		if in.inAggregate > 0 {
@@ -167,7 +162,6 @@ func (t *translator) column(n *sqlparser.ColName, s *scope) (expr, error) {
 			return expr{}, err
 		}
 		if c != nil {
-			t.outmost = min(t.outmost, in.level)
 			e := c.expr()
 			// In HAVING a name is a column only if that is grouped.
 			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.sql] {

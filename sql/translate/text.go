@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,9 @@ const (
 	aggregateKind = 'a'
 	queryKind     = 'q'
 	cteKind       = 'w'
+	fragmentKind  = 'f'
+	// This one stands for no text: it says that a FROM has the table.
+	tableKind = 't'
 )
 
 // mark puts marks around an expression, once.
@@ -66,6 +70,38 @@ func outermost(s string) (out []string) {
 // numbered is the mark for number n of a kind.
 func numbered(kind byte, n int) string { return "\x00" + string(kind) + strconv.Itoa(n) + ";" }
 
+// numberIn is the inverse of numbered; kind is 0 for an expression.
+func numberIn(atom string) (kind byte, n int) {
+	if strings.HasPrefix(atom, open) {
+		return 0, 0
+	}
+	n, _ = strconv.Atoi(atom[2 : len(atom)-1])
+	return atom[1], n
+}
+
+// atoms are the numbers in a text, and the expressions that have no mark within.
+func atoms(s string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := strings.IndexByte(s, 0); i >= 0; i = strings.IndexByte(s, 0) {
+			s = s[i:]
+			end := 0
+			switch s[1] {
+			case shut[1]:
+			case open[1]:
+				if next := 1 + strings.IndexByte(s[1:], 0); strings.HasPrefix(s[next:], shut) {
+					end = next + len(shut)
+				}
+			default:
+				end = strings.IndexByte(s, ';') + 1
+			}
+			if end > 0 && !yield(s[:end]) {
+				return
+			}
+			s = s[max(end, len(open)):]
+		}
+	}
+}
+
 // fill replaces the numbers in a text by what is given for them.
 func fill(s string, with func(kind byte, n int) string) string {
 	var sb strings.Builder
@@ -83,8 +119,7 @@ func fill(s string, with func(kind byte, n int) string) string {
 			continue
 		}
 		end := i + strings.IndexByte(s[i:], ';')
-		n, _ := strconv.Atoi(s[i+2 : end])
-		sb.WriteString(with(kind, n))
+		sb.WriteString(with(numberIn(s[i : end+1])))
 		s = s[end+1:]
 	}
 }

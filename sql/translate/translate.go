@@ -69,6 +69,7 @@ type Translated struct {
 	// t and query are what Cut takes apart.
 	t     *translator
 	query *query
+	whole *Fragment
 }
 
 // TableRef is one mention of a table.
@@ -85,15 +86,23 @@ type TableRef struct {
 	Columns []int
 	// Partitions are the names in PARTITION (...), nil for all.
 	Partitions []string
+	// Tablets are the ids in TABLET (...), nil for all.
+	Tablets []int64
 	// Pushed is " WHERE …" for SELECT * FROM Name, or nothing: of the table's rows SQL
 	// needs no others.
 	Pushed string
 	// Among are texts of which columns, by their indexes, have one in all rows that SQL needs.
 	Among map[int][]string
+	// Keeps is a guess at the share of the rows that Pushed leaves.
+	Keeps float64
+	// Matches say which rows of other tables its rows need to have an effect.
+	Matches []Match
 }
 
-// In reports whether a text that the translation gave mentions the relation.
-func (r *TableRef) In(sql string) bool { return strings.Contains(sql, quoteName(r.Name)) }
+// Quoted is how SQL calls a column of the relation, by its index in Table.Columns.
+func (r *TableRef) Quoted(column int) string {
+	return quoteName(r.Name) + "." + quoteName(r.Table.Columns[column].Name)
+}
 
 // Column is a column of the result.
 type Column struct {
@@ -129,7 +138,6 @@ func Select(sql string, env *Env) (*Translated, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.limitFiles(q)
 	names := outputNames(sql, len(q.items))
 	out := &Translated{Columns: make([]Column, len(q.items)), NoTable: len(t.tables) == 0, t: t, query: q}
 	for i := range q.items {
@@ -140,8 +148,12 @@ func Select(sql string, env *Env) (*Translated, error) {
 		out.Columns[i] = Column{Name: it.name, Type: it.typ, DB: it.db, Table: it.table, OrgName: it.org}
 	}
 	q.named, t.outermost = true, q
-	w := &writer{t: t, room: t.room}
-	if out.SQL = unmark.Replace(w.query(q)); w.room < 0 {
+	t.analyze(q)
+	t.limitFiles(q)
+	room = t.room
+	w := &writer{t: t, room: &room}
+	out.whole = new(cutter).fragment(w.query(q))
+	if out.SQL = out.whole.SQL; room < 0 {
 		return nil, tooComplex("subqueries and functions are repeated too often")
 	}
 	for _, ref := range t.tables {
@@ -154,7 +166,10 @@ func Select(sql string, env *Env) (*Translated, error) {
 }
 
 func newTranslator(env *Env) *translator {
-	return &translator{env: env, sqls: map[sqlparser.Expr]string{}, aliased: map[*sqlparser.ColName]bool{}, types: map[string]value.Type{}}
+	return &translator{
+		env: env, sqls: map[sqlparser.Expr]string{}, aliased: map[*sqlparser.ColName]bool{}, types: map[string]value.Type{},
+		columns: map[string]*sourceColumn{}, shapes: map[string]shape{}, volatiles: map[string]bool{}, linked: map[*query]bool{},
+	}
 }
 
 // translator is the state of one Select.
@@ -166,14 +181,15 @@ type translator struct {
 	queries    []*query
 	ctes       []*cte
 	outermost  *query
-	// types are those of expressions, by their text.
-	types map[string]value.Type
-	// mentions are the tables so far, those of a CTE where that is used.
-	mentions []*tableRef
-	// equals are columns that are equal in all rows that meet.
-	equals [][2]columnAt
-	// outmost is the lowest level of a scope in which a name was found.
-	outmost int
+	// types, columns, shapes and volatiles are what is known of expressions, by their
+	// marked text.
+	types     map[string]value.Type
+	columns   map[string]*sourceColumn
+	shapes    map[string]shape
+	volatiles map[string]bool
+	// linked are the queries in the final text; spent counts the bytes that rules handled.
+	linked map[*query]bool
+	spent  int
 	// casts are the Doris types that stand behind the marks of rewrite.
 	casts   []value.Type
 	derived int
@@ -184,9 +200,8 @@ type translator struct {
 	subqueries int
 	// room is how many bytes of SQL all expressions may still have.
 	room int
-	// outer counts names that were looked up in the queries round theirs, volatile
-	// the calls of functions that have another value each time.
-	outer, volatile int
+	// volatile counts the calls of functions that have another value each time.
+	volatile int
 	// over is " OVER (...)" while the aggregate function in front of it is translated.
 	over string
 	// timed says that the statement's time was used.
@@ -208,8 +223,9 @@ type translator struct {
 type tableRef struct {
 	TableRef
 	used map[int]bool
-	// filter are conditions.
-	filter []string
+	// number is its index in Translated.Tables.
+	number  int
+	filters []filter
 }
 
 func (r *tableRef) finish() TableRef {
@@ -220,18 +236,20 @@ func (r *tableRef) finish() TableRef {
 		r.Columns = append(r.Columns, i)
 	}
 	slices.Sort(r.Columns)
-	if len(r.filter) > 0 {
-		r.Pushed = unmark.Replace(" WHERE " + strings.Join(r.filter, " AND "))
+	r.Keeps = 1
+	conds := make([]string, len(r.filters))
+	for i, f := range r.filters {
+		conds[i] = f.sql
+		r.Keeps *= f.keeps()
 	}
+	r.Pushed = unmark.Replace(clause(" WHERE ", strings.Join(conds, " AND ")))
 	return r.TableRef
 }
 
 func (r *tableRef) use(col int) { r.used[col] = true }
 
 // column is how the text calls a column.
-func (r *tableRef) column(i int) string {
-	return mark(quoteName(r.Name) + "." + quoteName(r.Table.Columns[i].Name))
-}
+func (r *tableRef) column(i int) string { return mark(r.Quoted(i)) }
 
 // narrowest is the column that costs least to read.
 func narrowest(t *meta.Table) int {

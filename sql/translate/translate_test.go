@@ -1,6 +1,7 @@
 package translate_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -101,13 +102,22 @@ func TestCut(t *testing.T) {
 				continue
 			}
 			cut := tr.Cut(func(b *translate.Block) []int { return append(b.Spread[:1:1], b.Beside(b.Spread[0])...) })
-			sb.WriteString(cut.SQL + "\n")
-			for _, l := range cut.Leaves {
-				fmt.Fprintf(&sb, "  %s deals %d: %s\n", l.Name, l.Dealt, l.SQL)
-			}
+			sb.WriteString(cmp.Or(cut.SQL, "no root") + "\n")
+			writeInputs(&sb, cut, "  ")
 		}
 		return sb.String()
 	})
+}
+
+func writeInputs(sb *strings.Builder, f *translate.Fragment, indent string) {
+	for _, in := range f.Inputs {
+		kind := "is shared"
+		if in.Dealt != nil {
+			kind = fmt.Sprint("deals ", in.Dealt)
+		}
+		fmt.Fprintf(sb, "%s%s %s: %s\n", indent, in.Name, kind, in.SQL)
+		writeInputs(sb, in, indent+"  ")
+	}
 }
 
 // TestConstants: statements without a table and their result.

@@ -45,19 +45,11 @@ type expr struct {
 	lit  *literal
 	// equal are the sides of a comparison with a literal by =.
 	equal *[2]expr
-	// among are a column and the literals of which one equals it where this is true.
-	among *among
 	// digits is SQL for the hexadecimal digits of a text that may be no UTF-8. The text
 	// itself is then an error, as DuckDB has none of the kind.
 	digits string
 	// window says that the item of a select list has a window function in it.
 	window bool
-}
-
-// among is an expression, compared as it is, and literals.
-type among struct {
-	left string
-	lits []*literal
 }
 
 // literal is a constant that stands in the text.

@@ -43,14 +43,14 @@ func (e *expansion) enter(name, query string) error {
 
 func (e *expansion) leave() { e.open = e.open[:len(e.open)-1] }
 
-// view translates a view for a SELECT whose scope has the given level.
-func (t *translator) view(db string, v *meta.Table, level int) (*query, []*sourceColumn, error) {
+// view translates a view as a derived table.
+func (t *translator) view(db string, v *meta.Table) (*query, []*sourceColumn, error) {
 	name := db + "." + v.Name
 	defer t.views.leave()
 	if err := t.views.enter(name, v.View.Query); err != nil {
 		return nil, nil, err
 	}
-	q, err := t.viewQuery(db, v.View.Query, level)
+	q, err := t.viewQuery(db, v.View.Query)
 	var cols []*sourceColumn
 	if err == nil {
 		cols, err = viewColumns(v, q)
@@ -63,7 +63,7 @@ func (t *translator) view(db string, v *meta.Table, level int) (*query, []*sourc
 
 // viewQuery translates a view's text in the view's database. Its scope has no parent, so
 // that neither a WITH nor a column of the statement around it can capture a name.
-func (t *translator) viewQuery(db, text string, level int) (*query, error) {
+func (t *translator) viewQuery(db, text string) (*query, error) {
 	outer, casts, room := t.env, t.casts, t.room
 	defer func() { t.env, t.casts = outer, casts }()
 	env := *outer
@@ -77,7 +77,7 @@ func (t *translator) viewQuery(db, text string, level int) (*query, error) {
 		return nil, err
 	}
 	t.room = room // parse has refilled it
-	return t.query(stmt, &scope{level: level})
+	return t.query(stmt, nil)
 }
 
 // viewColumns finds a view's columns in its query by name, as * may stand for others by now.
@@ -122,7 +122,7 @@ func (tr *Translated) Outputs() []string { return tr.query.outputs() }
 func BindView(db string, v *meta.Table, env *Env) (types []value.Type, tables []int64, err error) {
 	t := newTranslator(env)
 	t.room = baseRoom
-	_, cols, err := t.view(db, v, 0)
+	_, cols, err := t.view(db, v)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -151,7 +151,6 @@ func (t *translator) window(f sqlparser.Expr, over *sqlparser.OverClause, sc *sc
 	if !sc.windowsHere {
 		return expr{}, doriserr.New(doriserr.Analysis, "You cannot use the window function '%s' in this context.", name)
 	}
-	sc.windows++
 	sc.windowsHere = false // not within each other
 	defer func() { sc.windowsHere = true }()
 	spec, err := sc.window(over)
@@ -205,6 +204,7 @@ func (t *translator) windowKeys(spec *sqlparser.WindowSpecification, sc *scope) 
 			partition = append(partition, e.sql)
 		}
 	}
+	sc.windows = append(sc.windows, partition)
 	for _, o := range spec.OrderClause {
 		key, way := sortKey(o)
 		e, err := t.expr(key, sc)

@@ -5,44 +5,75 @@ import (
 	"strings"
 )
 
-// writer writes queries as text in which only the marks of expressions are left.
+// writer writes queries as text in which only the marks of expressions and fragments are left.
 type writer struct {
 	t *translator
-	// deal and cut are set while the statement is cut, leaf while a leaf is written.
-	deal func(*Block) []int
-	cut  *Cut
-	leaf bool
+	// cut is nil while the statement is written whole.
+	cut *cutter
+	at  place
+	// written keeps a query whose mark is repeated from being cut twice.
+	written map[*query]string
 	// room is how many bytes may still be written, below 0 if they were not enough.
-	room int
+	room *int
 }
+
+// place is a kind of fragment. Only the root has WITH: the others repeat what they need of it.
+type place uint8
+
+const (
+	inRoot place = iota
+	inShared
+	inLeaf
+)
 
 // fill puts the texts of aggregate functions and queries where their numbers are.
 func (w *writer) fill(s string) string {
-	if w.room -= len(s); w.room < 0 {
+	if *w.room -= len(s); *w.room < 0 {
 		return ""
 	}
 	return fill(s, func(kind byte, n int) string {
-		switch kind {
-		case aggregateKind:
+		switch {
+		case kind == aggregateKind:
 			return w.fill(w.t.aggregates[n].call)
-		case cteKind:
-			if w.leaf { // which has no WITH
-				return "(" + w.query(w.t.ctes[n].query) + ")"
-			}
+		case kind == queryKind:
+			return w.query(w.t.queries[n])
+		case kind == cteKind && w.at == inRoot:
 			return w.t.ctes[n].sql
+		case kind == cteKind:
+			return "(" + w.query(w.t.ctes[n].query) + ")"
 		}
-		return w.query(w.t.queries[n])
+		return numbered(kind, n)
 	})
 }
 
 func (w *writer) query(q *query) string {
+	c := w.cut
+	if c == nil {
+		return w.uncut(q)
+	}
+	if w.at == inLeaf && c.shared[q] == "" && q.shareable() {
+		c.shared[q] = c.add(c.writer(inShared).query(q), nil)
+	}
+	switch {
+	case c.shared[q] != "":
+		return "SELECT * FROM " + c.shared[q]
+	case w.at == inLeaf:
+		return w.uncut(q)
+	case w.written[q] != "":
+		return w.written[q]
+	}
+	if rest, ok := c.divide(q); ok {
+		w.written[q] = w.with(q, w.fill(rest))
+	} else {
+		w.written[q] = w.uncut(q)
+	}
+	return w.written[q]
+}
+
+// uncut writes a query as it is; those within it may still be cut.
+func (w *writer) uncut(q *query) string {
 	if q.arms != nil {
 		return w.with(q, w.union(q)+q.tail())
-	}
-	if w.cut != nil {
-		if rest, ok := w.divide(q); ok {
-			return w.with(q, rest)
-		}
 	}
 	return w.with(q, w.fill("SELECT "+q.distinctWord()+q.columns()+q.clauses()+q.tail()))
 }
@@ -64,7 +95,7 @@ func (w *writer) union(q *query) string {
 
 // with puts WITH before a query: all of it, or what the leaves have left of it.
 func (w *writer) with(q *query, s string) string {
-	if w.leaf {
+	if w.at != inRoot {
 		return s
 	}
 	var list []string

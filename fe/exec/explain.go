@@ -1,0 +1,112 @@
+package exec
+
+import (
+	"context"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/ddl"
+	"dorisgo/sql/token"
+	"dorisgo/sql/translate"
+)
+
+// explain shows the plan of a query or an INSERT. With ANALYZE it runs the query, drops the
+// rows and adds what each fragment did.
+func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *mysql.ResultWriter) error {
+	ctx, cancel := context.WithTimeout(ctx, s.vars.QueryTimeout())
+	defer cancel()
+	ctx, end := w.UntilGone(ctx)
+	defer end()
+	var lines []string
+	var err error
+	switch sql, analyze := []byte(st.SQL), st.Level == "ANALYZE"; {
+	case token.Classify(sql) == token.Query:
+		lines, err = s.explainQuery(ctx, id, sql, analyze)
+	case token.Classify(sql) == token.Insert && !analyze:
+		lines, err = s.explainInsert(ctx, id, sql)
+	default:
+		err = doriserr.New(doriserr.Unsupported, "EXPLAIN takes a query or an INSERT, and EXPLAIN ANALYZE a query")
+	}
+	if err != nil {
+		return err
+	}
+	r := linesAs("Explain String", lines)
+	return w.Rows(r.columns, r.rows, 0)
+}
+
+func linesAs(column string, lines []string) *result {
+	r := &result{columns: []string{column}}
+	for _, line := range lines {
+		r.rows = append(r.rows, []string{line})
+	}
+	return r
+}
+
+func (s *Session) explainInsert(ctx context.Context, id [16]byte, sql []byte) ([]string, error) {
+	h, err := s.headers.Parse(sql)
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.plan(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	sink := []string{"OLAP TABLE SINK " + c.db + "." + c.table.Name}
+	if !h.Select {
+		return sink, nil
+	}
+	lines, err := s.explainQuery(ctx, id, sql[h.ValuesPos:], false)
+	return append(sink, lines...), err
+}
+
+func (s *Session) explainQuery(ctx context.Context, id [16]byte, sql []byte, analyze bool) (lines []string, err error) {
+	sql, _, err = translate.CutOutfile(sql)
+	if err != nil {
+		return nil, err
+	}
+	tr, err := s.translate(ctx, sql, s.env())
+	if err != nil {
+		return nil, err
+	}
+	if !s.seesPlan(tr) {
+		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied; EXPLAIN of a view needs the SELECT privilege on the tables behind it")
+	}
+	if tr.Constant != nil || !tr.NoTable && overSchema(tr) == len(tr.Tables) {
+		return []string{"PLAN FRAGMENT 0, on the frontend", "  " + tr.SQL}, nil
+	}
+	err = s.withReading(ctx, id, tr, func(r *reading) (err error) {
+		if r.Rows, r.Profile = r.counts(), analyze; analyze {
+			err = s.srv.read(ctx, r, discard{})
+		} else {
+			r.GatherLimit = 0 // the plan shows why a query is refused
+			r.ran, err = s.srv.planQuery(r)
+		}
+		if err == nil {
+			lines = r.ran.Explain(r.profiles)
+		}
+		return err
+	})
+	return lines, err
+}
+
+// seesPlan reports whether the user may read all tables of a query: a plan shows what its
+// views hide.
+func (s *Session) seesPlan(tr *translate.Translated) bool {
+	for _, ref := range tr.Tables {
+		if ref.Files == nil && !strings.EqualFold(ref.DB, meta.InformationSchema) && s.allowed("SELECT", meta.Scope{DB: ref.DB, Table: ref.Table.Name}) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// discard is a rowSink that keeps nothing.
+type discard struct{}
+
+func (discard) columns(*bepb.QueryChunk) error { return nil }
+func (discard) block(*block.Block) error       { return nil }
+func (discard) end() error                     { return nil }

@@ -1,0 +1,72 @@
+package exec
+
+import (
+	"context"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/block"
+	"dorisgo/duck"
+	"dorisgo/rpc/bepb"
+)
+
+// profile collects what a request did, and what those did that it made.
+type profile struct {
+	own bepb.FragmentProfile
+
+	mu     sync.Mutex
+	others []*bepb.FragmentProfile
+}
+
+// returning is send, with the rows counted.
+func (p *profile) returning(send sender) sender {
+	return func(c *bepb.QueryChunk) error {
+		if c.Block != nil {
+			n, err := block.DecodeRows(c.Block)
+			if err != nil {
+				return err
+			}
+			p.own.RowsReturned += int64(n)
+		}
+		return send(c)
+	}
+}
+
+// receiving is take for the result of another request, without the profiles at its end.
+func (p *profile) receiving(r *bepb.QueryRequest, remote bool, take sender) sender {
+	shipped := 0
+	return func(c *bepb.QueryChunk) error {
+		if c.Profiles == nil {
+			shipped += proto.Size(c)
+			return take(c)
+		}
+		if remote {
+			c.Profiles[0].BytesShipped = int64(shipped + proto.Size(r))
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.others = append(p.others, c.Profiles...)
+		return nil
+	}
+}
+
+// read counts a relation's rows on this backend.
+func (p *profile) read(ctx context.Context, db *duck.DB, in *duck.TableInput) error {
+	for _, b := range in.Blocks {
+		p.own.RowsRead += int64(b.Rows())
+		p.own.BytesRead += int64(b.MemSize())
+	}
+	for _, f := range in.Files {
+		p.own.RowsRead += f.Rows
+		p.own.Files++
+	}
+	n, err := db.ColumnBytes(ctx, in)
+	p.own.BytesRead += n
+	return err
+}
+
+// chunk ends a result; the request's own profile comes first.
+func (p *profile) chunk() *bepb.QueryChunk {
+	return &bepb.QueryChunk{Profiles: append([]*bepb.FragmentProfile{&p.own}, p.others...)}
+}

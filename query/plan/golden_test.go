@@ -1,0 +1,79 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+
+	"dorisgo/meta"
+	"dorisgo/sql/translate"
+	"dorisgo/value"
+)
+
+// TestGolden has a file for each rule, with the cases in which it applies and those in
+// which it must not. Tables have the columns k and v and are hashed by k over two backends.
+func TestGolden(t *testing.T) {
+	r := newRoom(t, 2)
+	even := [][]int{{0}, {1}, {0}, {1}}
+	r.create("events", even...)
+	r.create("beside", even...)
+	r.create("apart", []int{1}, []int{0}, []int{1}, []int{0})
+	r.create("halves", []int{0}, []int{1})
+	r.create("small", []int{0})
+	r.create("everywhere", []int{0, 1}, []int{1, 0})
+	r.createWith("longs", func(t *meta.Table) { t.Columns[0].Type.Kind = value.BigInt }, even...)
+	r.createWith("texts", func(t *meta.Table) { t.Columns[0].Type = value.Type{Kind: value.VarChar, Length: 9} }, even...)
+	r.createWith("pairs", func(t *meta.Table) { t.DistCols = []int{0, 1} }, even...)
+	r.createWith("scattered", func(t *meta.Table) { t.DistCols = nil }, even...)
+	r.createWith("parted", func(t *meta.Table) {
+		second := &meta.Partition{Name: "p2"}
+		for i := range 2 {
+			second.Tablets = append(second.Tablets, &meta.Tablet{Bucket: i, Replicas: []meta.Replica{{BackendID: r.bes[1-i]}}})
+		}
+		t.Partitions = append(t.Partitions, second)
+	}, []int{0}, []int{1})
+	rows := map[string]int64{"small": 1e4, "everywhere": 1e4}
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			tr, err := translate.Select(d.Input, &translate.Env{Catalog: r, DB: "d"})
+			if err != nil {
+				return err.Error()
+			}
+			q := &Query{Statement: tr}
+			d.MaybeScanArgs(t, "limit", &q.GatherLimit)
+			if d.HasArg("blocks") {
+				q.Blocks = map[int][][]byte{0: {{}}}
+			}
+			if !d.HasArg("unsized") {
+				q.Rows = func(id int64) int64 { return cmp.Or(rows[r.st.Table(id).Name], 1e9) }
+			}
+			p, err := Make(r.st, q)
+			if err != nil {
+				return err.Error()
+			}
+			text := p.String()
+			if d.Cmd == "scans" {
+				text = p.scans()
+			}
+			if p.Request.Heavy && d.HasArg("limit") {
+				text += "\nheavy"
+			}
+			return strings.ReplaceAll(text, `"`, "")
+		})
+	})
+}
+
+// scans is what a backend would send of each table.
+func (p *Plan) scans() (text string) {
+	for i, ref := range p.r.Statement.Tables {
+		text += ref.Table.Name
+		for _, c := range ref.Columns {
+			text += " " + ref.Table.Columns[c].Name
+		}
+		text += fmt.Sprintf(", %d tablets%s\n", len(p.r.tables[i]), ref.Pushed)
+	}
+	return text
+}
