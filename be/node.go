@@ -165,9 +165,11 @@ func statements(o duck.Options) int {
 
 // openEngines opens DuckDB, one instance for queries and one for flushes.
 func (n *Node) openEngines() (err error) {
-	// Results go there, too: DuckDB leaves a directory that it did not make.
 	if err := os.MkdirAll(n.cfg.Duck.TempDir, 0o755); err != nil {
 		return fmt.Errorf("cannot make the directory for what does not fit into memory: %w", err)
+	}
+	if err := duck.RemoveLeftovers(n.cfg.Duck.TempDir); err != nil {
+		return fmt.Errorf("cannot remove old spill files: %w", err)
 	}
 	queries := n.cfg.Duck
 	// As many scans for other BEs run beside the statements that are coordinated here.

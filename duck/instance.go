@@ -2,7 +2,12 @@ package duck
 
 import (
 	"context"
+	"crypto/rand"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
@@ -13,13 +18,34 @@ import (
 // service, each open connection holds one, and the last one closes it.
 type instance struct {
 	db mapping.Database
+	// tempDir is its own directory in Options.TempDir, made on first use: all instances
+	// give their spill files the same names. It is empty if Options.TempDir is.
+	tempDir string
 
 	mu     sync.Mutex
 	refs   int
 	closed chan struct{}
 }
 
+const tempDirPrefix = "dorisgo-engine-"
+
+// RemoveLeftovers removes what a crash left in an Options.TempDir. No DB may be using the
+// directory.
+func RemoveLeftovers(tempDir string) error {
+	names, err := fs.Glob(os.DirFS(tempDir), tempDirPrefix+"*")
+	for _, name := range names {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(tempDir, name)))
+	}
+	return err
+}
+
 func openInstance(o Options) (*instance, error) {
+	if o.TempDir != "" {
+		if err := os.MkdirAll(o.TempDir, 0o755); err != nil {
+			return nil, fmt.Errorf("duck: %w", err)
+		}
+		o.TempDir = filepath.Join(o.TempDir, tempDirPrefix+rand.Text())
+	}
 	var cfg mapping.Config
 	if mapping.CreateConfig(&cfg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot make a configuration")
@@ -30,7 +56,7 @@ func openInstance(o Options) (*instance, error) {
 	if mapping.OpenExt("", &db, cfg, &msg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
-	in := &instance{db: db, refs: 1, closed: make(chan struct{})}
+	in := &instance{db: db, tempDir: o.TempDir, refs: 1, closed: make(chan struct{})}
 	c, err := in.connect()
 	if err != nil {
 		in.release()
@@ -62,6 +88,7 @@ func (in *instance) release() {
 	in.refs--
 	if in.refs == 0 {
 		mapping.Close(&in.db)
+		_ = os.RemoveAll(in.tempDir) // or else RemoveLeftovers does
 		close(in.closed)
 	}
 }
