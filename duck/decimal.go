@@ -8,6 +8,7 @@ import "C"
 
 import (
 	"fmt"
+	"math/bits"
 	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
@@ -40,10 +41,46 @@ func decimalFunctions() []function {
 
 //export dorisgo_decimal_multiply
 func dorisgo_decimal_multiply(info, input, output unsafe.Pointer) {
+	if multiplySmall(mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}) {
+		return
+	}
 	eachDecimal(info, input, output, func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool) {
 		v, ok = value.MulDecimal(a, b, scales[2]-scales[0]-scales[1])
 		return v, false, ok
 	})
+}
+
+// multiplySmall is the fast path for the usual vectors: nothing needs rounding, and the
+// factors fit into 64 bits, so no product has more than 38 digits. It reports whether
+// that was so.
+func multiplySmall(chunk mapping.DataChunk, out mapping.Vector) bool {
+	a, b := decimalsOf(mapping.DataChunkGetVector(chunk, 0)), decimalsOf(mapping.DataChunkGetVector(chunk, 1))
+	result, n := decimalsOf(out), int(mapping.DataChunkGetSize(chunk))
+	if result.scale != a.scale+b.scale {
+		return false
+	}
+	for i := range n {
+		x, xFits := a.small(i)
+		y, yFits := b.small(i)
+		if (!xFits || !yFits) && !a.null(i) && !b.null(i) {
+			return false
+		}
+		hi, lo := bits.Mul64(uint64(x), uint64(y))
+		// A negative factor was taken as 2^64 too large.
+		product := at[[2]uint64](result.data, i)
+		product[0], product[1] = lo, hi-uint64(x>>63&y)-uint64(y>>63&x)
+	}
+	for _, valid := range []unsafe.Pointer{a.valid, b.valid} {
+		if valid == nil {
+			continue
+		}
+		mapping.VectorEnsureValidityWritable(out)
+		mask := mapping.VectorGetValidity(out)
+		for i := range (n + 63) / 64 {
+			*at[uint64](mask, i) &= *at[uint64](valid, i)
+		}
+	}
+	return true
 }
 
 //export dorisgo_decimal_divide
@@ -70,7 +107,7 @@ func eachDecimal(info, input, output unsafe.Pointer, op func(a, b value.Int128, 
 		if !null {
 			var v value.Int128
 			var ok bool
-			if v, null, ok = op(a.get(a.data, i), b.get(b.data, i), scales); !ok {
+			if v, null, ok = op(a.get(i), b.get(i), scales); !ok {
 				mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "Arithmetic overflow: a DECIMAL result has more than 38 digits")
 				return
 			}
@@ -86,25 +123,36 @@ func eachDecimal(info, input, output unsafe.Pointer, op func(a, b value.Int128, 
 type decimals struct {
 	data, valid unsafe.Pointer
 	scale       int
-	get         func(data unsafe.Pointer, i int) value.Int128
+	width       int // of a value, in bytes
 }
 
 func decimalsOf(vec mapping.Vector) decimals {
 	t := mapping.VectorGetColumnType(vec)
 	defer mapping.DestroyLogicalType(&t)
-	d := decimals{
+	return decimals{
 		data: mapping.VectorGetData(vec), valid: mapping.VectorGetValidity(vec),
-		scale: int(mapping.DecimalScale(t)), get: wideDecimal,
+		scale: int(mapping.DecimalScale(t)), width: decimalWidth(mapping.DecimalWidth(t)),
 	}
-	switch mapping.DecimalInternalType(t) {
-	case mapping.TypeSmallInt:
-		d.get = narrowDecimal[int16]
-	case mapping.TypeInteger:
-		d.get = narrowDecimal[int32]
-	case mapping.TypeBigInt:
-		d.get = narrowDecimal[int64]
+}
+
+// small returns value i and whether it fits into 64 bits. It avoids calls to stay inlinable.
+func (d *decimals) small(i int) (int64, bool) {
+	p := unsafe.Add(d.data, i*d.width)
+	switch d.width {
+	case 2:
+		return int64(*(*int16)(p)), true
+	case 4:
+		return int64(*(*int32)(p)), true
 	}
-	return d
+	v := *(*int64)(p)
+	return v, d.width == 8 || (*[2]int64)(p)[1] == v>>63
+}
+
+func (d *decimals) get(i int) value.Int128 {
+	if v, ok := d.small(i); ok {
+		return value.Int128FromInt64(v)
+	}
+	return wideDecimal(d.data, i)
 }
 
 func (d *decimals) null(i int) bool {

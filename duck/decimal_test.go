@@ -30,3 +30,18 @@ func TestDecimalFunctions(t *testing.T) {
 		t.Errorf("a product of 39 digits: %v", err)
 	}
 }
+
+// TestProductsAround64Bits: each pair of factors gets a vector of its own, so the fast
+// path takes all that it can.
+func TestProductsAround64Bits(t *testing.T) {
+	d, _ := open(t)
+	factors := []string{"NULL", "0", "3", "-1", "9223372036854775807", "9223372036854775808", "-9223372036854775808", "-9223372036854775809"}
+	for _, a := range factors {
+		for _, b := range factors {
+			sql := fmt.Sprintf("SELECT decimal_multiply_0(a, b) IS DISTINCT FROM a * b FROM (SELECT CAST(%s AS DECIMAL(38,0)) a, CAST(%s AS DECIMAL(38,0)) b)", a, b)
+			if single(t, d, &Query{SQL: sql}) != 0 {
+				t.Errorf("%s * %s is wrong", a, b)
+			}
+		}
+	}
+}

@@ -47,15 +47,17 @@ func decimalOperation(op sqlparser.BinaryExprOperator, l, r expr) expr {
 	typ := decimalResult(op, l.typ, r.typ)
 	pl, _ := digits(l.typ)
 	pr, _ := digits(r.typ)
+	widens := max(pl, pr) <= narrowDigits && typ.Precision > narrowDigits
 	switch {
 	case op == sqlparser.DivOp:
 		return exactCall("decimal_divide", l, r, typ)
-	case op == sqlparser.MultOp && pl+pr > value.MaxDecimalPrecision:
+	case op == sqlparser.MultOp && (widens || pl+pr > value.MaxDecimalPrecision):
+		// For narrow factors this is faster than the engine's 128-bit multiplication.
 		return exactCall("decimal_multiply", l, r, typ)
 	case op == sqlparser.ModOp || op != sqlparser.MultOp && typ.Precision == value.MaxDecimalPrecision:
 		l.sql, r.sql = asDecimal(l, typ), asDecimal(r, typ)
 	}
-	if op != sqlparser.ModOp && max(pl, pr) <= narrowDigits && typ.Precision > narrowDigits {
+	if op != sqlparser.ModOp && widens {
 		// The engine would keep the result at 18 digits, and fail where it has more.
 		_, s := digits(l.typ)
 		return expr{sql: "CAST(" + asDecimal(l, decimalType(narrowDigits+1, s)) + " " + op.ToString() + " " + r.sql + " AS " + sqlType(typ) + ")", typ: typ}
