@@ -113,7 +113,7 @@ func (w *twins) compactedFiles(table string) (paths []string) {
 
 // cpuTable runs each query on both engines in alternation and lists the median CPU times.
 func (w *twins) cpuTable(stock *ducktest.Stock, queries []namedQuery) string {
-	const rounds = 3
+	const rounds = 5
 	var table strings.Builder
 	table.WriteString("| query | dorisgo, CPU s | DuckDB, CPU s | ratio |\n|---|--:|--:|--:|\n")
 	row := func(name string, ours, theirs float64) {
