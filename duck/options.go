@@ -74,6 +74,8 @@ func (o Options) settings() []string {
 		fmt.Sprintf("SET threads=%d", o.Threads),
 		// Doris and MySQL: NULL is the smallest value.
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
+		// No result may depend on the time zone of the machine.
+		"SET GLOBAL TimeZone='UTC'",
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",
