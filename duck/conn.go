@@ -2,6 +2,7 @@ package duck
 
 import (
 	"context"
+	"os"
 	"time"
 
 	bindings "github.com/duckdb/duckdb-go-bindings"
@@ -14,10 +15,15 @@ type conn struct {
 	in    *instance
 	raw   mapping.Connection
 	files fileOps
+	// hotFiles are removed when the connection closes.
+	hotFiles []string
 }
 
 func (c *conn) close() {
 	mapping.Disconnect(&c.raw)
+	for _, path := range c.hotFiles {
+		os.Remove(path)
+	}
 	c.in.release()
 }
 
@@ -86,6 +92,9 @@ func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err e
 		defer mapping.DestroyPending(&pending)
 		if bindings.PendingPreparedStreaming(stmt, &pending) == mapping.StateError {
 			return &engineError{mapping.PendingError(pending)}
+		}
+		if err := runTasks(pending); err != nil {
+			return err
 		}
 		if mapping.ExecutePending(pending, &res) == mapping.StateError {
 			err := &engineError{mapping.ResultError(&res)}

@@ -12,6 +12,8 @@
 //     their memory was given back (TestHotRowsSelfJoin, TestConcurrentQueries).
 //     An Arrow view has none of these three properties, which is why the
 //     package fills DuckDB's vectors directly from block vectors instead.
+//   - Spill files and files of hot rows are private to an instance and go with it, or
+//     with RemoveLeftovers after a crash (TestInstancesSpillApart, TestHotFile).
 //   - Every value of every type comes back bit for bit, through TEMP tables,
 //     Parquet files and results. Parquet has no 128-bit integers in DuckDB, so
 //     a LARGEINT is stored there as decimal text and cast in the scan

@@ -48,7 +48,7 @@ func (d *DB) WriteParquet(ctx context.Context, path string, cols []value.Column,
 func (d *DB) MergeParquet(ctx context.Context, path string, in TableInput, sortCols []int) (info FileInfo, err error) {
 	in.Name = "input"
 	err = d.run(ctx, func(ctx context.Context, c *conn) error {
-		if err := c.create(ctx, &in); err != nil {
+		if err := c.create(ctx, in, false); err != nil {
 			return err
 		}
 		if err := c.createTable(ctx, "rows", in.Columns); err != nil {
@@ -103,13 +103,9 @@ func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, que
 			os.Remove(tmp)
 		}
 	}()
-	ids := make([]string, len(cols))
-	for i, col := range cols {
-		ids[i] = fmt.Sprintf("%s: %d", quoteIdent(col.Name), col.UniqueID)
-	}
 	// The encodings of version 2 make smaller files, which are read faster.
-	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS {%s})",
-		query, quoteString(tmp), strings.Join(ids, ", "))
+	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS %s)",
+		query, quoteString(tmp), fieldIDs(cols))
 	if err := c.exec(ctx, sql); err != nil {
 		return 0, err
 	}
@@ -125,6 +121,15 @@ func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, que
 		return 0, err
 	}
 	return size, nil
+}
+
+// fieldIDs is the argument of COPY that stores the columns' unique ids in a file.
+func fieldIDs(cols []value.Column) string {
+	ids := make([]string, len(cols))
+	for i, col := range cols {
+		ids[i] = fmt.Sprintf("%s: %d", quoteIdent(col.Name), col.UniqueID)
+	}
+	return "{" + strings.Join(ids, ", ") + "}"
 }
 
 // bigint runs a query that returns one BIGINT.

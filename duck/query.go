@@ -50,7 +50,7 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 
 func (r *Rows) start(q *Query) error {
 	for i := range q.Tables {
-		if err := r.conn.create(r.ctx, &q.Tables[i]); err != nil {
+		if err := r.conn.create(r.ctx, q.Tables[i], !q.mayBeLookup()); err != nil {
 			return err
 		}
 	}

@@ -41,10 +41,11 @@ type TableInput struct {
 	Files []File
 }
 
-// create makes the relation on the query's connection.
-func (c *conn) create(ctx context.Context, in *TableInput) error {
+// create makes the relation on the query's connection. With hotFile, its hot rows may go
+// to a file.
+func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 	if len(in.Columns) == 0 && in.Rows != nil {
-		return c.createFrom(ctx, in)
+		return c.createFrom(ctx, &in)
 	}
 	if len(in.Columns) == 0 {
 		return fmt.Errorf("duck: relation %q has no columns", in.Name)
@@ -58,15 +59,22 @@ func (c *conn) create(ctx context.Context, in *TableInput) error {
 		if err := c.createTable(ctx, hot, in.Columns); err != nil {
 			return err
 		}
-		if _, err := c.fillTable(ctx, hot, in.Columns, in.hotRows()); err != nil {
+		rows, err := c.fillTable(ctx, hot, in.Columns, in.hotRows())
+		if err != nil {
 			return err
 		}
 		parts = append(parts, "SELECT * FROM "+quoteIdent(hot))
+		if hotFile && c.in.tempDir != "" && in.worthHotFile() {
+			// If this fails, as on a full disk, the query reads the table.
+			if path, err := c.writeHotFile(ctx, hot, in.Columns); err == nil {
+				parts, in.Files = nil, append([]File{{Path: path, Rows: rows}}, in.Files...)
+			}
+		}
 	}
 	if len(in.Files) == 0 {
 		return nil
 	}
-	scans, err := c.scans(ctx, in)
+	scans, err := c.scans(ctx, &in)
 	if err != nil {
 		return err
 	}
@@ -136,7 +144,6 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 // for people: the schema map gives each id its present name and type.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 	var sel, schema strings.Builder
-	var rows int64
 	for i, col := range cols {
 		if i > 0 {
 			sel.WriteString(", ")
@@ -154,11 +161,8 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
 			col.UniqueID, quoteString(col.Name), quoteString(fileType(col.Type)), def)
 	}
-	for _, f := range list {
-		rows += f.Rows
-	}
 	extra := ""
-	if rows > 0 {
+	if rows := rowsIn(list); rows > 0 {
 		// With a schema the engine reads no footer to plan, and takes 1,000 rows a file.
 		extra = fmt.Sprintf(", explicit_cardinality = %d", rows)
 	}
@@ -166,6 +170,13 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 		extra += ", file_row_number = true"
 	}
 	return fmt.Sprintf("SELECT %s FROM read_parquet(%s, schema = MAP {%s}%s) AS f", sel.String(), pathList(list), schema.String(), extra)
+}
+
+func rowsIn(files []File) (n int64) {
+	for _, f := range files {
+		n += f.Rows
+	}
+	return n
 }
 
 // pathList is a SQL list of the files' paths.

@@ -1,0 +1,28 @@
+package duck
+
+// #include <unistd.h>
+import "C"
+
+import (
+	bindings "github.com/duckdb/duckdb-go-bindings"
+	"github.com/duckdb/duckdb-go/v2/mapping"
+)
+
+// runTasks works on a statement until its first rows are ready. When other threads have
+// all the tasks it sleeps, where DuckDB's own loop would spin.
+func runTasks(pending mapping.PendingResult) error {
+	const shortest, longest = 20, 1000 // microseconds; time.Sleep is too coarse
+	for pause := shortest; ; {
+		switch bindings.PendingExecuteTask(pending) {
+		case bindings.PendingStateResultReady:
+			return nil
+		case bindings.PendingStateError:
+			return &engineError{mapping.PendingError(pending)}
+		case bindings.PendingStateNoTasksAvailable:
+			C.usleep(C.useconds_t(pause))
+			pause = min(2*pause, longest)
+		default:
+			pause = shortest
+		}
+	}
+}
