@@ -56,6 +56,12 @@ bench: build
 	go test -run '^$$' -bench . -benchtime 1s ./value/... ./block/... ./sql/insert/... ./load/... ./groupcommit/... ./storage/... ./fe/mysql/... ./bench/
 	./bin/dorisgo bench ingest --standalone
 	./bench/compare_mariadb.sh
+	$(MAKE) bench-queries
+
+.PHONY: bench-queries
+## bench-queries: traffic and CPU time of queries. BENCH=TPCHBytes runs one benchmark, SCALE=0.1 on less data.
+bench-queries: compiler
+	go test ./internal/testcluster -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 0 -scale $(or $(SCALE),1)
 
 ## lint: golangci-lint at the version pinned in tools/lint.
 lint:
