@@ -215,7 +215,14 @@ func (g *generator) condition(s *scope, depth int) *node {
 				form(boolean, "($1 AND $2)", g.test(a), g.test(pick(g.dice, b, g.anyOperand(s)))))
 		case n < 33:
 			return form(boolean, g.word("(NOT $1)", "(NOT $1)", "($1 IS NOT TRUE)", "($1 IS NULL)"), g.condition(s, depth-1))
-		case n < 58 && g.nests(s):
+		case n < 35:
+			return form(boolean, g.word("(1 = 1)", "(1 = 0)", "(1 = NULL)"))
+		case n < 38:
+			a, b := g.anyOperand(s), g.anyOperand(s)
+			not := g.word("", "NOT ")
+			return forms(boolean, "(($1, $2) "+not+"IN (($3, $4), ($5, $6)))", "("+not+"($1 = $3 AND $2 = $4 OR $1 = $5 AND $2 = $6))",
+				a, b, g.literal(a.kind), g.literal(b.kind), g.comparand(a.kind), g.comparand(b.kind))
+		case n < 60 && g.nests(s):
 			return g.subcondition(s)
 		}
 	}
@@ -279,6 +286,15 @@ func call(k kind, my, duck string, args ...*node) *node {
 }
 
 func (g *generator) aggregate(s *scope, k kind) *node {
+	room := g.room
+	n := g.aggregateCall(s, k)
+	n.reads = s
+	// MariaDB miscomputes aggregates of subqueries and of constants.
+	n.doris = n.doris || g.room != room || k != inexact && len(ofKind(s.columns, k)) == 0
+	return n
+}
+
+func (g *generator) aggregateCall(s *scope, k kind) *node {
 	same := func(both string, args ...*node) *node { return call(k, both, both, args...) }
 	distinct := g.word("", "", "", "DISTINCT ")
 	switch n := g.IntN(100); {
@@ -329,12 +345,10 @@ func (g *generator) statistic(s *scope) *node {
 }
 
 func (g *generator) sortKey(n *node) *node {
-	switch g.IntN(30) {
-	case 0:
+	if g.chance(3) {
 		return form(clause, g.word("$1 NULLS LAST", "$1 DESC NULLS FIRST"), n).onlyDoris()
-	default:
-		return pick(g.dice, forms(clause, "$1", "$1 NULLS FIRST", n), forms(clause, "$1 DESC", "$1 DESC NULLS LAST", n))
 	}
+	return pick(g.dice, forms(clause, "$1", "$1 NULLS FIRST", n), forms(clause, "$1 DESC", "$1 DESC NULLS LAST", n))
 }
 
 // window is a window function whose result does not depend on the order of ties.
@@ -367,5 +381,7 @@ func (g *generator) window(s *scope) *node {
 		// Both are 1 without an order, where the stock dense_rank can crash.
 		duck = strings.TrimPrefix(f, "dense_")
 	}
-	return call(k, f, duck, a, partition, order)
+	n := call(k, f, duck, a, partition, order)
+	n.doris = s.input != nil // MariaDB miscomputes windows over groups
+	return n
 }

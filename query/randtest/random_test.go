@@ -77,14 +77,17 @@ func TestRandomQueries(t *testing.T) {
 	if all, compared := seen["statements"], seen["compared with DuckDB"]; compared < all*95/100 {
 		t.Errorf("DuckDB answered only %d of %d statements", compared, all)
 	}
+	if compared := seen["compared with MariaDB"]; seen[outvoted] > 3+compared/500 {
+		t.Errorf("%s in %d of %d statements", outvoted, seen[outvoted], compared)
+	}
 }
 
 // checker runs statements in one world after another.
 type checker struct {
-	t       *testing.T
-	cluster *cluster
-	// maria is nil if MariaDB is not asked.
+	t           *testing.T
+	cluster     *cluster
 	duck, maria *oracle
+	askMaria    bool
 	// running is a file with the statement that is being checked.
 	running string
 }
@@ -93,16 +96,21 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 	w := newWorld(seed)
 	c.t, c.cluster, c.duck = t, newCluster(t, w, newDice(seed, 1)), newDuckDB(t)
 	c.duck.load(t, w)
-	if c.maria != nil {
+	if c.askMaria = c.maria != nil && !w.nan; c.askMaria {
 		c.maria.load(t, w)
 	}
 	for i := range uint64(statementsPerWorld) {
-		st := newStatement(w, newDice(seed, 2+i))
+		st := c.draw(w, newDice(seed, 2+i))
 		seen.add("statements", true)
 		if f := c.check(st, seen); f != nil {
 			f = c.shrink(st, f)
 			p, _ := c.cluster.plan(st)
-			t.Errorf("RANDTEST_SEED=%d, statement %d: %s: %s\nMySQL:  %s\nDuckDB: %s\n%s%v",
+			report := t.Errorf
+			if f.check == outvoted {
+				seen.add(outvoted, true)
+				report = t.Logf
+			}
+			report("RANDTEST_SEED=%d, statement %d: %s: %s\nMySQL:  %s\nDuckDB: %s\n%s%v",
 				seed, i, f.check, f.detail, st.print(mySQL), st.print(duckDB), w.describe(st.print(duckDB)), p)
 			continue
 		}
@@ -114,6 +122,24 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 	}
 }
 
+// draw makes a statement, and another one if it returns no rows, which shows few faults.
+func (c *checker) draw(w *world, d dice) *statement {
+	st := newStatement(w, d)
+	if rows, err := c.expected(st); err == nil && len(rows) == 0 {
+		return newStatement(w, d)
+	}
+	return st
+}
+
+func (c *checker) expected(st *statement) ([]row, error) {
+	must(c.t, os.WriteFile(c.running, fmt.Appendf(nil, "-- %s\n%s;\n%s;\n", c.t.Name(), st.print(mySQL), st.print(duckDB)), 0o600))
+	return c.duck.query(c.t.Context(), st)
+}
+
+// outvoted is a statement on which MariaDB stands alone. It has wrong answers of its own,
+// so each case is logged for a person to judge, and only many of them fail the run.
+const outvoted = "MariaDB differs from both"
+
 // failure is a check that a statement did not pass.
 type failure struct{ check, detail string }
 
@@ -124,8 +150,7 @@ func gist(err error) string {
 }
 
 func (c *checker) check(st *statement, seen tally) *failure {
-	must(c.t, os.WriteFile(c.running, fmt.Appendf(nil, "-- %s\n%s;\n%s;\n", c.t.Name(), st.print(mySQL), st.print(duckDB)), 0o600))
-	want, err := c.duck.query(c.t.Context(), st)
+	want, err := c.expected(st)
 	if err != nil {
 		seen.add("refused by DuckDB: "+gist(err), true)
 		return nil
@@ -139,12 +164,12 @@ func (c *checker) check(st *statement, seen tally) *failure {
 	if d := difference(got, want, st.ordered()); d != "" {
 		return &failure{"against DuckDB", d}
 	}
-	if c.maria != nil && st.portable() {
+	if c.askMaria && st.portable() {
 		want, err := c.maria.query(c.t.Context(), st)
 		if seen.add("compared with MariaDB", err == nil); err != nil {
 			seen.add("refused by MariaDB: "+gist(err), true)
 		} else if d := difference(got, want, st.ordered()); d != "" {
-			return &failure{"against MariaDB", d}
+			return &failure{outvoted, d}
 		}
 	}
 	if seen.add("split by a condition", st.split != nil); st.split != nil {

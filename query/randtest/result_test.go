@@ -25,7 +25,7 @@ func exactCell(s string) cell {
 	return cell{text: strings.TrimSuffix(s, " 00:00:00")}
 }
 
-func floatCell(s string) cell { return cell{s, true} }
+func floatCell(s string) cell { return cell{strings.ToLower(s), true} }
 
 func (c cell) String() string { return c.text }
 

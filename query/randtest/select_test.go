@@ -14,6 +14,8 @@ type generator struct {
 	room  int
 	names int
 	ctes  []*relation
+	// aligned keeps to the co-located tables and mostly joins them by their distribution columns.
+	aligned bool
 }
 
 // relation is a query or a part of FROM.
@@ -54,7 +56,7 @@ type request struct {
 }
 
 func newStatement(w *world, d dice) *statement {
-	g := &generator{dice: d, world: w, room: pick(d, 1, 2, 2, 2, 3, 3, 4, 5)}
+	g := &generator{dice: d, world: w, room: pick(d, 1, 2, 2, 2, 3, 3, 4, 5), aligned: d.chance(25)}
 	st := &statement{seed: d.Uint64()}
 	with := list("WITH $* ", ", ")
 	for g.room > 1 && g.chance(15) {
@@ -92,7 +94,13 @@ func (g *generator) part() *relation {
 	kept := g.room / 2
 	g.room -= kept
 	defer func() { g.room += kept }()
-	return g.query(request{})
+	if !g.chance(20) {
+		return g.query(request{})
+	}
+	g.room--
+	of := g.source()
+	where := list(" WHERE $*", "", optional(pick(g.dice, nothing(), g.condition(&scope{columns: of.columns}, 1))))
+	return &relation{node: form(clause, "SELECT * FROM $1$2", of.node, where), columns: of.columns, rows: of.rows}
 }
 
 func (g *generator) query(r request) *relation {
@@ -141,7 +149,11 @@ func (g *generator) block(r request) *relation {
 		}
 		if g.chance(25) {
 			having = optional(form(clause, " HAVING $1", g.condition(s, 1)))
+			having.doris = len(s.columns) == 0 && !r.outermost
 		}
+	}
+	if !r.single && g.chance(3) {
+		having = form(clause, "$1$2", having, optional(form(clause, " QUALIFY $1", g.test(g.window(s))).onlyDoris()))
 	}
 	distinct := !r.single && g.chance(12)
 	items, order := list("$*", ", "), list(" ORDER BY $*", ", ")
@@ -149,6 +161,10 @@ func (g *generator) block(r request) *relation {
 		order.args = append(order.args, optional(g.sortKey(g.anyOperand(s))))
 	}
 	values := g.items(s, r)
+	if s.input != nil && len(s.columns) == 0 && !values[0].contains(func(n *node) bool { return n.reads == s.input }) {
+		// Nothing else makes one group of the rows.
+		values[0] = column{node: g.aggregate(s.input, values[0].kind)}
+	}
 	if grouping != nil && r.kinds == nil {
 		values = append(values, column{node: grouping})
 	}
@@ -302,6 +318,9 @@ func (g *generator) source() *relation {
 		of.node = form(clause, "($1)", of.node)
 	default:
 		t := pick(g.dice, g.world.tables[:pick(g.dice, 3, len(g.world.tables))]...)
+		if g.aligned {
+			t = g.world.tables[g.IntN(2)]
+		}
 		of = &relation{node: form(clause, t.name), rows: len(t.rows), unique: []*node{form(integer, alias+".id")}}
 		for i, f := range fields {
 			of.columns = append(of.columns, column{node: form(f.kind, f.name), name: f.name, hash: slices.Contains(t.hash, i)})
@@ -329,7 +348,7 @@ func (g *generator) partner(c column, of []column) (column, bool) {
 func (g *generator) pairs(left, right []column) (out [][2]column) {
 	key := g.hashKey(left)
 	for range 4 {
-		if key == nil || g.chance(35) {
+		if key == nil || g.chance(35) && (!g.aligned || g.chance(30)) {
 			key = []column{g.column(left)}
 		}
 		for _, l := range key {

@@ -38,8 +38,10 @@ type node struct {
 	forms     [2]string
 	args      []*node
 	separator string
-	// doris says that MySQL lacks it or means something else by it.
+	// doris says that MariaDB lacks it, means something else by it, or often gets it wrong.
 	doris bool
+	// reads is the input of an aggregate function.
+	reads *scope
 	// simpler are nodes that can take its place, besides the arguments of its kind.
 	simpler []*node
 	// follows is a node without which this one is left out too.
@@ -74,10 +76,12 @@ func (n *node) onlyDoris() *node {
 	return n
 }
 
-// portable reports whether MySQL means the same by the tree as Doris.
-func (n *node) portable() bool {
-	return !n.doris && !slices.ContainsFunc(n.args, func(a *node) bool { return !a.portable() })
+func (n *node) contains(is func(*node) bool) bool {
+	return is(n) || slices.ContainsFunc(n.args, func(a *node) bool { return a.contains(is) })
 }
+
+// portable reports whether MariaDB can judge the tree.
+func (n *node) portable() bool { return !n.contains(func(n *node) bool { return n.doris }) }
 
 func (n *node) print(d dialect) string {
 	if n.follows != nil && n.follows.forms[d] == "" {

@@ -99,12 +99,14 @@ type table struct {
 
 type world struct {
 	backends int
-	tables   []*table
+	// nan says that doubles may be NaN, which MariaDB cannot store.
+	nan    bool
+	tables []*table
 }
 
 func newWorld(seed uint64) *world {
 	d := newDice(seed, 0)
-	w := &world{backends: []int{3, 3, 7, 1, 3, 3, 7, 3, 3, 3}[seed%10]}
+	w := &world{backends: []int{3, 3, 7, 1, 3, 3, 7, 3, 3, 3}[seed%10], nan: seed%7 == 2}
 	group := layout{hashColumns(d), w.place(d)}
 	for i, rows := range []int{30, 20, 12, 16, pick(d, 0, 1, 4, 8)} {
 		t := &table{name: fmt.Sprint("t", i), layout: group}
@@ -116,7 +118,7 @@ func newWorld(seed uint64) *world {
 		for _, f := range fields {
 			t.types = append(t.types, pick(d, f.types[0], pick(d, f.types...)))
 		}
-		t.fill(d, rows)
+		t.fill(d, rows, w.nan)
 		w.tables = append(w.tables, t)
 	}
 	return w
@@ -138,7 +140,7 @@ func (w *world) place(d dice) [][]int {
 	return buckets
 }
 
-func (t *table) fill(d dice, rows int) {
+func (t *table) fill(d dice, rows int, nan bool) {
 	for id := range rows {
 		t.rows = append(t.rows, []string{fmt.Sprint(id)})
 	}
@@ -150,6 +152,8 @@ func (t *table) fill(d dice, rows int) {
 				v = null
 			} else if d.chance(10) {
 				v = pick(d, t.types[c].limits...)
+			} else if nan && fields[c].kind == double && d.chance(10) {
+				v = "NaN"
 			}
 			t.rows[i] = append(t.rows[i], v)
 		}
