@@ -11,6 +11,7 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
@@ -50,11 +51,29 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 		}
 		b := r.read(chunk)
 		mapping.DestroyDataChunk(&chunk)
+		if overflows(b) {
+			return nil, doriserr.New(doriserr.Analysis, "Arithmetic overflow: a DECIMAL has more than %d digits", value.MaxDecimalPrecision)
+		}
 		if b.Rows() > 0 {
 			return b, nil
 		}
 	}
 	return nil, io.EOF
+}
+
+// overflows finds the 39 digits that DuckDB lets a sum of decimals reach.
+func overflows(b *block.Block) bool {
+	for n, t := range b.Types() {
+		if t.Kind != value.Decimal || t.Precision < value.MaxDecimalPrecision {
+			continue
+		}
+		for i := range b.Rows() {
+			if !b.Col(n).Int128(i).FitsDecimal(t.Precision) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {

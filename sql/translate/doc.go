@@ -17,6 +17,10 @@
 // fraction and takes a number for a condition; DuckDB does none of it. An
 // expression whose type is not known (Invalid) is left alone.
 //
+// The result is a tree of queries (tree.go) whose expressions are text with marks
+// (text.go). Rules find what the statement needs of each table (prune.go, push.go,
+// match.go), and Translated.Cut takes it apart for several backends (cut.go, leaf.go).
+//
 // Statements that touch no table are evaluated here (constant.go), so that
 // clients can ask SELECT 1 or SELECT @@version with no backend alive.
 //
