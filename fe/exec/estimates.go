@@ -30,7 +30,7 @@ type estimate struct {
 
 // reportedRows gives the rows of a statement's tables as backends last reported them, 0
 // where that is not known: the statement then only ships more.
-func (s *Server) reportedRows(ctx context.Context, tr *translate.Translated) func(table int64) int64 {
+func (s *Server) reportedRows(ctx context.Context, tr *translate.Translated) map[int64]int64 {
 	rows := map[int64]int64{}
 	for _, ref := range tr.Tables {
 		if _, done := rows[ref.Table.ID]; done || len(ref.Table.Partitions) == 0 {
@@ -44,7 +44,7 @@ func (s *Server) reportedRows(ctx context.Context, tr *translate.Translated) fun
 		}
 		rows[ref.Table.ID], _ = strconv.ParseInt(count, 10, 64)
 	}
-	return func(table int64) int64 { return rows[table] }
+	return rows
 }
 
 func (s *Server) estimate(ctx context.Context, db string) estimate {

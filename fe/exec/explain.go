@@ -79,7 +79,7 @@ func (s *Session) explainQuery(ctx context.Context, id [16]byte, sql []byte, ana
 		return []string{"PLAN FRAGMENT 0, on the frontend", "  " + tr.SQL}, nil
 	}
 	err = s.withReading(ctx, id, tr, func(r *reading) (err error) {
-		if r.Rows, r.Profile = r.counts(), analyze; analyze {
+		if r.Profile = analyze; analyze {
 			err = s.srv.read(ctx, r, discard{})
 		} else {
 			r.GatherLimit = 0 // the plan shows why a query is refused

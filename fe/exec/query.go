@@ -53,10 +53,11 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 
 // withReading prepares a query for backends; it is valid until use returns.
 func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*reading) error) (err error) {
-	r := &reading{
-		Query:  plan.Query{ID: queryID(id), Statement: tr, User: s.vars.User, GatherLimit: s.vars.Int("query_gather_limit_bytes")},
-		counts: func() func(int64) int64 { return s.srv.reportedRows(ctx, tr) },
-	}
+	counts := sync.OnceValue(func() map[int64]int64 { return s.srv.reportedRows(ctx, tr) })
+	r := &reading{Query: plan.Query{
+		ID: queryID(id), Statement: tr, User: s.vars.User, GatherLimit: s.vars.Int("query_gather_limit_bytes"),
+		Rows: func(table int64) int64 { return counts()[table] },
+	}}
 	size := 0
 	defer func() { s.info.Budget.Give(size) }()
 	if r.Blocks, err = s.schemaBlocks(ctx, tr, &size); err != nil {
@@ -198,8 +199,6 @@ func (s *sender) end() error { return s.w.End(0) }
 // reading is a query that backends run.
 type reading struct {
 	plan.Query
-	// counts, if it is set, makes Query.Rows. It is called only if the plan depends on them.
-	counts func() func(table int64) int64
 	// ran is the latest plan, profiles what its fragments reported.
 	ran      *plan.Plan
 	profiles []*bepb.FragmentProfile
@@ -337,13 +336,7 @@ func resultColumns(tr *translate.Translated, head *bepb.QueryChunk) ([]value.Typ
 }
 
 // planQuery takes the visible versions and the BEs at one moment.
-func (s *Server) planQuery(r *reading) (p *plan.Plan, err error) {
+func (s *Server) planQuery(r *reading) (*plan.Plan, error) {
 	r.Seed, r.Suspects = s.queries.Add(1), slices.Concat(s.suspects.list(time.Now()), s.Router.Silent())
-	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, &r.Query) })
-	if err != nil || !p.WantsRows || r.counts == nil {
-		return p, err
-	}
-	r.Rows = r.counts()
-	s.Node.View(func(st *meta.State) { p, err = plan.Make(st, &r.Query) })
-	return p, err
+	return plan.Make(s.Node.View, &r.Query)
 }

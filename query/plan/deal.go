@@ -27,9 +27,9 @@ func (r *reader) deal(b *translate.Block) (best []int) {
 		if sent := r.sent(b, dealt); sent < least {
 			best, least = dealt, sent
 		}
-	}
-	if least == 0 {
-		return best
+		if least == 0 {
+			return best
+		}
 	}
 	gathered := 0.0
 	for _, i := range b.Tables {
@@ -44,9 +44,11 @@ func (r *reader) deal(b *translate.Block) (best []int) {
 // colocated is a table and those whose buckets lie beside its own.
 func (r *reader) colocated(b *translate.Block, first int) []int {
 	dealt := []int{first}
+	on := r.common(dealt)
 	for n := 0; n < len(dealt); n++ {
 		for _, i := range b.Beside(dealt[n]) {
-			if r.stored(i) && !slices.Contains(dealt, i) && r.together(append(slices.Clone(dealt), i)) {
+			if r.stored(i) && !slices.Contains(dealt, i) && on.has(r.tables[i]) {
+				on.narrow(r.tables[i])
 				dealt = append(dealt, i)
 			}
 		}
@@ -76,29 +78,31 @@ func (r *reader) sent(b *translate.Block, dealt []int) (total float64) {
 // slot is what tablets of several tables have in common that hold rows with equal keys.
 type slot struct{ partition, bucket int }
 
-// common are the backends that can read the tablets in each slot of some tables.
-func (r *reader) common(tables []int) map[slot][]int64 {
-	out := map[slot][]int64{}
+// sites are the backends that can read all tablets in a slot.
+type sites map[slot][]int64
+
+// common are the sites of some tables.
+func (r *reader) common(tables []int) sites {
+	on := sites{}
 	for _, i := range tables {
-		for _, tb := range r.tables[i] {
-			on, seen := out[tb.slot]
-			if !seen {
-				on = tb.holders
-			}
-			out[tb.slot] = slices.DeleteFunc(slices.Clone(on), func(id int64) bool { return !slices.Contains(tb.holders, id) })
-		}
+		on.narrow(r.tables[i])
 	}
-	return out
+	return on
 }
 
-// together reports whether each slot has a backend that can read all of its tablets.
-func (r *reader) together(tables []int) bool {
-	for _, on := range r.common(tables) {
-		if len(on) == 0 {
-			return false
+// has reports whether narrow would leave each slot a backend.
+func (s sites) has(tablets []*tablet) bool {
+	return !slices.ContainsFunc(tablets, func(tb *tablet) bool { return s[tb.slot] != nil && !slices.ContainsFunc(s[tb.slot], tb.heldBy) })
+}
+
+// narrow keeps the backends that can read these tablets too.
+func (s sites) narrow(tablets []*tablet) {
+	for _, tb := range tablets {
+		if s[tb.slot] == nil {
+			s[tb.slot] = slices.Clone(tb.holders)
 		}
+		s[tb.slot] = slices.DeleteFunc(s[tb.slot], func(id int64) bool { return !tb.heldBy(id) })
 	}
-	return true
 }
 
 // places spreads the slots of some tables over backends. If pruning left none, the

@@ -50,7 +50,7 @@ func TestGolden(t *testing.T) {
 			if !d.HasArg("unsized") {
 				q.Rows = func(id int64) int64 { return cmp.Or(rows[r.st.Table(id).Name], 1e9) }
 			}
-			p, err := Make(r.st, q)
+			p, err := Make(r.view, q)
 			if err != nil {
 				return err.Error()
 			}

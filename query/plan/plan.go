@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
@@ -23,7 +22,8 @@ type Query struct {
 	Blocks map[int][][]byte
 	// Outfile, if it is set, takes the rows on the coordinator.
 	Outfile *bepb.Outfile
-	// Rows is how many rows a table has, 0 if that is not known.
+	// Rows is how many rows a table has, 0 if that is not known. It is called only if the
+	// plan depends on it, and outside of the view.
 	Rows func(table int64) int64
 	// GatherLimit bounds the bytes that the coordinator is expected to gather; 0 is none.
 	GatherLimit int64
@@ -43,8 +43,6 @@ type Query struct {
 type Plan struct {
 	Coordinator *meta.Backend
 	Request     *bepb.QueryRequest
-	// WantsRows says that the plan may be better with Query.Rows.
-	WantsRows bool
 
 	r *reader
 }
@@ -62,20 +60,15 @@ func (p *Plan) TabletOn(backend int64) (table int64, t *bepb.ScanTablet) {
 	return table, t
 }
 
-// Make plans a statement in the state as it is: call it within one View, so that
-// all versions are of one moment. Each tablet is read on a living backend that
-// has all of its versions. A tablet that no backend can read fails the query
-// with NoBackend and is named.
-func Make(st *meta.State, q *Query) (*Plan, error) {
-	r := &reader{st: st, Query: q, gathers: map[string]float64{}}
-	for i := range q.Statement.Tables {
-		if err := r.table(i); err != nil {
-			return nil, err
-		}
-	}
-	at := r.coordinator()
-	if at == nil {
-		return nil, doriserr.New(doriserr.NoBackend, "No alive backend")
+// Make plans a statement. It calls view once, so that all versions are of one moment, and
+// does the work that may take long afterwards: a view holds up all commits. Each tablet is
+// read on a living backend that has all of its versions. A tablet that no backend can read
+// fails the query with NoBackend and is named.
+func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
+	r := &reader{Query: q, gathers: map[string]float64{}}
+	var at *meta.Backend
+	if view(func(st *meta.State) { at, err = r.read(st) }); err != nil {
+		return nil, err
 	}
 	r.at = at.ID
 	root := q.Statement.Whole()
@@ -88,7 +81,6 @@ func Make(st *meta.State, q *Query) (*Plan, error) {
 		return nil, err
 	}
 	p.Request.Part, p.Request.Shared, p.Request.User, p.Request.Heavy = false, r.shared, q.User, heavy
-	p.WantsRows = r.wantsRows
 	p.number()
 	hints := make([]value.Column, len(q.Statement.Columns))
 	for i, c := range q.Statement.Columns {
@@ -163,7 +155,7 @@ func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
 	var here []*tablet
 	away := map[int64]share{}
 	for _, tb := range r.tables[i] {
-		if slices.Contains(tb.holders, at) {
+		if tb.heldBy(at) {
 			here = append(here, tb)
 			continue
 		}

@@ -32,6 +32,8 @@ func newRoom(t *testing.T, backends int) *room {
 	return r
 }
 
+func (r *room) view(f func(*meta.State)) { f(r.st) }
+
 func (r *room) do(c meta.Command) meta.Result {
 	r.Helper()
 	r.index++
@@ -103,7 +105,7 @@ func (r *room) statement(sql string) *translate.Translated {
 
 // plan makes a plan of a statement that reads tables as they are.
 func (r *room) plan(tables ...string) (*Plan, error) {
-	return Make(r.st, &Query{ID: "q", Statement: r.statement(reads(tables...))})
+	return Make(r.view, &Query{ID: "q", Statement: r.statement(reads(tables...))})
 }
 
 func reads(tables ...string) string {
@@ -154,7 +156,7 @@ func TestPlanTakesVisibleVersions(t *testing.T) {
 	r.do(&meta.CommitTxn{TxnID: tx, Partitions: []txn.PartitionCommit{{PartitionID: b.Partitions[0].ID, Tablets: []txn.TabletCommit{
 		{TabletID: b.Partitions[0].Tablets[0].ID, RowsetID: [16]byte{9}, Rows: 1, Backends: r.bes},
 	}}}})
-	p, err := Make(r.st, &Query{ID: "q", Statement: r.statement("SELECT x.k, y.* FROM a x, b y, a z")})
+	p, err := Make(r.view, &Query{ID: "q", Statement: r.statement("SELECT x.k, y.* FROM a x, b y, a z")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +232,7 @@ func TestSpread(t *testing.T) {
 	tb := r.create("t", []int{0, 1, 2}, []int{1, 2, 3}, []int{1, 2, 3}, []int{0, 2, 3}, []int{0, 1, 3})
 	seen := map[string]int{}
 	for seed := range uint64(12) {
-		p, err := Make(r.st, &Query{Statement: r.statement("SELECT count(*) FROM t"), Seed: seed})
+		p, err := Make(r.view, &Query{Statement: r.statement("SELECT count(*) FROM t"), Seed: seed})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -269,7 +271,7 @@ func TestAvoid(t *testing.T) {
 	tb := r.create("t", []int{0, 1, 2}, []int{0, 1, 2})
 	var avoid Avoid
 	plan := func() string {
-		p, err := Make(r.st, &Query{Statement: r.statement(reads("t")), Avoid: &avoid})
+		p, err := Make(r.view, &Query{Statement: r.statement(reads("t")), Avoid: &avoid})
 		if err != nil {
 			return err.Error()
 		}
@@ -297,11 +299,11 @@ func TestAvoid(t *testing.T) {
 			t.Errorf("%s, want %s", got, step.want)
 		}
 	}
-	if _, err := Make(r.st, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); err != nil {
+	if _, err := Make(r.view, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); err != nil {
 		t.Errorf("a statement without tables: %v", err)
 	}
 	avoid.Backend(r.bes[1])
-	if _, err := Make(r.st, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); !doriserr.Is(err, doriserr.NoBackend) {
+	if _, err := Make(r.view, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); !doriserr.Is(err, doriserr.NoBackend) {
 		t.Errorf("all backends are avoided: %v", err)
 	}
 }
@@ -322,7 +324,7 @@ func TestSuspects(t *testing.T) {
 		{"t", r.bes, "0 [0 0 0]"},
 		{"only", []int64{r.bes[0]}, "1 [0]"},
 	} {
-		p, err := Make(r.st, &Query{Statement: r.statement(reads(tc.table)), Suspects: tc.suspects})
+		p, err := Make(r.view, &Query{Statement: r.statement(reads(tc.table)), Suspects: tc.suspects})
 		if err != nil {
 			t.Error(err)
 			continue
@@ -365,7 +367,7 @@ func TestPlanOfADroppedTable(t *testing.T) {
 	r.create("t", []int{0})
 	before := r.statement("SELECT k FROM t")
 	r.do(&meta.DropTable{DB: "d", Name: "t"})
-	if _, err := Make(r.st, &Query{Statement: before}); !doriserr.Is(err, doriserr.UnknownTable) {
+	if _, err := Make(r.view, &Query{Statement: before}); !doriserr.Is(err, doriserr.UnknownTable) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -374,7 +376,7 @@ func TestResultTypes(t *testing.T) {
 	r := newRoom(t, 2)
 	r.create("t", []int{0}, []int{1})
 	for _, sql := range []string{"SELECT cast(k as decimal(20,3)) FROM t", "SELECT cast(1 as decimal(20,3))"} {
-		p, err := Make(r.st, &Query{Statement: r.statement(sql)})
+		p, err := Make(r.view, &Query{Statement: r.statement(sql)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,16 +15,16 @@ import (
 // reader chooses who reads each tablet.
 type reader struct {
 	*Query
+	// st is set only during read.
 	st *meta.State
 	// tables are the tablets that are read, for each table of the statement.
 	tables [][]*tablet
 	// load counts the tablets that each backend reads so far.
 	load map[int64]int
 	// at is the coordinator, gathers the bytes that it fetches of each table.
-	at        int64
-	gathers   map[string]float64
-	shared    []*bepb.SharedQuery
-	wantsRows bool
+	at      int64
+	gathers map[string]float64
+	shared  []*bepb.SharedQuery
 }
 
 // stored reports whether the rows of table i are in tablets.
@@ -44,11 +44,28 @@ type tablet struct {
 	holders []int64
 }
 
+func (t *tablet) heldBy(id int64) bool { return slices.Contains(t.holders, id) }
+
 // on is the tablet read on one of the backends.
 func (t *tablet) on(id int64) *bepb.ScanTablet {
 	return &bepb.ScanTablet{
 		PartitionId: t.scan.PartitionId, TabletId: t.scan.TabletId, Version: t.scan.Version, BackendId: id, Alternatives: len(t.holders) > 1,
 	}
+}
+
+// read takes all that the plan needs from the state, and returns the coordinator.
+func (r *reader) read(st *meta.State) (*meta.Backend, error) {
+	r.st = st
+	defer func() { r.st = nil }()
+	for i := range r.Statement.Tables {
+		if err := r.table(i); err != nil {
+			return nil, err
+		}
+	}
+	if at := r.coordinator(); at != nil {
+		return at, nil
+	}
+	return nil, doriserr.New(doriserr.NoBackend, "No alive backend")
 }
 
 // table finds the tablets of the statement's table i.
@@ -194,7 +211,7 @@ func (r *reader) coordinator() *meta.Backend {
 
 // readsAll reports whether a backend can read all tablets.
 func (r *reader) readsAll(id int64) bool {
-	return !slices.ContainsFunc(slices.Concat(r.tables...), func(tb *tablet) bool { return !slices.Contains(tb.holders, id) })
+	return !slices.ContainsFunc(slices.Concat(r.tables...), func(tb *tablet) bool { return !tb.heldBy(id) })
 }
 
 // choose takes the one of some backends that reads fewest tablets so far.

@@ -25,11 +25,7 @@ func width(t value.Type) float64 {
 
 // rows is about how many rows of table i pass its filters, 0 if that is not known.
 func (r *reader) rows(i int) float64 {
-	if len(r.tables[i]) == 0 {
-		return 0
-	}
-	if r.Rows == nil {
-		r.wantsRows = true
+	if len(r.tables[i]) == 0 || r.Rows == nil {
 		return 0
 	}
 	ref := &r.Statement.Tables[i]
@@ -50,7 +46,7 @@ func (r *reader) size(i int) float64 {
 func (r *reader) away(i int, at int64) float64 {
 	n := 0
 	for _, tb := range r.tables[i] {
-		if !slices.Contains(tb.holders, at) {
+		if !tb.heldBy(at) {
 			n++
 		}
 	}
@@ -74,7 +70,7 @@ func (r *reader) admit() (heavy bool, err error) {
 		total += r.gathers[name]
 		each = append(each, name+" "+bytesText(r.gathers[name]))
 	}
-	if r.Rows != nil && r.GatherLimit > 0 && total > float64(r.GatherLimit) {
+	if r.GatherLimit > 0 && total > float64(r.GatherLimit) {
 		return false, doriserr.New(doriserr.ExceededLimit,
 			"this query would gather about %s (%s) on one backend, and query_gather_limit_bytes is %s: filter more, raise the limit, or read the tables from Trino or Spark (docs/queries.md)",
 			bytesText(total), strings.Join(each, ", "), bytesText(float64(r.GatherLimit)))

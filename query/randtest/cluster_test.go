@@ -17,6 +17,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/duck"
+	"dorisgo/meta"
 	"dorisgo/query/exec"
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
@@ -50,7 +51,7 @@ func (c *cluster) plan(st *statement) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return plan.Make(c.state, &plan.Query{ID: "q", Statement: tr, Seed: st.seed >> 1, Rows: func(table int64) int64 {
+	return plan.Make(func(f func(*meta.State)) { f(c.state) }, &plan.Query{ID: "q", Statement: tr, Seed: st.seed >> 1, Rows: func(table int64) int64 {
 		return pick[int64](newDice(st.seed, uint64(table)), 0, 1e2, 1e2, 1e2, 1e4, 1e4, 1e6, 1e6, 1e8, 1e9)
 	}})
 }
