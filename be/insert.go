@@ -72,6 +72,9 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 		return err
 	}
 	out, err := in.commit(ctx, tx, written, int64(conv.Result().Filtered), cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, in.sink.VisibleWait))
+	if doriserr.Decided(err) {
+		in.abort(ctx, tx, err) // before the answer, since the FE may try again under this label
+	}
 	if err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ func sendFile(stream bepb.Backend_LoadDataClient, file io.Reader) error {
 			}
 			return incompleteLoad(failed)
 		}
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
 	}
