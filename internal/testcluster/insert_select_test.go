@@ -73,6 +73,14 @@ var writeScripts = map[string]string{
 		SELECT count(*) FROM t => 0
 		COMMIT
 		SELECT id FROM t ORDER BY id => 1 2 3 4`,
+	"views": `
+		CREATE VIEW v AS SELECT id FROM src.t WHERE id > 1
+		CREATE TABLE j AS SELECT x.id, x.s FROM v JOIN src.t x ON v.id = x.id
+		INSERT INTO j (id) SELECT * FROM v
+		EXPLAIN INSERT INTO j (id) SELECT * FROM v
+		SELECT count(*), sum(id) FROM j => 4,10
+		INSERT INTO v SELECT id FROM j !! Error 1347
+		CREATE TABLE c LIKE v !! Error 1347`,
 	"ctas": `
 		SET autocommit = 0
 		CREATE TABLE a AS SELECT *, id / 2 AS half, NULL AS nothing FROM src.t;
