@@ -57,13 +57,12 @@ func TestFiles(t *testing.T) {
 		}
 		local := fmt.Sprintf(`local("file_path" = "%s_*", "backend_id" = "%s", %s)`, format, backends[i], read)
 		want("SELECT count(*) FROM t JOIN "+local+" f ON f.id = t.id", fmt.Sprintf("[[%d]]", n))
-		s.run("CREATE TABLE copy LIKE t")
-		s.run("INSERT INTO copy SELECT * FROM " + local)
-		want("SELECT * FROM copy ORDER BY id", all)
-		s.run("TRUNCATE TABLE copy")
-		mustLoad(t, c.be[0].http, "db", "copy", bytes.NewReader(body), headers...)
-		want("SELECT * FROM copy ORDER BY id", all)
-		s.run("DROP TABLE copy")
+		s.run("CREATE TABLE loaded_" + name + " LIKE t")
+		s.run("CREATE TABLE inserted_" + name + " LIKE t")
+		s.run("INSERT INTO inserted_" + name + " SELECT * FROM " + local)
+		want("SELECT * FROM inserted_"+name+" ORDER BY id", all)
+		mustLoad(t, c.be[0].http, "db", "loaded_"+name, bytes.NewReader(body), headers...)
+		want("SELECT * FROM loaded_"+name+" ORDER BY id", all)
 	}
 
 	s.run(`SELECT 1.5 AS d, 'x' INTO OUTFILE "s3://lake/constant_" FORMAT AS parquet PROPERTIES (` + keys + `)`)
