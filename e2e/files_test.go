@@ -70,6 +70,9 @@ func TestFiles(t *testing.T) {
 	if got := fmt.Sprint(s.columnOf("DESC FUNCTION "+constant, "Type")); got != "[decimal(2,1) text]" {
 		t.Errorf("types %s", got)
 	}
+	if plan := fmt.Sprint(s.run("EXPLAIN ANALYZE SELECT count(*) FROM t, " + constant)); strings.Contains(plan, secret) || strings.Count(plan, "s3()") != 1 {
+		t.Errorf("the plan should read the files once and show no key: %s", plan)
+	}
 	s.run(`SELECT 'not Parquet' INTO OUTFILE "s3://lake/constant_z" PROPERTIES (` + keys + `)`)
 	want("SELECT * FROM "+constant+" LIMIT 1", "[[1.5 x]]")
 	s.refused("SELECT * FROM "+constant, 1105, "constant_z", "not a Parquet file")
