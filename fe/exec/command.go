@@ -114,6 +114,8 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
 	case *ddl.AlterTableSet:
 		return s.alterTable(st)
+	case *ddl.CreateIndex:
+		return nil, s.createIndex(st)
 	case *ddl.AlterTableKeys:
 		_, _, err := s.tableOf(st.Name)
 		return nil, err
@@ -144,7 +146,7 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 // change has a command decided and answers when this FE shows it.
 func (s *Session) change(ctx context.Context, w *mysql.ResultWriter, c meta.Command) error {
 	if c == nil {
-		return w.OK(0, 0, "")
+		return w.OK(0, uint64(len(s.warnings)), "")
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()

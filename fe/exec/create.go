@@ -41,9 +41,25 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	}
 	t.Partitions = []*meta.Partition{part}
 	for _, index := range st.Indexes {
-		s.warn("index '" + index.Name + "' is not built: dorisgo has no secondary indexes, and queries scan the column")
+		s.warnUnbuilt(index.Name)
 	}
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
+}
+
+func (s *Session) createIndex(st *ddl.CreateIndex) error {
+	_, t, err := s.tableOf(st.Name)
+	if err != nil {
+		return err
+	}
+	if err := st.Check(t); err != nil {
+		return err
+	}
+	s.warnUnbuilt(st.Index.Name)
+	return nil
+}
+
+func (s *Session) warnUnbuilt(index string) {
+	s.warn("index '" + index + "' is not built: dorisgo has no secondary indexes, and queries scan the column")
 }
 
 func (s *Server) propTarget(t *meta.Table) *prop.Target {

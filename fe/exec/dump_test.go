@@ -40,3 +40,28 @@ func TestADumpLoads(t *testing.T) {
 		t.Errorf("unique_checks and autocommit are %v", got)
 	}
 }
+
+func TestFloatWithBits(t *testing.T) {
+	_, session := start(t)
+	run := session("root")
+	r := must(t, run, "CREATE DATABASE db", "CREATE TABLE db.t (id BIGINT, a FLOAT(24), b FLOAT(53))", "DESC db.t")
+	if a, b := *r.Rows[1][1], *r.Rows[2][1]; a != "float" || b != "double" {
+		t.Errorf("FLOAT(24) is %s and FLOAT(53) is %s", a, b)
+	}
+	if _, err := run("CREATE TABLE db.u (id BIGINT, a FLOAT(54))"); err == nil {
+		t.Error("FLOAT(54) was accepted")
+	}
+}
+
+func TestCreateIndexOnlyWarns(t *testing.T) {
+	_, session := start(t)
+	run := session("root")
+	if r := must(t, run, "CREATE DATABASE db", "USE db", createT3, "CREATE INDEX i ON t3 (n)", "SHOW WARNINGS"); len(r.Rows) != 1 {
+		t.Errorf("%d warnings, want 1", len(r.Rows))
+	}
+	for _, stmt := range []string{"CREATE INDEX i ON t3 (nothing)", "CREATE INDEX i ON nothing (n)", "CREATE UNIQUE INDEX i ON t3 (n)"} {
+		if _, err := run(stmt); err == nil {
+			t.Errorf("%s was accepted", stmt)
+		}
+	}
+}

@@ -525,7 +525,7 @@ func TestShowForms(t *testing.T) {
 		{"SHOW TABLES FROM db WHERE Tables_in_db = 'other'", "other"},
 		{"SHOW DATABASES LIKE 'd%'", "db"},
 		{"SHOW COLUMNS FROM t3 WHERE Field = 's'", "s varchar(64) Yes false NULL NONE"},
-		{"DESC t3 id", "id int No true NULL "},
+		{"DESC t3 id", "id int NO true NULL "},
 		{"SHOW VARIABLES LIKE 'group_commit'", "group_commit off_mode off_mode 0"},
 		{"SHOW WARNINGS", ""},
 		{"SELECT @@group_commit, 1 + 1", "off_mode 2"},

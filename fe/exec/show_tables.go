@@ -217,6 +217,10 @@ func (s *Session) describe(st *ddl.Describe, w *mysql.ResultWriter) error {
 	}
 	if st.Column != "" {
 		r.rows = slices.DeleteFunc(r.rows, func(row []string) bool { return !ddl.Like(st.Column, row[0]) })
+		// Only MySQL has this form, and Perl's DBI compares Null with MySQL's "YES".
+		for _, row := range r.rows {
+			row[2] = strings.ToUpper(row[2])
+		}
 	}
 	return w.Rows(r.columns, r.rows, 0)
 }

@@ -32,6 +32,8 @@ func About(s Statement) (kind string, on TableName) {
 		return "TRUNCATE TABLE", s.Name
 	case *AlterTableSet:
 		return "ALTER TABLE", s.Name
+	case *CreateIndex:
+		return "ALTER TABLE", s.Name
 	case *AlterTableKeys:
 		return "ALTER TABLE", s.Name
 	case *CleanLabel:

@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"errors"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -24,6 +25,15 @@ type ColumnDef struct {
 
 // columnType is the column's type, refused by name if there is no such type.
 func (c *ColumnDef) columnType() (value.Type, error) {
+	// FLOAT(bits) is standard SQL, and how pandas declares its floats.
+	if strings.EqualFold(c.TypeName, "float") && len(c.TypeParams) == 1 {
+		switch bits := c.TypeParams[0]; {
+		case bits <= 24:
+			return value.Type{Kind: value.Float}, nil
+		case bits <= 53:
+			return value.Type{Kind: value.Double}, nil
+		}
+	}
 	t, err := value.ParseType(c.TypeName, c.TypeParams...)
 	if e, ok := errors.AsType[*value.TypeError](err); ok {
 		if e.Unsupported {

@@ -9,6 +9,7 @@ import (
 
 func FuzzParse(f *testing.F) {
 	for _, s := range []string{
+		"create index if not exists i on d.t (a) using bitmap comment 'c'",
 		"create table if not exists d.t (a int(11) not null default 'x' comment 'c', index i (a) using inverted) engine=olap duplicate key(a) partition by range(a) () distributed by hash(a) buckets 3 properties ('a'='b')",
 		"show full columns from t from d where a = 1 and not (b like 'x' or c in (1,2)) order by a desc limit 1,2",
 		"set @@global.a = concat(1, (2)), names utf8 collate x, transaction isolation level read committed, @x := -1",

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dorisgo/meta"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -25,7 +26,31 @@ func (p *parser) index() (d IndexDef, ok bool) {
 	}
 	p.expect("INDEX")
 	p.accept("IF", "NOT", "EXISTS")
-	d = IndexDef{Name: p.name(), Columns: p.names(), Using: "INVERTED"}
+	return p.indexDef(p.name()), true
+}
+
+// CreateIndex is CREATE INDEX, which like an INDEX clause is only checked.
+type CreateIndex struct {
+	Name  TableName
+	Index IndexDef
+}
+
+func (p *parser) createIndex() *CreateIndex {
+	p.accept("IF", "NOT", "EXISTS")
+	name := p.name()
+	p.expect("ON")
+	return &CreateIndex{Name: p.table(), Index: p.indexDef(name)}
+}
+
+// Check checks the index against its table.
+func (c *CreateIndex) Check(t *meta.Table) error {
+	b := builder{c: &CreateTable{Indexes: []IndexDef{c.Index}}, t: t}
+	return b.indexes()
+}
+
+// indexDef reads an index from its columns on.
+func (p *parser) indexDef(name string) IndexDef {
+	d := IndexDef{Name: name, Columns: p.names(), Using: "INVERTED"}
 	if p.accept("USING") {
 		if d.Using = p.acceptOne("INVERTED", "BITMAP", "NGRAM_BF"); d.Using == "" {
 			p.wrong(p.peek(), "{'BITMAP', 'INVERTED', 'NGRAM_BF'}")
@@ -33,7 +58,7 @@ func (p *parser) index() (d IndexDef, ok bool) {
 	}
 	d.Properties = p.optionalProperties()
 	p.optionalComment()
-	return d, true
+	return d
 }
 
 // atIndex tells INDEX date (day) from the column index char(3).

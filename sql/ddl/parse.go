@@ -111,6 +111,8 @@ func (p *parser) create() Statement {
 	switch {
 	case p.accept("TABLE"):
 		return p.createTable()
+	case p.accept("INDEX"):
+		return p.createIndex()
 	case p.accept("OR", "REPLACE"):
 		return p.putView(meta.CreateOrReplaceView)
 	case p.isView():
