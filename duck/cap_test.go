@@ -36,6 +36,7 @@ func TestCapProcess(t *testing.T) {
 		"SELECT sum(length(repeat(repeat('a', 1000), 12000 + i::INT))) " + rows,
 		"SELECT sum(length(replace(repeat('a', 100000), 'a', repeat('b', 100000 + i::INT)))) " + rows,
 		"SELECT length(string_agg(repeat(repeat('a', 1000), 1000 + i::INT), ',')) " + rows,
+		"SELECT sum(length(form_decode(repeat(repeat('a', 1000), 70) || i))) " + rows,
 		"SELECT length(a || a || a || a) FROM (SELECT repeat(repeat('a', 1000), 400 + i::INT) AS a " + rows + ")",
 	} {
 		if err := drain(t.Context(), d, sql); !doriserr.Is(err, doriserr.ExceededLimit) {

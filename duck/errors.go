@@ -27,6 +27,9 @@ func wasInvalid(err error) bool {
 	return ok && strings.Contains(e.msg, "database has been invalidated")
 }
 
+// noMemory is DuckDB's text for an allocation that was refused.
+const noMemory = "Allocation failure"
+
 // clientError words an engine error for a client: without the position in the
 // translated SQL, which the client never saw.
 func clientError(err error) error {
@@ -39,12 +42,15 @@ func clientError(err error) error {
 		return doriserr.New(doriserr.Internal, "%s", firstLine(e.msg))
 	}
 	text = firstLine(text)
+	if text == noMemory {
+		class = "Out of Memory Error" // DuckDB calls any failure of our functions invalid input
+	}
 	switch class {
 	case "Out of Memory Error":
 		if strings.Contains(e.msg, "max_temp_directory_size") {
 			return doriserr.New(doriserr.ExceededLimit, "query needs more disk space than its backend has left for spilling (query_spill_limit)")
 		}
-		if text == "Allocation failure" || strings.HasSuffix(text, "(bad allocation)") {
+		if text == noMemory || strings.HasSuffix(text, "(bad allocation)") {
 			return doriserr.New(doriserr.ExceededLimit, "query needs more memory than its backend has left (mem_limit)")
 		}
 		return doriserr.New(doriserr.ExceededLimit, "query exceeds the memory limit: %s", text)

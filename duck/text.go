@@ -1,14 +1,25 @@
 package duck
 
 /*
+#include <stdbool.h>
+#include <stdint.h>
+
+bool dorisgo_assign(void *, uint64_t, const char *, uint64_t);
 void dorisgo_ip_hex(void *, void *, void *);
 void dorisgo_ip_text(void *, void *, void *);
 void dorisgo_conv(void *, void *, void *);
 void dorisgo_convert_zone(void *, void *, void *);
+void dorisgo_digest(void *, void *, void *);
+void dorisgo_compress(void *, void *, void *);
+void dorisgo_uncompress(void *, void *, void *);
+void dorisgo_form_decode(void *, void *, void *);
+void dorisgo_initcap(void *, void *, void *);
+void dorisgo_json_includes(void *, void *, void *);
 */
 import "C"
 
 import (
+	"cmp"
 	"encoding/hex"
 	"math"
 	"net/netip"
@@ -25,14 +36,20 @@ import (
 // textFunctions make a text of texts, NULL if an argument is NULL or means nothing:
 // ip_hex(address) is "7F000001", 32 digits for IPv6; ip_text(digits) leads back;
 // conv(number, from, to) is MySQL's; and convert_zone(timestamp, from, to) gives the time
-// in another zone.
+// in another zone. digest(algorithm, text, seed) is a hash; compress_hex and uncompress_hex
+// take and give hexadecimal digits; form_decode, initcap and json_includes are Doris'
+// url_decode, initcap and json_contains.
 func textFunctions() []function {
 	var out []function
 	for _, f := range []struct {
 		name string
 		args int
 		call unsafe.Pointer
-	}{{"ip_hex", 1, C.dorisgo_ip_hex}, {"ip_text", 1, C.dorisgo_ip_text}, {"conv", 3, C.dorisgo_conv}, {"convert_zone", 3, C.dorisgo_convert_zone}} {
+	}{
+		{"ip_hex", 1, C.dorisgo_ip_hex}, {"ip_text", 1, C.dorisgo_ip_text}, {"conv", 3, C.dorisgo_conv}, {"convert_zone", 3, C.dorisgo_convert_zone},
+		{"digest", 3, C.dorisgo_digest}, {"compress_hex", 1, C.dorisgo_compress}, {"uncompress_hex", 1, C.dorisgo_uncompress},
+		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
+	} {
 		fn := function{
 			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),
 			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
@@ -46,16 +63,16 @@ func textFunctions() []function {
 }
 
 //export dorisgo_ip_hex
-func dorisgo_ip_hex(_, input, output unsafe.Pointer) {
-	eachText(input, output, func(a []string) (string, bool) {
+func dorisgo_ip_hex(info, input, output unsafe.Pointer) {
+	eachText(info, input, output, func(a []string) (string, bool) {
 		ip, err := netip.ParseAddr(a[0])
 		return strings.ToUpper(hex.EncodeToString(ip.AsSlice())), err == nil && ip.Zone() == ""
 	})
 }
 
 //export dorisgo_ip_text
-func dorisgo_ip_text(_, input, output unsafe.Pointer) {
-	eachText(input, output, func(a []string) (string, bool) {
+func dorisgo_ip_text(info, input, output unsafe.Pointer) {
+	eachText(info, input, output, func(a []string) (string, bool) {
 		raw, err := hex.DecodeString(a[0])
 		ip, ok := netip.AddrFromSlice(raw)
 		return ip.String(), err == nil && ok
@@ -63,8 +80,8 @@ func dorisgo_ip_text(_, input, output unsafe.Pointer) {
 }
 
 //export dorisgo_conv
-func dorisgo_conv(_, input, output unsafe.Pointer) {
-	eachText(input, output, func(a []string) (string, bool) {
+func dorisgo_conv(info, input, output unsafe.Pointer) {
+	eachText(info, input, output, func(a []string) (string, bool) {
 		from, err1 := strconv.Atoi(a[1])
 		to, err2 := strconv.Atoi(a[2])
 		if err1 != nil || err2 != nil {
@@ -75,7 +92,7 @@ func dorisgo_conv(_, input, output unsafe.Pointer) {
 }
 
 //export dorisgo_convert_zone
-func dorisgo_convert_zone(_, input, output unsafe.Pointer) {
+func dorisgo_convert_zone(info, input, output unsafe.Pointer) {
 	zones := map[string]*time.Location{} // of these rows: to read one takes long
 	zone := func(name string) *time.Location {
 		loc, known := zones[name]
@@ -85,7 +102,7 @@ func dorisgo_convert_zone(_, input, output unsafe.Pointer) {
 		}
 		return loc
 	}
-	eachText(input, output, func(a []string) (string, bool) {
+	eachText(info, input, output, func(a []string) (string, bool) {
 		from, to := zone(a[1]), zone(a[2])
 		if from == nil || to == nil {
 			return "", false
@@ -130,7 +147,7 @@ func conv(text string, from, to int) (string, bool) {
 }
 
 // eachText calls f for the rows without a NULL. What f gets is good for one call.
-func eachText(input, output unsafe.Pointer, f func(args []string) (string, bool)) {
+func eachText(info, input, output unsafe.Pointer, f func(args []string) (string, bool)) {
 	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
 	mapping.VectorEnsureValidityWritable(out)
 	valid := mapping.VectorGetValidity(out)
@@ -146,12 +163,19 @@ func eachText(input, output unsafe.Pointer, f func(args []string) (string, bool)
 		}
 		if ok {
 			var s string
-			if s, ok = f(args); ok {
-				mapping.VectorAssignStringElement(out, mapping.IdxT(i), s)
+			if s, ok = f(args); ok && !assign(out, i, s) {
+				mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, noMemory)
+				return
 			}
 		}
 		if !ok {
 			*at[uint64](valid, i/64) &^= 1 << (i % 64)
 		}
 	}
+}
+
+// assign copies a text into a vector and reports whether there was memory for it.
+func assign(v mapping.Vector, row int, s string) bool {
+	text := unsafe.StringData(cmp.Or(s, " ")) // never nil
+	return bool(C.dorisgo_assign(v.Ptr, C.uint64_t(row), (*C.char)(unsafe.Pointer(text)), C.uint64_t(len(s))))
 }

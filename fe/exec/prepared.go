@@ -43,7 +43,7 @@ func (s *Session) resultOf(ctx context.Context, sql []byte) []mysql.Column {
 	if token.Classify(sql) != token.Query {
 		return nil
 	}
-	env := s.env()
+	env := s.clientEnv()
 	env.Params = true
 	tr, err := s.translate(ctx, sql, env)
 	if err != nil {

@@ -30,7 +30,14 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 	if err != nil {
 		return 0, err
 	}
-	tr, err := s.translate(ctx, sql, s.env())
+	env := s.clientEnv()
+	if into != nil {
+		env.Client = nil
+	}
+	tr, err := s.translate(ctx, sql, env)
+	if err == nil {
+		err = sleep(ctx, tr.Sleep, w)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -126,7 +133,7 @@ func column(c *translate.Column, typ value.Type) mysql.Column {
 // env is what a statement depends on besides its text.
 func (s *Session) env() *translate.Env {
 	return &translate.Env{
-		DB: s.vars.DB, User: s.vars.User + "@" + s.vars.UserHost, ConnectionID: uint64(s.info.ID),
+		DB: s.vars.DB, User: s.vars.User + "@" + s.vars.UserHost, ConnectionID: uint64(s.info.ID), FoundRows: s.foundRows,
 		AnyGrouped: !s.vars.OnlyFullGroupBy(), Version: s.vars.Text("version"), Now: time.Now().In(s.vars.Location()),
 		Variable: func(name string, global bool) (any, error) {
 			get := s.vars.Get

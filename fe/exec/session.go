@@ -35,6 +35,8 @@ type Session struct {
 	rowsOf  *meta.Table
 	info0   []byte
 	spare   *spareItem
+	// foundRows is how many rows the last SELECT returned.
+	foundRows int64
 	// patience bounds INSERTs into groups.
 	patience patience
 	// warnings are those of the present statement, earlier those of the one before.
@@ -107,6 +109,7 @@ func (s *Session) use(db string) error {
 // Reset implements mysql.Session.
 func (s *Session) Reset(context.Context) error {
 	s.endTransaction()
+	s.foundRows = 0
 	s.vars.Reset(s.srv.Globals())
 	return nil
 }
@@ -144,6 +147,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 		rows, err = s.insert(ctx, id, sql, w)
 	case token.Query:
 		rows, err = s.query(ctx, id, sql, w)
+		s.foundRows = rows
 	case token.Update:
 		err = doriserr.New(doriserr.Unsupported, "UPDATE is not supported: only UNIQUE KEY tables can change rows, which are not supported yet")
 	case token.Delete:

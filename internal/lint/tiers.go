@@ -26,6 +26,10 @@ type door struct {
 var doors = []door{
 	{"github.com/duckdb/duckdb-go", []string{"duck"},
 		"its traps are handled in one place, and each test binary that links it costs seconds", "duck.DB"},
+	{"github.com/twmb/murmur3", []string{"duck"},
+		"it serves a SQL function, and no stored format", "hash/maphash"},
+	{"github.com/zeebo/xxh3", []string{"duck"},
+		"it serves a SQL function, and no stored format", "hash/maphash"},
 	{"github.com/hashicorp/raft", []string{"raftfsm"},
 		"only one package may decide what an error of raft means", "raftfsm.Node"},
 	{"go.etcd.io/bbolt", []string{"raftfsm"},

@@ -89,6 +89,11 @@ func asText(x expr) string {
 		return x.sql
 	case boolean:
 		return "CAST(CAST(" + x.sql + " AS TINYINT) AS VARCHAR)"
+	case decimal:
+		if x.typ.Precision == x.typ.Scale {
+			// DuckDB writes ".5" for a type without integer digits.
+			return "regexp_replace(CAST(" + x.sql + ` AS VARCHAR), '^(-?)\.', '\10.')`
+		}
 	case float:
 		// A whole number has no ".0" for clients.
 		return "regexp_replace(CAST(" + x.sql + " AS VARCHAR), '\\.0$', '')"

@@ -21,7 +21,10 @@ var functions map[string]function
 
 func init() {
 	functions = map[string]function{}
-	for _, group := range []map[string]function{conditionals, stringFuncs, mathFuncs, dateFuncs, unitFuncs(), jsonFuncs, sessionFuncs, groupingFuncs, periodFuncs(), binaryFuncs} {
+	for _, group := range []map[string]function{
+		conditionals, stringFuncs, mathFuncs, dateFuncs, unitFuncs(), jsonFuncs, sessionFuncs, groupingFuncs, periodFuncs(), binaryFuncs,
+		hashFuncs, urlFuncs, timeFuncs,
+	} {
 		for name, f := range group {
 			functions[name] = f
 		}
@@ -111,6 +114,10 @@ func (t *translator) keywordCall(e sqlparser.Expr, sc *scope) (expr, error) {
 		if e.Position == nil && e.Occurrence == nil && e.MatchType == nil {
 			return t.applyTo("regexp_replace", sc, e.Expr, e.Pattern, e.Repl)
 		}
+	case *sqlparser.RegexpSubstrExpr:
+		if e.Position == nil {
+			return t.applyTo("regexp_substr", sc, e.Expr, e.Pattern)
+		}
 	case *sqlparser.JSONExtractExpr:
 		return t.applyTo("json_extract", sc, append([]sqlparser.Expr{e.JSONDoc}, e.PathList...)...)
 	case *sqlparser.JSONUnquoteExpr:
@@ -119,12 +126,13 @@ func (t *translator) keywordCall(e sqlparser.Expr, sc *scope) (expr, error) {
 			return t.applyTo("json_extract_string", sc, x.JSONDoc, x.PathList[0])
 		}
 		return t.applyTo("json_unquote", sc, e.JSONValue)
-	case *sqlparser.JSONAttributesExpr:
-		return t.jsonAttribute(e, sc)
 	case *sqlparser.Argument:
 		return expr{}, unsupported("a parameter in a statement that is not prepared")
 	case sqlparser.ValTuple:
 		return expr{}, doriserr.New(doriserr.Analysis, "Operand should contain 1 column(s)")
+	}
+	if name, args := jsonCall(e); name != "" {
+		return t.applyTo(name, sc, args...)
 	}
 	return expr{}, unsupported("%s", nodeName(e))
 }
@@ -182,10 +190,12 @@ var conditionals = map[string]function{
 		}
 		return t.choose([]string{l.sql + " = " + r.sql}, []expr{nullExpr, a[0]}), nil
 	}},
-	"isnull":   {1, 1, func(_ *translator, a []expr) (expr, error) { return result(boolType, "(", a[0].sql, " IS NULL)") }},
-	"not":      {1, 1, func(t *translator, a []expr) (expr, error) { return result(boolType, "(NOT ", t.truthOf(a[0]), ")") }},
-	"greatest": {1, many, extreme("greatest")},
-	"least":    {1, many, extreme("least")},
+	"isnull":            {1, 1, func(_ *translator, a []expr) (expr, error) { return result(boolType, "(", a[0].sql, " IS NULL)") }},
+	"not":               {1, 1, func(t *translator, a []expr) (expr, error) { return result(boolType, "(NOT ", t.truthOf(a[0]), ")") }},
+	"null_or_empty":     formula(boolType, "COALESCE($1, '') = ''", aText),
+	"not_null_or_empty": formula(boolType, "COALESCE($1, '') <> ''", aText),
+	"greatest":          {1, many, extreme("greatest")},
+	"least":             {1, many, extreme("least")},
 }
 
 func coalesce(t *translator, a []expr) (expr, error) {
@@ -217,24 +227,3 @@ func extreme(name string) func(*translator, []expr) (expr, error) {
 		return typ.with("(CASE WHEN " + strings.Join(nulls, " OR ") + " THEN NULL ELSE " + name + "(" + list(a) + ") END)"), nil
 	}
 }
-
-var sessionFuncs = map[string]function{
-	"database": {0, 0, currentDB}, "schema": {0, 0, currentDB},
-	"version":         {0, 0, func(t *translator, _ []expr) (expr, error) { return stringLiteral(t.env.Version) }},
-	"user":            {0, 0, currentUser},
-	"current_user":    {0, 0, currentUser},
-	"session_user":    {0, 0, currentUser},
-	"system_user":     {0, 0, currentUser},
-	"connection_id":   {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.ConnectionID) }},
-	"current_catalog": {0, 0, func(*translator, []expr) (expr, error) { return stringLiteral("internal") }},
-	"last_insert_id":  {0, 0, func(*translator, []expr) (expr, error) { return constantExpr(int64(0)) }},
-}
-
-func currentDB(t *translator, _ []expr) (expr, error) {
-	if t.env.DB == "" {
-		return nullExpr, nil
-	}
-	return stringLiteral(t.env.DB)
-}
-
-func currentUser(t *translator, _ []expr) (expr, error) { return stringLiteral(t.env.User) }

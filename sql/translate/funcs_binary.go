@@ -22,7 +22,12 @@ var binaryFuncs = map[string]function{
 		s := t.text(a[0])
 		return ofDigits("(CASE WHEN regexp_full_match(" + s + ", '([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?') THEN hex(from_base64(" + s + ")) END)"), nil
 	}},
+	"compress":            {1, 1, recoded("compress_hex")},
+	"uncompress":          {1, 1, recoded("uncompress_hex")},
+	"uncompressed_length": formula(bigType, "'0x0' || regexp_replace(regexp_extract($1, '^(.{8}).', 1), '(..)(..)(..)(..)', '\\4\\3\\2\\1')", infallible(hexDigits)),
 
+	"is_ipv4":        {1, 1, isAddress("8")},
+	"is_ipv6":        {1, 1, isAddress("32")},
 	"is_ipv4_string": {1, 1, isAddress("8")},
 	"is_ipv6_string": {1, 1, isAddress("32")},
 	"inet_aton":      {1, 1, addressNumber("NULL")}, "ipv4_string_to_num_or_null": {1, 1, addressNumber("NULL")},
@@ -54,6 +59,13 @@ func hexDigits(t *translator, x expr) string {
 		return x.digits
 	}
 	return "hex(" + t.text(x) + ")"
+}
+
+// recoded calls a function that takes and gives hexadecimal digits.
+func recoded(name string) func(*translator, []expr) (expr, error) {
+	return func(t *translator, a []expr) (expr, error) {
+		return ofDigits(name + "(" + hexDigits(t, a[0]) + ")"), nil
+	}
 }
 
 func isAddress(digits string) func(*translator, []expr) (expr, error) {

@@ -23,10 +23,10 @@ var dateFuncs = map[string]function{
 	"dayofweek": {1, 1, datePart("(dayofweek(", ") + 1)")},
 	// 0 is Monday.
 	"weekday":     {1, 1, datePart("(isodow(", ") - 1)")},
-	"hour":        {1, 1, timePart("hour(", ")")},
-	"minute":      {1, 1, timePart("minute(", ")")},
-	"second":      {1, 1, timePart("second(", ")")},
-	"microsecond": {1, 1, timePart("(microsecond(", ") % 1000000)")},
+	"hour":        {1, 1, timePart("hour($1)", "// 3600000000")},
+	"minute":      {1, 1, timePart("minute($1)", "// 60000000 % 60")},
+	"second":      {1, 1, timePart("second($1)", "// 1000000 % 60")},
+	"microsecond": {1, 1, timePart("(microsecond($1) % 1000000)", "% 1000000")},
 	"dayname":     {1, 1, momentFunc(func(m expr) (expr, error) { return result(stringType, "dayname(", m.sql, ")") })},
 	"monthname":   {1, 1, momentFunc(func(m expr) (expr, error) { return result(stringType, "monthname(", m.sql, ")") })},
 	"date":        {1, 1, momentFunc(func(m expr) (expr, error) { return dateOf(m), nil })},
@@ -47,7 +47,7 @@ var dateFuncs = map[string]function{
 		return expr{sql: "date_diff('day', " + dateOf(r).sql + ", " + dateOf(l).sql + ")", typ: bigType}, err
 	}},
 	"date_format": {2, 2, func(t *translator, a []expr) (expr, error) {
-		f, err := formatArg(a[1], false)
+		f, err := formatArg(a[1], false, dateSpecs)
 		if err != nil {
 			return expr{}, err
 		}
@@ -55,14 +55,15 @@ var dateFuncs = map[string]function{
 		if err != nil {
 			return expr{}, err
 		}
-		return result(stringType, "strftime(", m.sql, ", ", quote(f.duck), ")")
+		return result(stringType, f.write(m.sql))
 	}},
 	"str_to_date": {2, 2, func(t *translator, a []expr) (expr, error) {
-		f, err := formatArg(a[1], true)
+		f, err := formatArg(a[1], true, nil)
 		if err != nil {
 			return expr{}, err
 		}
 		s := "try_strptime(" + t.text(a[0]) + ", " + quote(f.duck) + ")"
+		s = f.toWeekday(s, t.text(a[0]))
 		if !f.time {
 			return result(dateType, "CAST(", s, " AS DATE)")
 		}
@@ -92,6 +93,24 @@ var dateFuncs = map[string]function{
 	"current_timestamp": {0, 1, nowFunc},
 	"unix_timestamp":    {0, 2, unixTimestamp},
 	"from_unixtime":     {1, 2, fromUnixtime},
+
+	"from_second":           fromEpoch(0),
+	"from_millisecond":      fromEpoch(3),
+	"from_microsecond":      fromEpoch(6),
+	"second_timestamp":      toEpoch(0),
+	"millisecond_timestamp": toEpoch(3),
+	"microsecond_timestamp": toEpoch(6),
+
+	"datetime":          {1, 1, momentFunc(func(m expr) (expr, error) { return stampOf(m), nil })},
+	"add_months":        {2, 2, func(t *translator, a []expr) (expr, error) { return t.apply("months_add", a) }},
+	"to_monday":         formula(dateType, "date_trunc('week', $1)", aDate),
+	"year_of_week":      formula(intType, "isoyear($1)", aDate),
+	"to_seconds":        formula(bigType, "date_sub('second', TIMESTAMP '0000-01-01', $1)", aStamp),
+	"milliseconds_add":  formula(datetime(value.MaxDateTimeScale), "$1 + to_milliseconds($2)", aStamp, anInt),
+	"milliseconds_sub":  formula(datetime(value.MaxDateTimeScale), "$1 - to_milliseconds($2)", aStamp, anInt),
+	"milliseconds_diff": formula(bigType, "date_sub('millisecond', $2, $1)", aStamp, aStamp),
+	"makedate": formula(dateType, "CASE WHEN $1 BETWEEN 0 AND 9999 THEN CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date($1, 1, 1) "+
+		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", anInt, anInt),
 }
 
 var truncUnits = map[string]bool{"year": true, "quarter": true, "month": true, "week": true, "day": true, "hour": true, "minute": true, "second": true}
@@ -110,8 +129,15 @@ func datePart(before, after string) func(*translator, []expr) (expr, error) {
 	return momentFunc(func(m expr) (expr, error) { return result(bigType, before, m.sql, after) })
 }
 
-func timePart(before, after string) func(*translator, []expr) (expr, error) {
-	return momentFunc(func(m expr) (expr, error) { return result(bigType, before, stampOf(m).sql, after) })
+// timePart takes a part from a timestamp, or from the microseconds of a time.
+func timePart(ofStamp, ofMicros string) func(*translator, []expr) (expr, error) {
+	return func(t *translator, a []expr) (expr, error) {
+		if mayBeTime(a[0]) {
+			return formula(bigType, "abs($1) "+ofMicros, aTime).build(t, a)
+		}
+		stamp, err := aStamp(t, a[0])
+		return expr{sql: expand(ofStamp, stamp), typ: bigType}, err
+	}
 }
 
 func (t *translator) moments(a []expr) (l, r expr, err error) {
@@ -162,8 +188,56 @@ func (t *translator) currentTime(name string, scale int) (expr, error) {
 
 // format is a date format in DuckDB's notation.
 type format struct {
-	duck           string
-	time, fraction bool
+	// pieces come before duck, if the format has specifiers that strftime lacks.
+	pieces               []formatPiece
+	duck                 string
+	date, time, fraction bool
+}
+
+// formatPiece is a format of strftime followed by SQL in which $1 is the timestamp.
+type formatPiece struct{ duck, sql string }
+
+// write is SQL for the text of a timestamp.
+func (f format) write(stamp string) string {
+	strftime := func(duck string) string {
+		if duck == "" {
+			return "''" // which strftime refuses
+		}
+		return "strftime(" + stamp + ", " + quote(duck) + ")"
+	}
+	if f.pieces == nil {
+		return strftime(f.duck)
+	}
+	var parts []string
+	for _, p := range f.pieces {
+		parts = append(parts, strftime(p.duck), expand(p.sql, stamp))
+	}
+	return "(" + strings.Join(parts, " || ") + " || " + strftime(f.duck) + ")"
+}
+
+// toWeekday moves a timestamp that was read from a week's number to the day that the text
+// names. DuckDB ignores the name and gives the start of the week.
+func (f format) toWeekday(stamp, text string) string {
+	has := func(spec string) bool { return strings.Contains(strings.ReplaceAll(f.duck, "%%", ""), spec) }
+	if !has("%A") && !has("%a") || !has("%U") && !has("%V") {
+		return stamp
+	}
+	days := "'sun|mon|tue|wed|thu|fri|sat'"
+	if has("%V") {
+		days = "'mon|tue|wed|thu|fri|sat|sun'"
+	}
+	return expand("($1 + to_days(CAST(instr($3, regexp_extract(lower($2), $3)) // 4 AS INTEGER)))", stamp, text, days)
+}
+
+// maxPieces bounds how often a format repeats its timestamp's SQL.
+const maxPieces = 8
+
+// dateSpecs are the specifiers that strftime lacks. Weeks of %V and %X belong to the year of their Sunday.
+var dateSpecs = map[byte]string{
+	'D': "day($1) || COALESCE(CASE WHEN day($1) // 10 <> 1 THEN ['st', 'nd', 'rd'][day($1) % 10] END, 'th')",
+	'u': "printf('%02d', (dayofyear($1) - isodow($1) + 10) // 7)",
+	'V': "strftime($1 - to_days(CAST(dayofweek($1) AS INTEGER)), '%U')",
+	'X': "strftime($1 - to_days(CAST(dayofweek($1) AS INTEGER)), '%Y')",
 }
 
 func (f format) typ() value.Type {
@@ -177,9 +251,10 @@ func (f format) typ() value.Type {
 // read by str_to_date.
 var formatSpecs = map[byte][2]string{
 	'a': {"%a", "%a"}, 'b': {"%b", "%b"}, 'c': {"%-m", "%m"}, 'd': {"%d", "%d"}, 'e': {"%-d", "%d"}, 'f': {"%f", "%f"},
-	'H': {"%H", "%H"}, 'h': {"%I", "%I"}, 'I': {"%I", "%I"}, 'i': {"%M", "%M"}, 'j': {"%j", ""}, 'k': {"%-H", "%H"}, 'l': {"%-I", "%I"},
+	'H': {"%H", "%H"}, 'h': {"%I", "%I"}, 'I': {"%I", "%I"}, 'i': {"%M", "%M"}, 'j': {"%j", "%j"}, 'k': {"%-H", "%H"}, 'l': {"%-I", "%I"},
 	'M': {"%B", "%B"}, 'm': {"%m", "%m"}, 'p': {"%p", "%p"}, 'r': {"%I:%M:%S %p", "%I:%M:%S %p"}, 'S': {"%S", "%S"}, 's': {"%S", "%S"},
 	'T': {"%H:%M:%S", "%H:%M:%S"}, 'U': {"%U", ""}, 'W': {"%A", "%A"}, 'w': {"%w", ""}, 'Y': {"%Y", "%Y"}, 'y': {"%y", "%y"}, '%': {"%%", "%%"},
+	'v': {"%V", "%V"}, 'x': {"%G", "%G"}, 'V': {"", "%U"}, 'X': {"", "%Y"},
 }
 
 // javaFormats are Doris' other notation.
@@ -187,7 +262,8 @@ var javaFormats = map[string]string{
 	"yyyyMMdd": "%Y%m%d", "yyyy-MM-dd": "%Y-%m-%d", "yyyy-MM-dd HH:mm:ss": "%Y-%m-%d %H:%i:%s",
 }
 
-func formatArg(e expr, reading bool) (format, error) {
+// formatArg translates a format; computed has SQL for the specifiers that strftime must not get.
+func formatArg(e expr, reading bool, computed map[byte]string) (format, error) {
 	if e.lit == nil || !e.lit.string {
 		return format{}, unsupported("a computed date format")
 	}
@@ -206,6 +282,13 @@ func formatArg(e expr, reading bool) (format, error) {
 			continue
 		}
 		i++
+		if sql, ok := computed[s[i]]; ok {
+			if f.pieces = append(f.pieces, formatPiece{sb.String(), sql}); len(f.pieces) > maxPieces {
+				return format{}, tooComplex("a date format repeats %" + s[i:i+1] + " too often")
+			}
+			sb.Reset()
+			continue
+		}
 		spec, ok := formatSpecs[s[i]]
 		to := spec[0]
 		if reading {
@@ -214,7 +297,8 @@ func formatArg(e expr, reading bool) (format, error) {
 		if !ok || to == "" {
 			return format{}, unsupported("date format %%%c", s[i])
 		}
-		f.time = f.time || strings.IndexByte("HhIiklprSsTf", s[i]) >= 0
+		ofTime := strings.IndexByte("HhIiklprSsTf", s[i]) >= 0
+		f.time, f.date = f.time || ofTime, f.date || !ofTime && s[i] != '%'
 		f.fraction = f.fraction || s[i] == 'f'
 		sb.WriteString(to)
 	}
@@ -337,7 +421,17 @@ func monthsBetween(a, b string) string {
 		n + " + CAST(" + rest(b) + " > " + rest(a) + " AS BIGINT) END)"
 }
 
+// compoundUnits are the units that EXTRACT answers with the digits of several fields.
+var compoundUnits = map[sqlparser.IntervalType]string{
+	mysqltime.IntervalYearMonth: "%Y%m", mysqltime.IntervalDayHour: "%d%H", mysqltime.IntervalDayMinute: "%d%H%i", mysqltime.IntervalDaySecond: "%d%H%i%s",
+	mysqltime.IntervalHourMinute: "%H%i", mysqltime.IntervalHourSecond: "%H%i%s", mysqltime.IntervalMinuteSecond: "%i%s",
+}
+
 func (t *translator) extract(e *sqlparser.ExtractFuncExpr, sc *scope) (expr, error) {
+	if layout, ok := compoundUnits[e.IntervalType]; ok {
+		digits, err := t.applyTo("date_format", sc, e.Expr, sqlparser.NewStrLiteral(layout))
+		return expr{sql: "CAST(" + digits.sql + " AS BIGINT)", typ: bigType}, err
+	}
 	if _, ok := intervalFuncs[e.IntervalType]; !ok {
 		return expr{}, unsupported("EXTRACT of %s", e.IntervalType.ToString())
 	}

@@ -5,6 +5,7 @@ import (
 
 	"vitess.io/vitess/go/vt/sqlparser"
 
+	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
@@ -40,15 +41,70 @@ var jsonFuncs = map[string]function{
 		return result(intType, "CAST(CASE json_type(", s, ") WHEN 'ARRAY' THEN json_array_length(", s, ") WHEN 'OBJECT' THEN len(json_keys(", s, ")) ELSE CASE WHEN ", s, " IS NOT NULL THEN 1 END END AS INTEGER)")
 	}},
 	"json_valid": {1, 1, func(t *translator, a []expr) (expr, error) { return result(boolType, "json_valid(", t.text(a[0]), ")") }},
+
+	"json_extract_largeint":    {2, 2, jsonCast(largeType)},
+	"json_extract_bool":        formula(boolType, "CASE WHEN json_type($1, $2) = 'BOOLEAN' THEN json_extract_string($1, $2) END", aText, aPath),
+	"json_extract_isnull":      formula(boolType, "json_type($1, $2) = 'NULL'", aText, aPath),
+	"json_exists_path":         formula(boolType, "json_exists($1, $2)", aText, aPath),
+	"json_type":                atPath(stringType, jsonTypeName, aText),
+	"json_keys":                atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aText),
+	"json_contains":            atPath(boolType, "json_includes(json($1), json($2))", aText, aText),
+	"json_quote":               formula(stringType, "to_json($1)", aText),
+	"json_parse":               formula(jsonType, "json($1)", aText),
+	"json_parse_error_to_null": formula(jsonType, "CASE WHEN json_valid($1) THEN json($1) END", aText),
+	"json_array":               {0, many, func(t *translator, a []expr) (expr, error) { return jsonOf(t, "json_array", a) }},
+	"json_object":              {0, many, jsonObject},
 }
 
-// jsonPath wants a literal path of the shape that both dialects read alike.
-func jsonPath(t *translator, a []expr, fn string, typ value.Type) (expr, error) {
-	p := a[1]
+// jsonTypeName is Doris' name for the type of the document $1.
+const jsonTypeName = "CASE WHEN regexp_full_match(json($1), '-?[0-9]+') THEN " +
+	"CASE WHEN TRY_CAST($1 AS INTEGER) IS NOT NULL THEN 'int' WHEN TRY_CAST($1 AS BIGINT) IS NOT NULL THEN 'bigint' ELSE 'largeint' END " +
+	"ELSE replace(replace(lower(json_type($1)), 'varchar', 'string'), 'boolean', 'bool') END"
+
+// atPath is a formula with an optional last argument: the path to the part of $1 that it reads.
+func atPath(typ value.Type, sql string, params ...parameter) function {
+	part := "CAST(json_extract($1, $" + itoa(len(params)+1) + ") AS VARCHAR)"
+	return overloaded(formula(typ, sql, params...), formula(typ, expand(sql, part), append(params, aPath)...))
+}
+
+// aPath wants a literal path of the shape that both dialects read alike.
+func aPath(_ *translator, p expr) (string, error) {
 	if p.lit == nil || !p.lit.string || !strings.HasPrefix(p.lit.text, "$") || strings.Contains(p.lit.text, "*") {
-		return expr{}, unsupported("a JSON path that is computed, has wildcards or does not start with $")
+		return "", unsupported("a JSON path that is computed, has wildcards or does not start with $")
 	}
-	return result(typ, "CAST(", fn, "(", t.text(a[0]), ", ", p.sql, ") AS VARCHAR)")
+	return p.sql, nil
+}
+
+func jsonPath(t *translator, a []expr, fn string, typ value.Type) (expr, error) {
+	return formula(typ, fn+"($1, $2)", aText, aPath).build(t, a)
+}
+
+func jsonObject(t *translator, a []expr) (expr, error) {
+	if len(a)%2 != 0 {
+		return expr{}, doriserr.New(doriserr.Analysis, "json_object needs a value for each key")
+	}
+	for i := 0; i < len(a); i += 2 {
+		key := t.text(a[i])
+		if a[i].lit == nil && !t.oneRow {
+			// DuckDB would leave out the pair.
+			key = "COALESCE(" + key + ", error('a key of json_object is NULL'))"
+		}
+		a[i] = expr{sql: key, typ: stringType}
+	}
+	return jsonOf(t, "json_object", a)
+}
+
+// jsonOf builds a document. Documents nest instead of becoming strings, and integers keep all digits.
+func jsonOf(t *translator, fn string, a []expr) (expr, error) {
+	for i, x := range a {
+		switch x.typ.Kind {
+		case value.JSON, value.LargeInt:
+			a[i].sql = "CAST(" + t.text(x) + " AS JSON)"
+		case value.DateTime:
+			a[i].sql = t.text(x)
+		}
+	}
+	return result(jsonType, "CAST(", fn, "(", list(a), ") AS VARCHAR)")
 }
 
 func jsonString(t *translator, a []expr) (expr, error) {
@@ -65,12 +121,24 @@ func jsonCast(typ value.Type) func(*translator, []expr) (expr, error) {
 	}
 }
 
-func (t *translator) jsonAttribute(e *sqlparser.JSONAttributesExpr, sc *scope) (expr, error) {
-	if e.Type == sqlparser.ValidAttributeType && e.Path == nil {
-		return t.applyTo("json_valid", sc, e.JSONDoc)
+// jsonCall takes apart a call for which the grammar has a node of its own. The name is empty for other nodes.
+func jsonCall(e sqlparser.Expr) (name string, args []sqlparser.Expr) {
+	switch e := e.(type) {
+	case *sqlparser.JSONAttributesExpr:
+		return e.Type.ToString(), []sqlparser.Expr{e.JSONDoc, e.Path}
+	case *sqlparser.JSONKeysExpr:
+		return "json_keys", []sqlparser.Expr{e.JSONDoc, e.Path}
+	case *sqlparser.JSONContainsExpr:
+		return "json_contains", append([]sqlparser.Expr{e.Target, e.Candidate}, e.PathList...)
+	case *sqlparser.JSONQuoteExpr:
+		return "json_quote", []sqlparser.Expr{e.StringArg}
+	case *sqlparser.JSONArrayExpr:
+		return "json_array", e.Params
+	case *sqlparser.JSONObjectExpr:
+		for _, p := range e.Params {
+			args = append(args, p.Key, p.Value)
+		}
+		return "json_object", args
 	}
-	if e.Type == sqlparser.LengthAttributeType {
-		return t.applyTo("json_length", sc, e.JSONDoc, e.Path)
-	}
-	return expr{}, unsupported("%s", nodeName(e))
+	return "", nil
 }

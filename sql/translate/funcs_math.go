@@ -48,7 +48,7 @@ var mathFuncs = map[string]function{
 	"sin":     {1, 1, plain("sin", doubleType, doubleArg)},
 	"cos":     {1, 1, plain("cos", doubleType, doubleArg)},
 	"tan":     {1, 1, plain("tan", doubleType, doubleArg)},
-	"atan":    {1, 1, plain("atan", doubleType, doubleArg)},
+	"atan":    overloaded(function{1, 1, plain("atan", doubleType, doubleArg)}, function{2, 2, plain("atan2", doubleType, doubleArg)}),
 	"atan2":   {2, 2, plain("atan2", doubleType, doubleArg)},
 	"degrees": {1, 1, plain("degrees", doubleType, doubleArg)},
 	"radians": {1, 1, plain("radians", doubleType, doubleArg)},
@@ -70,14 +70,51 @@ var mathFuncs = map[string]function{
 	}},
 	// As texts, since 64 bits without a sign are beyond BIGINT.
 	"conv":   {3, 3, plain("conv", stringType, textArg)},
-	"rand":   {0, 1, random},
-	"random": {0, 1, random},
+	"rand":   {0, 2, random},
+	"random": {0, 2, random},
+
+	"e":     formula(doubleType, "exp(1)"),
+	"cbrt":  formula(doubleType, "cbrt($1)", aDouble),
+	"cot":   {1, 1, inDomain("cot", "<> 0")},
+	"sinh":  formula(doubleType, "sinh($1)", aDouble),
+	"cosh":  formula(doubleType, "cosh($1)", aDouble),
+	"tanh":  formula(doubleType, "tanh($1)", aDouble),
+	"asinh": formula(doubleType, "asinh($1)", aDouble),
+	"acosh": {1, 1, inDomain("acosh", ">= 1")},
+	"atanh": formula(doubleType, "CASE WHEN abs($1) < 1 THEN atanh($1) END", aDouble),
+	"isnan": formula(boolType, "isnan($1)", aDouble),
+	"isinf": formula(boolType, "isinf($1)", aDouble),
+	"fmod":  formula(doubleType, "$1 % nullif($2, 0)", aDouble, aDouble),
+	"pmod": {2, 2, func(t *translator, a []expr) (expr, error) {
+		rest := t.arithmetic(sqlparser.ModOp, a[0], a[1])
+		return t.arithmetic(sqlparser.ModOp, t.arithmetic(sqlparser.PlusOp, rest, a[1]), a[1]), nil
+	}},
+	"positive": {1, 1, func(t *translator, a []expr) (expr, error) {
+		return t.arithmetic(sqlparser.PlusOp, integerLiteral("0"), a[0]), nil
+	}},
+	"negative": {1, 1, func(t *translator, a []expr) (expr, error) {
+		return t.arithmetic(sqlparser.MinusOp, integerLiteral("0"), a[0]), nil
+	}},
+	"gcd":       formula(bigType, "gcd($1, $2)", anInt, anInt),
+	"lcm":       formula(bigType, "lcm($1, $2)", anInt, anInt),
+	"factorial": formula(bigType, "CASE WHEN $1 BETWEEN 0 AND 20 THEN factorial(CAST($1 AS INTEGER)) END", anInt),
+	"width_bucket": formula(bigType, "CASE WHEN $4 > 0 AND $2 < $3 THEN CASE WHEN $1 < $2 THEN 0 WHEN $1 >= $3 THEN $4 + 1 ELSE floor(($1 - $2) * $4 / ($3 - $2)) + 1 END END",
+		aDouble, aDouble, aDouble, anInt),
+
+	"bitand":    formula(bigType, "$1 & $2", anInt, anInt),
+	"bitor":     formula(bigType, "$1 | $2", anInt, anInt),
+	"bitxor":    formula(bigType, "xor($1, $2)", anInt, anInt),
+	"bitnot":    formula(bigType, "~$1", anInt),
+	"bit_count": formula(tinyType, "bit_count($1)", anInt),
 }
 
 func random(t *translator, a []expr) (expr, error) {
 	t.volatile++
 	if len(a) == 0 {
 		return result(doubleType, "random()")
+	}
+	if len(a) == 2 {
+		return formula(bigType, "CASE WHEN $1 <= $2 THEN least($1 + CAST(floor(random() * (CAST($2 AS HUGEINT) - $1 + 1)) AS HUGEINT), $2) END", anInt, anInt).build(t, a)
 	}
 	if a[0].lit == nil {
 		return expr{}, unsupported("rand with a computed seed")

@@ -10,8 +10,8 @@ import (
 )
 
 var stringFuncs = map[string]function{
-	"length":           {1, 1, plain("strlen", bigType, textArg)},
-	"octet_length":     {1, 1, plain("strlen", bigType, textArg)},
+	"length":           {1, 1, byteLength},
+	"octet_length":     {1, 1, byteLength},
 	"char_length":      {1, 1, plain("length", bigType, textArg)},
 	"character_length": {1, 1, plain("length", bigType, textArg)},
 	"bit_length": {1, 1, func(t *translator, a []expr) (expr, error) {
@@ -22,15 +22,6 @@ var stringFuncs = map[string]function{
 	"lower":   {1, 1, plain("lower", stringType, textArg)},
 	"lcase":   {1, 1, plain("lower", stringType, textArg)},
 	"reverse": {1, 1, plain("reverse", stringType, textArg)},
-	"md5":     {1, 1, plain("md5", stringType, textArg)},
-	"sha1":    {1, 1, plain("sha1", stringType, textArg)},
-	"sha":     {1, 1, plain("sha1", stringType, textArg)},
-	"sha2": {2, 2, func(t *translator, a []expr) (expr, error) {
-		if a[1].lit == nil || (a[1].lit.text != "256" && a[1].lit.text != "0") {
-			return expr{}, unsupported("sha2 of another length than 256")
-		}
-		return result(stringType, "sha256(", t.text(a[0]), ")")
-	}},
 	"concat": {1, many, func(t *translator, a []expr) (expr, error) {
 		// The operator gives NULL if a part is NULL; DuckDB's concat skips it.
 		parts := make([]string, len(a))
@@ -117,6 +108,60 @@ var stringFuncs = map[string]function{
 		}
 		return result(stringType, "regexp_extract(", t.text(a[0]), ", ", t.text(a[1]), ", ", a[2].sql, ")")
 	}},
+	"regexp_extract_or_null": formula(stringType, "regexp_extract_all($1, $2, CAST($3 AS INTEGER))[1]", aText, aText, anInt),
+	"regexp_substr":          formula(stringType, "regexp_extract_all($1, $2)[1]", aText, aText),
+	"regexp_count":           formula(intType, "len(regexp_extract_all($1, $2))", aText, aText),
+	"regexp_replace_one":     formula(stringType, "regexp_replace($1, $2, $3)", aText, aText, aText),
+
+	"initcap":          formula(stringType, "initcap($1)", aText),
+	"translate":        formula(stringType, "translate($1, $2, $3)", aText, aText, aText),
+	"count_substrings": formula(intType, "(strlen($1) - strlen(replace($1, $2, ''))) // greatest(strlen($2), 1)", aText, aText),
+	"trim_in":          trimSet("trim"),
+	"ltrim_in":         trimSet("ltrim"),
+	"rtrim_in":         trimSet("rtrim"),
+	"overlay":          {4, 4, insert},
+	"oct":              formula(stringType, "conv($1, '10', '8')", aText),
+	"ord":              formula(bigType, "'0x0' || hex(left($1, 1))", aText),
+	"elt": {2, many, func(t *translator, a []expr) (expr, error) {
+		return result(stringType, "list_extract(", texts(a[1:]), ", greatest(", t.bits(a[0]), ", 0))")
+	}},
+	"append_trailing_char_if_absent": formula(stringType, "CASE WHEN length($2) = 1 THEN $1 || if(ends_with($1, $2), '', $2) END", aText, aText),
+
+	"mask":            {1, 4, mask},
+	"mask_first_n":    overloaded(function{1, 1, mask}, formula(stringType, masked("left($1, $2)")+" || substring($1, $2 + 1)", aText, infallible(count))),
+	"mask_last_n":     overloaded(function{1, 1, mask}, formula(stringType, "left($1, greatest(length($1) - $2, 0)) || "+masked("right($1, $2)"), aText, infallible(count))),
+	"digital_masking": formula(stringType, "left($1, 3) || '****' || right($1, 4)", aText),
+}
+
+func byteLength(t *translator, a []expr) (expr, error) {
+	if a[0].digits != "" {
+		return result(bigType, "(strlen(", a[0].digits, ") // 2)")
+	}
+	return result(bigType, "strlen(", t.text(a[0]), ")")
+}
+
+// trimSet removes any of a set of characters, blanks by default.
+func trimSet(name string) function {
+	return overloaded(formula(stringType, name+"($1, ' ')", aText), formula(stringType, name+"($1, $2)", aText, aText))
+}
+
+func mask(t *translator, a []expr) (expr, error) {
+	var with []rune
+	for _, x := range a[1:] {
+		if literalText(x) == "" {
+			return expr{}, unsupported("mask with a computed or empty replacement")
+		}
+		with = append(with, []rune(x.lit.text)[0])
+	}
+	return result(stringType, masked(t.text(a[0]), with...))
+}
+
+// masked replaces capitals, small letters and digits with one character each.
+func masked(sql string, with ...rune) string {
+	r := []rune("Xxn")
+	copy(r, with)
+	to := strings.Repeat(string(r[0]), 26) + strings.Repeat(string(r[1]), 26) + strings.Repeat(string(r[2]), 10)
+	return "translate(" + sql + ", 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789', " + quote(to) + ")"
 }
 
 // formatted writes a number with commas and a number of digits. With a text in front, it
@@ -215,7 +260,8 @@ func pad(name string) func(*translator, []expr) (expr, error) {
 func substringIndex(t *translator, a []expr) (expr, error) {
 	n := t.number(a[2])
 	if n.lit == nil || n.class() != integer || a[1].lit == nil || a[1].lit.text == "" {
-		return expr{}, unsupported("substring_index with a computed delimiter or count")
+		return formula(stringType, "CASE WHEN $1 IS NULL OR $2 IS NULL OR $3 IS NULL THEN NULL WHEN $2 = '' OR $3 = 0 THEN '' "+
+			"WHEN $3 > 0 THEN left($1, "+joinedLength("[:$3]")+") ELSE right($1, "+joinedLength("[$3:]")+") END", aText, aText, anInt).build(t, a)
 	}
 	delim := t.text(a[1])
 	parts := "string_split(" + t.text(a[0]) + ", " + delim + ")"
@@ -223,6 +269,13 @@ func substringIndex(t *translator, a []expr) (expr, error) {
 		return result(stringType, "array_to_string((", parts, ")[", n.lit.text, ":], ", delim, ")")
 	}
 	return result(stringType, "array_to_string(list_slice(", parts, ", 1, ", n.sql, "), ", delim, ")")
+}
+
+// joinedLength is the length of a slice of the parts of $1 with $2 between them. DuckDB joins
+// with a constant only.
+func joinedLength(slice string) string {
+	parts := "string_split($1, $2)" + slice
+	return "length(array_to_string(" + parts + ", '')) + (len(" + parts + ") - 1) * length($2)"
 }
 
 // trimChars removes one string (blanks without it) from the ends, as often as
@@ -255,10 +308,10 @@ func trimChars(name string) func(*translator, []expr) (expr, error) {
 
 func (t *translator) trim(e *sqlparser.TrimFuncExpr, sc *scope) (expr, error) {
 	name := "trim"
-	switch {
-	case e.TrimFuncType == sqlparser.LTrimType || e.Type == sqlparser.LeadingTrimType:
+	switch e.Type {
+	case sqlparser.LeadingTrimType:
 		name = "ltrim"
-	case e.TrimFuncType == sqlparser.RTrimType || e.Type == sqlparser.TrailingTrimType:
+	case sqlparser.TrailingTrimType:
 		name = "rtrim"
 	}
 	return t.applyTo(name, sc, e.StringArg, e.TrimArg)

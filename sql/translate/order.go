@@ -92,7 +92,8 @@ func (t *translator) limitNumber(e sqlparser.Expr) (string, error) {
 		return "0", nil
 	}
 	l, ok := e.(*sqlparser.Literal)
-	if !ok || l.Type != sqlparser.IntVal {
+	// Perl's DBI binds every parameter as a string.
+	if !ok || l.Type != sqlparser.IntVal && l.Type != sqlparser.StrVal {
 		return "", unsupported("LIMIT %s", nodeName(e))
 	}
 	n, err := strconv.ParseUint(l.Val, 10, 64)

@@ -70,6 +70,8 @@ func (t *translator) rewrite(sql string, toks []tok) (string, error) {
 			r.replace(k.start, toks[i+1].end, " ")
 		case k.isName():
 			r.replace(k.start, k.end, "`"+k.text+"`")
+		case i > 0 && i+1 < len(toks) && toks[i+1].text == "(":
+			r.call(i)
 		}
 	}
 	r.setOperators()
@@ -129,6 +131,19 @@ func (r *rewriter) cast(i int) error {
 	r.replace(r.toks[i].end, r.toks[i+end].end, fmt.Sprintf(" CHAR CHARACTER SET %s%d ", castMark, len(r.casts)))
 	r.casts = append(r.casts, typ)
 	return nil
+}
+
+// call renames the functions of which the grammar lacks a form: date_add(d, days) and
+// regexp(s, pattern). toks[i] stands before a parenthesis.
+func (r *rewriter) call(i int) {
+	switch k := r.toks[i]; {
+	case k.is("DATE_ADD"):
+		r.replace(k.start, k.end, "ADDDATE")
+	case k.is("DATE_SUB"):
+		r.replace(k.start, k.end, "SUBDATE")
+	case k.is("REGEXP") && slices.ContainsFunc([]string{"SELECT", "WHERE", "WHEN", "AND", "OR", "(", ","}, r.toks[i-1].is):
+		r.replace(k.start, k.end, "REGEXP_LIKE")
+	}
 }
 
 // over has f(x) OVER (...) become __over(f(x), count(*) OVER (...)), as the grammar takes
@@ -281,11 +296,12 @@ func (r *rewriter) groupingSets(i int) {
 	}
 }
 
-// plainWords are reserved in MySQL 8 but not in Doris.
+// plainWords are reserved in MySQL 8 but not in Doris, or name functions that take more
+// arguments in Doris.
 var plainWords = map[string]bool{
 	"EMPTY": true, "RANK": true, "DENSE_RANK": true, "PERCENT_RANK": true, "CUME_DIST": true, "NTILE": true, "LEAD": true, "LAG": true,
 	"FIRST_VALUE": true, "LAST_VALUE": true, "NTH_VALUE": true, "ROW_NUMBER": true, "GROUPS": true, "SYSTEM": true, "FUNCTION": true,
-	"GROUPING": true,
+	"GROUPING": true, "JSON_TYPE": true, "LTRIM": true, "RTRIM": true,
 }
 
 // isWord reports whether a token is a word or a name in backquotes.

@@ -34,6 +34,10 @@ type Env struct {
 	// User is the answer of user(), for example "root@%".
 	User         string
 	ConnectionID uint64
+	// FoundRows is how many rows the session's previous SELECT returned.
+	FoundRows int64
+	// Client is nil unless the rows go to the client.
+	Client *Client
 	// Version is the answer of version().
 	Version string
 	// Now is the time of the statement, in the session's time zone: the zone of
@@ -65,6 +69,8 @@ type Translated struct {
 	// nil if only DuckDB can tell it: any backend may run SQL.
 	NoTable  bool
 	Constant *block.Block
+	// Sleep is how long the caller must wait before it runs the statement.
+	Sleep time.Duration
 
 	// t and query are what Cut takes apart.
 	t     *translator
@@ -126,6 +132,7 @@ func Select(sql string, env *Env) (*Translated, error) {
 	if err != nil {
 		return nil, err
 	}
+	env.Client.limit(stmt)
 	room := t.room
 	q, err := t.query(stmt, nil)
 	if len(t.ungrouped) > 0 {
@@ -159,6 +166,7 @@ func Select(sql string, env *Env) (*Translated, error) {
 	for _, ref := range t.tables {
 		out.Tables = append(out.Tables, ref.finish())
 	}
+	out.Sleep = t.sleep
 	if out.NoTable {
 		t.constant(stmt, out)
 	}
@@ -206,6 +214,8 @@ type translator struct {
 	over string
 	// timed says that the statement's time was used.
 	timed bool
+	// sleep is the sum of the calls of sleep().
+	sleep time.Duration
 	// oneRow says that this is an expression of a load.
 	oneRow bool
 	// unknown words the error about an unknown column; nil for MySQL's.

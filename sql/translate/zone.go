@@ -94,12 +94,35 @@ func fromUnixtime(t *translator, a []expr) (expr, error) {
 	f := format{duck: "%Y-%m-%d %H:%M:%S"}
 	if len(a) == 2 {
 		var err error
-		if f, err = formatArg(a[1], false); err != nil {
+		if f, err = formatArg(a[1], false, dateSpecs); err != nil {
 			return expr{}, err
 		}
 	}
 	n := "CAST(" + t.number(a[0]).sql + " AS BIGINT)"
-	// Beyond the year 9999 there is no answer.
-	return result(stringType, "(CASE WHEN ", n, " BETWEEN 0 AND 253402300799 THEN strftime(make_timestamp((", n, " + ",
-		offsetAt(t.env.Now.Location(), n, false), ") * 1000000), ", quote(f.duck), ") END)")
+	stamp := "make_timestamp((" + n + " + " + offsetAt(t.env.Now.Location(), n, false) + ") * 1000000)"
+	return result(stringType, "(CASE WHEN ", n, " BETWEEN 0 AND ", lastSecond, " THEN ", f.write(stamp), " END)")
+}
+
+// lastSecond ends the year 9999.
+const lastSecond = "253402300799"
+
+func powerOfTen(n uint8) string { return "CAST(1" + strings.Repeat("0", int(n)) + " AS BIGINT)" }
+
+// fromEpoch makes a DATETIME in the session's zone of a count of 10^-scale seconds since 1970.
+func fromEpoch(scale uint8) function {
+	return function{1, 1, func(t *translator, a []expr) (expr, error) {
+		n := t.bits(a[0])
+		seconds := n + " // " + powerOfTen(scale)
+		return result(datetime(scale), expand("(CASE WHEN $1 >= 0 AND $2 <= "+lastSecond+" - $3 THEN make_timestamp($1 * $4) + to_seconds($3) END)",
+			n, seconds, offsetAt(t.env.Now.Location(), seconds, false), powerOfTen(value.MaxDateTimeScale-scale)))
+	}}
+}
+
+// toEpoch is the inverse of fromEpoch.
+func toEpoch(scale uint8) function {
+	return function{1, 1, func(t *translator, a []expr) (expr, error) {
+		stamp, err := aStamp(t, a[0])
+		offset := offsetAt(t.env.Now.Location(), "epoch("+stamp+")", true)
+		return expr{sql: expand("(epoch_us($1 - to_seconds($2)) // $3)", stamp, offset, powerOfTen(value.MaxDateTimeScale-scale)), typ: bigType}, err
+	}}
 }

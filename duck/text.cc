@@ -1,0 +1,14 @@
+#include <cstdint>
+
+extern "C" void duckdb_vector_assign_string_element_len(void *vector, uint64_t row, const char *text, uint64_t size);
+
+// dorisgo_assign reports whether there was memory for the text. DuckDB throws if there is
+// none, and an exception that reaches Go's frames ends the process.
+extern "C" bool dorisgo_assign(void *vector, uint64_t row, const char *text, uint64_t size) {
+	try {
+		duckdb_vector_assign_string_element_len(vector, row, text, size);
+		return true;
+	} catch (...) {
+		return false;
+	}
+}

@@ -1,0 +1,36 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
+	"dorisgo/sql/translate"
+)
+
+// clientEnv is env for a statement whose rows go to the client.
+func (s *Session) clientEnv() *translate.Env {
+	env := s.env()
+	env.Client = &translate.Client{SelectLimit: s.vars.Int("sql_select_limit")}
+	return env
+}
+
+// sleep waits for a statement's calls of sleep(), holding nothing but its connection.
+func sleep(ctx context.Context, d time.Duration, w *mysql.ResultWriter) error {
+	if d == 0 {
+		return nil
+	}
+	ctx, end := w.UntilGone(ctx)
+	defer end()
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return doriserr.New(doriserr.Timeout, "timeout: sleep() lasts longer than query_timeout")
+		}
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,54 @@
+package sqltest
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/translate"
+	"dorisgo/sql/translate/translatetest"
+	"dorisgo/value"
+)
+
+// TestEveryFunctionHasItsType calls each documented scalar function with the first arguments
+// that it accepts. Backends exchange results by the translator's types, so each function
+// needs one, and run checks that it is the engine's.
+func TestEveryFunctionHasItsType(t *testing.T) {
+	page, err := os.ReadFile("../../docs/functions.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, list, _ := strings.Cut(string(page), "## Scalar")
+	list, _, _ = strings.Cut(list, "\n## ")
+	r := newRunner(t)
+	env := translatetest.Env(r.cat)
+	env.Client = &translate.Client{SelectLimit: -1}
+	arguments := []string{
+		"id", "seen", "1", "", "id, id", "seen, id", "seen, seen", "doc, '$.a'", "id, 1", "name, 512", "seen, 'day'", "name, 'host'",
+		"id, id, id", "name, 'a', 0", "seen, city, city", "id, id, id, id", "id AS INT", "id, CHAR", "'a' IN name", "DAY FROM seen", "DAY, seen, seen",
+	}
+	call := func(name string) bool {
+		for _, args := range arguments {
+			sql := "SELECT " + name + "(" + args + ") FROM users WHERE id = 1"
+			tr, err := translate.Select(sql, env)
+			if err != nil {
+				continue
+			}
+			if tr.Columns[0].Type.Kind == value.Invalid {
+				t.Errorf("%s has no type", sql)
+			}
+			if _, _, err := r.run(sql, hot); doriserr.Is(err, doriserr.Internal) {
+				t.Errorf("%s: %v", sql, err)
+			}
+			return true
+		}
+		return false
+	}
+	for _, m := range regexp.MustCompile("`([a-z0-9_]+)`").FindAllStringSubmatch(list, -1) {
+		if !call(m[1]) {
+			t.Errorf("%s accepts none of the arguments", m[1])
+		}
+	}
+}
