@@ -41,10 +41,9 @@ test: compiler
 race: compiler
 	go test -race -short $$(go list ./... | grep -v '/e2e$$')
 
-## clients: the documented examples with stock clients (mariadb, curl, Go, Java,
-## and Python, Node and doris-streamloader where they are).
+## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
-	./examples/clients.sh
+	./examples/clients/run.sh
 
 .PHONY: pages
 ## pages: what docs/compose.md and docs/three-machines.md have a reader type; needs root and Docker.

@@ -1,5 +1,5 @@
 # Starts one frontend and some backends as processes on this machine; sourced by
-# clients.sh, whose functions start and port it uses.
+# clients/run.sh, whose functions start and port it uses.
 
 # free_ports N: N ports that nothing listens on now.
 free_ports() {

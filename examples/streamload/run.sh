@@ -6,7 +6,7 @@
 #   MYSQL_PORT=… HTTP_PORT=… [HOST=…] [BUCKETS=…] [STREAMLOADER=…] examples/streamload/run.sh
 #
 # A client whose runtime is missing is named and left out. STREAMLOADER is the path
-# of doris-streamloader, if it is not on PATH.
+# of doris-streamloader, if it is not on PATH; PYTHON and NODE name other interpreters.
 set -euo pipefail
 cd "$(dirname "$0")"
 host=${HOST:-127.0.0.1} mysql_port=${MYSQL_PORT:-9030} http_port=${HTTP_PORT:-8030} buckets=${BUCKETS:-1}
@@ -69,10 +69,11 @@ loader=${STREAMLOADER:-$(command -v doris-streamloader || command -v doris_strea
 if command -v go >/dev/null; then go build -o "$dir/golang" ./golang; fi
 if command -v javac >/dev/null; then javac -d "$dir/classes" Load.java; fi
 
+python=${PYTHON:-python3} node=${NODE:-node}
 client curl "command -v curl" ./load_curl.sh
-client "Python http.client" "command -v python3" python3 load.py
-client "Python requests" "python3 -c 'import requests'" python3 load_requests.py
-client "Node fetch" "node -e 'process.exit(typeof fetch === \"function\" ? 0 : 1)'" node load.mjs
+client "Python http.client" "command -v $python" "$python" load.py
+client "Python requests" "$python -c 'import requests'" "$python" load_requests.py
+client "Node fetch" "$node -e 'process.exit(typeof fetch === \"function\" ? 0 : 1)'" "$node" load.mjs
 client "Java HttpClient" "command -v javac" java_load
 client "Go net/http" "command -v go" golang
 client "dorisgo load" "test -x '${DORISGO:-../../bin/dorisgo}'" dorisgo_load

@@ -1,32 +1,17 @@
 #!/usr/bin/env bash
 # The documented examples with stock clients, against a standalone that this
 # script starts, and against one FE and three BEs as processes.
-# It needs mariadb, curl, Java with MariaDB's JDBC driver, and a C compiler with its C
-# library; as root on Debian it installs what is missing, elsewhere it names it. Python,
-# SQLAlchemy, Node and doris-streamloader are tried too if they are there; if not, they are
-# named.
+# README.md lists the clients.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 bin=$PWD/bin/dorisgo
 [ -x "$bin" ] || { echo "bin/dorisgo is missing: run make build" >&2; exit 1; }
 
-need=()
-command -v mariadb >/dev/null || command -v mysql >/dev/null || need+=(mariadb-client)
-command -v curl >/dev/null || need+=(curl)
-command -v javac >/dev/null || need+=(default-jdk-headless)
-command -v cc >/dev/null || need+=(gcc libc6-dev)
-command -v mariadb_config >/dev/null || need+=(libmariadb-dev)
+here=examples/clients
+$here/install.sh
 jar=/usr/share/java/mariadb-java-client.jar
-[ -e "$jar" ] || need+=(libmariadb-java)
-if [ ${#need[@]} -gt 0 ]; then
-  if [ -f /etc/debian_version ] && [ "$(id -u)" = 0 ]; then
-    echo "installing ${need[*]}"
-    apt-get update -q >/dev/null && DEBIAN_FRONTEND=noninteractive apt-get install -y -q "${need[@]}" >/dev/null
-  else
-    echo "missing: ${need[*]} (names of Debian packages)" >&2
-    exit 1
-  fi
-fi
+# Debian's modules belong to Debian's interpreters, which need not be first on PATH.
+export PYTHON=/usr/bin/python3 NODE=/usr/bin/node NODE_PATH=/usr/share/nodejs
 
 dir=$(mktemp -d)
 pids=()
@@ -56,26 +41,30 @@ start() {
 port() { sed -n "s/.*\"$2\": *\([0-9]*\).*/\1/p" "$1"; }
 
 mkdir -p "$dir/classes"
-javac -d "$dir/classes" examples/jdbc/*.java
+javac -d "$dir/classes" $here/jdbc/*.java
 export GOFLAGS="${GOFLAGS:--trimpath -tags=netgo,osusergo,duckdb_arrow,grpcnotrace}"
-go build -o "$dir/golang" ./examples/golang
-(cd examples/gorm && go build -o "$dir/gorm" .)
+go build -o "$dir/golang" ./$here/golang
+(cd $here/gorm && go build -o "$dir/gorm" .)
 # The flags are several words.
 # shellcheck disable=SC2046
-cc -Wall -o "$dir/prepared" examples/c/prepared.c $(mariadb_config --cflags --libs)
+cc -Wall -o "$dir/prepared" $here/c/prepared.c $(mariadb_config --cflags --libs)
 
 examples() { # mysql_port http_port buckets
   MYSQL_PORT=$1 HTTP_PORT=$2 BUCKETS=$3 examples/walkthrough.sh
   "$dir/golang" -addr "127.0.0.1:$1" -seconds 3 -buckets "$3"
   java -cp "$dir/classes:$jar" GroupCommit 127.0.0.1 "$1"
   java -cp "$dir/classes:$jar" Metadata 127.0.0.1 "$1"
+  java -cp "$dir/classes:$jar" DataX 127.0.0.1 "$1"
   "$dir/gorm" -addr "127.0.0.1:$1"
-  MYSQL_PORT=$1 BUCKETS=$3 examples/dump.sh
-  if python3 -c 'import sqlalchemy, pymysql' 2>/dev/null; then
-    python3 examples/python/reflect.py 127.0.0.1 "$1"
-  else
-    echo "no SQLAlchemy here (Debian: python3-sqlalchemy python3-pymysql): it does not reflect"
-  fi
+  MYSQL_PORT=$1 BUCKETS=$3 $here/dump.sh
+  $PYTHON $here/python/dbapi.py pymysql 127.0.0.1 "$1"
+  $PYTHON $here/python/dbapi.py MySQLdb 127.0.0.1 "$1"
+  $PYTHON $here/python/reflect.py 127.0.0.1 "$1"
+  $PYTHON $here/python/frames.py 127.0.0.1 "$1"
+  $NODE $here/node/rows.js 127.0.0.1 "$1"
+  /usr/bin/perl $here/perl/dbi.pl 127.0.0.1 "$1"
+  MYSQL_PORT=$1 BUCKETS=$3 $here/jmeter/run.sh
+  MYSQL_PORT=$1 $here/browse/run.sh
   "$dir/prepared" 127.0.0.1 "$1"
   DORISGO=$bin MYSQL_PORT=$1 HTTP_PORT=$2 BUCKETS=$3 examples/streamload/run.sh
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # mariadb-dump writes a database to a file, and the shell reads it back under another name.
 #
-#   examples/dump.sh                   against a dorisgo on the default port
-#   MYSQL_PORT=… HOST=… examples/dump.sh
+#   examples/clients/dump.sh                   against a dorisgo on the default port
+#   MYSQL_PORT=… HOST=… examples/clients/dump.sh
 set -euo pipefail
 host=${HOST:-127.0.0.1} mysql_port=${MYSQL_PORT:-9030} buckets=${BUCKETS:-1}
 client=$(command -v mariadb || command -v mysql)

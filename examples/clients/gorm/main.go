@@ -1,4 +1,5 @@
-// Command gorm has GORM's Migrator look at a table, as programs do when they start.
+// Command gorm has GORM's Migrator look at a table, as programs do when they start,
+// and then writes and reads rows.
 package main
 
 import (
@@ -6,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"gorm.io/driver/mysql"
 	"gorm.io/gorm"
@@ -18,7 +20,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "gorm:", err)
 		os.Exit(1)
 	}
-	fmt.Println("gorm: the migrator finds the table")
+	fmt.Println("gorm: the migrator finds the table, and rows come back equal")
 }
 
 func run(addr string) error {
@@ -69,7 +71,33 @@ func run(addr string) error {
 	if !slices.Equal(got, want) {
 		return fmt.Errorf("ColumnTypes: %q, want %q", got, want)
 	}
+	if err := roundTrip(db); err != nil {
+		return err
+	}
 	return admin.Exec("DROP DATABASE gorm").Error
+}
+
+type person struct {
+	ID    int64 `gorm:"autoIncrement:false"`
+	Name  string
+	Price float64
+	At    time.Time
+}
+
+func roundTrip(db *gorm.DB) error {
+	at := time.Date(2024, 2, 29, 12, 0, 0, 123e6, time.UTC)
+	people := []person{{1, "Ann", 1.5, at}, {2, "d'Arc", 2.25, at}, {3, "Çelik", 3, at}}
+	if err := db.CreateInBatches(people, 2).Error; err != nil {
+		return err
+	}
+	var got []person
+	if err := db.Where("price > ?", 2).Order("id").Limit(5).Find(&got).Error; err != nil {
+		return err
+	}
+	if !slices.Equal(got, people[1:]) {
+		return fmt.Errorf("found %v, want %v", got, people[1:])
+	}
+	return nil
 }
 
 func open(addr, db string) (*gorm.DB, error) {

@@ -1,4 +1,4 @@
-module dorisgo/examples/gorm
+module dorisgo/examples/clients/gorm
 
 go 1.26
 
