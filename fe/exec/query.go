@@ -73,7 +73,7 @@ func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Tr
 	return use(r)
 }
 
-// longQuery is from how many bytes on queries wait for each other's translation, which
+// longQuery is the size from which queries take turns at translation, which
 // takes up to a hundred times the memory of the text.
 const longQuery = 16 << 10
 
@@ -211,14 +211,9 @@ type reading struct {
 	profiles []*bepb.FragmentProfile
 }
 
-// runQuery runs a query for out.
-func (s *Server) runQuery(ctx context.Context, id [16]byte, tr *translate.Translated, out rowSink) error {
-	return s.read(ctx, &reading{Query: plan.Query{ID: queryID(id), Statement: tr}}, out)
-}
-
 // read plans a query at the present visible versions and hands its result to out.
-// Until out was given something, a failure that another replica may not have is
-// answered by another plan.
+// As long as out has received nothing, it plans again after a failure that another
+// replica may not have.
 func (s *Server) read(ctx context.Context, r *reading, out rowSink) error {
 	return s.tryPlans(ctx, r, func(p *plan.Plan) (progress, error) { return s.runPlan(ctx, p, r, out) })
 }

@@ -6,6 +6,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/translate"
 )
@@ -24,7 +25,7 @@ func (s *Server) RowCount(ctx context.Context, db, table string) (int64, error) 
 		return 0, err
 	}
 	var c counter
-	if err := s.runQuery(ctx, [16]byte{}, tr, &c); err != nil {
+	if err := s.read(ctx, &reading{Query: plan.Query{ID: queryID([16]byte{}), Statement: tr}}, &c); err != nil {
 		return 0, err
 	}
 	if c.rows != 1 {

@@ -138,7 +138,7 @@ func (w *ResultWriter) Row(cells ...Cell) error {
 // NullText is the text that Rows sends as NULL.
 const NullText = `\N`
 
-// Rows writes a whole result set of string columns, without NULLs: the form of
+// Rows writes a whole result set of string columns (see NullText): the form of
 // most SHOW statements. It includes Columns and End.
 func (w *ResultWriter) Rows(names []string, rows [][]string, warnings uint64) error {
 	cols := make([]Column, len(names))

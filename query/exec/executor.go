@@ -109,7 +109,7 @@ type fragment struct {
 	*Executor
 	request *bepb.QueryRequest
 	profile profile
-	// pins and results are given back at the end.
+	// pins and results are released by close.
 	pins    pins
 	results []*result
 }
@@ -171,7 +171,7 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 		q.Tables = append(q.Tables, *in)
 	}
 	if r.Sql == "" {
-		return f.asItIs(ctx, &q.Tables[0], f.pins, send)
+		return f.sendRelation(ctx, &q.Tables[0], f.pins, send)
 	}
 	return f.compute(ctx, q, f.pins, send)
 }
@@ -186,11 +186,22 @@ func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send s
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(rows.Columns())}); err != nil {
 		return err
 	}
-	return e.stream(ctx, rows, pins, func(p []byte) error { return send(&bepb.QueryChunk{Block: p}) })
+	for {
+		b, err := rows.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return e.blame(ctx, pins, err)
+		}
+		if err := send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, b)}); err != nil {
+			return err
+		}
+	}
 }
 
-// asItIs sends the rows of a relation. Only its files need the engine.
-func (e *Executor) asItIs(ctx context.Context, in *duck.TableInput, pins pins, send sender) error {
+// sendRelation sends the rows of a relation. Only its files need the engine.
+func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins pins, send sender) error {
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
 		return err
 	}
@@ -209,22 +220,6 @@ func (e *Executor) asItIs(ctx context.Context, in *duck.TableInput, pins pins, s
 		}
 		return send(c)
 	})
-}
-
-// stream encodes a result's blocks, which come out of what is pinned.
-func (e *Executor) stream(ctx context.Context, rows *duck.Rows, pins pins, send func([]byte) error) error {
-	for {
-		b, err := rows.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return e.blame(ctx, pins, err)
-		}
-		if err := send(block.AppendEncoded(nil, b)); err != nil {
-			return err
-		}
-	}
 }
 
 // input pins a relation's tablets here, and prepares the queries for its other rows.

@@ -11,7 +11,7 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// profile collects what a request did, and what those did that it made.
+// profile collects the counters of a request and of the requests that it made.
 type profile struct {
 	own bepb.FragmentProfile
 
@@ -19,7 +19,7 @@ type profile struct {
 	others []*bepb.FragmentProfile
 }
 
-// returning is send, with the rows counted.
+// returning wraps send to count the rows.
 func (p *profile) returning(send sender) sender {
 	return func(c *bepb.QueryChunk) error {
 		if c.Block != nil {
@@ -33,7 +33,7 @@ func (p *profile) returning(send sender) sender {
 	}
 }
 
-// receiving is take for the result of another request, without the profiles at its end.
+// receiving wraps take for another request's result, and keeps the profiles at its end.
 func (p *profile) receiving(r *bepb.QueryRequest, remote bool, take sender) sender {
 	shipped := 0
 	return func(c *bepb.QueryChunk) error {

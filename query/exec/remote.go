@@ -18,8 +18,8 @@ import (
 	"dorisgo/value"
 )
 
-// takeWait is how long another BE may need to take a part. One that hangs is
-// given up after it; one whose part lasts is not.
+// takeWait is how long another BE may need to accept a part. It detects a BE that hangs,
+// and does not limit how long the part runs.
 const takeWait = 3 * time.Second
 
 // partChunk is something that a part has sent: rows, after the columns.
@@ -28,8 +28,8 @@ type partChunk struct {
 	block   []byte
 }
 
-// parts streams what queries on several backends give, all at the same time, a few
-// blocks ahead of who takes them.
+// parts streams the results of queries that run concurrently on several backends, a few
+// blocks ahead of the consumer.
 func (f *fragment) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[partChunk, error] {
 	return func(yield func(partChunk, error) bool) {
 		g, ctx := errgroup.WithContext(ctx)
@@ -139,8 +139,8 @@ func (f *fragment) forward(ctx context.Context, list []*bepb.QueryPart, send sen
 	return nil
 }
 
-// maxShared bounds the results that travel with the requests of one statement, in bytes.
-const maxShared = 256 << 20
+// maxSharedBytes bounds the results that travel with the requests of one statement, in bytes.
+const maxSharedBytes = 256 << 20
 
 // share computes the shared queries, and puts their rows into the requests that need them.
 func (f *fragment) share(ctx context.Context) error {
@@ -149,8 +149,8 @@ func (f *fragment) share(ctx context.Context) error {
 		fillShared(s.Query, results)
 		t := &bepb.QueryTable{}
 		err := f.run(ctx, s.Query, asShared, f.profile.receiving(s.Query, false, func(c *bepb.QueryChunk) error {
-			if size += len(c.Block); size > maxShared {
-				return doriserr.New(doriserr.ExceededLimit, "the subqueries return more than %d MB, which every backend would need: select fewer rows or columns in them", maxShared>>20)
+			if size += len(c.Block); size > maxSharedBytes {
+				return doriserr.New(doriserr.ExceededLimit, "the subqueries return more than %d MB, which every backend would need: select fewer rows or columns in them", maxSharedBytes>>20)
 			}
 			if c.Block == nil {
 				t.Columns = c.Columns
@@ -196,7 +196,7 @@ func (f *fragment) ahead(rows iter.Seq2[*block.Block, error]) (iter.Seq2[*block.
 		case err != nil:
 			return nil, err
 		case !ok:
-			return nil, doriserr.New(doriserr.ExceededLimit, "there is no room for the rows of a joined table: filter it, or ask again later")
+			return nil, doriserr.New(doriserr.ExceededLimit, "there is no room for the rows of a joined table: filter it, or try again later")
 		}
 	}
 	kept.end(nil)

@@ -75,7 +75,7 @@ func (r *reader) sent(b *translate.Block, dealt []int) (total float64) {
 	return total
 }
 
-// slot is what tablets of several tables have in common that hold rows with equal keys.
+// slot is the position of a tablet in its table. Colocated tables keep equal keys in equal slots.
 type slot struct{ partition, bucket int }
 
 // sites are the backends that can read all tablets in a slot.

@@ -99,7 +99,8 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 // share is the tablets that one backend reads of the tables that are dealt out.
 type share map[int][]*tablet
 
-// request is a fragment on a backend, which needs all rows of the tables that own lacks.
+// request builds a fragment for the backend at. Of the tables in own it reads only those
+// tablets, of the others all rows.
 func (r *reader) request(f *translate.Fragment, at int64, own share) *bepb.QueryRequest {
 	out := &bepb.QueryRequest{QueryId: r.ID, Sql: f.SQL, Part: true, Profile: r.Profile}
 	for _, i := range f.Tables {

@@ -9,10 +9,11 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
-// reader chooses who reads each tablet.
+// reader is the state of one Make: which backend reads each tablet, and what travels.
 type reader struct {
 	*Query
 	// st is set only during read.
@@ -116,22 +117,19 @@ func (r *reader) table(i int) error {
 	return nil
 }
 
-// maxLookups bounds the combinations of values that a table is looked up by.
-const maxLookups = 64
-
-// bucketsOf are the buckets that rows with some values can be in, nil for all. among are
-// the values, as texts, that columns have.
+// bucketsOf returns the buckets that can hold rows with the given values, nil for all.
+// among is translate.TableRef.Among.
 func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
 	if len(t.DistCols) == 0 {
 		return nil
 	}
-	types, rows := make([]value.Type, len(t.DistCols)), 1
+	types, cols, rows := make([]value.Type, len(t.DistCols)), make([]int, len(t.DistCols)), 1
 	for i, c := range t.DistCols {
 		if among[c] == nil {
 			return nil
 		}
-		types[i] = t.Columns[c].Stored().Type
-		if rows *= len(among[c]); rows > maxLookups {
+		types[i], cols[i] = t.Columns[c].Stored().Type, i
+		if rows *= len(among[c]); rows > translate.MaxLookups {
 			return nil
 		}
 	}
@@ -146,15 +144,7 @@ func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
 		}
 		b.EndRow()
 	}
-	return b.Buckets(seq(len(types)), t.Buckets, make([]int32, 0, rows))
-}
-
-func seq(n int) []int {
-	out := make([]int, n)
-	for i := range out {
-		out[i] = i
-	}
-	return out
+	return b.Buckets(cols, t.Buckets, make([]int32, 0, rows))
 }
 
 // holders are the backends that can read a tablet.
@@ -214,7 +204,7 @@ func (r *reader) readsAll(id int64) bool {
 	return !slices.ContainsFunc(slices.Concat(r.tables...), func(tb *tablet) bool { return !tb.heldBy(id) })
 }
 
-// choose takes the one of some backends that reads fewest tablets so far.
+// choose assigns a tablet to the backend in on that reads the fewest so far.
 func (r *reader) choose(on []int64) int64 {
 	best := int64(0)
 	for i := range on {

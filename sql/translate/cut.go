@@ -12,7 +12,7 @@ import (
 // the statement's result. Any other is a leaf, or else shared: a subquery with few rows
 // that runs once, before the leaves that need it, so that all of them see the same rows.
 type Fragment struct {
-	// Name is how others call its result, whose columns are c0, c1 and so on.
+	// Name is what other fragments call its result, whose columns are c0, c1 and so on.
 	Name string
 	// SQL is empty in a root whose only leaf gives the result of the statement.
 	SQL string
@@ -96,13 +96,13 @@ func (c *cutter) add(text string, dealt []int) string {
 	return numbered(fragmentKind, len(c.fragments)-1)
 }
 
-// maxShared is the largest LIMIT of a subquery that travels with the requests for leaves.
-const maxShared = 10_000
+// maxSharedRows is the largest LIMIT of a subquery that travels with the requests for leaves.
+const maxSharedRows = 10_000
 
 // shareable reports whether a subquery has few rows and can run by itself.
 func (q *query) shareable() bool {
 	n, err := strconv.Atoi(q.limit)
-	few := q.grouped && q.group == "" || err == nil && n <= maxShared
+	few := q.grouped && q.group == "" || err == nil && n <= maxSharedRows
 	return few && !q.correlated() && q.reads(func(*tableRef) bool { return true }) &&
 		!slices.ContainsFunc(q.items, func(it item) bool { return it.typ.Kind == value.Invalid }) &&
 		!slices.ContainsFunc(q.within[1:], func(in *query) bool { return in.readers > 1 })
@@ -127,8 +127,8 @@ func (q *query) unshared() []*query {
 	return out
 }
 
-// spread are the tables by whose buckets the rows of FROM fall apart: computed for each
-// bucket alone, they add up to the whole.
+// spread are the tables whose buckets partition the rows of FROM: computed for each
+// bucket alone, the rows add up to the whole.
 func (t *translator) spread(q *query) (out []*tableRef) {
 	for _, s := range unpadded(q.sources) {
 		if ref := s.table(); ref != nil {

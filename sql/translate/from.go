@@ -281,10 +281,10 @@ func (t *translator) join(j *sqlparser.JoinTableExpr, sc *scope) (string, error)
 	}
 	sc.require(on, kind.drops(lefts, rights))
 	if kind.keepLeft {
-		padded(rights)
+		markPadded(rights)
 	}
 	if kind.keepRight {
-		padded(lefts)
+		markPadded(lefts)
 	}
 	switch kind.only {
 	case leftSide:

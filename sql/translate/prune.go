@@ -3,9 +3,11 @@ package translate
 import (
 	"maps"
 	"slices"
+
+	"dorisgo/value"
 )
 
-// prune makes NULL of the columns that a derived table or an EXISTS passes on and no one
+// prune replaces with NULL the columns that a derived table or an EXISTS passes on and no one
 // uses, so that SELECT * there reads and ships no more than is needed.
 func (t *translator) prune(q *query) {
 	if q.wanted == nil || q.distinct || q.arms != nil && q.op != "UNION ALL" {
@@ -16,7 +18,7 @@ func (t *translator) prune(q *query) {
 			q.wanted[i] = true
 		}
 		if it := &q.items[i]; !q.wanted[i] && t.columns[it.sql] != nil {
-			if it.sql, it.null = nullExpr.sql, true; it.as.Kind != 0 {
+			if it.sql, it.null = nullExpr.sql, true; it.as.Kind != value.Invalid {
 				it.typ = it.as
 			}
 		}

@@ -119,13 +119,13 @@ func (f filter) replace(pairs ...string) filter {
 	return f
 }
 
-// maxAmong bounds the values that a column is looked up by.
-const maxAmong = 64
+// MaxLookups bounds the values, or combinations of values, that choose a table's buckets.
+const MaxLookups = 64
 
 // add gives a table a filter, and notes which values that leaves to a column.
 func (r *tableRef) add(f filter) {
 	r.filters = append(r.filters, f)
-	if f.among == nil || len(f.among.lits) > maxAmong {
+	if f.among == nil || len(f.among.lits) > MaxLookups {
 		return
 	}
 	for i := range r.used {
@@ -173,8 +173,8 @@ func oneValue(t value.Type, l *literal) bool {
 	return false
 }
 
-// padded notes that a join fills rows up with NULLs for these sources.
-func padded(sources []*source) {
+// markPadded notes that an outer join may pad these sources with NULLs.
+func markPadded(sources []*source) {
 	for _, s := range sources {
 		s.padded = true
 	}

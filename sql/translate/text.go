@@ -9,8 +9,7 @@ import (
 
 // What the translator builds is text with marks, which begin with NUL: no SQL has one.
 // An expression stands between open and shut, so that cut can find it inside others.
-// Instead of an aggregate function or a query within another there is its number, since
-// what becomes of it is decided last.
+// Aggregate calls and nested queries appear as numbers, since their text depends on the cut.
 const (
 	open = "\x00("
 	shut = "\x00)"

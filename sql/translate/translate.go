@@ -80,7 +80,7 @@ type Translated struct {
 
 // TableRef is one mention of a table.
 type TableRef struct {
-	// Name is how SQL calls the relation.
+	// Name is what SQL calls the relation.
 	Name string
 	// DB is the database, as the client or the session named it.
 	DB    string
@@ -97,7 +97,7 @@ type TableRef struct {
 	// Pushed is " WHERE …" for SELECT * FROM Name, or nothing: of the table's rows SQL
 	// needs no others.
 	Pushed string
-	// Among are texts of which columns, by their indexes, have one in all rows that SQL needs.
+	// Among maps a column's index to the only values, as text, that it has in rows that SQL needs.
 	Among map[int][]string
 	// Keeps is a guess at the share of the rows that Pushed leaves.
 	Keeps float64
@@ -105,7 +105,7 @@ type TableRef struct {
 	Matches []Match
 }
 
-// Quoted is how SQL calls a column of the relation, by its index in Table.Columns.
+// Quoted is what SQL calls a column of the relation, by its index in Table.Columns.
 func (r *TableRef) Quoted(column int) string {
 	return quoteName(r.Name) + "." + quoteName(r.Table.Columns[column].Name)
 }
@@ -208,7 +208,7 @@ type translator struct {
 	subqueries int
 	// room is how many bytes of SQL all expressions may still have.
 	room int
-	// volatile counts the calls of functions that have another value each time.
+	// volatile counts the calls of functions that return a different value each time.
 	volatile int
 	// over is " OVER (...)" while the aggregate function in front of it is translated.
 	over string
@@ -258,7 +258,7 @@ func (r *tableRef) finish() TableRef {
 
 func (r *tableRef) use(col int) { r.used[col] = true }
 
-// column is how the text calls a column.
+// column is what the text calls a column.
 func (r *tableRef) column(i int) string { return mark(r.Quoted(i)) }
 
 // narrowest is the column that costs least to read.
