@@ -16,13 +16,12 @@ import (
 
 // explain shows the plan of a query or an INSERT. With ANALYZE it runs the query, drops the
 // rows and adds what each fragment did.
-func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *mysql.ResultWriter) error {
-	ctx, cancel := context.WithTimeout(ctx, s.vars.QueryTimeout())
-	defer cancel()
+func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *mysql.ResultWriter) (err error) {
+	ctx, finish := s.queryContext(ctx)
+	defer finish(&err)
 	ctx, end := w.UntilGone(ctx)
 	defer end()
 	var lines []string
-	var err error
 	switch sql, analyze := []byte(st.SQL), st.Level == "ANALYZE"; {
 	case token.Classify(sql) == token.Query:
 		lines, err = s.explainQuery(ctx, id, sql, analyze)

@@ -23,9 +23,9 @@ import (
 )
 
 // query runs a SELECT. It returns the rows sent.
-func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.vars.QueryTimeout())
-	defer cancel()
+func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (_ int64, err error) {
+	ctx, finish := s.queryContext(ctx)
+	defer finish(&err)
 	sql, into, err := translate.CutOutfile(sql)
 	if err != nil {
 		return 0, err
@@ -56,6 +56,19 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 	}
 	err = s.withReading(ctx, id, tr, func(r *reading) error { return s.readProfiled(ctx, r, sql, out) })
 	return out.rows, err
+}
+
+// queryContext ends with query_timeout. finish releases it, and names the timeout in place
+// of whatever failed because of it.
+func (s *Session) queryContext(ctx context.Context) (_ context.Context, finish func(*error)) {
+	deadline := time.Now().Add(s.vars.QueryTimeout())
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	return ctx, func(err *error) {
+		cancel()
+		if kind := doriserr.KindOf(*err); *err != nil && kind != doriserr.Unknown && !time.Now().Before(deadline) {
+			*err = doriserr.New(doriserr.Timeout, "query timeout after %s: see query_timeout", s.vars.QueryTimeout())
+		}
+	}
 }
 
 // withReading prepares a query for backends; it is valid until use returns.

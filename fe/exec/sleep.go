@@ -2,10 +2,8 @@ package exec
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/sql/translate"
 )
@@ -28,9 +26,6 @@ func sleep(ctx context.Context, d time.Duration, w *mysql.ResultWriter) error {
 	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return doriserr.New(doriserr.Timeout, "timeout: sleep() lasts longer than query_timeout")
-		}
 		return context.Cause(ctx)
 	}
 }

@@ -22,7 +22,7 @@ func TestSleepEndsWithItsStatement(t *testing.T) {
 		t.Errorf("after KILL: %v", err)
 	}
 	must(t, run, "SET query_timeout = 1")
-	if _, err := run("SELECT sleep(3600)"); err == nil || !strings.Contains(err.Error(), "timeout") {
+	if _, err := run("SELECT sleep(3600)"); err == nil || !strings.Contains(err.Error(), "query_timeout") {
 		t.Errorf("after query_timeout: %v", err)
 	}
 }
