@@ -51,12 +51,15 @@ func TestMutations(t *testing.T) {
 			}
 			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-timeout=5m", "-run", "^"+m.test+"$", "./"+m.pkg)
 			cmd.Dir = root
+			cmd.Env = append(cmd.Environ(), randomEnv...)
 			out, err := cmd.CombinedOutput()
 			switch {
 			case err == nil:
 				t.Errorf("%s passes without this rule:\n%s", m.test, out)
 			case !strings.Contains(string(out), "--- FAIL: "+m.test):
 				t.Errorf("%s came to no end: %v\n%s", m.test, err, out)
+			default:
+				t.Logf("%.800s", out)
 			}
 		})
 	}

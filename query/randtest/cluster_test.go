@@ -105,6 +105,9 @@ func blockCell(b *block.Block, i, column int) cell {
 func (c *cluster) strategies(p *plan.Plan) map[string]bool {
 	out := map[string]bool{}
 	note := func(name string, does bool) { out[name] = out[name] || does }
+	keys := filter(p.Request.Shared, func(s *bepb.SharedQuery) bool { return strings.HasPrefix(s.Name, "__k") })
+	note("semi-join by keys", len(keys) > 0)
+	note("shared subquery", len(p.Request.Shared) > len(keys))
 	for _, t := range p.Request.Tables {
 		first, tablets := &bepb.QueryRequest{}, len(t.Tablets)
 		for _, part := range t.Parts {

@@ -105,7 +105,7 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 		if f := c.check(st, seen); f != nil {
 			f = c.shrink(st, f)
 			p, _ := c.cluster.plan(st)
-			report := t.Errorf
+			report := t.Fatalf
 			if f.check == outvoted {
 				seen.add(outvoted, true)
 				report = t.Logf
