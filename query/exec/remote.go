@@ -117,26 +117,47 @@ func (f *fragment) partRows(ctx context.Context, list []*bepb.QueryPart) iter.Se
 	}
 }
 
-// forward sends the rows of parts as they come.
+// forward sends the rows of parts. The query cannot be planned again after its first row, so
+// rows wait in the spool, while it has room, until every part has begun. Making the parts
+// wait instead could deadlock: each holds a slot that another query's last part may need.
 func (f *fragment) forward(ctx context.Context, list []*bepb.QueryPart, send sender) error {
-	begun := false
+	held, begun, holding := f.Spool.result(), 0, true
+	defer held.close()
 	for c, err := range f.parts(ctx, list) {
+		switch {
+		case err != nil:
+		case c.block == nil:
+			if begun++; begun == 1 {
+				err = send(&bepb.QueryChunk{Columns: c.columns})
+			}
+			holding = holding && begun < len(list)
+		case holding:
+			holding, err = held.keep(c.block)
+		}
+		if err == nil && !holding {
+			err = release(held, c.block, send)
+		}
 		if err != nil {
 			return err
 		}
-		if !begun {
-			if err := send(&bepb.QueryChunk{Columns: c.columns}); err != nil {
-				return err
-			}
-			begun = true
-		}
-		if c.block != nil {
-			if err := send(&bepb.QueryChunk{Block: c.block}); err != nil {
-				return err
-			}
-		}
 	}
 	return nil
+}
+
+// release sends the blocks that are held, and then next unless it is nil.
+func release(held *result, next []byte, send sender) error {
+	for {
+		p, err := held.take()
+		if p == nil {
+			p, next = next, nil
+		}
+		if err != nil || p == nil {
+			return err
+		}
+		if err := send(&bepb.QueryChunk{Block: p}); err != nil {
+			return err
+		}
+	}
 }
 
 // maxSharedBytes bounds the results that travel with the requests of one statement, in bytes.
