@@ -36,9 +36,12 @@ func secretPos(sql []byte) int {
 	return len(sql)
 }
 
+// gap matches the blanks and comments between two tokens.
+const gap = `(?:\s|/\*.*?\*/|(?:#|--)[^\n]*\n)*`
+
 // storeKey is a property with a key of an object store, and its value, whose end may be
 // missing.
-var storeKey = regexp.MustCompile(`(?is)((?:secret|access.?key|(?:session|aws).?token|s3\.\w*key)\w*(?:["']?(?:\s|/\*.*?\*/)*[=:]+|["']\s)(?:\s|/\*.*?\*/)*)` +
+var storeKey = regexp.MustCompile(`(?is)((?:secret|access.?key|(?:session|aws).?token|s3\.\w*key)\w*(?:["'\x60]?` + gap + `[=:]+|["']\s)` + gap + `)` +
 	`(?:"(?:[^"\\]|\\.|"")*"?|'(?:[^'\\]|\\.|'')*'?|[^\s,)]+)`)
 
 // HasKeys reports whether a statement may have keys of an object store.

@@ -9,6 +9,8 @@ func TestKeysAreMasked(t *testing.T) {
 		`desc function s3("session_token" /* c */ = "cut of`:                              `desc function s3("session_token" /* c */ = "***"`,
 		`select 1 into outfile "oss://b" ("secret_key" "b", "s3.secrt_key" = "c")`:        `select 1 into outfile "oss://b" ("secret_key" "***", "s3.secrt_key" = "***")`,
 		`select ' from s3("secret_key" = "b")`:                                            `select ' from s3("secret_key" = "***")`,
+		"s3('secret_key' = -- c\n'b', 'access_key' # c\n= 'a')":                           "s3('secret_key' = -- c\n\"***\", 'access_key' # c\n= \"***\")",
+		"s3(`s3.secret_key` = 'b')":                                                       "s3(`s3.secret_key` = \"***\")",
 		`select 1 from t where secret = 'b'`:                                              `select 1 from t where secret = 'b'`,
 	} {
 		if got := string(WithoutSecrets([]byte(sql))); got != want {
