@@ -164,7 +164,7 @@ func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
 		away[id] = share{i: append(away[id][i], tb)}
 	}
 	t := r.relation(i, here, at)
-	if call := r.Statement.Tables[i].Files; call != nil {
+	if call := r.Statement.Tables[i].Files; call != nil && r.Blocks[i] == nil {
 		t.Parts = []*bepb.QueryPart{r.filePart(call, t.Columns, at)}
 	}
 	if len(away) == 0 {
