@@ -26,6 +26,7 @@ func TestGolden(t *testing.T) {
 	r.create("everywhere", []int{0, 1}, []int{1, 0})
 	r.createWith("longs", func(t *meta.Table) { t.Columns[0].Type.Kind = value.BigInt }, even...)
 	r.createWith("texts", func(t *meta.Table) { t.Columns[0].Type = value.Type{Kind: value.VarChar, Length: 9} }, even...)
+	r.createWith("rehashed", func(t *meta.Table) { t.HashVersion++ }, even...)
 	r.createWith("pairs", func(t *meta.Table) { t.DistCols = []int{0, 1} }, even...)
 	r.createWith("scattered", func(t *meta.Table) { t.DistCols = nil }, even...)
 	r.createWith("parted", func(t *meta.Table) {
@@ -73,7 +74,7 @@ func (p *Plan) scans() (text string) {
 		for _, c := range ref.Columns {
 			text += " " + ref.Table.Columns[c].Name
 		}
-		text += fmt.Sprintf(", %d tablets%s\n", len(p.r.tables[i]), ref.Pushed)
+		text += fmt.Sprintf(", %d tablets%s\n", len(p.r.tables[i]), ref.Pushed+ref.First)
 	}
 	return text
 }

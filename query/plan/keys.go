@@ -64,7 +64,7 @@ func (r *reader) scan(i int) *translate.Fragment {
 		// A full list may lack keys, and then filters nothing.
 		where += word + fmt.Sprintf("(%s IN (SELECT c0 FROM %q) OR (SELECT count(*) FROM %[2]q) = %d)", ref.Quoted(m.Column), name, most)
 	}
-	if where != "" {
+	if where += ref.First; where != "" {
 		f.SQL = fmt.Sprintf("SELECT * FROM %q%s", ref.Name, where)
 	}
 	return f

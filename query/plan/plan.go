@@ -112,6 +112,9 @@ func (r *reader) request(f *translate.Fragment, at int64, own share) *bepb.Query
 	}
 	for _, in := range f.Inputs {
 		out.Tables = append(out.Tables, r.input(in))
+		if in.Bulky {
+			r.gatherLeaf(in)
+		}
 	}
 	return out
 }
@@ -175,7 +178,7 @@ func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
 		part.Query.ResultTypes = t.Columns
 	}
 	if at == r.at {
-		r.gathers[r.Statement.Tables[i].Table.Name] += r.away(i, at)
+		r.gather(i, 1)
 	}
 	return t
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
@@ -62,6 +63,24 @@ func (r *reader) away(i int, at int64) float64 {
 
 // heavyBytes is how much a statement may gather without waiting for other heavy ones.
 const heavyBytes = 64 << 20
+
+// gather counts the rows of table i that come to the coordinator.
+func (r *reader) gather(i int, share float64) {
+	if ref := &r.Statement.Tables[i]; ref.First == "" {
+		r.gathers[ref.Table.Name] += share * r.away(i, r.at)
+	}
+}
+
+// gatherLeaf counts a leaf that returns its rows one by one, less what its joins filter out.
+func (r *reader) gatherLeaf(f *translate.Fragment) {
+	share := 1.0
+	for _, i := range f.Tables {
+		if i != f.Dealt[0] {
+			share *= r.Statement.Tables[i].Keeps
+		}
+	}
+	r.gather(f.Dealt[0], share)
+}
 
 // admit refuses a statement that would gather too much on its coordinator.
 func (r *reader) admit() (heavy bool, err error) {

@@ -21,6 +21,8 @@ type Fragment struct {
 	// Dealt makes the fragment a leaf: it runs on several backends, and their rows together
 	// are its result. Each reads its own tablets of these tables, and all rows of the others.
 	Dealt []int
+	// Bulky says that a leaf neither groups nor limits its rows, and that its reader keeps them.
+	Bulky bool
 	// Inputs are the leaves and shared fragments that SQL names.
 	Inputs []*Fragment
 }
@@ -88,10 +90,9 @@ func (c *cutter) fragment(text string) *Fragment {
 	return f
 }
 
-// add makes a fragment for others to read, and returns its mark.
-func (c *cutter) add(text string, dealt []int) string {
-	f := c.fragment(text)
-	f.Name, f.Dealt = "__f"+itoa(len(c.fragments)), dealt
+// add names a fragment for others to read, and returns its mark.
+func (c *cutter) add(f *Fragment) string {
+	f.Name = "__f" + itoa(len(c.fragments))
 	c.fragments = append(c.fragments, f)
 	return numbered(fragmentKind, len(c.fragments)-1)
 }

@@ -15,6 +15,7 @@ type leaf struct {
 	// dealt is Fragment.Dealt, spread those of its tables that are in Block.Spread.
 	dealt  []int
 	spread []*tableRef
+	bulky  bool
 	// list is the leaf's select list; names has what the rest calls its expressions.
 	list  []string
 	names map[string]string
@@ -64,7 +65,9 @@ func (l *leaf) typed(sql string) bool {
 // write makes the fragment of the list and the clauses behind it, and returns the rest's FROM.
 func (l *leaf) write(clauses string) string {
 	text := l.c.writer(inLeaf).fill("SELECT " + strings.Join(l.list, ", ") + clauses)
-	return " FROM " + l.c.add(text, l.dealt) + " AS " + leafAlias
+	f := l.c.fragment(text)
+	f.Dealt, f.Bulky = l.dealt, l.bulky
+	return " FROM " + l.c.add(f) + " AS " + leafAlias
 }
 
 // whole leaves everything to the leaf. The rest repeats DISTINCT, ORDER BY and LIMIT.
@@ -86,7 +89,7 @@ func (l *leaf) whole() string {
 	}
 	l.list[0] = q.distinctWord() + l.list[0]
 	if first.limit, first.offset = firstRows(q), ""; first.limit == "" {
-		first.order = nil
+		first.order, l.bulky = nil, !q.grouped && !q.distinct
 	}
 	return "SELECT " + q.distinctWord() + strings.Join(items, ", ") + l.write(q.clauses()+first.tail()) + rest.tail()
 }
@@ -222,7 +225,7 @@ func (l *leaf) combine(a *aggregate) string {
 
 // columns has the leaf join and filter, and send the columns that the rest needs.
 func (l *leaf) columns() (string, bool) {
-	l.list, l.names = nil, nil
+	l.list, l.names, l.bulky = nil, nil, true
 	var cols []string
 	for _, c := range l.c.t.usesOf(l.q.columns() + l.q.after() + l.q.tail()).cols {
 		cols = append(cols, c.text())

@@ -97,6 +97,8 @@ type TableRef struct {
 	// Pushed is " WHERE …" for SELECT * FROM Name, or nothing: of the table's rows SQL
 	// needs no others.
 	Pushed string
+	// First is ORDER BY and LIMIT to put behind Pushed, or nothing.
+	First string
 	// Among maps a column's index to the only values, as text, that it has in rows that SQL needs.
 	Among map[int][]string
 	// Keeps is a guess at the share of the rows that Pushed leaves.

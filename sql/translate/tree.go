@@ -115,6 +115,7 @@ func (t *translator) analyze(root *query) {
 			t.push(&q.conditions[i])
 			t.match(q, &q.conditions[i])
 		}
+		t.pushLimit(q)
 	}
 	t.carry(root)
 }

@@ -52,7 +52,7 @@ func (w *writer) query(q *query) string {
 		return w.uncut(q)
 	}
 	if w.at == inLeaf && c.shared[q] == "" && q.shareable() {
-		c.shared[q] = c.add(c.writer(inShared).query(q), nil)
+		c.shared[q] = c.add(c.fragment(c.writer(inShared).query(q)))
 	}
 	switch {
 	case c.shared[q] != "":
