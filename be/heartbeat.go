@@ -15,7 +15,7 @@ import (
 
 // repeat does what this life does again and again.
 func (n *Node) repeat() {
-	reported, told := map[int64]int64{}, replicaReports{}
+	reported, told := map[int64]int64{}, &replicaReports{}
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", func(ctx context.Context) error { return n.beat(ctx, reported, told) })
 	n.every(settleEvery, "still waiting for the outcome of transactions", n.settlePending())
 	dropped := map[int64]bool{}
@@ -50,7 +50,7 @@ var ErrOutdated = errors.New("the metadata went back to an earlier state and go 
 
 // beat reports to the leader that this life goes on, and which publishes are durable since
 // the last report.
-func (n *Node) beat(ctx context.Context, reported map[int64]int64, told replicaReports) error {
+func (n *Node) beat(ctx context.Context, reported map[int64]int64, told *replicaReports) error {
 	ctx, cancel := context.WithTimeout(ctx, max(5*n.cfg.Heartbeat, 5*time.Second))
 	defer cancel()
 	r := &fepb.HeartbeatRequest{BackendId: n.ID, BootEpoch: n.Epoch, Durable: map[int64]int64{}}
@@ -77,7 +77,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, told replicaR
 		for p, v := range r.Durable {
 			reported[p] = v
 		}
-		told.told(replicas, at)
+		told.told(replicas, at, reply.Term)
 	}
 	switch {
 	case doriserr.Is(err, doriserr.StaleEpoch):

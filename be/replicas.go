@@ -14,15 +14,18 @@ const (
 	replicasAtOnce = 2000
 	// sizesEvery is the number of heartbeats between reports of a replica's size.
 	sizesEvery = 10
-	// refreshEvery is how often an unchanged replica is reported: the leader may be new.
+	// refreshEvery is how often an unchanged replica is reported.
 	refreshEvery = 5 * time.Minute
 	// removeEvery is how often replicas are looked for that the catalog has not
 	// any more.
 	removeEvery = 10 * time.Second
 )
 
-// replicaReports is what the leader was told of the replicas here.
-type replicaReports map[int64]toldReplica
+// replicaReports is what the leader of a term knows of the replicas here.
+type replicaReports struct {
+	term    uint64
+	tablets map[int64]toldReplica
+}
 
 type toldReplica struct {
 	storage.ReplicaInfo
@@ -30,13 +33,13 @@ type toldReplica struct {
 }
 
 // next are the replicas that are worth a report.
-func (told replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartbeat time.Duration) []storage.ReplicaInfo {
+func (told *replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartbeat time.Duration) []storage.ReplicaInfo {
 	var out []storage.ReplicaInfo
 	for _, r := range now {
 		if len(out) == replicasAtOnce {
 			break
 		}
-		old, known := told[r.TabletID]
+		old, known := told.tablets[r.TabletID]
 		age := at.Sub(old.at)
 		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.Versions != old.Versions
 		if !known || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
@@ -47,9 +50,12 @@ func (told replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartbe
 }
 
 // told notes what the leader has answered.
-func (told replicaReports) told(list []storage.ReplicaInfo, at time.Time) {
+func (told *replicaReports) told(list []storage.ReplicaInfo, at time.Time, term uint64) {
+	if told.tablets == nil || term != told.term {
+		told.term, told.tablets = term, map[int64]toldReplica{}
+	}
 	for _, r := range list {
-		told[r.TabletID] = toldReplica{r, at}
+		told.tablets[r.TabletID] = toldReplica{r, at}
 	}
 }
 

@@ -285,7 +285,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	if err := s.reportHoles(ctx, be, r.Replicas); err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}}
+	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term()}
 	if r.Leaving {
 		if err := s.leave(ctx, be, reply); err != nil {
 			return nil, err

@@ -21,13 +21,15 @@ func TestPlans(t *testing.T) {
 	})
 	s := connect(t, c, 1)
 	created(s, "d", "n INT", "DISTRIBUTED BY HASH(n) BUCKETS 1")
+	s.exec("CREATE TABLE sparse (n INT) DISTRIBUTED BY HASH(n) BUCKETS 2")
+	s.exec("INSERT INTO sparse VALUES (1)")
 	s.exec("INSERT INTO t VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)")
 	s.exec("CREATE TABLE big (id INT, tag VARCHAR(9)) DISTRIBUTED BY HASH(id) BUCKETS 3")
 	s.exec("INSERT INTO big SELECT row_number() OVER (), a.n * 10 + b.n FROM t a, t b, t c, t d, t e, t f WHERE f.n < 3")
 	// Of a type so wide, only 16 keys are sent.
 	s.exec("CREATE TABLE tags (n INT, tag VARCHAR(65533)) DISTRIBUTED BY HASH(n) BUCKETS 3")
 	s.exec("INSERT INTO tags SELECT a.n, a.n * 10 + b.n FROM t a, t b")
-	s.eventually(time.Minute, "SELECT table_rows FROM information_schema.tables WHERE table_schema = 'd' ORDER BY 1", "10", "100", "300000")
+	s.eventually(time.Minute, "SELECT table_rows FROM information_schema.tables WHERE table_schema = 'd' ORDER BY 1", "1", "10", "100", "300000")
 	if !poll(t, time.Minute, func() bool { return strings.Contains(s.text("EXPLAIN SELECT * FROM big"), "about 300000 rows") }) {
 		t.Fatal("the follower plans without row counts")
 	}
@@ -79,6 +81,10 @@ func TestPlans(t *testing.T) {
 	u.want("SHOW QUERY PROFILE")
 	u.refused(show, "has no profile")
 	u.refused("EXPLAIN SELECT * FROM d.v", "tables behind it")
+
+	// The next leader learns the sizes without waiting for them to change.
+	c.KillFrontend(0)
+	s.eventually(time.Minute, "SELECT table_rows FROM information_schema.tables WHERE table_name = 'big'", "300000")
 }
 
 // text is a result with a line for each row.

@@ -1119,7 +1119,9 @@ type HeartbeatReply struct {
 	// Why a BE that is leaving cannot be decommissioned yet.
 	Stays string `protobuf:"bytes,4,opt,name=stays,proto3" json:"stays,omitempty"`
 	// It has left: nothing here is needed any more.
-	Left          bool `protobuf:"varint,5,opt,name=left,proto3" json:"left,omitempty"`
+	Left bool `protobuf:"varint,5,opt,name=left,proto3" json:"left,omitempty"`
+	// The leader's term. A new leader lacks the sizes of replicas.
+	Term          uint64 `protobuf:"varint,8,opt,name=term,proto3" json:"term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1187,6 +1189,13 @@ func (x *HeartbeatReply) GetLeft() bool {
 		return x.Left
 	}
 	return false
+}
+
+func (x *HeartbeatReply) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
 }
 
 type BeginRequest struct {
@@ -4049,13 +4058,14 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bversions\x18\b \x01(\x03R\bversions\x12\x1a\n" +
 	"\bchecksum\x18\t \x01(\x04R\bchecksum\x12)\n" +
 	"\x10checksum_version\x18\n" +
-	" \x01(\x03R\x0fchecksumVersion\"\xfe\x01\n" +
+	" \x01(\x03R\x0fchecksumVersion\"\x92\x02\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
 	"\tfrontends\x18\x03 \x03(\tR\tfrontends\x12\x14\n" +
 	"\x05stays\x18\x04 \x01(\tR\x05stays\x12\x12\n" +
-	"\x04left\x18\x05 \x01(\bR\x04left\x1a:\n" +
+	"\x04left\x18\x05 \x01(\bR\x04left\x12\x12\n" +
+	"\x04term\x18\b \x01(\x04R\x04term\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x84\x03\n" +
