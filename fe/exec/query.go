@@ -49,6 +49,7 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 	}
 	ctx, end := w.UntilGone(ctx)
 	defer end()
+	w.SetWriteTimeout(time.Duration(s.vars.Int("net_write_timeout")) * time.Second)
 	out := &sender{tr: tr, w: w}
 	if overSchema(tr) == len(tr.Tables) && !tr.NoTable {
 		err = s.querySchema(ctx, tr, out)

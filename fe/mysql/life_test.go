@@ -91,6 +91,10 @@ func TestSlowClients(t *testing.T) {
 			}
 		}
 	}
+	f.queries["patient"] = func(ctx context.Context, s *fakeSession, w *ResultWriter) error {
+		w.SetWriteTimeout(10 * time.Minute)
+		return f.queries["much"](ctx, s, w)
+	}
 	inBubble(t, f, Options{ReadTimeout: 3 * time.Second, WriteTimeout: 20 * time.Second}, func(t *testing.T, s *Server, p *pipes) {
 		start := time.Now()
 		c := open(t, p.dial(t))
@@ -105,14 +109,16 @@ func TestSlowClients(t *testing.T) {
 		if _, err := c.tryRead(); err == nil || time.Since(start) != 3*time.Second {
 			t.Errorf("half a packet: closed after %v, %v", time.Since(start), err)
 		}
-		c = signIn(t, p.dial(t), 0)
-		c.send(proto.COM_QUERY, []byte("much"))
-		start = time.Now()
-		for s.Connections() > 0 {
-			time.Sleep(time.Second)
-		}
-		if d := time.Since(start); d < 10*time.Second || d > 21*time.Second {
-			t.Errorf("output not read: closed after %v", d)
+		for query, timeout := range map[string]time.Duration{"much": 20 * time.Second, "patient": 10 * time.Minute} {
+			c = signIn(t, p.dial(t), 0)
+			c.send(proto.COM_QUERY, []byte(query))
+			start = time.Now()
+			for s.Connections() > 0 {
+				time.Sleep(time.Second)
+			}
+			if d := time.Since(start); d < timeout/2 || d > timeout+time.Second {
+				t.Errorf("output of %s not read: closed after %v", query, d)
+			}
 		}
 	})
 }

@@ -3,6 +3,7 @@ package mysql
 import (
 	"fmt"
 	"math"
+	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
@@ -25,6 +26,13 @@ type ResultWriter struct {
 	more  bool
 	state resultState
 	cols  []Column
+}
+
+// SetWriteTimeout replaces Options.WriteTimeout for this connection.
+func (w *ResultWriter) SetWriteTimeout(d time.Duration) {
+	if wire := w.c.w; wire.writeTimeout != d {
+		wire.writeTimeout, wire.writeBy = d, time.Time{}
+	}
 }
 
 type resultState uint8
