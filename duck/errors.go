@@ -42,6 +42,9 @@ func clientError(err error) error {
 		return doriserr.New(doriserr.Internal, "%s", firstLine(e.msg))
 	}
 	text = firstLine(text)
+	if strings.HasPrefix(text, "Failure in decode") {
+		text = "the bytes are not UTF-8 text: put hex() or to_base64() around the function that returns them"
+	}
 	if text == noMemory {
 		class = "Out of Memory Error" // DuckDB calls any failure of our functions invalid input
 	}

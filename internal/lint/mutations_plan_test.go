@@ -49,6 +49,7 @@ func init() {
 		{"plan: a sum has 38 digits", "duck/rows.go", `if overflows(b) {`, `if false {`, "query/sqltest", "TestGolden"},
 		{"plan: a full list of keys filters nothing", "query/plan/keys.go", `%[2]q) = %d`, `%[2]q) > %d`, "internal/testcluster", "TestPlans"},
 		{"plan: an error of a filter is not retried", "query/exec/remote.go", `case doriserr.Unknown,`, `case doriserr.Analysis, doriserr.Unknown,`, "query/exec", "TestShipped"},
+		{"plan: the engine runs in UTC", "duck/options.go", `"SET GLOBAL TimeZone='UTC'",`, ``, "duck", "TestMachineZoneIsIgnored"},
 		{"plan: users take turns", "query/exec/queue.go", ` || of[t.user] < of[q.waiting[next].user]`, ``, "query/exec", "TestQueue"},
 	}...)
 }
