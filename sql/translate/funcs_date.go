@@ -374,13 +374,13 @@ func (t *translator) addInterval(d, n expr, unit sqlparser.IntervalType, sub boo
 		op = " - "
 	}
 	if f.days && m.typ.Kind == value.Date {
-		return result(dateType, "CAST(", m.sql, op, iv, " AS DATE)")
+		return result(dateType, "CAST(in_calendar(", m.sql, op, iv, ") AS DATE)")
 	}
 	typ := datetime(scale)
 	if m.class() == unknown {
 		typ = value.Type{}
 	}
-	return result(typ, "(", stampOf(m).sql, op, iv, ")")
+	return result(typ, "in_calendar(", stampOf(m).sql, op, iv, ")")
 }
 
 // timestampDiff counts whole units from the first to the second.
