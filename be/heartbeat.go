@@ -65,7 +65,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, told *replica
 	r.Counted = n.counted.Load()
 	n.addUsage(r)
 	at := time.Now()
-	replicas := told.next(n.Engine.Replicas(), at, n.cfg.Heartbeat)
+	replicas := told.next(n.allReplicas(), at, n.cfg.Heartbeat)
 	r.Replicas = replicaStates(replicas)
 	r.Stopping, r.Leaving = n.inflight.isClosed(), n.leaving.asked.Load()
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)

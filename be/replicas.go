@@ -2,6 +2,8 @@ package be
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"dorisgo/rpc/fepb"
@@ -42,7 +44,8 @@ func (told *replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartb
 		old, known := told.tablets[r.TabletID]
 		age := at.Sub(old.at)
 		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.Versions != old.Versions
-		if !known || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
+		first := !known || old.Through == 0 && r != old.ReplicaInfo // see allReplicas
+		if first || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
 			out = append(out, r)
 		}
 	}
@@ -70,13 +73,9 @@ func replicaStates(list []storage.ReplicaInfo) []*fepb.ReplicaState {
 	return out
 }
 
-// removeGone removes replicas that were dropped from the catalog. What the copy
-// of the catalog lacks is only asked for: the leader's word counts.
-func (n *Node) removeGone(ctx context.Context) error {
-	if _, loaded := n.Catalog.Index(); !loaded {
-		return nil
-	}
-	mine := map[int64]int64{}
+// assigned returns the ids of the replicas that the catalog places here, by tablet.
+func (n *Node) assigned() map[int64]storage.ReplicaInfo {
+	mine := map[int64]storage.ReplicaInfo{}
 	for _, id := range n.Catalog.TableIDs() {
 		t, ok := n.Catalog.TableByID(id)
 		if !ok {
@@ -86,16 +85,36 @@ func (n *Node) removeGone(ctx context.Context) error {
 			for _, tablet := range p.Tablets {
 				for _, r := range tablet.Replicas {
 					if r.BackendID == n.ID {
-						mine[tablet.ID] = r.ID
+						mine[tablet.ID] = storage.ReplicaInfo{PartitionID: p.ID, TabletID: tablet.ID, ReplicaID: r.ID}
 					}
 				}
 			}
 		}
 	}
+	return mine
+}
+
+// allReplicas includes the replicas that storage does not know because they never got a row:
+// without them their table has no size. Their Through is 0, so they vouch for no version.
+func (n *Node) allReplicas() []storage.ReplicaInfo {
+	unwritten, stored := n.assigned(), n.Engine.Replicas()
+	for _, r := range stored {
+		delete(unwritten, r.TabletID)
+	}
+	return slices.AppendSeq(stored, maps.Values(unwritten))
+}
+
+// removeGone removes replicas that were dropped from the catalog. What the copy
+// of the catalog lacks is only asked for: the leader's word counts.
+func (n *Node) removeGone(ctx context.Context) error {
+	if _, loaded := n.Catalog.Index(); !loaded {
+		return nil
+	}
+	mine := n.assigned()
 	byID := map[int64]storage.ReplicaInfo{}
 	var ask []storage.ReplicaInfo
 	for _, r := range n.Engine.Replicas() {
-		if r.ReplicaID != 0 && mine[r.TabletID] != r.ReplicaID && len(ask) < replicasAtOnce {
+		if r.ReplicaID != 0 && mine[r.TabletID].ReplicaID != r.ReplicaID && len(ask) < replicasAtOnce {
 			ask = append(ask, r)
 			byID[r.ReplicaID] = r
 		}
