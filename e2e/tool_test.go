@@ -108,3 +108,17 @@ func TestWALExport(t *testing.T) {
 		t.Errorf("the ids make %s", n)
 	}
 }
+
+// TestSQLLoadData: the shell sends the file that LOAD DATA names.
+func TestSQLLoadData(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "rows")
+	if err := os.WriteFile(file, []byte("1\n2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	script := `CREATE DATABASE db; CREATE TABLE db.t (id INT) DISTRIBUTED BY HASH(id) BUCKETS 1;
+LOAD DATA LOCAL INFILE '` + file + `' INTO TABLE db.t; SELECT sum(id) AS n FROM db.t`
+	if code, out, told := tool(t, script, "sql", "-P", fmt.Sprint(startAlone(t).mysql), "-o", "csv"); code != 0 || out != "n\n3\n" {
+		t.Errorf("exit code %d, %s\n%s", code, told, out)
+	}
+}

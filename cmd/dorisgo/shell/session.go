@@ -13,6 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"dorisgo/client"
+	"dorisgo/sql/ddl"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -163,7 +164,14 @@ func (s *Session) kill(ctx context.Context, ended <-chan struct{}) {
 }
 
 func (s *Session) run(running, wanted context.Context, stmt []byte, show func(*Rows) error) (d Done, err error) {
-	switch token.Classify(stmt) {
+	class := token.Classify(stmt)
+	if file, ok := localFile(stmt); ok {
+		// The server may ask for this file only, and only now.
+		mysql.RegisterLocalFile(file)
+		defer mysql.DeregisterLocalFile(file)
+		class = token.Insert
+	}
+	switch class {
 	case token.Insert, token.Update, token.Delete:
 		r, err := s.conn.ExecContext(running, string(stmt))
 		if err == nil {
@@ -205,6 +213,17 @@ func (s *Session) run(running, wanted context.Context, stmt []byte, show func(*R
 	}
 	err = show(r)
 	return d, errors.Join(err, failed, rows.Err(), wanted.Err())
+}
+
+// localFile returns the file that a LOAD DATA LOCAL INFILE names.
+func localFile(stmt []byte) (string, bool) {
+	if token.Classify(stmt) == token.Command {
+		parsed, _ := ddl.Parse(string(stmt)) // the frontend reports errors
+		if load, ok := parsed.(*ddl.LoadData); ok {
+			return load.File, true
+		}
+	}
+	return "", false
 }
 
 // numeric are the driver's names of the types of numbers.
