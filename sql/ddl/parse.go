@@ -239,6 +239,13 @@ func (p *parser) describe() Statement {
 		p.wrong(p.peek(), "a query")
 	}
 	start := p.lex.Pos
+	if p.accept("CREATE", "TABLE") {
+		p.unsupported("EXPLAIN CREATE TABLE")
+	}
+	if p.accept("FORMAT") && p.isSign('=') {
+		p.unsupported("EXPLAIN FORMAT")
+	}
+	p.lex.Pos = start
 	if p.accept("FUNCTION") && !p.atEnd() {
 		return &DescribeFunction{Call: p.rest()}
 	}

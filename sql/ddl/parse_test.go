@@ -340,6 +340,8 @@ func TestRefused(t *testing.T) {
 		"create table t (a array<int>)":                           "type array is not supported",
 		"create table t (a datetime on update current_timestamp)": "ON UPDATE of column a is not supported",
 		"create materialized view v as select 1":                  "CREATE MATERIALIZED is not supported",
+		"explain format=json select 1":                            "EXPLAIN FORMAT is not supported",
+		"explain create table t as select 1":                      "EXPLAIN CREATE TABLE is not supported",
 		"drop function f":                                         "DROP FUNCTION is not supported",
 		"alter table t add column a int":                          "ALTER TABLE ADD COLUMN is not supported",
 		"alter table t rename u":                                  "ALTER TABLE RENAME is not supported",

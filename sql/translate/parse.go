@@ -49,6 +49,9 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 		if lacksAlias(toks) {
 			return nil, doriserr.New(doriserr.Parse, "Every derived table must have its own alias")
 		}
+		if name := tableFunction(toks); name != "" {
+			return nil, unsupported("table function %s()", name)
+		}
 		msg := err.Error()
 		if token.HasKeys([]byte(text)) { // a stray quote hid a table function
 			msg, _, _ = strings.Cut(msg, " near ")
@@ -82,6 +85,17 @@ func lacksAlias(toks []tok) bool {
 		}
 	}
 	return false
+}
+
+// tableFunction returns the name in the first FROM name(key = …), or "". IF has that shape in
+// EXTRACT(unit FROM IF(a = b, …)).
+func tableFunction(toks []tok) string {
+	for i := 1; i+3 < len(toks); i++ {
+		if k := toks[i]; (toks[i-1].is("FROM") || toks[i-1].is("JOIN")) && k.isWord() && !k.is("IF") && toks[i+1].text == "(" && toks[i+3].text == "=" {
+			return strings.ToLower(k.text)
+		}
+	}
+	return ""
 }
 
 // afterTable is what may follow a table and is no name.

@@ -62,6 +62,7 @@ func (t *translator) rewrite(sql string, toks []tok) (string, error) {
 			r.tablets(i)
 		case k.is("JOIN"):
 			r.join(i)
+			r.joinHint(i)
 		case k.is("GROUPING") && i+2 < len(toks) && toks[i+1].is("SETS") && toks[i+2].text == "(":
 			r.groupingSets(i)
 		case k.is("COUNT") && i+2 < len(toks) && toks[i+1].text == "(" && toks[i+2].text == ")":
@@ -259,6 +260,13 @@ func (r *rewriter) join(i int) {
 			r.replace(r.toks[i-len(words)].start, r.toks[i].end, "CROSS JOIN "+name+" LEFT JOIN")
 			return
 		}
+	}
+}
+
+// joinHint drops the hint of JOIN [broadcast] and JOIN [shuffle]. toks[i] is a JOIN.
+func (r *rewriter) joinHint(i int) {
+	if h := r.toks[i+1:]; len(h) > 2 && h[0].text == "[" && (h[1].is("BROADCAST") || h[1].is("SHUFFLE")) && h[2].text == "]" {
+		r.replace(h[0].start, h[2].end, " ")
 	}
 }
 

@@ -56,3 +56,18 @@ func TestAmong(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinHintsChangeNothing(t *testing.T) {
+	e := env(t)
+	for _, join := range []string{"join", "left semi join"} {
+		want, err := translate.Select("select a.id from users a "+join+" users b on a.id = b.id", e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, hint := range []string{" [broadcast] ", "[SHUFFLE]"} {
+			if got, err := translate.Select("select a.id from users a "+join+hint+"users b on a.id = b.id", e); err != nil || got.SQL != want.SQL {
+				t.Errorf("%s%s: %+v, %v", join, hint, got, err)
+			}
+		}
+	}
+}
