@@ -281,6 +281,7 @@ func TestRefusals(t *testing.T) {
 		{"local", "format=csv file_path=x", "'backend_id' is required"},
 		{"local", "format=orc file_path=x shared_storage=true", `"orc" is not supported`},
 		{"local", "format=csv file_path=x backend_id=1 csv_schema=a:blob", "invalid csv_schema"},
+		{"local", "format=csv backend_id=1 file_path=" + s.Directory + "/x", "file_path is relative to user_files_secure_path"},
 		{"s3", "format=csv", `"uri" is required`},
 	} {
 		_, _, err := read(t, s, tt.where, tt.properties)

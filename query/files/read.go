@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -58,6 +59,11 @@ func (s *Service) Read(ctx context.Context, scan *bepb.FileScan, send Send) (err
 		return err
 	}
 	defer r.store.Close()
+	defer func() { // INTO OUTFILE takes absolute paths, so people try them here too
+		if doriserr.Is(err, doriserr.Analysis) && strings.HasPrefix(scan.Properties["file_path"], path.Clean(s.Directory)+"/") {
+			err = doriserr.Wrap(doriserr.Analysis, err, "file_path is relative to user_files_secure_path (%s)", s.Directory)
+		}
+	}()
 	names, err := filestore.Glob(ctx, r.store, r.path)
 	if err != nil {
 		return err
