@@ -76,6 +76,9 @@ func (o Options) settings() []string {
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
 		// No result may depend on the time zone of the machine.
 		"SET GLOBAL TimeZone='UTC'",
+		// In 1.5.6 it fails with an internal error, which costs the instance, on some correlated
+		// subqueries with ORDER BY and LIMIT over an outer join.
+		"SET disabled_optimizers='top_n_window_elimination'",
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",
