@@ -90,8 +90,7 @@ func (s *Server) addReports(parts []partitionState) {
 }
 
 // sizes are a partition's rows, of the newest replica of each tablet, and bytes,
-// of all replicas; known is false until one has been reported. Backends do not report
-// tablets that were never written.
+// of all replicas; known is false as long as a tablet's are not.
 func (p *partitionState) sizes() (rows, bytes int64, known bool) {
 	for _, t := range p.tablets {
 		newest := -1
@@ -105,9 +104,10 @@ func (p *partitionState) sizes() (rows, bytes int64, known bool) {
 				newest = i
 			}
 		}
-		if newest >= 0 {
-			rows, known = rows+t.replicas[newest].report.Rows, true
+		if newest < 0 {
+			return 0, 0, false
 		}
+		rows += t.replicas[newest].report.Rows
 	}
-	return rows, bytes, known
+	return rows, bytes, true
 }
