@@ -359,7 +359,7 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, StreamLoadRecords: n.records.list, Fetch: peers.Fetch, Files: n.files,
 		Exec: &exec.Executor{
-			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries,
+			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
 			Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
 		},

@@ -7,11 +7,11 @@ import (
 )
 
 // Catch makes a panic the error of the function that defers it, and logs where it
-// happened. It is for work on what one client sent: the client's load fails, and
+// happened. It is for work on what one client sent: the client's request fails, and
 // no one else's. The function must leave nothing half done that others use.
 func Catch(log *slog.Logger, err *error) {
 	if p := recover(); p != nil {
-		log.Error("BUG: a load panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
-		*err = New(Internal, "BUG: the load met a panic, the log of this node says where")
+		log.Error("BUG: a request panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+		*err = New(Internal, "BUG: the request met a panic, the log of this node says where")
 	}
 }

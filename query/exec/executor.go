@@ -1,9 +1,11 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"time"
 
 	"dorisgo/block"
@@ -32,6 +34,8 @@ type Executor struct {
 	Storage Storage
 	Peers   Peers
 	Duck    *duck.DB
+	// Logger takes the stack of a panic; nil is the default logger.
+	Logger *slog.Logger
 	// Queue admits the statements that are coordinated here.
 	Queue Queue
 	// Spool has the rows that were computed and not sent yet.
@@ -127,7 +131,8 @@ func (f *fragment) close() {
 }
 
 // run computes a request's result.
-func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send sender) error {
+func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send sender) (err error) {
+	defer doriserr.Catch(cmp.Or(e.Logger, slog.Default()), &err)
 	f, start := &fragment{Executor: e, request: r}, time.Now()
 	defer f.close()
 	if as == asStatement {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -278,4 +279,14 @@ func TestNoRing(t *testing.T) {
 	if _, err := boxes[0].query(ctx, `SELECT 1`); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("error %v", err)
 	}
+}
+
+// TestPanic: a bug costs its query, not the backend or a slot.
+func TestPanic(t *testing.T) {
+	b := newBoxes(t, 1, 2)[0]
+	b.Queue.Slots, b.Storage, b.Logger = 1, nil, slog.New(slog.DiscardHandler)
+	if _, err := b.query(t.Context(), `SELECT 1 FROM t`, table("t", columnsPB(id1), b.on(101))); !doriserr.Is(err, doriserr.Internal) {
+		t.Errorf("error %v", err)
+	}
+	b.want(`SELECT 1`, nil, "1")
 }

@@ -209,7 +209,7 @@ func (l *leaf) distincts() (finals map[*aggregate]string, ok bool) {
 // combine has the leaf compute the parts of a function, and returns the rest's call; "" if
 // there is no way.
 func (l *leaf) combine(a *aggregate) string {
-	if slices.ContainsFunc(outermost(a.arg), func(e string) bool { return !l.typed(e) }) {
+	if a.arg == nullExpr.sql || slices.ContainsFunc(outermost(a.arg), func(e string) bool { return !l.typed(e) }) {
 		return ""
 	}
 	arg := a.arg
