@@ -17,6 +17,11 @@ type Publish struct {
 	// Visible is the partition's visible version when the order was given, 0 if
 	// it is not known (Engine.Visible).
 	Visible int64
+	// CountsAs and Forget decide, in UNIQUE KEY tables, which row of a key wins, so
+	// every order for a version must carry the same values. The rows lose to those of
+	// versions that count as more than CountsAs; 0 means Version. Deletes of versions
+	// through Forget no longer keep a row out; it never falls from version to version.
+	CountsAs, Forget int64
 	// Tablets are the rowsets that this BE must hold: none is as definite as
 	// some. Several rowsets of one tablet are in the order of their rows.
 	Tablets []PublishTablet

@@ -14,6 +14,12 @@ type Column struct {
 	Nullable bool
 	// Key says that the column is part of the table's key, in column order.
 	Key bool
+	// DeleteSign marks the integer column of a UNIQUE KEY table in which a value other
+	// than 0 or NULL deletes the row's key. Every such table has one, and no other does.
+	DeleteSign bool
+	// Sequence marks the column of a UNIQUE KEY table, hidden or not, whose highest
+	// value wins among rows with the same key.
+	Sequence bool
 	// Default is the text of the value that rows written before the column existed
 	// have; nil means NULL. Readers bring it: it is never stored with rows.
 	Default *string

@@ -651,6 +651,8 @@ type ColumnDesc struct {
 	Key       bool                   `protobuf:"varint,8,opt,name=key,proto3" json:"key,omitempty"`
 	// The text of the value that rows written before the column existed have.
 	DefaultValue  *string `protobuf:"bytes,9,opt,name=default_value,json=defaultValue,proto3,oneof" json:"default_value,omitempty"`
+	DeleteSign    bool    `protobuf:"varint,10,opt,name=delete_sign,json=deleteSign,proto3" json:"delete_sign,omitempty"`
+	Sequence      bool    `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -746,6 +748,20 @@ func (x *ColumnDesc) GetDefaultValue() string {
 		return *x.DefaultValue
 	}
 	return ""
+}
+
+func (x *ColumnDesc) GetDeleteSign() bool {
+	if x != nil {
+		return x.DeleteSign
+	}
+	return false
+}
+
+func (x *ColumnDesc) GetSequence() bool {
+	if x != nil {
+		return x.Sequence
+	}
+	return false
 }
 
 type Rowset struct {
@@ -3670,7 +3686,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rLoadDataReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x87\x02\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xc4\x02\n" +
 	"\n" +
 	"ColumnDesc\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
@@ -3681,7 +3697,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x06length\x18\x06 \x01(\rR\x06length\x12\x1a\n" +
 	"\bnullable\x18\a \x01(\bR\bnullable\x12\x10\n" +
 	"\x03key\x18\b \x01(\bR\x03key\x12(\n" +
-	"\rdefault_value\x18\t \x01(\tH\x00R\fdefaultValue\x88\x01\x01B\x10\n" +
+	"\rdefault_value\x18\t \x01(\tH\x00R\fdefaultValue\x88\x01\x01\x12\x1f\n" +
+	"\vdelete_sign\x18\n" +
+	" \x01(\bR\n" +
+	"deleteSign\x12\x1a\n" +
+	"\bsequence\x18\v \x01(\bR\bsequenceB\x10\n" +
 	"\x0e_default_value\"\x9c\x01\n" +
 	"\x06Rowset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +

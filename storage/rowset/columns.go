@@ -24,6 +24,8 @@ const columnsVersion = 1
 const (
 	flagNullable = 1 << iota
 	flagKey
+	flagDeleteSign
+	flagSequence
 )
 
 // AppendColumns appends the encoding of a column list (docs/format/rowset.md).
@@ -38,6 +40,12 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		}
 		if c.Key {
 			flags |= flagKey
+		}
+		if c.DeleteSign {
+			flags |= flagDeleteSign
+		}
+		if c.Sequence {
+			flags |= flagSequence
 		}
 		dst = binary.AppendUvarint(dst, uint64(uint32(c.UniqueID)))
 		dst = append(dst, byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
@@ -68,10 +76,11 @@ func DecodeColumns(src []byte) ([]value.Column, error) {
 		c.Type.Precision, c.Type.Scale = r.Byte(), r.Byte()
 		c.Type.Length = uint32(r.Uvarint())
 		flags := r.Byte()
-		if flags&^(flagNullable|flagKey) != 0 {
+		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence) != 0 {
 			r.Fail(errors.New("unknown column flags"))
 		}
 		c.Nullable, c.Key = flags&flagNullable != 0, flags&flagKey != 0
+		c.DeleteSign, c.Sequence = flags&flagDeleteSign != 0, flags&flagSequence != 0
 		c.Name = string(r.Bytes(int(min(r.Uvarint(), uint64(r.Len())+1))))
 	}
 	if err := r.Done(); err != nil {
