@@ -43,22 +43,33 @@ func (p parquet) SumRows(ctx context.Context, spec *storage.FileSpec) (sum uint6
 			add(b)
 		}
 	}
-	if len(spec.Files) == 0 {
-		return sum, rows, nil
-	}
-	r, err := p.db.Query(ctx, &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{relation(spec)}, Types: value.Types(spec.Columns)})
-	if err != nil {
-		return 0, 0, err
-	}
-	for {
-		b, err := r.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return sum, rows, r.Close()
+	for _, f := range spec.Files {
+		for b, err := range p.ReadParquet(ctx, f, spec.Columns) {
+			if err != nil {
+				return 0, 0, err
+			}
+			add(b)
 		}
+	}
+	return sum, rows, nil
+}
+
+// ReadParquet implements storage.Codec.
+func (p parquet) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		in := relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}})
+		r, err := p.db.Query(ctx, &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)})
 		if err != nil {
-			return 0, 0, errors.Join(err, r.Close())
+			yield(nil, err)
+			return
 		}
-		add(b)
+		defer r.Close()
+		for {
+			b, err := r.Next(ctx)
+			if errors.Is(err, io.EOF) || !yield(b, err) || err != nil {
+				return
+			}
+		}
 	}
 }
 

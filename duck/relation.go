@@ -19,6 +19,10 @@ type File struct {
 	// Deleted are the row numbers (from 0, ascending) that do not exist any
 	// more; nil for none.
 	Deleted []uint32
+	// Except, if it is set instead, names such rows by their values in ExceptBy:
+	// columns of the file that the relation does not have.
+	Except   *block.Block
+	ExceptBy []value.Column
 }
 
 // TableInput is one relation of a query: the rows of Blocks and of Files
@@ -114,6 +118,14 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 	var out []string
 	var whole []File
 	for i, f := range in.Files {
+		if f.Except != nil {
+			scan, err := c.scanExcept(ctx, fmt.Sprintf("%s:except:%d", in.Name, i), in.Columns, f)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, scan)
+			continue
+		}
 		if len(f.Deleted) == 0 {
 			whole = append(whole, f)
 			continue

@@ -32,6 +32,13 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 		out.Rows += rows
 		return err
 	}
+	if s.dead != nil {
+		// Replicas have purged different rows, so only live ones count.
+		for i := 0; i < len(s.rowsets) && err == nil; i++ {
+			err = add(e.liveSpec(ctx, s.db, s.state, s.rowsets[i:i+1], s.dead))
+		}
+		return out, e.noteDamage(s.state, err)
+	}
 	for in, err := range s.Inline(ctx) {
 		if err == nil {
 			one := func(yield func([]byte, error) bool) { yield(in.Data, nil) }

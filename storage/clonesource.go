@@ -10,11 +10,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
 
-// CloneRowset is a rowset on its way to another BE.
+// CloneRowset is a rowset on its way to another BE. One without a Record is the key
+// index of a UNIQUE tablet, with its delete marks; it comes last.
 type CloneRowset struct {
 	// Record is the source's record and Columns its column list, both as
 	// docs/format/rowset.md has them.
@@ -34,9 +36,10 @@ type CloneSource struct {
 
 	e     *Engine
 	state *tabletState
-	// pinned are what is held, the last len(Rowsets) of which are sent.
+	// pinned are the rowsets that are sent.
 	pinned []*tablet.Rowset
 	db     *pebble.Snapshot
+	index  *pk.Index // nil unless the tablet is UNIQUE
 }
 
 // OpenClone pins what a BE lacks of a tablet whose rowsets can be cut after any
@@ -47,7 +50,26 @@ type CloneSource struct {
 // have versions that no other one has (H69). doriserr.VersionGone
 // says that this is less than least, or that the tablet cannot be told apart from
 // one whose rows are lost, so that another source is needed.
+//
+// A UNIQUE tablet is cloned whole: what the other BE has may hold dead rows whose
+// marks were swept here.
 func (e *Engine) OpenClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (*CloneSource, error) {
+	s, err := e.pinClone(ctx, partitionID, tabletID, ends, least)
+	if err != nil || s.index == nil {
+		return s, err
+	}
+	size, err := s.index.Export(s.db, io.Discard)
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	s.Rowsets = append(s.Rowsets, CloneRowset{Bytes: size})
+	return s, nil
+}
+
+func (e *Engine) pinClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (*CloneSource, error) {
+	part := e.partition(partitionID)
+	part.turn.Lock()
+	defer part.turn.Unlock()
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -75,6 +97,12 @@ func (e *Engine) OpenClone(ctx context.Context, partitionID, tabletID int64, end
 	rowsets, ok := t.graph.Capture(s.Through)
 	if s.Through < least || !ok {
 		return nil, errBehindClone(tabletID, s.Through, least)
+	}
+	if t.graph.Unique() {
+		if last := t.graph.Last(); last > s.Through {
+			return nil, errBehindClone(tabletID, s.Through, last) // the index cannot go back
+		}
+		s.index, ends = new(t.index(t.indexGen)), nil
 	}
 	for _, end := range ends {
 		if tablet.Ended(rowsets, end) {
@@ -104,6 +132,9 @@ func errBehindClone(tabletID, through, least int64) error {
 // Read streams the data of Rowsets[i]. It ends with an error instead of io.EOF
 // if they are not as the record says.
 func (s *CloneSource) Read(ctx context.Context, i int) (io.ReadCloser, error) {
+	if i == len(s.pinned) {
+		return s.readIndex(), nil
+	}
 	rs := s.pinned[i]
 	if rs.Kind == rowset.File {
 		f, err := s.e.fs.Open(s.state.root.file(rs.TabletID, rs.ID), vfs.SequentialReadsOption)

@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -35,6 +36,9 @@ type CloneTarget struct {
 	columns map[rowset.ColumnsID][]byte
 	// made are the files, which nothing names before Finish.
 	made []string
+	// hasIndex says that a whole key index arrived, spareIndex that some of one did
+	// and nothing names it.
+	hasIndex, spareIndex bool
 }
 
 // BeginClone makes ready to clone into a replica, after Jump(base, replica). At
@@ -90,6 +94,9 @@ func (c *CloneTarget) Ends() []int64 { return c.ends }
 // durable when Add returns, inline rows are kept in memory until Finish; those
 // beyond Options.InlineBatchBytes become files.
 func (c *CloneTarget) Add(ctx context.Context, rs CloneRowset, r io.Reader) error {
+	if len(rs.Record) == 0 {
+		return c.addIndex(ctx, rs.Bytes, r)
+	}
 	rec, err := c.record(rs)
 	if err != nil {
 		return err
@@ -196,6 +203,8 @@ func (c *CloneTarget) Finish(ctx context.Context, keep, through int64) (int64, e
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
+	c.part.turn.Lock()
+	defer c.part.turn.Unlock()
 	c.part.mu.Lock()
 	defer c.part.mu.Unlock()
 	if c.part.dropped {
@@ -240,6 +249,8 @@ func (c *CloneTarget) finish(keep, through int64) (done bool, err error) {
 			t.id, through, max(h.floor, t.base))
 	case len(c.rowsets) > 0 && c.rowsets[len(c.rowsets)-1].End > through:
 		return false, corrupt("a clone of tablet %d up to version %d has rowsets above that version", t.id, through)
+	case len(c.rowsets) > 0 && pk.Unique(c.rowsets[0].Columns) && (!c.hasIndex || keep != 1):
+		return false, corrupt("a clone of tablet %d lacks its key index or its first rowsets", t.id)
 	}
 	rec := t.tabletRecord
 	rec.cloned, rec.hole, rec.added = through, 0, false
@@ -262,13 +273,20 @@ func (c *CloneTarget) switchIn(rec tabletRecord, old []*tablet.Rowset, keep int6
 	if err := t.graph.CheckSwitch(keep, c.rowsets); err != nil {
 		return corrupt("cannot switch to the clone of tablet %d: %v", t.id, err)
 	}
-	c.made = nil
+	c.made, c.spareIndex = nil, false
 	if err := t.root.applySync(b); err != nil {
 		return err
 	}
 	t.graph.Switch(keep, c.rowsets, now)
 	t.cloned, t.hole, t.added, t.recorded = rec.cloned, rec.hole, rec.added, true
 	t.recount()
+	if c.hasIndex {
+		t.indexGen++
+		t.marksSwept = false
+		if err := t.countDead(0, rec.cloned); err != nil {
+			return t.root.fail(err.Error())
+		}
+	}
 	for id, encoded := range c.columns {
 		cols, err := rowset.DecodeColumns(encoded)
 		if err != nil {
@@ -281,7 +299,7 @@ func (c *CloneTarget) switchIn(rec tabletRecord, old []*tablet.Rowset, keep int6
 
 func (c *CloneTarget) batch(b *pebble.Batch, rec tabletRecord, old []*tablet.Rowset, nowMs int64) error {
 	t := c.state
-	errs := []error{b.Set(key(keyTablet, t.id), rec.encode(), nil)}
+	errs := []error{b.Set(key(keyTablet, t.id), rec.encode(), nil), c.switchIndex(b)}
 	for id, encoded := range c.columns {
 		errs = append(errs, b.Set(columnsKey(id), encoded, nil))
 	}
@@ -305,11 +323,11 @@ func (c *CloneTarget) Close() error {
 	for _, path := range c.made {
 		c.state.root.unlink(path)
 	}
+	err := c.dropSpareIndex()
 	c.state.mu.Lock()
 	c.state.cloning = false
 	c.state.mu.Unlock()
-	c.e.wantFlush(c.state)
-	c.e.compact.want(c.state.id)
+	c.e.wantMerges(c.state)
 	c.state = nil
-	return nil
+	return err
 }

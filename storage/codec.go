@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 
+	"dorisgo/block"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -24,6 +25,9 @@ type Codec interface {
 	// and gives it its final name afterwards; it removes the file after an
 	// error. Calls may run at the same time.
 	WriteParquet(ctx context.Context, path string, spec *FileSpec) (FileInfo, error)
+	// ReadParquet reads some columns of all rows of a file, dead or not, in the
+	// file's order. It may be called while another call walks its Chunks.
+	ReadParquet(ctx context.Context, f File, cols []value.Column) iter.Seq2[*block.Block, error]
 	// SumRows adds up a hash of each of the rows (block.SumRows), which depends
 	// neither on their order nor on where they are.
 	SumRows(ctx context.Context, spec *FileSpec) (sum uint64, rows int64, err error)

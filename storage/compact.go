@@ -24,11 +24,13 @@ func (e *Engine) Compact(ctx context.Context, tabletID int64) (bool, error) {
 	t.compactMu.Lock()
 	defer t.compactMu.Unlock()
 	policy, series := e.policyOf(t)
-	visible := e.partition(t.partitionID).visible.Load()
 	t.mu.Lock()
 	var inputs []*tablet.Rowset
 	if t.droppedMs == 0 && !t.cloning {
-		inputs = e.compactInputs(t, policy, series, t.mergeable(visible))
+		upTo := e.mergeLimit(t)
+		if inputs = e.compactInputs(t, policy, series, upTo); inputs == nil {
+			inputs = t.graph.PurgeRun(upTo)
+		}
 	}
 	// Held like a reader's, the files stay whatever replaces them meanwhile.
 	for _, in := range inputs {
@@ -80,7 +82,7 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 			return e.noteDamage(t, err)
 		}
 	}
-	if err := e.writeFile(ctx, t, &out.Record, spec); err != nil {
+	if err := e.writeMerged(ctx, t, inputs, out, spec); err != nil {
 		return err
 	}
 	switched, err := e.switchInputs(t, inputs, out)
@@ -97,7 +99,7 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 func fileOf(t *tabletState, rs *tablet.Rowset) File {
 	return File{
 		Path: t.root.file(t.id, rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes,
-		Columns: rs.Columns, Start: rs.Start, End: rs.End,
+		Columns: storedColumns(rs), Start: rs.Start, End: rs.End,
 	}
 }
 

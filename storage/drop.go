@@ -143,7 +143,7 @@ func (e *Engine) erase(t *tabletState) error {
 	b := t.root.db.NewBatch()
 	defer b.Close()
 	errs := []error{b.Delete(key(keyTablet, t.id), nil)}
-	for _, letter := range []byte{keyLive, keyReplaced, keyData} {
+	for _, letter := range tabletLetters {
 		errs = append(errs, deleteRange(b, key(letter, t.id)))
 	}
 	if err := errors.Join(errs...); err != nil {

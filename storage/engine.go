@@ -20,7 +20,7 @@ import (
 
 // Engine is the storage of one BE. All methods may be called at the same time.
 //
-// Locks are taken in this order: partition, transaction, dropMu, tablet; mu is
+// Locks are taken in this order: turn, partition, transaction, dropMu, tablet; mu is
 // held only for map access and under any of them.
 type Engine struct {
 	opts  Options
@@ -66,6 +66,11 @@ type tabletState struct {
 	// as well, or dropMu alone; its partition never does.
 	tabletRecord
 	graph tablet.Graph
+	// indexGen is the generation of the key index. Only a clone changes it, holding the
+	// partition's turn as well.
+	indexGen int64
+	// marksSwept says that no rowset went since the delete marks were last swept.
+	marksSwept bool
 	// recorded says that the tablet's record is in Pebble as it is here.
 	recorded bool
 	// lasting says that some record of the tablet is durable: a crash cannot make

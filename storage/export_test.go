@@ -1,6 +1,10 @@
 package storage
 
-import "context"
+import (
+	"context"
+
+	"dorisgo/storage/pk"
+)
 
 // SpoilInline changes the data of a tablet's inline rowsets that begin at a
 // version, as a disk may.
@@ -49,4 +53,18 @@ func TabletsOn(e *Engine) []int64 {
 		out = append(out, r.tablets.Load())
 	}
 	return out
+}
+
+// Marks are the rows of a tablet that died in some versions.
+func Marks(e *Engine, tabletID, first, last int64) (rows []pk.Row, err error) {
+	t := e.tablet(tabletID)
+	err = t.index(t.indexGen).Dead(t.root.db, first, last, func(row pk.Row, _ int64) { rows = append(rows, row) })
+	return rows, err
+}
+
+// HasIndex reports whether the first root has anything of a key index.
+func HasIndex(e *Engine) bool {
+	it, _ := e.roots[0].db.NewIter(nil)
+	defer it.Close()
+	return it.SeekGE(key(keyIndex)) && it.Key()[0] == keyIndex
 }

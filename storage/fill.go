@@ -21,6 +21,8 @@ func (e *Engine) fillWritten(rowsets []PendingRowset) error {
 
 func (e *Engine) fillTablet(t *tabletState) error {
 	part := e.partition(t.partitionID)
+	part.turn.Lock()
+	defer part.turn.Unlock()
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	return e.fill(part, t)
@@ -30,7 +32,7 @@ func (e *Engine) fillTablet(t *tabletState) error {
 // rowsets are here, as the partition's entries name them, and moves the hole to
 // the first version that still lacks. Like a publish it is not durable on
 // return; what a crash takes back is done again at the start. Versions whose
-// entries are not kept can only be cloned. part.mu is held.
+// entries are not kept can only be cloned. part.turn and part.mu are held.
 func (e *Engine) fill(part *partition, t *tabletState) error {
 	t.mu.Lock()
 	hole, base := t.hole, t.base
@@ -67,9 +69,13 @@ func (e *Engine) fillVersion(t *tabletState, version int64, entry *entryRecord) 
 	if !ok || t.isDropped() {
 		return false, nil
 	}
+	u := upserts{}
+	if intact, err := e.decide(u, rowsets, version, entry); !intact {
+		return false, err
+	}
 	b := t.root.db.NewBatch()
 	defer b.Close()
-	nodes, err := publishRowsets(b, rowsets, version)
+	nodes, err := publishRowsets(b, rowsets, version, u)
 	err = errors.Join(err, t.record(b, func(r *tabletRecord) { r.hole = version + 1 }))
 	if err == nil {
 		err = t.root.apply(b)

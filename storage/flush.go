@@ -25,9 +25,8 @@ func (e *Engine) Flush(ctx context.Context, tabletID int64) error {
 	}
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
-	visible := e.partition(t.partitionID).visible.Load()
 	t.mu.Lock()
-	upTo := t.mergeable(visible)
+	upTo := e.mergeLimit(t)
 	t.mu.Unlock()
 	for {
 		t.mu.Lock()
@@ -69,7 +68,7 @@ func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.
 			}
 		},
 	}
-	err = errors.Join(e.writeFile(ctx, t, &out.Record, spec), snap.Close())
+	err = errors.Join(e.writeMerged(ctx, t, inputs, out, spec), snap.Close())
 	if err != nil {
 		return err
 	}
@@ -147,13 +146,13 @@ func replaceRecord(b *pebble.Batch, gen uint32, rs *tablet.Rowset, by rowset.ID,
 }
 
 // Sweep removes replaced rowsets that were replaced longer than StaleSweep ago
-// and that no snapshot holds.
+// and that no snapshot holds, and the delete marks of rows that went with them.
 func (e *Engine) Sweep(context.Context) error {
 	cutoff := e.opts.Now().Add(-max(e.opts.StaleSweep, 0)).UnixMilli()
 	var errs []error
 	for _, t := range e.tabletsSorted() {
 		if t.root.err() == nil {
-			errs = append(errs, e.sweepTablet(t, cutoff))
+			errs = append(errs, e.sweepTablet(t, cutoff), t.sweepMarks())
 		}
 	}
 	return errors.Join(errs...)
@@ -168,6 +167,7 @@ func (e *Engine) sweepTablet(t *tabletState, cutoffMs int64) error {
 	}
 	b := t.root.db.NewBatch()
 	defer b.Close()
+	t.marksSwept = false
 	var files []string
 	for _, rs := range gone {
 		if err := deleteReplaced(b, t.gen, &rs.Record); err != nil {

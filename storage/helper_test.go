@@ -191,13 +191,28 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		if int64(b.Rows()) != f.Rows {
 			return nil, fmt.Errorf("%s has %d rows, not %d", f.Path, b.Rows(), f.Rows)
 		}
-		add(b)
+		add(liveRows(f, b))
 	}
 	if int64(len(out)) != s.Rows() {
 		return nil, fmt.Errorf("%d rows, not %d", len(out), s.Rows())
 	}
 	slices.Sort(out)
 	return out, nil
+}
+
+// liveRows leaves out the dead ones of a file's rows.
+func liveRows(f storage.File, b *block.Block) *block.Block {
+	var live []int32
+	for i := range b.Rows() {
+		dead, n := slices.Contains(f.Deleted, uint32(i)), b.NumCols()
+		for j := 0; f.Dead != nil && j < f.Dead.Rows(); j++ {
+			dead = dead || f.Dead.Col(0).Int64(j) == b.Col(n-2).Int64(i) && f.Dead.Col(1).Int64(j) == b.Col(n-1).Int64(i)
+		}
+		if !dead {
+			live = append(live, int32(i))
+		}
+	}
+	return b.Gather(live)
 }
 
 func read(ctx context.Context, fs vfs.FS, e *storage.Engine, tablet, version int64) ([]int64, error) {

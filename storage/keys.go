@@ -7,8 +7,7 @@ import (
 )
 
 // The key space of a root's Pebble (docs/format/storage.md). Numbers are
-// big-endian, so that keys sort by them. The letters b, k and s are kept for
-// delete bitmaps, key indexes and row stores.
+// big-endian, so that keys sort by them. The letter s is kept for row stores.
 const (
 	keyIdentity  = 'i' // the root's UUID and format version
 	keyColumns   = 'c' // columns id -> column list
@@ -22,7 +21,12 @@ const (
 	keyReplaced  = 'x' // tablet, generation, rowset -> record
 	keyData      = 'd' // tablet, txn, rowset -> rows in the block codec
 	keyLost      = 'l' // UUID of a root that the others went on without -> when, where
+	keyIndex     = 'k' // tablet, index generation, then package pk's keys
+	keyIndexGen  = 'b' // tablet -> index generation, 0 without the record
 )
+
+// tabletLetters start the keys that go with a tablet, besides its record.
+var tabletLetters = []byte{keyLive, keyReplaced, keyData, keyIndex, keyIndexGen}
 
 func key(letter byte, nums ...int64) []byte {
 	k := make([]byte, 1, 1+8*len(nums)+16)
@@ -60,7 +64,7 @@ func replacedKey(tabletID int64, gen uint32, id rowset.ID) []byte {
 // keyLengths are the lengths that keys of a letter have.
 var keyLengths = map[byte]int{
 	keyIdentity: 1, keyColumns: 17, keyTablet: 9, keyRemoved: 17, keyPartition: 9, keyEntry: 17, keyPending: 33,
-	keyOwner: 9, keyLive: 25, keyReplaced: 29, keyData: 33, keyLost: 17,
+	keyOwner: 9, keyLive: 25, keyReplaced: 29, keyData: 33, keyLost: 17, keyIndexGen: 9,
 }
 
 // prefixEnd is the least key that is greater than all keys that start with p.

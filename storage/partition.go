@@ -8,7 +8,9 @@ import (
 // partition orders the publishes of one partition on this BE.
 type partition struct {
 	id int64
-	mu sync.Mutex // held during a publish
+	// turn is held to change or copy the key index of one of its tablets.
+	turn sync.Mutex
+	mu   sync.Mutex // held during a publish
 	// homes are the partition's parts, by root; nil where it has none.
 	homes []*home
 	// published is the version through which every home has its entries; 1,

@@ -229,7 +229,7 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 		var total, inline int64
 		for i, rs := range p.add {
 			order[i] = i
-			total += rs.Bytes
+			total += rs.Bytes + indexBytes(&rs.Record)
 		}
 		if err := w.e.checkSpace(p.root, total, w.reserve); err != nil {
 			return err

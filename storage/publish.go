@@ -62,6 +62,12 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 		}
 	}
 	part := e.partition(p.PartitionID)
+	part.turn.Lock()
+	defer part.turn.Unlock()
+	u, err := e.decideEarly(part, &p)
+	if err != nil {
+		return nil, err
+	}
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {
@@ -70,7 +76,7 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 	part.sawVisible(p.Visible)
 	steps, known, err := e.planPublish(part, &p)
 	if err == nil && (len(steps) > 0 || known) {
-		err = e.publishSteps(part, steps, &p)
+		err = e.publishSteps(part, steps, &p, u)
 	}
 	if err != nil {
 		return nil, err
@@ -79,19 +85,29 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 }
 
 // publishSteps does what is planned; part.mu is held.
-func (e *Engine) publishSteps(part *partition, steps []*publishStep, p *Publish) error {
+func (e *Engine) publishSteps(part *partition, steps []*publishStep, p *Publish, u upserts) error {
 	tx := e.lockTxn(p.TxnID)
 	defer e.unlockTxn(tx)
 	e.dropMu.RLock()
 	defer e.dropMu.RUnlock()
 	for _, s := range steps {
-		e.findRowsets(s, tx, p)
-		if err := e.publishOn(s, part, tx, p); err != nil {
+		if err := e.findRowsets(s, tx, p, u); err != nil {
+			return err
+		}
+		if err := e.publishOn(s, part, tx, p, u); err != nil {
 			return err
 		}
 	}
 	part.advance()
+	for t := range u {
+		e.wantMerges(t) // they stop at the published version
+	}
 	return e.removeLeft(tx, p)
+}
+
+// entry is the record of the publish on a root that has some of its rowsets.
+func (p *Publish) entry(rowsets []PublishTablet) entryRecord {
+	return entryRecord{txnID: p.TxnID, rowsets: rowsets, countsAs: p.CountsAs, forget: p.Forget}
 }
 
 // replicas are those that a publish names, each once.
@@ -157,13 +173,13 @@ func (e *Engine) planPublish(part *partition, p *Publish) (steps []*publishStep,
 	byRoot := e.byRoot(p)
 	for i, h := range part.homes {
 		if h != nil && p.Version > h.through {
-			steps = append(steps, &publishStep{root: e.roots[i], home: h, entry: entryRecord{p.TxnID, byRoot[i]}})
+			steps = append(steps, &publishStep{root: e.roots[i], home: h, entry: p.entry(byRoot[i])})
 		}
 	}
 	if len(steps) == 0 && p.Version > published {
 		// The first publish of the partition here, without rows.
 		r := e.homeRoot(p.PartitionID)
-		steps = append(steps, &publishStep{root: r, home: newHome(r, published), isNew: true, entry: entryRecord{txnID: p.TxnID}})
+		steps = append(steps, &publishStep{root: r, home: newHome(r, published), isNew: true, entry: p.entry(nil)})
 	}
 	return steps, known, nil
 }
@@ -203,29 +219,31 @@ func (e *Engine) byRoot(p *Publish) [][]PublishTablet {
 
 // findRowsets looks up what is to be published on a root, and which tablets
 // lack some of it; tx.mu and dropMu are held.
-func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish) {
+func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) error {
 	for _, t := range p.replicas() {
 		state := e.tablet(t.TabletID)
 		if state == nil || state.root != s.root || state.partitionID != p.PartitionID {
 			continue
 		}
-		state.mu.Lock()
-		skip := state.droppedMs != 0 || state.hole != 0 || p.Version <= state.cloned
-		state.mu.Unlock()
-		if skip {
+		if !state.takes(p.Version) {
 			continue
 		}
 		rowsets, ok := tx.named(state, s.entry.rowsets)
-		if ok && state.isReplica(t.ReplicaID) {
+		intact, err := e.decide(u, rowsets, p.Version, &s.entry)
+		if err != nil {
+			return err
+		}
+		if ok && intact && state.isReplica(t.ReplicaID) {
 			s.rowsets = append(s.rowsets, rowsets...)
 		} else {
 			s.holed = append(s.holed, state)
 		}
 	}
+	return nil
 }
 
 // publishOn commits one root's part in one batch without an fsync.
-func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish) error {
+func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish, u upserts) error {
 	b := s.root.db.NewBatch()
 	defer b.Close()
 	var errs []error
@@ -236,7 +254,7 @@ func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish)
 	for _, t := range s.holed {
 		errs = append(errs, t.record(b, func(r *tabletRecord) { r.hole = p.Version }))
 	}
-	nodes, err := publishRowsets(b, s.rowsets, p.Version)
+	nodes, err := publishRowsets(b, s.rowsets, p.Version, u)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return err
 	}
@@ -256,14 +274,22 @@ func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish)
 	return nil
 }
 
-// publishRowsets puts into a batch that rowsets become live at a version.
-func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version int64) ([]*tablet.Rowset, error) {
+// publishRowsets puts into a batch that rowsets become live at a version. Those
+// of a tablet are next to each other.
+func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version int64, u upserts) ([]*tablet.Rowset, error) {
 	var errs []error
 	nodes := make([]*tablet.Rowset, len(rowsets))
 	var buf []byte
 	for i, rs := range rowsets {
 		node := &tablet.Rowset{Record: rs.Record}
 		node.Start, node.End, node.Seq = version, version, uint32(i)
+		// In a UNIQUE tablet Seq is part of the rows' addresses, on which replicas agree.
+		if p := u[rs.tablet]; p != nil && i > 0 && rowsets[i-1].tablet == rs.tablet {
+			node.Seq = nodes[i-1].Seq + 1
+		} else if p != nil {
+			node.Seq = 0
+			errs = append(errs, p.Finish(b))
+		}
 		nodes[i] = node
 		buf = rowset.AppendRecord(buf[:0], &node.Record)
 		errs = append(errs,
@@ -277,18 +303,22 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version int64) ([
 func (e *Engine) publishedRowsets(tx *txn, rowsets []*pendingRowset, nodes []*tablet.Rowset) error {
 	for i, rs := range rowsets {
 		delete(tx.rowsets, rs.ID)
-		if err := e.addLive(rs.tablet, nodes[i]); err != nil {
+		last := i+1 == len(rowsets) || rowsets[i+1].tablet != rs.tablet
+		if err := e.addLive(rs.tablet, nodes[i], last); err != nil {
 			return rs.tablet.root.fail(err.Error())
 		}
 	}
 	return nil
 }
 
-// addLive takes a published rowset into its tablet.
-func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset) error {
+// addLive takes a published rowset into its tablet; last says that it completes its version.
+func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset, last bool) error {
 	t.mu.Lock()
 	err := t.graph.Add(rs)
 	t.count(rs)
+	if err == nil && last {
+		err = t.countDead(rs.End, rs.End)
+	}
 	t.mu.Unlock()
 	e.wantFlush(t)
 	if rs.Kind == rowset.File {

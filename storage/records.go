@@ -8,7 +8,7 @@ import (
 	"dorisgo/storage/rowset"
 )
 
-// recordVersion starts every record of this file but a tablet's; one that is
+// recordVersion starts every record of this file without a version of its own; one that is
 // newer is refused.
 const recordVersion = 1
 
@@ -87,7 +87,12 @@ func decodePartition(b []byte) (r partitionRecord, err error) {
 type entryRecord struct {
 	txnID   int64
 	rowsets []PublishTablet
+	// countsAs and forget are those of Publish, for tablets that get the version late.
+	countsAs, forget int64
 }
+
+// rankedEntryVersion starts an entry that has countsAs and forget.
+const rankedEntryVersion = 2
 
 func (r entryRecord) encode() []byte {
 	b := []byte{recordVersion}
@@ -97,11 +102,15 @@ func (r entryRecord) encode() []byte {
 		b = binary.AppendUvarint(b, uint64(t.TabletID))
 		b = append(b, t.RowsetID[:]...)
 	}
+	if r.countsAs != 0 || r.forget != 0 {
+		b[0] = rankedEntryVersion
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.countsAs)), uint64(r.forget))
+	}
 	return b
 }
 
 func decodeEntry(b []byte) (r entryRecord, err error) {
-	in := reader(b)
+	in, version := versioned(b, rankedEntryVersion)
 	r.txnID = in.Int64()
 	n := in.Uvarint()
 	if n > uint64(in.Len())/17 {
@@ -112,6 +121,9 @@ func decodeEntry(b []byte) (r entryRecord, err error) {
 		t := PublishTablet{TabletID: in.Int64()}
 		copy(t.RowsetID[:], in.Bytes(len(rowset.ID{})))
 		r.rowsets = append(r.rowsets, t)
+	}
+	if version == rankedEntryVersion {
+		r.countsAs, r.forget = in.Int64(), in.Int64()
 	}
 	return r, wrapRecord("entry", in.Done())
 }
@@ -155,6 +167,16 @@ func decodeRemoved(b []byte) (partitionID int64, err error) {
 	in := reader(b)
 	partitionID = in.Int64()
 	return partitionID, wrapRecord("removed replica", in.Done())
+}
+
+func encodeIndexGen(gen int64) []byte {
+	return binary.AppendUvarint([]byte{recordVersion}, uint64(gen))
+}
+
+func decodeIndexGen(b []byte) (gen int64, err error) {
+	in := reader(b)
+	gen = in.Int64()
+	return gen, wrapRecord("index generation", in.Done())
 }
 
 func encodeOwner(epoch uint64) []byte {

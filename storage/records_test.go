@@ -55,6 +55,9 @@ func TestRecords(t *testing.T) {
 	checkDecode(t, entry, entry.encode(), decodeEntry)
 	checkDecode(t, entryRecord{txnID: 1}, entryRecord{txnID: 1}.encode(), decodeEntry)
 	checkDecode(t, root, root.encode(), decodeRoot)
+	entry.countsAs, entry.forget = 5, 3
+	checkDecode(t, entry, entry.encode(), decodeEntry)
+	checkDecode(t, 2, encodeIndexGen(2), decodeIndexGen)
 	checkDecode(t, 4, encodeOwner(4), decodeOwner)
 	checkDecode(t, 200, encodeRemoved(200), decodeRemoved)
 	checkDecode(t, lost, lost.encode(), decodeLost)

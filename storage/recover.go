@@ -18,6 +18,7 @@ func (e *Engine) recover(ctx context.Context, r *root) error {
 	}{
 		{keyColumns, rec.column},
 		{keyTablet, rec.tablet},
+		{keyIndexGen, rec.indexGen},
 		{keyRemoved, rec.removed},
 		{keyPartition, rec.partition},
 		{keyEntry, rec.entry},
@@ -82,6 +83,15 @@ func (rec *recovery) tablet(k, v []byte) error {
 	rec.e.tablets[id] = state
 	rec.r.tablets.Add(1)
 	return nil
+}
+
+func (rec *recovery) indexGen(k, v []byte) (err error) {
+	t := rec.e.tablets[keyNum(k, 0)]
+	if t == nil || t.root != rec.r {
+		return corrupt("the key index of tablet %d has no tablet record", keyNum(k, 0))
+	}
+	t.indexGen, err = decodeIndexGen(v)
+	return err
 }
 
 func (rec *recovery) removed(k, v []byte) error {
@@ -241,6 +251,12 @@ func (e *Engine) settle(ctx context.Context) error {
 				return err
 			}
 			continue
+		}
+		t.mu.Lock()
+		err := t.countDead(0, t.graph.Last())
+		t.mu.Unlock()
+		if err != nil {
+			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.id, err)
 		}
 		if err := e.fillTablet(t); err != nil {
 			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.id, err)

@@ -57,7 +57,7 @@ func (e *Engine) Replicas() []ReplicaInfo {
 		info := ReplicaInfo{PartitionID: t.partitionID, TabletID: t.id, ReplicaID: t.replica, Hole: t.hole, Through: t.gapFree(published)}
 		dropped := t.droppedMs != 0
 		for rs := range t.graph.Live() {
-			info.Rows += rs.Rows
+			info.Rows += rs.Rows - rs.Dead
 			info.Bytes += rs.DiskBytes()
 			info.Versions++
 		}

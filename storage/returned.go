@@ -126,7 +126,7 @@ func (e *Engine) discard(ctx context.Context, r *root, id int64) error {
 		return b.Delete(k, nil)
 	})
 	errs := []error{err, b.Delete(key(keyTablet, id), nil)}
-	for _, letter := range []byte{keyLive, keyReplaced, keyData} {
+	for _, letter := range tabletLetters {
 		errs = append(errs, deleteRange(b, key(letter, id)))
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -20,10 +22,12 @@ import (
 type Snapshot struct {
 	TabletID, PartitionID, Version int64
 
-	e       *Engine
-	state   *tabletState
-	rowsets []*tablet.Rowset
-	db      *pebble.Snapshot
+	e        *Engine
+	state    *tabletState
+	rowsets  []*tablet.Rowset
+	db       *pebble.Snapshot
+	indexGen int64
+	dead     deadRows // nil unless the tablet is UNIQUE
 }
 
 // InlineRowset is a rowset whose rows come out of Pebble.
@@ -43,6 +47,10 @@ type File struct {
 	// field_id in it.
 	Columns    []value.Column
 	Start, End int64
+	// Readers must leave out the dead rows, which Rows includes. Either Deleted has
+	// their row numbers, ascending, or Dead their values of AddressColumns.
+	Deleted []uint32
+	Dead    *block.Block
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -50,6 +58,17 @@ type File struct {
 // doriserr.VersionGone that it cannot be read any more, so that the query is
 // planned again. A tablet that never had rows here is empty.
 func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
+	s, err := e.pin(ctx, partitionID, tabletID, version)
+	if err != nil || len(s.rowsets) == 0 || !pk.Unique(s.rowsets[0].Columns) {
+		return s, err
+	}
+	if s.dead, err = readDead(s.db, s.state.index(s.indexGen), s.rowsets, version); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (e *Engine) pin(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -87,7 +106,7 @@ func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version in
 		rs.Ref()
 	}
 	t.snapshots++
-	s.state, s.rowsets, s.db = t, rowsets, t.root.db.NewSnapshot()
+	s.state, s.rowsets, s.db, s.indexGen = t, rowsets, t.root.db.NewSnapshot(), t.indexGen
 	return s, nil
 }
 
@@ -96,7 +115,9 @@ func (s *Snapshot) Files() []File {
 	var files []File
 	for _, rs := range s.rowsets {
 		if rs.Kind == rowset.File {
-			files = append(files, fileOf(s.state, rs))
+			f := fileOf(s.state, rs)
+			f.setDead(rs, s.dead[rs])
+			files = append(files, f)
 		}
 	}
 	return files
@@ -115,16 +136,16 @@ func (s *Snapshot) CheckFile(ctx context.Context, path string) error {
 	return nil
 }
 
-// Rows is the number of rows, inline ones and files' together.
+// Rows is the number of live rows, inline ones and files' together.
 func (s *Snapshot) Rows() int64 {
 	var n int64
 	for _, rs := range s.rowsets {
-		n += rs.Rows
+		n += rs.Rows - int64(len(s.dead[rs]))
 	}
 	return n
 }
 
-// Inline walks the inline rowsets in version order. It ends with the first
+// Inline walks the inline rowsets in version order, without dead rows. It ends with the first
 // error; a *BehindError says that data are damaged, so that another replica must
 // be read.
 func (s *Snapshot) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
@@ -134,7 +155,8 @@ func (s *Snapshot) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
 		}
 		stopped := false
 		err := inlineData(ctx, s.db, s.rowsets, func(rs *tablet.Rowset, data []byte) bool {
-			stopped = !yield(InlineRowset{&rs.Record, data}, nil)
+			live, err := liveInline(rs, data, s.dead[rs])
+			stopped = !yield(live, s.e.noteDamage(s.state, err)) || err != nil
 			return !stopped
 		})
 		if err != nil && !stopped {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"iter"
 	"slices"
 	"testing"
 
@@ -176,4 +177,9 @@ func (c codec) WriteParquet(ctx context.Context, path string, spec *storage.File
 // SumRows implements storage.Codec; no query asks for it.
 func (codec) SumRows(context.Context, *storage.FileSpec) (uint64, int64, error) {
 	return 0, 0, errors.ErrUnsupported
+}
+
+// ReadParquet implements storage.Codec: no query asks for it.
+func (codec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
 }

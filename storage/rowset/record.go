@@ -39,6 +39,9 @@ type Record struct {
 	Start, End int64
 	// Seq orders the rowsets of one tablet that have the same End.
 	Seq uint32
+	// Purged is the version whose dead rows a flush or compaction of a UNIQUE tablet
+	// left out, 0 for any other rowset. It serves no read below that.
+	Purged int64
 	// ReplacedBy is the rowset that holds its rows now, ReplacedAtMs when that
 	// happened (wall clock, 0 = it is not replaced).
 	ReplacedBy   ID
@@ -57,12 +60,17 @@ func (r *Record) DiskBytes() int64 {
 	return r.Bytes
 }
 
-// recordVersion starts a record. Version 1 had no FileChecksum.
-const recordVersion = 2
+// recordVersion starts a record. Version 1 had no FileChecksum. Version 2 has no
+// Purged, and is still written where that is 0.
+const recordVersion = 3
 
 // AppendRecord appends the encoding of a record (docs/format/rowset.md).
 func AppendRecord(dst []byte, r *Record) []byte {
-	dst = append(dst, recordVersion, byte(r.Kind))
+	version := byte(recordVersion)
+	if r.Purged == 0 {
+		version = 2
+	}
+	dst = append(dst, version, byte(r.Kind))
 	dst = append(dst, r.ID[:]...)
 	dst = append(dst, r.ColumnsID[:]...)
 	dst = binary.LittleEndian.AppendUint32(dst, r.Checksum)
@@ -79,6 +87,9 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	}
 	if r.ReplacedAtMs != 0 {
 		dst = append(dst, r.ReplacedBy[:]...)
+	}
+	if version > 2 {
+		dst = binary.AppendUvarint(dst, uint64(r.Purged))
 	}
 	return dst
 }
@@ -113,6 +124,9 @@ func DecodeRecord(src []byte) (Record, error) {
 	r.Seq = uint32(in.Uvarint())
 	if r.ReplacedAtMs = in.Int64(); r.ReplacedAtMs != 0 {
 		copy(r.ReplacedBy[:], in.Bytes(len(r.ReplacedBy)))
+	}
+	if version > 2 {
+		r.Purged = in.Int64()
 	}
 	if err := in.Done(); err != nil {
 		return Record{}, fmt.Errorf("cannot read rowset record: %w", err)

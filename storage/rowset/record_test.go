@@ -48,7 +48,9 @@ func records() []Record {
 	}
 	merged := file
 	merged.Merges = 3
-	return []Record{pending, live, replaced, file, merged}
+	purged := merged
+	purged.Purged = 150
+	return []Record{pending, live, replaced, file, merged, purged}
 }
 
 func TestGolden(t *testing.T) {
@@ -114,7 +116,7 @@ func TestDecodeRefuses(t *testing.T) {
 		return b
 	}
 	for name, b := range map[string][]byte{
-		"newer version": changed(record, 0, 3), "no version": changed(record, 0, 0), "unknown kind": changed(record, 1, 9),
+		"newer version": changed(record, 0, 4), "no version": changed(record, 0, 0), "unknown kind": changed(record, 1, 9),
 		"long": append(append([]byte(nil), record...), 0),
 	} {
 		if _, err := DecodeRecord(b); err == nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -89,6 +90,23 @@ func (c Codec) SumRows(_ context.Context, spec *storage.FileSpec) (sum uint64, r
 		add(b)
 	}
 	return sum, rows, nil
+}
+
+// ReadParquet implements storage.Codec. Its blocks are small, so that files have several.
+func (c Codec) ReadParquet(_ context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+	const rows = 8
+	return func(yield func(*block.Block, error) bool) {
+		b, err := c.Read(f)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for i := 0; i < b.Rows(); i += rows {
+			if !yield(b.Slice(i, min(i+rows, b.Rows())).Project(f.Columns, cols)) {
+				return
+			}
+		}
+	}
 }
 
 // Read reads a file that a Codec wrote.

@@ -13,6 +13,8 @@ type Rowset struct {
 	rowset.Record
 	// Damaged says that the data are known to be lost: reads that need it fail.
 	Damaged bool
+	// Dead counts the dead rows that it holds, as long as it is live.
+	Dead int64
 	// refs counts readers.
 	refs int
 	// inputs are the rowsets that this one replaced while they are kept.
@@ -83,7 +85,7 @@ func (g *Graph) Capture(version int64) ([]*Rowset, bool) {
 func capture(dst, from []*Rowset, version int64) ([]*Rowset, bool) {
 	for _, rs := range from {
 		switch {
-		case rs.End <= version:
+		case max(rs.End, rs.Purged) <= version:
 			dst = append(dst, rs)
 		case rs.Start > version:
 			return dst, true

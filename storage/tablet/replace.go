@@ -68,6 +68,12 @@ func (g *Graph) Replace(inputs []*Rowset, out *Rowset, nowMs int64) {
 	for _, in := range inputs {
 		in.live, in.ReplacedBy, in.ReplacedAtMs = false, out.ID, nowMs
 	}
+	if out.Purged != 0 {
+		out.Dead = out.Rows
+		for _, in := range inputs {
+			out.Dead -= in.Rows - in.Dead
+		}
+	}
 	out.live, out.inputs = true, slices.Clone(inputs)
 	g.live = slices.Replace(g.live, i, i+len(inputs), out)
 	g.byID[out.ID] = out

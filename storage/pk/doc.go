@@ -1,0 +1,13 @@
+// Package pk decides which row of a key is alive in a tablet of a UNIQUE KEY table.
+// It keeps an index and delete marks in Pebble (docs/format/storage.md) and has no
+// lock, clock, goroutine or file of its own.
+//
+// Invariants:
+//
+//   - A row's address never changes, so merging files translates nothing.
+//   - A row dies once. The marks of all versions through V are what is dead at V.
+//   - Index and marks depend on the published versions alone, so replicas agree.
+//   - A publish that was cut off is taken back by the next one.
+//
+// Start with publish.go.
+package pk

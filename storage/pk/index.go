@@ -1,0 +1,162 @@
+package pk
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/rowset"
+)
+
+// The sections of an index.
+const (
+	sectionMarks   = 'b' // version, part -> the rows that died
+	sectionDeletes = 'd' // version, key -> nothing: deletes in the order they are forgotten
+	sectionKeys    = 'k' // key -> entry
+	sectionUndo    = 'u' // key -> its entry before the unfinished publish, empty for none
+)
+
+// batchBytes is the size at which work of any size commits its batch.
+const batchBytes = 4 << 20
+
+// Index is the index of one tablet. Only one Publish may be under way at a time.
+type Index struct {
+	DB *pebble.DB
+	// Prefix starts all of its keys.
+	Prefix []byte
+	// Apply commits a batch. It need not sync, but a crash must keep the order.
+	Apply func(*pebble.Batch) error
+}
+
+func (x Index) key(section byte, rest []byte) []byte {
+	return slices.Concat(x.Prefix, []byte{section}, rest)
+}
+
+func (x Index) versionKey(section byte, version int64) []byte {
+	return binary.BigEndian.AppendUint64(x.key(section, nil), uint64(version))
+}
+
+// errStop ends a scan without an error.
+var errStop = errors.New("stop")
+
+func scan(r pebble.Reader, from, to []byte, visit func(k, v []byte) error) error {
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return err
+	}
+	for it.First(); it.Valid() && err == nil; it.Next() {
+		var v []byte
+		if v, err = it.ValueAndErr(); err == nil {
+			err = visit(it.Key(), v)
+		}
+	}
+	if errors.Is(err, errStop) {
+		err = nil
+	}
+	return errors.Join(err, it.Close())
+}
+
+// put sets a key, or deletes it if the value is empty.
+func put(b *pebble.Batch, k, v []byte) error {
+	if len(v) == 0 {
+		return b.Delete(k, nil)
+	}
+	return b.Set(k, v, nil)
+}
+
+// spill commits and empties a batch that has reached a size.
+func (x Index) spill(b *pebble.Batch, size int) error {
+	if b.Empty() || b.Len() < size {
+		return nil
+	}
+	defer b.Reset()
+	return x.Apply(b)
+}
+
+// rewrite commits the changes that visit makes for the keys of a section.
+func (x Index) rewrite(section byte, visit func(b *pebble.Batch, k, v []byte) error) error {
+	b := x.DB.NewBatch()
+	defer b.Close()
+	err := scan(x.DB, x.key(section, nil), x.key(section+1, nil), func(k, v []byte) error {
+		if err := visit(b, k, v); err != nil {
+			return err
+		}
+		return x.spill(b, batchBytes)
+	})
+	if err != nil {
+		return err
+	}
+	return x.spill(b, 0)
+}
+
+// Clear adds the removal of the whole index to a batch.
+func (x Index) Clear(b *pebble.Batch) error {
+	return b.DeleteRange(x.Prefix, x.key(0xff, nil), nil)
+}
+
+// Export writes the index as r has it and returns the number of bytes.
+func (x Index) Export(r pebble.Reader, w io.Writer) (n int64, err error) {
+	out, sum := bufio.NewWriterSize(w, 64<<10), rowset.NewHash()
+	var buf []byte
+	pair := func(k, v []byte) error {
+		buf = append(binary.AppendUvarint(buf[:0], uint64(len(k))), k...)
+		buf = append(binary.AppendUvarint(buf, uint64(len(v))), v...)
+		n += int64(len(buf))
+		sum.Write(k)
+		sum.Write(v)
+		_, err := out.Write(buf)
+		return err
+	}
+	if err := scan(r, x.Prefix, x.key(0xff, nil), func(k, v []byte) error { return pair(k[len(x.Prefix):], v) }); err != nil {
+		return 0, err
+	}
+	err = errors.Join(pair(nil, sum.Sum(nil)), out.Flush())
+	return n, err
+}
+
+// Import replaces the index by what Export wrote. After an error it must not be used.
+func (x Index) Import(r io.Reader) error {
+	b := x.DB.NewBatch()
+	defer b.Close()
+	if err := x.Clear(b); err != nil {
+		return err
+	}
+	in, sum := bufio.NewReader(r), rowset.NewHash()
+	for {
+		k, kerr := readField(in)
+		v, verr := readField(in)
+		if err := errors.Join(kerr, verr); err != nil {
+			return fmt.Errorf("cannot read the key index: %w", err)
+		}
+		if len(k) == 0 {
+			if !slices.Equal(v, sum.Sum(nil)) {
+				return errors.New("the key index arrived damaged: its checksum differs")
+			}
+			return x.spill(b, 0)
+		}
+		sum.Write(k)
+		sum.Write(v)
+		if err := errors.Join(b.Set(slices.Concat(x.Prefix, k), v, nil), x.spill(b, batchBytes)); err != nil {
+			return err
+		}
+	}
+}
+
+func readField(in *bufio.Reader) ([]byte, error) {
+	const limit = 1 << 30
+	n, err := binary.ReadUvarint(in)
+	if err != nil {
+		return nil, err
+	}
+	if n > limit {
+		return nil, fmt.Errorf("a field has %d bytes", n)
+	}
+	field := make([]byte, n)
+	_, err = io.ReadFull(in, field)
+	return field, err
+}

@@ -1,0 +1,172 @@
+package pk_test
+
+import (
+	"bytes"
+	"encoding/hex"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/block"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/storagetest"
+	"dorisgo/value"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestKeyGolden(t *testing.T) {
+	for typ, vectors := range map[value.Type]map[string]string{
+		{Kind: value.Int}: {
+			"NULL": "00", "0": "80", "1": "8101", "255": "81ff", "256": "820100", "-1": "7f", "-2": "7efe",
+			"-256": "7e00", "-257": "7dfeff", "2147483647": "847fffffff", "-2147483648": "7b80000000",
+		},
+		{Kind: value.BigInt}:                          {"1": "8101", "9223372036854775807": "887fffffffffffffff", "-9223372036854775808": "778000000000000000"},
+		{Kind: value.LargeInt}:                        {"-2": "7efe", "-170141183460469231731687303715884105728": "6f80000000000000000000000000000000"},
+		{Kind: value.Boolean}:                         {"true": "8101"},
+		{Kind: value.Double}:                          {"0": "80", "-0": "80", "2": "884000000000000000", "-2": "77c000000000000000"},
+		{Kind: value.Date}:                            {"2024-01-01": "824d0b"},
+		{Kind: value.DateTime}:                        {"2024-01-01 00:00:00": "87060dd710212000"},
+		{Kind: value.Decimal, Precision: 9, Scale: 2}: {"19.99": "8207cf"},
+		{Kind: value.VarChar, Length: 9}:              {"": "020001", "a": "02610001", "a\x00b": "026100ff620001", "가": "02eab0800001"},
+	} {
+		for text, want := range vectors {
+			b := block.New([]value.Type{typ})
+			if text == "NULL" {
+				b.Col(0).AppendNull()
+			} else {
+				must(t, b.Col(0).AppendText([]byte(text), &block.ConvertOptions{}))
+			}
+			b.EndRow()
+			if got := hex.EncodeToString(pk.AppendKey(nil, b, []int{0}, 0)); got != want {
+				t.Errorf("%s %q: got %s, want %s", typ, text, got, want)
+			}
+		}
+	}
+}
+
+func FuzzKeyOrder(f *testing.F) {
+	f.Add("a", "a\x00", int64(0), int64(-1), uint64(1), uint64(1))
+	f.Add("", "", int64(-1), int64(-1), uint64(0), uint64(1<<63))
+	f.Add("b", "ab", int64(1), int64(0), uint64(0), uint64(256))
+	f.Fuzz(func(t *testing.T, s0, s1 string, hi0, hi1 int64, lo0, lo1 uint64) {
+		b := block.New([]value.Type{{Kind: value.String}, {Kind: value.LargeInt}})
+		b.Col(0).AppendBytes([]byte(s0))
+		b.Col(0).AppendBytes([]byte(s1))
+		b.Col(1).AppendInt128(value.Int128{Hi: hi0, Lo: lo0})
+		b.Col(1).AppendInt128(value.Int128{Hi: hi1, Lo: lo1})
+		b.EndRows(2)
+		for _, cols := range [][]int{{0, 1}, {1, 0}} {
+			x, y := pk.AppendKey(nil, b, cols, 0), pk.AppendKey(nil, b, cols, 1)
+			if want := b.CompareRows(cols, 0, 1); bytes.Compare(x, y) != want || want != 0 && bytes.HasPrefix(x, y) {
+				t.Errorf("%x and %x should compare as %d", x, y, want)
+			}
+		}
+	})
+}
+
+func newIndex(t *testing.T) pk.Index {
+	db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem()})
+	must(t, err)
+	t.Cleanup(func() { db.Close() })
+	return pk.Index{DB: db, Prefix: []byte("x"), Apply: func(b *pebble.Batch) error { return b.Commit(pebble.NoSync) }}
+}
+
+func begin(t *testing.T, x pk.Index, v pk.Version, parts []*block.Block, sequence bool) *pk.Publish {
+	p, err := x.Publish(v)
+	must(t, err)
+	for _, b := range parts {
+		must(t, p.Add(storagetest.UniqueColumns(sequence), b, 0))
+		p.EndPart()
+	}
+	return p
+}
+
+func finish(t *testing.T, x pk.Index, p *pk.Publish) {
+	b := x.DB.NewBatch()
+	defer b.Close()
+	must(t, p.Finish(b))
+	must(t, x.Apply(b))
+}
+
+func export(t *testing.T, x pk.Index) []byte {
+	var buf bytes.Buffer
+	n, err := x.Export(x.DB, &buf)
+	if err != nil || n != int64(buf.Len()) {
+		t.Fatalf("exported %d bytes, reported %d: %v", buf.Len(), n, err)
+	}
+	return buf.Bytes()
+}
+
+// TestModel publishes random histories, with publishes that are cut off and with copies
+// of the index, and wants exactly the rows marked that a map loses.
+func TestModel(t *testing.T) {
+	for seed := range uint64(20) {
+		rng, sequence := rand.New(rand.NewPCG(seed, 0)), seed%2 == 0
+		x, live, history := newIndex(t), map[pk.Row]int64{}, storagetest.History(rng, 50, sequence)
+		for _, u := range history {
+			for rng.IntN(3) == 0 {
+				begin(t, x, u.Version, history[rng.IntN(len(history))].Parts, sequence)
+			}
+			if rng.IntN(10) == 0 {
+				data := export(t, x)
+				x.Prefix = []byte{byte(rng.IntN(3))}
+				must(t, x.Import(bytes.NewReader(data)))
+			}
+			finish(t, x, begin(t, x, u.Version, u.Parts, sequence))
+			for part, b := range u.Parts {
+				for i := range b.Rows() {
+					live[pk.At(u.Number, uint32(part), i)] = b.Col(0).Int64(i)
+				}
+			}
+			must(t, x.Dead(x.DB, u.Number, u.Number, func(row pk.Row, _ int64) {
+				if live[row] == 0 {
+					t.Errorf("seed %d, version %d: %v is marked but was not alive", seed, u.Number, row)
+				}
+				delete(live, row)
+			}))
+			if got := slices.Sorted(maps.Values(live)); !slices.Equal(got, u.Live) {
+				t.Fatalf("seed %d, version %d: got %v, want %v", seed, u.Number, got, u.Live)
+			}
+		}
+	}
+}
+
+// TestDeleteLeavesNothing follows one delete: its bytes, damage to a copy, and its end.
+func TestDeleteLeavesNothing(t *testing.T) {
+	x := newIndex(t)
+	empty := export(t, x)
+	b := block.New(value.Types(storagetest.UniqueColumns(true)))
+	for i, v := range []int64{0, 7, 9, 1} {
+		b.Col(i).AppendInt64(v)
+	}
+	b.EndRow()
+	finish(t, x, begin(t, x, pk.Version{Number: 5, CountsAs: 3}, []*block.Block{b}, true))
+	data := export(t, x)
+	const want = "0d62000000000000000500000000" + "020500" + "0b6400000000000000058107" + "00" + "036b8107" + "06010500028109" + "0004"
+	if got := hex.EncodeToString(data[:len(data)-4]); got != want {
+		t.Errorf("the format changed: got %s", got)
+	}
+	other := newIndex(t)
+	for i := range data {
+		bad := bytes.Clone(data)
+		bad[i] ^= 1
+		if other.Import(bytes.NewReader(bad)) == nil || other.Import(bytes.NewReader(data[:i])) == nil {
+			t.Errorf("damage at byte %d was not noticed", i)
+		}
+	}
+	finish(t, x, begin(t, x, pk.Version{Number: 6, Forget: 5}, nil, true))
+	must(t, x.Sweep(func(pk.Row, int64) bool { return true }))
+	if got := export(t, x); !bytes.Equal(got, empty) {
+		t.Errorf("%x is left", got)
+	}
+}

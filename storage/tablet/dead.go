@@ -1,0 +1,62 @@
+package tablet
+
+import (
+	"sort"
+
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+)
+
+// Unique reports whether the tablet has rowsets of a UNIQUE KEY table.
+func (g *Graph) Unique() bool { return len(g.live) > 0 && pk.Unique(g.live[0].Columns) }
+
+// Holder finds the rowset that still holds a row which died at a version, nil if
+// none does. The rowsets are in order and begin with the tablet's first.
+func Holder(rowsets []*Rowset, row pk.Row, died int64) *Rowset {
+	i := sort.Search(len(rowsets), func(i int) bool {
+		rs := rowsets[i]
+		return rs.End > row.Version || rs.End == row.Version && rs.Seq >= row.Part()
+	})
+	if i == len(rowsets) || died <= rowsets[i].Purged {
+		return nil
+	}
+	return rowsets[i]
+}
+
+// CountDead counts a dead row in the live rowset that holds it.
+func (g *Graph) CountDead(row pk.Row, died int64) {
+	if rs := Holder(g.live, row, died); rs != nil {
+		rs.Dead++
+	}
+}
+
+// wasteful reports whether a fifth of a file is dead, so that rewriting it copies at
+// most four rows for each that it drops.
+func (rs *Rowset) wasteful() bool {
+	return rs.Kind == rowset.File && !rs.Damaged && rs.Dead > 0 && rs.Dead*5 >= rs.Rows
+}
+
+// PurgeRun returns a file that is worth rewriting without the rows that are dead at a
+// version, nil if there is none.
+func (g *Graph) PurgeRun(version int64) []*Rowset {
+	for _, rs := range g.live {
+		if rs.wasteful() && rs.End <= version && rs.Purged < version {
+			return []*Rowset{rs}
+		}
+	}
+	return nil
+}
+
+// Oldest returns, in order, the oldest form of each row that Capture may return.
+func (g *Graph) Oldest() []*Rowset { return oldest(nil, g.live) }
+
+func oldest(dst, from []*Rowset) []*Rowset {
+	for _, rs := range from {
+		if rs.inputs == nil {
+			dst = append(dst, rs)
+		} else {
+			dst = oldest(dst, rs.inputs)
+		}
+	}
+	return dst
+}

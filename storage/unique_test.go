@@ -1,0 +1,293 @@
+package storage_test
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/storage"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
+	"dorisgo/value"
+)
+
+const uniqueTablet = 11
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// uniqueReplica is a BE with a UNIQUE tablet whose versions are those of a history.
+type uniqueReplica struct {
+	*storage.Engine
+	t        *testing.T
+	o        storage.Options
+	history  []storagetest.Upserts
+	sequence bool
+}
+
+func newUnique(t *testing.T, fs vfs.FS, seed uint64, versions int) *uniqueReplica {
+	r := &uniqueReplica{t: t, o: options(fs), sequence: seed%2 == 0}
+	r.history = storagetest.History(rand.New(rand.NewPCG(seed, 0)), versions, r.sequence)
+	r.o.InlineLimitBytes, r.o.FlushMaxBytes, r.o.CompactMinFiles, r.o.StaleSweep = 300, 600, 3, -1
+	return r
+}
+
+func (r *uniqueReplica) start() *uniqueReplica {
+	r.Engine = open(r.t, r.o)
+	return r
+}
+
+func (r *uniqueReplica) stop() { closeEngine(r.t, r.Engine) }
+
+func (r *uniqueReplica) rowsets(v int64) (out []storage.PendingRowset) {
+	for i, b := range r.history[v-2].Parts {
+		rs := rows(10*v+int64(i), v, uniqueTablet)
+		rs.Columns, rs.Data = storagetest.UniqueColumns(r.sequence), block.AppendEncoded(nil, b)
+		rs.Rows, rs.Bytes, rs.Checksum = int64(b.Rows()), int64(len(rs.Data)), rowset.Checksum(rs.Data)
+		out = append(out, rs)
+	}
+	return out
+}
+
+func (r *uniqueReplica) write(v int64) { write(r.t, r.Engine, v, r.rowsets(v)...) }
+
+func (r *uniqueReplica) publish(v, visible int64) {
+	p := order(v, v, r.rowsets(v)...)
+	p.Visible, p.CountsAs, p.Forget = visible, r.history[v-2].CountsAs, r.history[v-2].Forget
+	_, err := r.Publish(r.t.Context(), p)
+	noError(r.t, err)
+}
+
+func (r *uniqueReplica) load(first, last int64) {
+	for v := first; v <= last; v++ {
+		r.write(v)
+		r.publish(v, v)
+	}
+}
+
+func (r *uniqueReplica) compact() bool {
+	did, err := r.Compact(r.t.Context(), uniqueTablet)
+	noError(r.t, err)
+	return did
+}
+
+func (r *uniqueReplica) hole() int64 { return r.Replicas()[0].Hole }
+
+func (r *uniqueReplica) clone(from *uniqueReplica, least int64) {
+	_, err := cloneFrom(r.t.Context(), from.Engine, r.Engine, 0, storage.TabletReplica{TabletID: uniqueTablet}, least)
+	noError(r.t, err)
+}
+
+// check reads a version, which may be gone only if it is below the visible one.
+func (r *uniqueReplica) check(v, visible int64) {
+	r.t.Helper()
+	got, err := read(r.t.Context(), r.o.FS, r.Engine, uniqueTablet, v)
+	if v < visible && doriserr.Is(err, doriserr.VersionGone) {
+		return
+	}
+	if want := r.history[v-2].Live; err != nil || !slices.Equal(got, want) {
+		r.t.Fatalf("version %d, visible %d: got %v, %v, want %v", v, visible, got, err, want)
+	}
+}
+
+// state is what replicas must agree on at their last version.
+func (r *uniqueReplica) state(v, visible int64) string {
+	sum, err := r.Checksum(r.t.Context(), part, uniqueTablet, 0, v)
+	noError(r.t, err)
+	if want, got := int64(len(r.history[v-2].Live)), r.Replicas()[0].Rows; got != want || sum.Rows != want {
+		r.t.Fatalf("version %d: %d rows reported and %d summed, want %d", v, got, sum.Rows, want)
+	}
+	marks, err := storage.Marks(r.Engine, uniqueTablet, visible+1, v)
+	noError(r.t, err)
+	return fmt.Sprint(sum, marks)
+}
+
+// TestUniqueModel runs two replicas that flush, compact, sweep, crash, miss writes and
+// clone at different times, and compares them with a map and with each other.
+func TestUniqueModel(t *testing.T) {
+	for seed := range uint64(10) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed) })
+	}
+}
+
+func uniqueModel(t *testing.T, seed uint64) {
+	const last = 60
+	rng, now := rand.New(rand.NewPCG(seed, 1)), newClock()
+	var pair [2]*uniqueReplica
+	for i := range pair {
+		r := newUnique(t, vfs.NewCrashableMem(), seed, last)
+		r.o.Now, r.o.StaleSweep, r.o.InlineLimitBytes = now.Now, 4*time.Second, int64(250+120*i)
+		pair[i] = r.start()
+		defer r.stop()
+	}
+	visible := int64(2)
+	for v := int64(2); v <= last; v++ {
+		now.advance(time.Second)
+		visible = max(visible, v-rng.Int64N(5))
+		for i, r := range pair {
+			if v == 2 || pair[1-i].hole() != 0 || rng.IntN(10) > 0 {
+				r.write(v)
+			}
+			r.publish(v, visible)
+		}
+		for i, r := range pair {
+			for range 3 {
+				r.disturb(rng, pair[1-i], v, visible)
+			}
+			for at := max(2, v-6); at <= v && r.hole() == 0; at++ {
+				r.check(at, visible)
+			}
+		}
+		if pair[0].hole() == 0 && pair[1].hole() == 0 {
+			if a, b := pair[0].state(v, visible), pair[1].state(v, visible); a != b {
+				t.Fatalf("the replicas differ at version %d:\n%s\n%s", v, a, b)
+			}
+		}
+	}
+}
+
+func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible int64) {
+	switch n := rng.IntN(40); {
+	case n < 6:
+		flush(r.t, r.Engine, uniqueTablet)
+	case n < 18:
+		r.compact()
+	case n < 26:
+		noError(r.t, r.Sweep(r.t.Context()))
+	case n < 27:
+		fs := r.o.FS.(*vfs.MemFS).CrashClone(vfs.CrashCloneCfg{})
+		r.stop()
+		r.o.FS, r.o.Codec = fs, storagetest.Codec{FS: fs}
+		for again := r.start().PublishedVersion(part) + 1; again <= v; again++ {
+			r.publish(again, visible)
+		}
+	case r.hole() == 0:
+	case n < 31:
+		r.write(r.hole())
+	case n < 35:
+		r.clone(other, v)
+	}
+}
+
+// TestUniqueCrash cuts the power at every file operation of publishes, merges and a
+// clone. Later versions show whether the index survived.
+func TestUniqueCrash(t *testing.T) {
+	const seed, missed, last = 2, 5, 10
+	source := newUnique(t, vfs.NewMem(), seed, last).start()
+	defer source.stop()
+	source.load(2, missed)
+	flush(t, source.Engine, uniqueTablet)
+
+	l := &crashLog{mem: vfs.NewCrashableMem(), rng: rand.New(rand.NewPCG(seed, 1))}
+	r := newUnique(t, errorfs.Wrap(gateFS{l.mem, &l.gate}, errorfs.InjectorFunc(l.before)), seed, last).start()
+	r.load(2, missed-1)
+	flush(t, r.Engine, uniqueTablet)
+	r.compact()
+	noError(t, r.Sweep(t.Context()))
+	r.publish(missed, missed)
+	r.clone(source, missed)
+	r.load(missed+1, missed+2)
+	r.stop()
+
+	for _, p := range l.pictures {
+		after := newUnique(t, p.fs, seed, last)
+		after.o.Rand = newRand(9)
+		var err error
+		after.Engine, err = storage.Open(t.Context(), after.o)
+		if err != nil && p.percent%100 != 0 && strings.Contains(err.Error(), "could not open manifest file") {
+			continue // as in TestCrash
+		}
+		noError(t, err)
+		after.load(after.PublishedVersion(part)+1, last)
+		after.clone(source, missed)
+		after.check(last, last)
+		after.state(last, last)
+		after.stop()
+	}
+}
+
+// TestUniqueLeavesNothing: dead rows and their marks go, and the index goes with its replica.
+func TestUniqueLeavesNothing(t *testing.T) {
+	r := newUnique(t, vfs.NewMem(), 1, 40).start()
+	defer r.stop()
+	r.load(2, 40)
+	pinned, err := r.Snapshot(t.Context(), part, uniqueTablet, 3)
+	noError(t, err)
+	flush(t, r.Engine, uniqueTablet)
+	for r.compact() {
+		noError(t, r.Sweep(t.Context()))
+	}
+	if got, err := snapshotRows(t.Context(), r.o.FS, pinned); err != nil || !slices.Equal(got, r.history[1].Live) {
+		t.Errorf("an open snapshot changed: %v, %v", got, err)
+	}
+	noError(t, pinned.Close())
+	noError(t, r.Sweep(t.Context()))
+	if marks, err := storage.Marks(r.Engine, uniqueTablet, 0, 40); err != nil || int64(len(marks)) > r.Replicas()[0].Rows/4 {
+		t.Errorf("%d marks are left: %v", len(marks), err)
+	}
+	noError(t, r.RemoveReplica(t.Context(), uniqueTablet, 0))
+	if storage.HasIndex(r.Engine) {
+		t.Error("the index is left")
+	}
+}
+
+// readHook runs a function whenever a file is read.
+type readHook struct {
+	storage.Codec
+	run func()
+}
+
+// ReadParquet implements storage.Codec.
+func (h readHook) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+	h.run()
+	return h.Codec.ReadParquet(ctx, f, cols)
+}
+
+// TestUniqueMeanwhile: writes go on during a publish's lookups, and publishes during a compaction.
+func TestUniqueMeanwhile(t *testing.T) {
+	r := newUnique(t, vfs.NewMem(), 1, 10)
+	var meanwhile func()
+	r.o.InlineLimitBytes = 1
+	r.o.Codec = readHook{r.o.Codec, func() {
+		if f := meanwhile; f != nil {
+			meanwhile = nil
+			f()
+		}
+	}}
+	defer r.start().stop()
+	meanwhile = func() { r.write(3) }
+	r.load(2, 2)
+	r.publish(3, 3)
+	r.load(4, 6)
+	meanwhile = func() { r.load(7, 9) }
+	r.compact()
+	r.check(9, 9)
+	r.state(9, 9)
+}
+
+// TestUniqueDamagedPending: a rowset whose keys cannot be read leaves a hole, not a stuck partition.
+func TestUniqueDamagedPending(t *testing.T) {
+	r := newUnique(t, vfs.NewMem(), 1, 1)
+	r.o.InlineLimitBytes = 1
+	defer r.start().stop()
+	r.write(2)
+	noError(t, r.o.FS.Remove("/r1/data/11/"+list(t, r.o.FS, "/r1/data/11")[0]))
+	r.publish(2, 2)
+	if r.hole() != 2 {
+		t.Errorf("hole %d, want 2", r.hole())
+	}
+}

@@ -1,0 +1,135 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+)
+
+// index is a generation of the tablet's key index. Writing to it takes t.mu, so that
+// nothing arrives after the tablet was erased or the generation replaced.
+func (t *tabletState) index(gen int64) pk.Index {
+	return pk.Index{DB: t.root.db, Prefix: key(keyIndex, t.id, gen), Apply: func(b *pebble.Batch) error {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.droppedMs != 0 || gen < t.indexGen {
+			return nil
+		}
+		return t.root.apply(b)
+	}}
+}
+
+// indexBytes estimates what publishing a rowset adds to the index.
+func indexBytes(rs *rowset.Record) int64 {
+	if !pk.Unique(rs.Columns) {
+		return 0
+	}
+	var keyBytes int64
+	for _, c := range pk.Needed(rs.Columns) {
+		keyBytes += int64(c.Type.Width()) + int64(c.Type.Length)
+	}
+	// Twice: for the undo records, and while Pebble compacts.
+	return 2 * (25*rs.Rows + min(keyBytes*rs.Rows, rs.Bytes))
+}
+
+// upserts are what one version does to the indexes of UNIQUE tablets.
+type upserts map[*tabletState]*pk.Publish
+
+// decideEarly does a publish's lookups before it takes the partition's lock, which
+// writes and reports need meanwhile. part.turn is held.
+func (e *Engine) decideEarly(part *partition, p *Publish) (upserts, error) {
+	u := upserts{}
+	if p.Version != part.published.Load()+1 {
+		return u, nil
+	}
+	var work [][]*pendingRowset
+	tx := e.lockTxn(p.TxnID)
+	for _, named := range p.Tablets {
+		rs := tx.rowsets[named.RowsetID]
+		if rs == nil || !pk.Unique(rs.Columns) || rs.PartitionID != part.id || !rs.tablet.takes(p.Version) {
+			continue
+		}
+		if rowsets, _ := tx.named(rs.tablet, p.Tablets); len(rowsets) > 0 && rowsets[0] == rs {
+			work = append(work, rowsets)
+		}
+	}
+	e.unlockTxn(tx)
+	entry := p.entry(nil)
+	for _, rowsets := range work {
+		if _, err := e.decide(u, rowsets, p.Version, &entry); err != nil {
+			return nil, err
+		}
+	}
+	return u, nil
+}
+
+// takes reports whether the partition's next version is published into the tablet.
+func (t *tabletState) takes(version int64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.droppedMs == 0 && t.hole == 0 && version > t.cloned
+}
+
+// decide adds to u what the rowsets of one tablet do to its index, unless u has that.
+// It reports false if one is damaged, so that the tablet lacks the version. The
+// partition's turn is held.
+func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *entryRecord) (bool, error) {
+	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
+		return true, nil
+	}
+	t := rowsets[0].tablet
+	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.countsAs, Forget: entry.forget})
+	for i := 0; i < len(rowsets) && err == nil; i++ {
+		// Not the order's context: a version that outlasts it would never be published.
+		err = e.addPart(context.Background(), p, t, &tablet.Rowset{Record: rowsets[i].Record})
+	}
+	if _, ok := errors.AsType[*damageError](err); ok {
+		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.id, err)
+	}
+	u[t] = p
+	return true, nil
+}
+
+func (e *Engine) addPart(ctx context.Context, p *pk.Publish, t *tabletState, rs *tablet.Rowset) error {
+	if rs.Kind == rowset.File {
+		if err := e.checkData(ctx, t.root.db, t, rs); err != nil {
+			return err
+		}
+	}
+	cols, position := pk.Needed(rs.Columns), 0
+	for b, err := range e.blocks(ctx, t.root.db, t, rs, cols) {
+		if err == nil {
+			err = p.Add(cols, b, position)
+		}
+		if err != nil {
+			return err
+		}
+		position += b.Rows()
+	}
+	p.EndPart()
+	return nil
+}
+
+// countDead counts the rows that died in some versions; t.mu is held.
+func (t *tabletState) countDead(first, last int64) error {
+	if !t.graph.Unique() {
+		return nil
+	}
+	return t.index(t.indexGen).Dead(t.root.db, first, last, t.graph.CountDead)
+}
+
+// wantMerges asks for the flush and the compaction that a tablet may be due for.
+func (e *Engine) wantMerges(t *tabletState) {
+	e.wantFlush(t)
+	e.compact.want(t.id)
+}
