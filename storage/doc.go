@@ -45,8 +45,11 @@
 //     is out of service (rule 7; TestFaults).
 //   - A root that goes out of service is left while there is another; of what
 //     several roots claim the newest counts (rule 6; TestLoseRoot).
+//   - A UNIQUE tablet shows the same rows at a version on every replica, whatever each
+//     has merged, swept or cloned (H22; TestUniqueModel, TestUniqueCrash).
 //   - Pebble never meets a full disk (H41; TestDiskFull).
 //
 // Start with Engine, then pending.go, replica.go, publish.go, fill.go,
-// snapshot.go, flush.go, compact.go, clonesource.go and clonetarget.go.
+// snapshot.go, flush.go, compact.go, clonesource.go and clonetarget.go. UNIQUE
+// tablets add package pk, upsert.go, dead.go and cloneindex.go.
 package storage

@@ -291,3 +291,19 @@ func TestUniqueDamagedPending(t *testing.T) {
 		t.Errorf("hole %d, want 2", r.hole())
 	}
 }
+
+// TestUniqueSpace: a write needs room for the index that its publish adds.
+func TestUniqueSpace(t *testing.T) {
+	disk := &smallDisk{FS: vfs.NewMem(), total: 1 << 30}
+	o := options(disk)
+	o.MinFreeBytes, o.BallastBytes = 1<<20, -1
+	e := opened(t, o)
+	plain := rows(1, 1, 12, make([]int64, 100_000)...)
+	unique := plain
+	unique.TabletID, unique.Columns = uniqueTablet, storagetest.UniqueColumns(false)
+	disk.leave(3 << 20)
+	if err := e.WritePending(t.Context(), 1, 1, []storage.PendingRowset{unique}); !doriserr.Is(err, doriserr.ExceededLimit) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	write(t, e, 1, plain)
+}

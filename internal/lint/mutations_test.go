@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -26,7 +27,7 @@ func TestMutations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range mutations {
+	for _, m := range slices.Concat(mutations, uniqueMutations) {
 		t.Run(m.rule, func(t *testing.T) {
 			path := filepath.Join(root, m.file)
 			source, err := os.ReadFile(path)
@@ -34,7 +35,7 @@ func TestMutations(t *testing.T) {
 				t.Fatal(err)
 			}
 			if n := strings.Count(string(source), m.old); n != 1 {
-				t.Fatalf("%s has %q %d times: change the edit in internal/lint/mutations_list_test.go along with the code, so that it still breaks the rule", m.file, m.old, n)
+				t.Fatalf("%s has %q %d times: change the edit in internal/lint/mutations_*_test.go along with the code, so that it still breaks the rule", m.file, m.old, n)
 			}
 			if !*runMutations {
 				return

@@ -1,0 +1,168 @@
+package be
+
+import (
+	"encoding/binary"
+	"io/fs"
+	"math/rand/v2"
+	"path/filepath"
+	"testing"
+
+	"dorisgo/block"
+	"dorisgo/duck"
+	"dorisgo/storage"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+// upsertTablet is a UNIQUE tablet with Parquet files on a real disk, and a map of what it holds.
+type upsertTablet struct {
+	testing.TB
+	root    string
+	db      *duck.DB
+	e       *storage.Engine
+	rng     *rand.Rand
+	version int64
+	want    map[int64]int64
+}
+
+var upsertColumns = []value.Column{
+	{UniqueID: 0, Name: "k", Type: value.Type{Kind: value.BigInt}, Key: true},
+	{UniqueID: 1, Name: "v", Type: value.Type{Kind: value.BigInt}},
+	{UniqueID: 2, Name: "text", Type: value.Type{Kind: value.String}},
+	{UniqueID: 3, Name: "sign", Type: value.Type{Kind: value.TinyInt}, DeleteSign: true},
+}
+
+func (u *upsertTablet) must(err error) {
+	u.Helper()
+	if err != nil {
+		u.Fatal(err)
+	}
+}
+
+func newUpsertTablet(tb testing.TB, inlineBytes int64) *upsertTablet {
+	u := &upsertTablet{TB: tb, root: tb.TempDir(), rng: rand.New(rand.NewPCG(1, 2)), version: 1, want: map[int64]int64{}}
+	var err error
+	u.db, err = duck.Open(duck.Options{Dirs: []string{u.root}, Threads: 1})
+	u.must(err)
+	tb.Cleanup(func() { u.must(u.db.Close()) })
+	u.e, err = storage.Open(tb.Context(), storage.Options{
+		Roots: []storage.Root{{Path: u.root}}, Codec: parquet{u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
+	})
+	u.must(err)
+	tb.Cleanup(func() { u.must(u.e.Close()) })
+	return u
+}
+
+// commit upserts rows with random keys and 180 random digits, as sysbench's rows have.
+func (u *upsertTablet) commit(rows int, keys int64) {
+	b := block.New(value.Types(upsertColumns))
+	var text [180]byte
+	for range rows {
+		k, v := u.rng.Int64N(keys), u.rng.Int64()
+		for i := range text {
+			text[i] = '0' + byte(u.rng.IntN(10))
+		}
+		u.want[k] = v
+		b.Col(0).AppendInt64(k)
+		b.Col(1).AppendInt64(v)
+		b.Col(2).AppendBytes(text[:])
+		b.Col(3).AppendInt64(0)
+		b.EndRow()
+	}
+	u.version++
+	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation([]int{0})))
+	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
+		TabletID: 1, PartitionID: 1, TxnID: u.version, Columns: upsertColumns, Rows: int64(rows), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
+	}}
+	binary.BigEndian.PutUint64(rs.ID[:], uint64(u.version))
+	u.must(u.e.WritePending(u.Context(), u.version, 1, []storage.PendingRowset{rs}))
+	_, err := u.e.Publish(u.Context(), storage.Publish{
+		PartitionID: 1, Version: u.version, TxnID: u.version, Visible: u.version, Tablets: []storage.PublishTablet{{TabletID: 1, RowsetID: rs.ID}},
+	})
+	u.must(err)
+}
+
+// settle does the background work that is due.
+func (u *upsertTablet) settle() {
+	u.must(u.e.Flush(u.Context(), 1))
+	for again := true; again; {
+		var err error
+		again, err = u.e.Compact(u.Context(), 1)
+		u.must(err)
+	}
+	u.must(u.e.Sweep(u.Context()))
+	u.must(u.e.SyncPublished(u.Context()))
+}
+
+// check scans a settled tablet into one file, compares that with the map and returns its size.
+func (u *upsertTablet) check() int64 {
+	s, err := u.e.Snapshot(u.Context(), 1, 1, u.version)
+	u.must(err)
+	defer s.Close()
+	in := duck.TableInput{Columns: upsertColumns}
+	for _, f := range s.Files() {
+		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns})
+	}
+	path := filepath.Join(u.root, storage.RowsetID{}.Part(uint32(u.version)).String())
+	info, err := u.db.MergeParquet(u.Context(), path, in, []int{0})
+	u.must(err)
+	sum, err := u.e.Checksum(u.Context(), 1, 1, 0, u.version)
+	if err != nil || info.Rows != int64(len(u.want)) || sum.Rows != info.Rows {
+		u.Fatalf("%d rows scanned and %d summed, want %d: %v", info.Rows, sum.Rows, len(u.want), err)
+	}
+	for b, err := range (parquet{u.db}).ReadParquet(u.Context(), storage.File{Path: path}, upsertColumns[:2]) {
+		u.must(err)
+		for i := range b.Rows() {
+			if k, v := b.Col(0).Int64(i), b.Col(1).Int64(i); u.want[k] != v {
+				u.Fatalf("key %d has %d, want %d", k, v, u.want[k])
+			}
+		}
+	}
+	return info.Bytes
+}
+
+func (u *upsertTablet) bytesIn(pattern string) (n float64) {
+	u.must(filepath.Walk(u.root, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil { // Pebble may remove a file meanwhile
+			if ok, _ := filepath.Match(pattern, info.Name()); ok {
+				n += float64(info.Size())
+			}
+		}
+		return nil
+	}))
+	return n
+}
+
+// TestUpsertsInParquet has dead rows in the files of loads, flushes and compactions, and a file without a live row.
+func TestUpsertsInParquet(t *testing.T) {
+	u := newUpsertTablet(t, 64<<10)
+	for _, c := range [][2]int{{1, 1}, {1, 1}, {5000, 50000}, {200, 5000}, {200, 5000}, {9000, 20000}, {100, 5000}} {
+		u.commit(c[0], int64(c[1]))
+		u.settle()
+		u.check()
+	}
+}
+
+// BenchmarkMillionUpserts writes 1,000,000 rows over 100,000 keys in 1,000 commits and
+// compares the disk with one Parquet file of the live rows. Pebble's logs are reported
+// apart: they are reused, and their size does not depend on the data.
+func BenchmarkMillionUpserts(b *testing.B) {
+	for b.Loop() {
+		u := newUpsertTablet(b, 0)
+		for i := 1; i <= 1000; i++ {
+			u.commit(1000, 100_000)
+			if i%40 == 0 { // storage.Options.FlushBytes
+				u.settle()
+			}
+		}
+		live := float64(u.check())
+		files, tables := u.bytesIn("*.parquet"), u.bytesIn("*.sst")
+		b.ReportMetric(live/1e6, "live-MB")
+		b.ReportMetric(files/1e6, "parquet-MB")
+		b.ReportMetric(tables/1e6, "pebble-MB")
+		b.ReportMetric(u.bytesIn("*.log")/1e6, "log-MB")
+		if files+tables > 3*live {
+			b.Errorf("%.0f bytes in files and %.0f in Pebble for %.0f live ones", files, tables, live)
+		}
+	}
+}
