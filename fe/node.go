@@ -217,7 +217,7 @@ func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
 	n.steps = newSteps()
-	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Logger: n.log, Observe: n.steps.observe})
+	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Logger: n.log, Observe: n.steps.observe})
 	n.rpc = ferpc.New(n.Raft, members.LeaderAddr, n.txns, &n.router, n.log)
 	n.rpc.Full = func(b ferpc.Beat) bool { return usage(b).Full(cfg.Scheduler().HighWatermark) }
 	n.rpc.MayLeave = func(b *meta.Backend) error { return n.Exec.CheckDecommission(b) }

@@ -92,7 +92,7 @@ func (t *table) join(ctx context.Context, l *Load) (joined, error) {
 		}
 		switch {
 		case err == nil:
-		case errors.Is(err, errNoWAL) || errors.Is(err, wal.ErrNoSpace):
+		case errors.Is(err, errNoWAL) || errors.Is(err, errElsewhere) || errors.Is(err, wal.ErrNoSpace):
 			async, switched = false, err.Error()
 		case errors.Is(err, wal.ErrDead) || errors.Is(err, wal.ErrClosed) || errors.Is(err, block.ErrFull):
 			// That group is sealed; the next one takes the load.
@@ -116,7 +116,7 @@ func (t *table) tryJoin(l *Load, async bool) (j joined, wait *opening, err error
 		return joined{}, nil, doriserr.New(doriserr.ExceededLimit, "Too many group commit async WALs for table %s", l.Table.Name)
 	}
 	if async && !t.noWAL.IsZero() && time.Since(t.noWAL) < noWALPause {
-		return joined{}, nil, errNoWAL
+		return joined{}, nil, t.whyNoWAL
 	}
 	now := time.Now()
 	q, wait := t.queueFor(l.Table, async, now)
@@ -127,6 +127,9 @@ func (t *table) tryJoin(l *Load, async bool) (j joined, wait *opening, err error
 	p, err := q.append(l, now)
 	if err != nil {
 		return joined{}, nil, err
+	}
+	if l.Async && !async && l.Table.Ordered() {
+		q.hurry()
 	}
 	return joined{g: q.group, rows: l.Rows, pending: p}, nil, nil
 }

@@ -83,11 +83,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream) (joined, *o
 	if t.m.stopping() {
 		return joined{}, nil, errStopping
 	}
-	k := key{l.Table.Epoch, l.Table.SchemaVersion, false}
-	t.sealOthers(k, l.Table.Ordered())
-	if l.Table.Ordered() {
-		t.sealIf(func(other key) SealReason { return SealMode })
-	}
+	t.sealOthers(key{l.Table.Epoch, l.Table.SchemaVersion, false}, l.Table.Ordered())
 	o := t.newOpening(l.Table, false)
 	o.waiters, o.loads, o.reason, o.sealedAt = 1, 1, SealBytes, time.Now()
 	o.seen.put(l.RequestID, place{group: o.number})

@@ -47,8 +47,8 @@
 //     aborted one is set aside, never deleted: TestRecoverStates.
 //  10. WALs that cannot be replayed block async loads of their own table only,
 //     and drain by themselves: TestWALLimit.
-//  11. Groups of an ordered table commit in opening order, replays too:
-//     TestOrderedTableCommitsInOrder, TestRandomFaults.
+//  11. Async groups of an ordered table commit in opening order, replays too:
+//     TestOrderedTableCommitsInOrder, TestRandomOrder.
 //  12. Every wait ends with its context, that for a group sooner, and Stop leaves
 //     nothing running: TestNoPlace, TestStop, and goleak in TestMain.
 //  13. No load joins a group whose life is over, whatever this backend hears from the

@@ -317,7 +317,7 @@ func TestWALErrorCommitsFromMemory(t *testing.T) {
 }
 
 // TestOrderedTableCommitsInOrder: the first group's write is slow, or its commit
-// is refused at first; later ones wait for it, whatever their mode.
+// is refused at first; later ones wait for it.
 func TestOrderedTableCommitsInOrder(t *testing.T) {
 	for _, refused := range []bool{false, true} {
 		bubble(t, func(t *testing.T) {
@@ -342,11 +342,11 @@ func TestOrderedTableCommitsInOrder(t *testing.T) {
 			var mu sync.Mutex
 			for i := range int64(30) {
 				wg.Go(func() {
-					if _, err := n.add(newLoad(tb, i%10 < 7, i, 1)); err == nil {
+					if _, err := n.add(newLoad(tb, true, i, 1)); err == nil {
 						mu.Lock()
 						ok = append(ok, i)
 						mu.Unlock()
-					} else if !refused || !doriserr.Is(err, doriserr.ExceededLimit) {
+					} else {
 						t.Errorf("load %d: %v", i, err)
 					}
 				})

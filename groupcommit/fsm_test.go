@@ -2,6 +2,7 @@ package groupcommit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -44,6 +45,8 @@ type rowset struct {
 	owner             uint64
 	partition, tablet int64
 	rows              []int64
+	// rank is the version that the rows count as, then their own.
+	rank [2]int64
 }
 
 func newFSM(t testing.TB) *fsm {
@@ -121,6 +124,7 @@ func (f *fsm) create(tb *meta.Table) (*meta.Table, error) {
 type sink struct {
 	*fsm
 	life          uint64
+	id            int64       // of the backend
 	cut           atomic.Bool // nothing comes through any more
 	blocks        int         // that came by WriteStream
 	before, after func(ctx context.Context, op string, t Txn) error
@@ -138,11 +142,11 @@ func (f *fsm) newLife(wals *wal.Manager) *sink {
 	c := &meta.RegisterBackend{UUID: "u", Host: "h", LastBootEpoch: f.boot, WALsReported: true, WALFirst: true, WALLabels: labels}
 	res := f.do(c)
 	f.backend, f.boot = res.ID, res.BootEpoch
-	return &sink{fsm: f, life: res.BootEpoch}
+	return &sink{fsm: f, id: res.ID, life: res.BootEpoch}
 }
 
 func (s *sink) owner(t Txn) txn.Owner {
-	return txn.Owner{BackendID: s.backend, BootEpoch: s.life, OwnerEpoch: t.OwnerEpoch}
+	return txn.Owner{BackendID: s.id, BootEpoch: s.life, OwnerEpoch: t.OwnerEpoch}
 }
 
 func call[T any](s *sink, ctx context.Context, op string, t Txn, do func() (T, error)) (T, error) {
@@ -230,7 +234,7 @@ func (s *sink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Outcom
 			PartitionID: rs.partition,
 			Tablets:     []txn.TabletCommit{{TabletID: rs.tablet, RowsetID: rs.id, Rows: rows, Backends: []int64{s.backend}}},
 		}}})
-		if doriserr.Is(err, doriserr.Blocked) {
+		if doriserr.Is(err, doriserr.Blocked) && before.HasWAL() {
 			s.early.Add(1)
 		}
 		if err != nil {
@@ -238,6 +242,9 @@ func (s *sink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Outcom
 		}
 		if before.State == txn.Prepare {
 			s.commits = append(s.commits, t.ID)
+			for _, pc := range res.Txn.Partitions {
+				rs.rank = [2]int64{cmp.Or(pc.CountsAs, pc.Version), pc.Version}
+			}
 			s.stored[t.ID] = slices.DeleteFunc(slices.Clone(s.stored[t.ID]), func(o *rowset) bool { return o != rs || res.Txn.DroppedRows > 0 })
 		}
 		if res.Txn.State == txn.Committed {
@@ -265,7 +272,7 @@ func (s *sink) TakeOver(ctx context.Context, h *wal.Header) (Txn, State, error) 
 		if x == nil {
 			return Txn{}, doriserr.New(doriserr.TxnNotFound, "label %s is unknown", h.Label)
 		}
-		res, err := s.apply(&meta.TakeOver{TxnID: x.ID, BackendID: s.backend, BootEpoch: s.life, Attempt: true})
+		res, err := s.apply(&meta.TakeOver{TxnID: x.ID, BackendID: s.id, BootEpoch: s.life, Attempt: true})
 		if err != nil {
 			return Txn{}, err
 		}
@@ -302,7 +309,7 @@ func (s *sink) Convert(_ context.Context, h *wal.Header, b *block.Block) (*meta.
 
 func (s *sink) Release(ctx context.Context, ids []int64) error {
 	_, err := call(s, ctx, "Release", Txn{}, func() (any, error) {
-		_, err := s.apply(&meta.ReleaseGroups{BackendID: s.backend, BootEpoch: s.life, TxnIDs: ids})
+		_, err := s.apply(&meta.ReleaseGroups{BackendID: s.id, BootEpoch: s.life, TxnIDs: ids})
 		return nil, err
 	})
 	return err

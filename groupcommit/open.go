@@ -48,7 +48,7 @@ func (t *table) newOpening(tb *meta.Table, async bool) *opening {
 	o := &opening{ready: make(chan struct{})}
 	_, _ = io.ReadFull(t.m.opts.Rand, o.request[:]) // does not fail, see Options
 	o.batch = &batch{group: t.newGroup(tb, async, txn.GroupLabel(o.request))}
-	if tb.Ordered() {
+	if async && tb.Ordered() {
 		o.turn.prev, t.last = t.last, o.turn
 	}
 	return o
@@ -87,16 +87,24 @@ func (o *opening) begin() error {
 	defer close(o.turn.begun)
 	if o.async {
 		if err := o.createLog(); err != nil {
-			o.t.mu.Lock()
-			o.t.noWAL = time.Now()
-			o.t.mu.Unlock()
-			return fmt.Errorf("%w: %w", errNoWAL, err)
+			return o.t.pauseAsync(fmt.Errorf("%w: %w", errNoWAL, err))
 		}
 	}
 	if err := o.beginTxn(); err != nil {
+		if o.async && o.tbl.Ordered() && doriserr.Is(err, doriserr.Blocked) {
+			return o.t.pauseAsync(errElsewhere)
+		}
 		return notBegun(err)
 	}
 	return nil
+}
+
+// pauseAsync has async loads run as sync for noWALPause, and returns why.
+func (t *table) pauseAsync(why error) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.noWAL, t.whyNoWAL = time.Now(), why
+	return why
 }
 
 func (o *opening) createLog() (err error) {
@@ -122,6 +130,9 @@ func (o *opening) beginTxn() error {
 		}
 	}
 	r := BeginRequest{Table: o.tbl, Async: o.async, RequestID: o.request, Label: o.label, Life: max(2*o.tbl.GroupInterval(), leastLife)}
+	if o.async && o.tbl.Ordered() {
+		r.Life = leastLife // all writers of the table wait this long if the backend dies
+	}
 	for b := newBackoff(); ; {
 		if !o.unsure {
 			o.closes = time.Now().Add(r.Life)

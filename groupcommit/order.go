@@ -2,6 +2,8 @@ package groupcommit
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	"dorisgo/doriserr"
 )
@@ -10,7 +12,39 @@ import (
 // committed now.
 var errEarlier = doriserr.New(doriserr.ExceededLimit, "an earlier group of the table waits for the replay of its WAL, try again later")
 
-// turn is a group's place among those of its table. Groups of an ordered table begin
+// errElsewhere sends async loads the sync way, which needs no single backend
+// (docs/protocol.md, H34).
+var errElsewhere = errors.New("another backend orders the async loads of the table")
+
+// hurriedInterval is how long a sync group stays open for a load that asked for async.
+const hurriedInterval = 10 * time.Millisecond
+
+// hurry seals q soon: a client that expects no wait has joined it. t.mu is held.
+func (q *queue) hurry() {
+	if !q.hurried && q.t.open[q.key] == q {
+		q.hurried = true
+		q.timer.Reset(min(hurriedInterval, q.interval))
+	}
+}
+
+// SealThrough seals a table's async groups up to a transaction id, because another
+// commit waits for them.
+func (m *Manager) SealThrough(tableID, txnID int64) {
+	found, ok := m.tables.Load(tableID)
+	if !ok {
+		return
+	}
+	t := found.(*table)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for q := range t.queues() {
+		if q.async && q.txn.ID <= txnID {
+			q.seal(SealOrder)
+		}
+	}
+}
+
+// turn is a group's place among those of its table. Async groups of an ordered table begin
 // and are committed in opening order, since the FSM goes by the order of transaction
 // ids; others have no predecessor.
 type turn struct {

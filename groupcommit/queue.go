@@ -22,7 +22,8 @@ type queue struct {
 	// next is when the group after this one should begin.
 	next time.Time
 	// timer seals it: at the end of its life or, once it has a load, of its interval.
-	timer *time.Timer
+	timer   *time.Timer
+	hurried bool
 }
 
 // leadTime is the least time that the next group has to begin, if the interval is as

@@ -11,7 +11,7 @@ const (
 	SealInterval SealReason = "interval"
 	SealMemory   SealReason = "memory"
 	SealSchema   SealReason = "schema"
-	SealMode     SealReason = "mode"
+	SealOrder    SealReason = "order"
 	SealWAL      SealReason = "wal"
 	SealIdle     SealReason = "idle"
 	SealStop     SealReason = "stop"

@@ -37,15 +37,16 @@ type table struct {
 	parked    []*parked
 	replaying bool
 	wake      chan struct{}
-	// last is the turn of the group of an ordered table that opened last.
+	// last is the turn of the async group of an ordered table that opened last.
 	last *turn
 	// admit is closed when the WALs found at the start are taken over; nil
 	// without any.
 	admit    chan struct{}
 	admitted atomic.Bool
-	// noWAL is when a WAL file could not be created last: async loads run as
-	// sync for a while then.
-	noWAL time.Time
+	// noWAL is when an async group last could not be opened, and whyNoWAL the reason:
+	// async loads run as sync for a while then.
+	noWAL    time.Time
+	whyNoWAL error
 	// lastErr is why a group could not be committed or replayed last.
 	lastErr error
 }
@@ -117,15 +118,15 @@ func (t *table) sealIf(reason func(key) SealReason) {
 }
 
 // sealOthers seals what may not go on beside a new group with key k: groups of
-// older schemas, and in ordered tables any other, so that they commit in the
-// order of their transaction ids. t.mu is held.
+// older schemas, and in ordered tables any other async one, so that they commit in
+// the order of their transaction ids. t.mu is held.
 func (t *table) sealOthers(k key, ordered bool) {
 	t.sealIf(func(other key) SealReason {
 		switch {
 		case other.epoch < k.epoch || other.epoch == k.epoch && other.schemaVersion < k.schemaVersion:
 			return SealSchema
-		case ordered && other != k:
-			return SealMode
+		case ordered && k.async && other.async && other != k:
+			return SealSchema
 		}
 		return ""
 	})

@@ -67,6 +67,13 @@ func (s *State) admit(c *BeginTxn) error {
 	if t.Epoch != c.TableEpoch || t.SchemaVersion != c.SchemaVersion {
 		return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 	}
+	if t.Ordered() && c.Group != nil && c.Group.Async && !c.Group.Restored {
+		for _, p := range t.Partitions {
+			if err := s.book.CheckOrderer(t.ID, p.ID, c.Owner.BackendID); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 
@@ -118,7 +125,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 		if err != nil {
 			return Result{ID: t.ID, Txn: t}, err
 		}
-		c.Ordered = table.Ordered()
+		c.Ordered, c.Sequenced = table.Ordered(), table.Sequence() != ""
 	}
 	t, err := s.book.Commit(c, placement{s})
 	return txnResult(t), err

@@ -71,6 +71,9 @@ func (t *Table) Stored() []value.Column {
 	cols := make([]value.Column, len(t.Columns))
 	for i := range t.Columns {
 		cols[i] = t.Columns[i].Stored()
+		if t.Keys == UniqueKeys {
+			cols[i].DeleteSign, cols[i].Sequence = cols[i].Name == DeleteSignColumn, cols[i].Name == t.Sequence()
+		}
 	}
 	return cols
 }
@@ -128,6 +131,7 @@ type Properties struct {
 	LightSchemaChange        bool
 	MergeOnWrite             bool
 	SequenceCol              string
+	SequenceType             string
 	StoreRowColumn           bool
 	DisableAutoCompaction    bool
 	Compression              string

@@ -102,7 +102,7 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_RegisterFrontend{RegisterFrontend: &metapb.RegisterFrontend{Frontend: frontendToPB(&c.Frontend)}}
 	case *SettlePartition:
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_SettlePartition{SettlePartition: &metapb.SettlePartition{PartitionId: c.PartitionID, Through: c.Through, Decided: c.Decided, Groups: c.Groups, Whole: each(c.Whole, func(w WholeTablet) *metapb.WholeTablet {
+		p.Body = &metapb.Command_SettlePartition{SettlePartition: &metapb.SettlePartition{PartitionId: c.PartitionID, Through: c.Through, Decided: c.Decided, Forget: c.Forget, Groups: c.Groups, Whole: each(c.Whole, func(w WholeTablet) *metapb.WholeTablet {
 			return &metapb.WholeTablet{TabletId: w.TabletID, Backends: w.Backends}
 		})}}
 	case *AddFrontend:
@@ -277,7 +277,7 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &RegisterFrontend{RequestID: idFromPB(p.GetRequestId()), Frontend: *frontendFromPB(b.GetFrontend())}, nil
 	case *metapb.Command_SettlePartition:
 		b := v.SettlePartition
-		return &SettlePartition{WallMs: p.GetWallMs(), PartitionID: b.GetPartitionId(), Through: b.GetThrough(), Decided: b.GetDecided(), Groups: b.GetGroups(), Whole: each(b.GetWhole(), func(w *metapb.WholeTablet) WholeTablet {
+		return &SettlePartition{WallMs: p.GetWallMs(), PartitionID: b.GetPartitionId(), Through: b.GetThrough(), Decided: b.GetDecided(), Forget: b.GetForget(), Groups: b.GetGroups(), Whole: each(b.GetWhole(), func(w *metapb.WholeTablet) WholeTablet {
 			return WholeTablet{TabletID: w.GetTabletId(), Backends: w.GetBackends()}
 		})}, nil
 	case *metapb.Command_AddFrontend:

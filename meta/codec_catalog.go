@@ -161,7 +161,7 @@ func propertiesToPB(p *Properties) *metapb.Properties {
 	return &metapb.Properties{
 		ReplicationNum: p.ReplicationNum, GroupCommitIntervalMs: p.GroupCommitIntervalMs, GroupCommitDataBytes: p.GroupCommitDataBytes,
 		GroupCommitMode: p.GroupCommitMode, LightSchemaChange: p.LightSchemaChange, MergeOnWrite: p.MergeOnWrite,
-		SequenceCol: p.SequenceCol, StoreRowColumn: p.StoreRowColumn, DisableAutoCompaction: p.DisableAutoCompaction,
+		SequenceCol: p.SequenceCol, SequenceType: p.SequenceType, StoreRowColumn: p.StoreRowColumn, DisableAutoCompaction: p.DisableAutoCompaction,
 		Compression: p.Compression, EnableDuplicateNoKeys: p.EnableDuplicateNoKeys, BloomFilterColumns: p.BloomFilterColumns,
 		StorageMedium: p.StorageMedium, InvertedIndexFormat: p.InvertedIndexFormat, CompactionPolicy: p.CompactionPolicy,
 		EstimatePartitionSize: p.EstimatePartitionSize, AutoBucket: p.AutoBucket, TimeSeriesGoalSizeMb: p.TimeSeriesGoalSizeMB,
@@ -173,7 +173,7 @@ func propertiesFromPB(p *metapb.Properties) Properties {
 	return Properties{
 		ReplicationNum: p.GetReplicationNum(), GroupCommitIntervalMs: p.GetGroupCommitIntervalMs(), GroupCommitDataBytes: p.GetGroupCommitDataBytes(),
 		GroupCommitMode: p.GetGroupCommitMode(), LightSchemaChange: p.GetLightSchemaChange(), MergeOnWrite: p.GetMergeOnWrite(),
-		SequenceCol: p.GetSequenceCol(), StoreRowColumn: p.GetStoreRowColumn(), DisableAutoCompaction: p.GetDisableAutoCompaction(),
+		SequenceCol: p.GetSequenceCol(), SequenceType: p.GetSequenceType(), StoreRowColumn: p.GetStoreRowColumn(), DisableAutoCompaction: p.GetDisableAutoCompaction(),
 		Compression: p.GetCompression(), EnableDuplicateNoKeys: p.GetEnableDuplicateNoKeys(), BloomFilterColumns: p.GetBloomFilterColumns(),
 		StorageMedium: p.GetStorageMedium(), InvertedIndexFormat: p.GetInvertedIndexFormat(), CompactionPolicy: p.GetCompactionPolicy(),
 		EstimatePartitionSize: p.GetEstimatePartitionSize(), AutoBucket: p.GetAutoBucket(), TimeSeriesGoalSizeMB: p.GetTimeSeriesGoalSizeMb(),

@@ -38,19 +38,29 @@ func groupToPB(g *txn.GroupRecord) *metapb.GroupRecord {
 	if g == nil {
 		return nil
 	}
-	return &metapb.GroupRecord{Async: g.Async, IntervalMs: g.IntervalMs, LifeMs: g.LifeMs, Released: g.Released, Lost: g.Lost, LostMs: g.LostMs, LostRows: g.LostRows}
+	return &metapb.GroupRecord{
+		Async: g.Async, IntervalMs: g.IntervalMs, LifeMs: g.LifeMs, Released: g.Released, Lost: g.Lost, LostMs: g.LostMs, LostRows: g.LostRows, Restored: g.Restored,
+		Passed: each(g.Passed, func(x txn.Passed) *metapb.Passed {
+			return &metapb.Passed{PartitionId: x.PartitionID, Version: x.Version}
+		}),
+	}
 }
 
 func groupFromPB(p *metapb.GroupRecord) *txn.GroupRecord {
 	if p == nil {
 		return nil
 	}
-	return &txn.GroupRecord{Async: p.GetAsync(), IntervalMs: p.GetIntervalMs(), LifeMs: p.GetLifeMs(), Released: p.GetReleased(), Lost: p.GetLost(), LostMs: p.GetLostMs(), LostRows: p.GetLostRows()}
+	return &txn.GroupRecord{
+		Async: p.GetAsync(), IntervalMs: p.GetIntervalMs(), LifeMs: p.GetLifeMs(), Released: p.GetReleased(), Lost: p.GetLost(), LostMs: p.GetLostMs(), LostRows: p.GetLostRows(), Restored: p.GetRestored(),
+		Passed: each(p.GetPassed(), func(x *metapb.Passed) txn.Passed {
+			return txn.Passed{PartitionID: x.GetPartitionId(), Version: x.GetVersion()}
+		}),
+	}
 }
 
 func partCommitToPB(p txn.PartitionCommit) *metapb.PartitionCommit {
 	return &metapb.PartitionCommit{
-		PartitionId: p.PartitionID, Version: p.Version,
+		PartitionId: p.PartitionID, Version: p.Version, CountsAs: p.CountsAs, Forget: p.Forget,
 		Tablets: each(p.Tablets, func(t txn.TabletCommit) *metapb.TabletCommit {
 			return &metapb.TabletCommit{TabletId: t.TabletID, RowsetId: idToPB(t.RowsetID), Parts: t.Parts, Rows: t.Rows, Checksum: t.Checksum, Backends: t.Backends, Replicas: t.Replicas}
 		}),
@@ -59,7 +69,7 @@ func partCommitToPB(p txn.PartitionCommit) *metapb.PartitionCommit {
 
 func partCommitFromPB(p *metapb.PartitionCommit) txn.PartitionCommit {
 	return txn.PartitionCommit{
-		PartitionID: p.GetPartitionId(), Version: p.GetVersion(),
+		PartitionID: p.GetPartitionId(), Version: p.GetVersion(), CountsAs: p.GetCountsAs(), Forget: p.GetForget(),
 		Tablets: each(p.GetTablets(), func(t *metapb.TabletCommit) txn.TabletCommit {
 			return txn.TabletCommit{TabletID: t.GetTabletId(), RowsetID: idFromPB(t.GetRowsetId()), Parts: t.GetParts(), Rows: t.GetRows(), Checksum: t.GetChecksum(), Backends: t.GetBackends(), Replicas: t.GetReplicas()}
 		}),
@@ -77,7 +87,7 @@ func txnToPB(t *txn.Txn) *metapb.Txn {
 		DeadlineFsm: t.DeadlineFSM, FinishFsm: t.FinishFSM, TimeoutMs: t.TimeoutMs, Reason: t.Reason,
 		Partitions: each(t.Partitions, partCommitToPB), Published: t.Published,
 		LoadedRows: t.LoadedRows, FilteredRows: t.FilteredRows, DroppedRows: t.DroppedRows,
-		CoordinatorText: t.CoordinatorText, Forgotten: t.Forgotten,
+		CoordinatorText: t.CoordinatorText, Forgotten: t.Forgotten, Barrier: t.Barrier,
 	}
 }
 
@@ -92,7 +102,7 @@ func txnFromPB(p *metapb.Txn) *txn.Txn {
 		DeadlineFSM: p.GetDeadlineFsm(), FinishFSM: p.GetFinishFsm(), TimeoutMs: p.GetTimeoutMs(), Reason: p.GetReason(),
 		Partitions: each(p.GetPartitions(), partCommitFromPB), Published: p.GetPublished(),
 		LoadedRows: p.GetLoadedRows(), FilteredRows: p.GetFilteredRows(), DroppedRows: p.GetDroppedRows(),
-		CoordinatorText: p.GetCoordinatorText(), Forgotten: p.GetForgotten(),
+		CoordinatorText: p.GetCoordinatorText(), Forgotten: p.GetForgotten(), Barrier: p.GetBarrier(),
 	}
 }
 

@@ -282,6 +282,8 @@ type SettlePartition struct {
 	Decided     []int64
 	// Groups are the groups among them (State.FoundGroup); 0 says that there may be others.
 	Groups []uint64
+	// Forget is the highest PartitionCommit.Forget among them.
+	Forget int64
 	Whole  []WholeTablet
 	WallMs int64
 }

@@ -73,6 +73,7 @@ func (s *State) FoundGroup(tableID int64, id [16]byte) (found, sure bool) {
 func (s *State) settlePartition(c *SettlePartition) (Result, error) {
 	if c.Through > 0 && s.book.DecideThrough(c.PartitionID, c.Through) {
 		s.book.Decided(c.Decided, c.WallMs)
+		s.book.ForgetDeletes(c.PartitionID, c.Forget)
 		if p := s.places[c.PartitionID]; p != nil && len(c.Groups) > 0 {
 			s.found[p.tableID] = append(s.found[p.tableID], c.Groups...)
 		}

@@ -37,6 +37,11 @@ type modelTxn struct {
 	since     int64
 	ended     int
 	forgotten bool
+	// closes is the end of a group's life. behind are the transactions that had begun at
+	// its first commit, passed the versions that it counts as, by partition.
+	closes int64
+	behind []*modelTxn
+	passed map[int64]int64
 }
 
 // hasWAL is whether the record must outlive everything.
@@ -194,7 +199,7 @@ func (m *model) begin(t *rapid.T) {
 	kind := rapid.SampledFrom([]string{"normal", "sync", "async"}).Draw(t, "kind")
 	c.Label = rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "label")
 	if kind != "normal" {
-		c.Group = &txn.GroupRecord{Async: kind == "async"}
+		c.Group = &txn.GroupRecord{Async: kind == "async", LifeMs: c.TimeoutMs - 1000}
 		c.Label = fmt.Sprintf("group_commit_%d", len(m.begins))
 	}
 	stale := be.boot > 1 && rapid.IntRange(0, 9).Draw(t, "stale") == 0
@@ -216,6 +221,9 @@ func (m *model) begin(t *rapid.T) {
 	case be.drained && c.Group != nil:
 		m.applyWant(t, c, doriserr.NotAdmitted, false)
 		return
+	case kind == "async" && table.Keys == UniqueKeys && m.orderedElsewhere(table, b):
+		m.applyWant(t, c, doriserr.Blocked, false)
+		return
 	case taken:
 		m.applyWant(t, c, doriserr.LabelExists, false)
 		return
@@ -230,6 +238,7 @@ func (m *model) begin(t *rapid.T) {
 		id: res.ID, table: table.ID, label: c.Label, req: c.RequestID, state: txn.Prepare, backend: b, boot: be.boot, owner: 1,
 		group: c.Group != nil, wal: kind == "async", file: kind == "async" && rapid.Bool().Draw(t, "WAL file"),
 		deadline: m.clock + c.TimeoutMs, published: map[int64]bool{}, since: -1,
+		closes: m.clock + c.TimeoutMs - 1000, passed: map[int64]int64{},
 	})
 }
 
@@ -304,7 +313,7 @@ func (m *model) commitOrPrecommit(t *rapid.T, twoPhase bool) {
 	case x.state != txn.Prepare:
 		res := m.applyWant(t, c, 0, true)
 		m.sameVersions(t, x, res.Txn)
-	case x.group && table.Keys == UniqueKeys && m.earlierOpen(x):
+	case table.Keys == UniqueKeys && m.waits(x):
 		m.applyWant(t, c, doriserr.Blocked, false)
 	case !m.majority(c.Partitions):
 		m.applyWant(t, c, doriserr.FewReplicas, false)
@@ -334,10 +343,26 @@ func (m *model) someBackends(t *rapid.T) []int64 {
 	return out
 }
 
-func (m *model) earlierOpen(x *modelTxn) bool {
+// holdsRows reports whether t is a group with uncommitted rows of a table in its WAL.
+func (t *modelTxn) holdsRows(table int64) bool {
+	return t.wal && t.state == txn.Prepare && t.table == table
+}
+
+func (m *model) orderedElsewhere(table *Table, backend int) bool {
 	return slices.ContainsFunc(m.txns, func(y *modelTxn) bool {
-		return y.id < x.id && y.group && y.state == txn.Prepare && y.table == x.table && y.backend == x.backend
+		return y.holdsRows(table.ID) && y.backend != backend && len(y.passed) < len(table.Partitions)
 	})
+}
+
+// waits puts x in line and reports whether a group is ahead of it.
+func (m *model) waits(x *modelTxn) bool {
+	if x.wal {
+		return slices.ContainsFunc(m.txns, func(y *modelTxn) bool { return y.id < x.id && y.holdsRows(x.table) && y.backend == x.backend })
+	}
+	if x.behind == nil {
+		x.behind = m.txns
+	}
+	return slices.ContainsFunc(x.behind, func(y *modelTxn) bool { return y.holdsRows(x.table) && y.owner == 1 && m.clock < y.closes })
 }
 
 func missingKey(tablet, backend, version int64) string {
@@ -392,6 +417,11 @@ func (m *model) committed(x *modelTxn, parts []txn.PartitionCommit) {
 		p.log = append(p.log, x)
 		pc.Version = int64(len(p.log)) + 1
 		x.parts = append(x.parts, pc)
+		for _, y := range x.behind {
+			if y.holdsRows(x.table) && y.passed[pc.PartitionID] == 0 {
+				y.passed[pc.PartitionID] = pc.Version - 1
+			}
+		}
 		for _, tc := range pc.Tablets {
 			for _, r := range m.replicas[tc.TabletID] {
 				if !slices.Contains(tc.Backends, r.backend) {
@@ -454,6 +484,11 @@ func (m *model) sameVersions(t *rapid.T, x *modelTxn, got *txn.Txn) {
 	}
 	if got.State != x.state || len(got.Partitions) != len(x.parts) {
 		t.Fatalf("transaction %d is %s with %d partitions, want %s with %d", x.id, got.State, len(got.Partitions), x.state, len(x.parts))
+	}
+	for _, pc := range got.Partitions {
+		if want := x.passed[pc.PartitionID]; pc.CountsAs != want {
+			t.Fatalf("transaction %d counts as version %d, want %d", x.id, pc.CountsAs, want)
+		}
 	}
 	for _, pc := range x.parts {
 		if v := got.Version(pc.PartitionID); v != pc.Version {

@@ -1,12 +1,48 @@
 package meta
 
-import "time"
+import (
+	"time"
+
+	"dorisgo/doriserr"
+)
+
+// The hidden columns of UNIQUE KEY tables. They follow all others.
+const (
+	DeleteSignColumn = "__DORIS_DELETE_SIGN__"
+	SequenceColumn   = "__DORIS_SEQUENCE_COL__"
+)
 
 // GroupInterval is how long a group of the table collects loads.
 func (t *Table) GroupInterval() time.Duration {
 	return time.Duration(t.Props.GroupCommitIntervalMs) * time.Millisecond
 }
 
-// Ordered reports whether the table's groups must commit in opening order: their
-// rows replace each other by the order of versions (docs/protocol.md, rule 14).
-func (t *Table) Ordered() bool { return t.Keys != DuplicateKeys && t.Props.SequenceCol == "" }
+// Ordered reports whether the order of writes decides between the rows of a key
+// (docs/protocol.md, rule 14).
+func (t *Table) Ordered() bool { return t.Keys != DuplicateKeys && t.Sequence() == "" }
+
+// Sequence names the column whose highest value wins among the rows of a key, if any.
+func (t *Table) Sequence() string {
+	if t.Props.SequenceType != "" {
+		return SequenceColumn
+	}
+	return t.Props.SequenceCol
+}
+
+// Visible are the columns without the hidden ones.
+func (t *Table) Visible() []Column {
+	n := len(t.Columns)
+	for t.Keys == UniqueKeys && n > 0 && (t.Columns[n-1].Name == DeleteSignColumn || t.Columns[n-1].Name == SequenceColumn) {
+		n--
+	}
+	return t.Columns[:n]
+}
+
+// CheckOmitted refuses a load that leaves out column i, if that is the sequence column
+// and does not default to the time of the load.
+func (t *Table) CheckOmitted(i int) error {
+	if c := &t.Columns[i]; c.Name == t.Sequence() && (c.Default == nil || c.Default.Kind != DefaultCurrentTimestamp) {
+		return doriserr.New(doriserr.Analysis, "Table %s has sequence column, need to specify the sequence column", t.Name)
+	}
+	return nil
+}

@@ -10,6 +10,8 @@ type PublishedTxn struct {
 	ID int64
 	// Group is that of its rowsets (rowset.ID.Group), 0 if none are here.
 	Group uint64
+	// CountsAs and Forget are those of its Publish.
+	CountsAs, Forget int64
 }
 
 // PublishedTxns are the transactions of the versions of a partition after one, in order,
@@ -39,6 +41,7 @@ func (e *Engine) PublishedTxns(partitionID, after int64) (from int64, txns []Pub
 			if err != nil {
 				return 0, nil, err
 			}
+			txn.CountsAs, txn.Forget = entry.countsAs, entry.forget
 			if txn.ID = entry.txnID; len(entry.rowsets) > 0 {
 				txn.Group = entry.rowsets[0].RowsetID.Group()
 			}

@@ -224,7 +224,7 @@ func TestJumpOfWholeReplicas(t *testing.T) {
 	eachRoots(t, func(t *testing.T, fs vfs.FS, e *storage.Engine, restart func() *storage.Engine) {
 		load(t, e, 2, 2, rows(21, 2, 11, 1), rows(22, 2, 12, 2))
 		load(t, e, 3, 3, rows(31, 3, 11, 3))
-		if from, ids, err := e.PublishedTxns(part, 2); err != nil || from != 2 || fmt.Sprint(ids) != "[{3 31}]" {
+		if from, ids, err := e.PublishedTxns(part, 2); err != nil || from != 2 || fmt.Sprint(ids) != "[{3 31 0 0}]" {
 			t.Errorf("transactions %v were published after version %d, %v", ids, from, err)
 		}
 		replicas := []storage.TabletReplica{{TabletID: 11, ReplicaID: 701, Whole: true}, {TabletID: 12, ReplicaID: 702}, {TabletID: 13, ReplicaID: 703, Whole: true}}

@@ -68,11 +68,16 @@ type heldPartition struct {
 	// by version: each was committed, and all before it. groups are those of their rowsets.
 	txns   map[int64]int64
 	groups map[int64]uint64
+	ranks  map[int64]rank
 }
+
+// rank is what a version was published with. All replicas must use the same (rule 14).
+type rank struct{ countsAs, forget int64 }
 
 func (h *held) of(p unsettled) *heldPartition {
 	out := &heldPartition{
 		held: h, unsettled: p, backends: map[int64]*meta.Backend{}, published: map[int64]int64{}, replicas: map[int64]map[int64]*bepb.HeldReplica{}, txns: map[int64]int64{}, groups: map[int64]uint64{},
+		ranks: map[int64]rank{},
 	}
 	for _, be := range h.backends {
 		has := func(t *meta.Tablet) bool {
@@ -95,7 +100,7 @@ func (p *heldPartition) take(backend int64, reply *bepb.PartitionsReply) {
 		p.published[backend] = x.Through
 		for i, id := range x.Txns.TxnIds {
 			if v := x.Txns.After + int64(i) + 1; p.through == 0 || v <= p.through {
-				p.txns[v] = id
+				p.txns[v], p.ranks[v] = id, rank{x.CountsAs[i], x.Forget[i]}
 				if g := x.Groups[i]; g != 0 {
 					p.groups[v] = g
 				}
@@ -259,6 +264,7 @@ func (p *heldPartition) publish(ctx context.Context, txns *bepb.PartitionTxns, w
 			if v.Version <= have {
 				continue
 			}
+			v.CountsAs, v.Forget = p.ranks[v.Version].countsAs, p.ranks[v.Version].forget
 			for _, t := range p.Tablets {
 				for _, replica := range t.Replicas {
 					if replica.BackendID != id {

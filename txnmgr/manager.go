@@ -28,6 +28,8 @@ type Orders interface {
 type Config struct {
 	Node   Node
 	Orders Orders
+	// Seal asks a BE to commit groups early. If it is nil or fails, they take their time.
+	Seal   func(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
 	Logger *slog.Logger
 	// Tick is the time between ticks of the FSM clock, 1 s by default.
 	Tick time.Duration
@@ -96,7 +98,7 @@ func (m *Manager) decide(ctx context.Context, c meta.Command, wait time.Duration
 	ended := m.ended
 	m.mu.Unlock()
 	start := time.Now()
-	res, err := m.cfg.Node.Propose(ctx, c)
+	res, err := m.proposeInTurn(ctx, c, ended)
 	if err != nil {
 		return Outcome{}, err
 	}

@@ -122,7 +122,7 @@ func (s *Settler) settleOne(ctx context.Context, p unsettled, h *held) error {
 		return err
 	}
 	if p.through == 0 {
-		c := &meta.SettlePartition{PartitionID: p.ID, Through: here.through, Decided: slices.Sorted(maps.Values(here.txns)), Groups: here.found()}
+		c := &meta.SettlePartition{PartitionID: p.ID, Through: here.through, Decided: slices.Sorted(maps.Values(here.txns)), Groups: here.found(), Forget: here.ranks[here.last()].forget}
 		if err := s.decide(ctx, c); err != nil {
 			return err
 		}

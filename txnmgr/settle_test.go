@@ -51,7 +51,10 @@ func (k *keepers) Partitions(ctx context.Context, be *meta.Backend, r *bepb.Part
 		if through < 1000 {
 			txns.TxnIds = k.published[txns.After-1 : through-1]
 		}
-		reply.Published = append(reply.Published, &bepb.PublishedTxns{Txns: txns, Through: through, Groups: make([]uint64, len(txns.TxnIds))})
+		reply.Published = append(reply.Published, &bepb.PublishedTxns{
+			Txns: txns, Through: through, Groups: make([]uint64, len(txns.TxnIds)),
+			CountsAs: slices.Repeat([]int64{2}, len(txns.TxnIds)), Forget: slices.Repeat([]int64{1}, len(txns.TxnIds)),
+		})
 		k.View(func(st *meta.State) {
 			for _, tablet := range st.PartitionTable(id).Partitions[0].Tablets {
 				held := &bepb.HeldReplica{TabletId: tablet.ID, ReplicaId: st.ReplicaID(tablet.ID, be.ID), Through: through}
@@ -83,6 +86,9 @@ func (k *keepers) Publish(ctx context.Context, be *meta.Backend, r *bepb.Publish
 	for _, v := range r.Versions {
 		if slices.Contains(k.stuck, be.ID) {
 			return &bepb.PublishReply{Failed: map[int64]string{v.TxnId: "stuck"}}, nil
+		}
+		if v.CountsAs != 2 || v.Forget != 1 {
+			k.t.Errorf("the order lacks the rank that other backends published with: %v", v)
 		}
 		k.has[be.ID] = v.Version
 		for _, t := range v.Tablets {

@@ -32,6 +32,7 @@ func (s *Server) partitions(ctx context.Context, r *bepb.PartitionsRequest) (*be
 		published := &bepb.PublishedTxns{Through: through, Txns: &bepb.PartitionTxns{PartitionId: id, After: after}}
 		for _, t := range txns {
 			published.Txns.TxnIds, published.Groups = append(published.Txns.TxnIds, t.ID), append(published.Groups, t.Group)
+			published.CountsAs, published.Forget = append(published.CountsAs, t.CountsAs), append(published.Forget, t.Forget)
 		}
 		reply.Published = append(reply.Published, published)
 	}

@@ -28,6 +28,8 @@ type Server struct {
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
 	Files         *files.Service
+	// SealThrough seals the async groups of a table up to a transaction.
+	SealThrough func(tableID, txnID int64)
 	// WALs counts the WAL files of each table.
 	WALs func() map[int64]int
 	// StreamLoadRecords lists the finished Stream Loads of a database.
@@ -148,7 +150,7 @@ func appendHoles(list []*bepb.TabletHole, holes []storage.Hole) []*bepb.TabletHo
 }
 
 func (s *Server) publish(ctx context.Context, v *bepb.PublishVersion) ([]storage.Hole, error) {
-	p := storage.Publish{PartitionID: v.PartitionId, Version: v.Version, TxnID: v.TxnId, Visible: v.Visible}
+	p := storage.Publish{PartitionID: v.PartitionId, Version: v.Version, TxnID: v.TxnId, Visible: v.Visible, CountsAs: v.CountsAs, Forget: v.Forget}
 	for _, t := range v.Tablets {
 		if len(t.RowsetId) != len(rowset.ID{}) {
 			return nil, doriserr.New(doriserr.Corrupt, "a rowset id has %d bytes", len(t.RowsetId))
@@ -177,6 +179,12 @@ func (s *Server) Status(context.Context, *bepb.StatusRequest) (*bepb.StatusReply
 		reply.Wals[table] = int64(n)
 	}
 	return reply, nil
+}
+
+// Seal implements bepb.BackendServer. An early seal is harmless, whoever asks for it.
+func (s *Server) Seal(_ context.Context, r *bepb.SealRequest) (*bepb.SealReply, error) {
+	s.SealThrough(r.TableId, r.Through)
+	return &bepb.SealReply{}, nil
 }
 
 // Insert implements bepb.BackendServer.

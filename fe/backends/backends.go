@@ -121,6 +121,16 @@ func (b *Backends) Status(ctx context.Context, be *meta.Backend) (*bepb.StatusRe
 	return r, doriserr.FromStatus(err)
 }
 
+// Seal asks a BE to commit groups now.
+func (b *Backends) Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error {
+	c, err := b.client(be)
+	if err != nil {
+		return err
+	}
+	_, err = c.Seal(ctx, r)
+	return doriserr.FromStatus(err)
+}
+
 // Partitions implements txnmgr.Held.
 func (b *Backends) Partitions(ctx context.Context, be *meta.Backend, r *bepb.PartitionsRequest) (*bepb.PartitionsReply, error) {
 	c, err := b.client(be)

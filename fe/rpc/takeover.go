@@ -70,7 +70,7 @@ func (s *Server) group(ctx context.Context, r *fepb.TakeOverRequest) (t *txn.Txn
 	}
 	res, err := s.txns.Begin(ctx, &meta.BeginTxn{
 		RequestID: id, DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: r.Label,
-		Owner: txn.Owner{BackendID: r.BackendId, BootEpoch: r.BootEpoch}, Group: &txn.GroupRecord{Async: true, LifeMs: 1}, TimeoutMs: 1000,
+		Owner: txn.Owner{BackendID: r.BackendId, BootEpoch: r.BootEpoch}, Group: &txn.GroupRecord{Async: true, LifeMs: 1, Restored: true}, TimeoutMs: 1000,
 		Source: txn.InsertStreaming,
 	})
 	if err != nil {

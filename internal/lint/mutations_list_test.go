@@ -116,6 +116,14 @@ var mutations = []mutation{
 	{"H65: a dropped frontend hears of it", "fe/member/members.go", `Dropped && s.ClusterId == is.Cluster`, `Dropped && false`, "fe/member", "TestADroppedFrontend"},
 	{"H65: and does not start again", "raftfsm/identity.go", `case id.Dropped:`, `case false:`, "raftfsm", "TestDirectoriesThatAreRefused"},
 
+	{"H34: one backend acknowledges async rows", "meta/txn/order.go", `g.Owner.BackendID != backendID &&`, `false &&`, "groupcommit", "TestRandomOrder"},
+	{"H34: a group that takes loads is not passed", "meta/txn/order.go", `g.Closes() <= b.clock`, `true`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"H34: a late group counts as older", "meta/txn/order.go", `= t.countsAs(pc.PartitionID),`, `= 0,`, "groupcommit", "TestRandomOrder"},
+	{"H34: the barrier is that of the commit", "meta/txn/order.go", `next.Barrier = b.nextID`, `next.Barrier = t.ID`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"H34: and does not move", "meta/txn/order.go", `if t.Barrier == 0 {`, `if true {`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"H34: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"H34: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
+
 	{"H16: a deposed leader is not obeyed", "be/rpc/server.go", `metaEpoch == o.metaEpoch && term < o.term`, `false`, "be", "TestOrdersOfADeposedLeader"},
 	{"H16: nor by a backend that was restarted", "be/node.go", `server.ObeySince(n.identity.MetaEpoch, n.term)`, ``, "be", "TestARestartedBackendKnowsWhoLeads"},
 }

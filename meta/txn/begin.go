@@ -50,7 +50,7 @@ func (b *Book) Begin(r *Begin, lim *Limits) (*Txn, error) {
 	}
 	t.Owner.OwnerEpoch = 1
 	if r.Group != nil {
-		t.Group = &GroupRecord{Async: r.Group.Async, LifeMs: r.Group.LifeMs, IntervalMs: r.Group.IntervalMs}
+		t.Group = &GroupRecord{Async: r.Group.Async, LifeMs: r.Group.LifeMs, IntervalMs: r.Group.IntervalMs, Restored: r.Group.Restored}
 	}
 	b.nextID++
 	b.insert(t)

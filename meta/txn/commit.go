@@ -19,9 +19,9 @@ type Commit struct {
 	// TwoPhase makes it PRECOMMITTED only, for PrecommitTimeoutMs.
 	TwoPhase           bool
 	PrecommitTimeoutMs int64
-	// Ordered demands that earlier groups of the same table and backend are
-	// decided first (rule 14): UNIQUE tables without a sequence column.
-	Ordered bool
+	// Ordered is set for UNIQUE KEY tables without a sequence column, Sequenced for those
+	// with one (rule 14).
+	Ordered, Sequenced bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	WallMs int64
@@ -83,9 +83,9 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 			return t, doriserr.New(doriserr.TxnState, "transaction [%d] is pre-committed, which its client alone may commit", t.ID)
 		}
 	}
-	if earlier, found := b.earlierGroup(t); r.Ordered && found {
-		return t, doriserr.New(doriserr.Blocked,
-			"transaction [%d] waits for group [%d] of the same table and backend, which was opened earlier", t.ID, earlier)
+	t, err := b.takeTurn(t, r)
+	if err != nil {
+		return t, err
 	}
 	next := *t
 	if t.State == Prepare {
@@ -124,22 +124,10 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 		next.Group = &g
 	}
 	b.giveVersions(&next, place)
+	b.rank(&next, r)
 	b.replace(t, &next)
 	b.advance(next.ID, r.WallMs, place)
 	return b.txns[next.ID], nil
-}
-
-// earlierGroup is an undecided group of the same table and backend that was
-// opened before t.
-func (b *Book) earlierGroup(t *Txn) (int64, bool) {
-	if t.Group == nil {
-		return 0, false
-	}
-	open := b.open[tableBackend{t.TableID, t.Owner.BackendID}]
-	if len(open) == 0 || open[0] >= t.ID {
-		return 0, false
-	}
-	return open[0], true
 }
 
 // normalize sorts a copy of a commit's list and refuses what names a partition

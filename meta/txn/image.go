@@ -32,6 +32,7 @@ type PartitionImage struct {
 	Holders []int64
 	Durable []DurableImage
 	Missing []MissingImage
+	Deletes Deletes
 }
 
 // DurableImage is the version that a backend reported durable.
@@ -68,7 +69,7 @@ func (b *Book) Image() *Image {
 func (p *partition) image(id int64) PartitionImage {
 	img := PartitionImage{
 		ID: id, Visible: p.visible, VisibleMs: p.visibleMs, Base: p.base, Settling: p.settling, Settled: p.settled,
-		Log: slices.Clip(p.log), Holders: p.holders,
+		Log: slices.Clip(p.log), Holders: p.holders, Deletes: p.deletes,
 	}
 	for backend, v := range p.durable {
 		img.Durable = append(img.Durable, DurableImage{backend, v})
@@ -126,7 +127,7 @@ func FromImage(img *Image) (*Book, error) {
 func (b *Book) restorePartition(img *PartitionImage) error {
 	p := &partition{
 		visible: img.Visible, committed: img.Base + int64(len(img.Log)), visibleMs: img.VisibleMs, base: img.Base, settling: img.Settling, settled: img.Settled,
-		log: img.Log, holders: img.Holders, durable: map[int64]int64{}, missing: map[replica][]int64{},
+		log: img.Log, holders: img.Holders, deletes: img.Deletes, durable: map[int64]int64{}, missing: map[replica][]int64{},
 	}
 	if p.visible < p.base || p.visible > p.committed {
 		return fmt.Errorf("visible version %d is outside %d to %d", p.visible, p.base, p.committed)

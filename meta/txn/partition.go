@@ -29,6 +29,7 @@ type partition struct {
 	// does not reach any more only the first is kept, and stands for all from
 	// there to base: a clone alone helps.
 	missing map[replica][]int64
+	deletes Deletes
 }
 
 type replica struct{ tablet, backend int64 }

@@ -41,6 +41,9 @@ type Txn struct {
 	// Forgotten is set when the label is given up but a replica still needs
 	// the publish list (rule 2); only PublishList finds such a transaction.
 	Forgotten bool
+	// Barrier was the next transaction id when the commit into an ordered table was
+	// first requested: the rows come after those of all async groups below it.
+	Barrier int64
 }
 
 // Owner is which life of which BE owns a transaction. A zero BackendID means
@@ -72,6 +75,10 @@ type GroupRecord struct {
 	// are; empty is all.
 	LostMs   int64
 	LostRows string
+	// Passed names the partitions in which later writes were committed before this group.
+	Passed []Passed
+	// Restored is set if the group began again for a WAL that the metadata had forgotten (H70).
+	Restored bool
 }
 
 // PartitionCommit is what a transaction wrote into one partition.
@@ -79,6 +86,9 @@ type PartitionCommit struct {
 	PartitionID int64
 	// Version is given by the commit; 0 before.
 	Version int64
+	// In a UNIQUE KEY table the rows rank just above those of version CountsAs, if it is
+	// not 0, and deletes through version Forget no longer keep rows out (rule 14).
+	CountsAs, Forget int64
 	// Tablets are those with rows, sorted by tablet id. A tablet that is not
 	// named got none.
 	Tablets []TabletCommit

@@ -1338,7 +1338,10 @@ type PublishedTxns struct {
 	// The version through which the partition is published here.
 	Through int64 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
 	// What the rowsets of each of the transactions say of its group, 0 without rowsets here.
-	Groups        []uint64 `protobuf:"fixed64,3,rep,packed,name=groups,proto3" json:"groups,omitempty"`
+	Groups []uint64 `protobuf:"fixed64,3,rep,packed,name=groups,proto3" json:"groups,omitempty"`
+	// What each of the transactions was published with (PublishVersion).
+	CountsAs      []int64 `protobuf:"varint,4,rep,packed,name=counts_as,json=countsAs,proto3" json:"counts_as,omitempty"`
+	Forget        []int64 `protobuf:"varint,5,rep,packed,name=forget,proto3" json:"forget,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1390,6 +1393,20 @@ func (x *PublishedTxns) GetThrough() int64 {
 func (x *PublishedTxns) GetGroups() []uint64 {
 	if x != nil {
 		return x.Groups
+	}
+	return nil
+}
+
+func (x *PublishedTxns) GetCountsAs() []int64 {
+	if x != nil {
+		return x.CountsAs
+	}
+	return nil
+}
+
+func (x *PublishedTxns) GetForget() []int64 {
+	if x != nil {
+		return x.Forget
 	}
 	return nil
 }
@@ -1681,7 +1698,10 @@ type PublishVersion struct {
 	Version     int64                  `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	Tablets     []*PublishTablet       `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
 	// The partition's visible version: what is above it is merged with nothing.
-	Visible       int64 `protobuf:"varint,5,opt,name=visible,proto3" json:"visible,omitempty"`
+	Visible int64 `protobuf:"varint,5,opt,name=visible,proto3" json:"visible,omitempty"`
+	// What decides between rows of one key (storage.Publish).
+	CountsAs      int64 `protobuf:"varint,6,opt,name=counts_as,json=countsAs,proto3" json:"counts_as,omitempty"`
+	Forget        int64 `protobuf:"varint,7,opt,name=forget,proto3" json:"forget,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1747,6 +1767,20 @@ func (x *PublishVersion) GetTablets() []*PublishTablet {
 func (x *PublishVersion) GetVisible() int64 {
 	if x != nil {
 		return x.Visible
+	}
+	return 0
+}
+
+func (x *PublishVersion) GetCountsAs() int64 {
+	if x != nil {
+		return x.CountsAs
+	}
+	return 0
+}
+
+func (x *PublishVersion) GetForget() int64 {
+	if x != nil {
+		return x.Forget
 	}
 	return 0
 }
@@ -3283,6 +3317,95 @@ func (x *FragmentProfile) GetElapsedUs() int64 {
 	return 0
 }
 
+type SealRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	// The async groups up to this transaction id are meant.
+	Through       int64 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealRequest) Reset() {
+	*x = SealRequest{}
+	mi := &file_bepb_be_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealRequest) ProtoMessage() {}
+
+func (x *SealRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
+func (*SealRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *SealRequest) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *SealRequest) GetThrough() int64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+type SealReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealReply) Reset() {
+	*x = SealReply{}
+	mi := &file_bepb_be_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealReply) ProtoMessage() {}
+
+func (x *SealReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
+func (*SealReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3291,7 +3414,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3426,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3439,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 type StatusReply struct {
@@ -3329,7 +3452,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3464,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3477,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -3374,7 +3497,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3386,7 +3509,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3399,7 +3522,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -3418,7 +3541,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3430,7 +3553,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3443,7 +3566,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -3480,7 +3603,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3492,7 +3615,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3505,7 +3628,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -3753,11 +3876,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0fPartitionsReply\x125\n" +
 	"\breplicas\x18\x01 \x03(\v2\x19.dorisgo.bepb.HeldReplicaR\breplicas\x129\n" +
 	"\tpublished\x18\x02 \x03(\v2\x1b.dorisgo.bepb.PublishedTxnsR\tpublished\x126\n" +
-	"\awritten\x18\x03 \x03(\v2\x1c.dorisgo.bepb.WrittenRowsetsR\awritten\"r\n" +
+	"\awritten\x18\x03 \x03(\v2\x1c.dorisgo.bepb.WrittenRowsetsR\awritten\"\xa7\x01\n" +
 	"\rPublishedTxns\x12/\n" +
 	"\x04txns\x18\x01 \x01(\v2\x1b.dorisgo.bepb.PartitionTxnsR\x04txns\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x16\n" +
-	"\x06groups\x18\x03 \x03(\x06R\x06groups\"\xa7\x01\n" +
+	"\x06groups\x18\x03 \x03(\x06R\x06groups\x12\x1b\n" +
+	"\tcounts_as\x18\x04 \x03(\x03R\bcountsAs\x12\x16\n" +
+	"\x06forget\x18\x05 \x03(\x03R\x06forget\"\xa7\x01\n" +
 	"\x0eWrittenRowsets\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x1b\n" +
@@ -3782,13 +3907,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
-	"replica_id\x18\x04 \x01(\x03R\treplicaId\"\xb5\x01\n" +
+	"replica_id\x18\x04 \x01(\x03R\treplicaId\"\xea\x01\n" +
 	"\x0ePublishVersion\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12!\n" +
 	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x125\n" +
 	"\atablets\x18\x04 \x03(\v2\x1b.dorisgo.bepb.PublishTabletR\atablets\x12\x18\n" +
-	"\avisible\x18\x05 \x01(\x03R\avisible\"\xc6\x01\n" +
+	"\avisible\x18\x05 \x01(\x03R\avisible\x12\x1b\n" +
+	"\tcounts_as\x18\x06 \x01(\x03R\bcountsAs\x12\x16\n" +
+	"\x06forget\x18\a \x01(\x03R\x06forget\"\xc6\x01\n" +
 	"\x0ePublishRequest\x12\x1d\n" +
 	"\n" +
 	"meta_epoch\x18\x01 \x01(\x04R\tmetaEpoch\x12\x12\n" +
@@ -3927,7 +4054,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rbytes_shipped\x18\a \x01(\x03R\fbytesShipped\x12\x1b\n" +
 	"\tqueued_us\x18\b \x01(\x03R\bqueuedUs\x12\x1d\n" +
 	"\n" +
-	"elapsed_us\x18\t \x01(\x03R\telapsedUs\"\x0f\n" +
+	"elapsed_us\x18\t \x01(\x03R\telapsedUs\"B\n" +
+	"\vSealRequest\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough\"\v\n" +
+	"\tSealReply\"\x0f\n" +
 	"\rStatusRequest\"\x7f\n" +
 	"\vStatusReply\x127\n" +
 	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x1a7\n" +
@@ -3960,11 +4091,12 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04user\x18\x0f \x01(\tR\x04user\x12\x18\n" +
 	"\acomment\x18\x10 \x01(\tR\acomment\x12\x1f\n" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
-	"firstError2\xe7\x06\n" +
+	"firstError2\xa3\a\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
-	"\x06Status\x12\x1b.dorisgo.bepb.StatusRequest\x1a\x19.dorisgo.bepb.StatusReply\x12O\n" +
+	"\x06Status\x12\x1b.dorisgo.bepb.StatusRequest\x1a\x19.dorisgo.bepb.StatusReply\x12:\n" +
+	"\x04Seal\x12\x19.dorisgo.bepb.SealRequest\x1a\x17.dorisgo.bepb.SealReply\x12O\n" +
 	"\vCloneTablet\x12 .dorisgo.bepb.CloneTabletRequest\x1a\x1e.dorisgo.bepb.CloneTabletReply\x12Q\n" +
 	"\vFetchTablet\x12 .dorisgo.bepb.FetchTabletRequest\x1a\x1e.dorisgo.bepb.FetchTabletChunk0\x01\x12O\n" +
 	"\vCheckTablet\x12 .dorisgo.bepb.CheckTabletRequest\x1a\x1e.dorisgo.bepb.CheckTabletReply\x12[\n" +
@@ -3987,7 +4119,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*LoadReply)(nil),              // 1: dorisgo.bepb.LoadReply
@@ -4033,17 +4165,19 @@ var file_bepb_be_proto_goTypes = []any{
 	(*Outfile)(nil),                // 41: dorisgo.bepb.Outfile
 	(*QueryChunk)(nil),             // 42: dorisgo.bepb.QueryChunk
 	(*FragmentProfile)(nil),        // 43: dorisgo.bepb.FragmentProfile
-	(*StatusRequest)(nil),          // 44: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 45: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 46: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 47: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 48: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 49: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 50: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 51: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 52: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 53: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 54: dorisgo.bepb.StatusReply.WalsEntry
+	(*SealRequest)(nil),            // 44: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 45: dorisgo.bepb.SealReply
+	(*StatusRequest)(nil),          // 46: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 47: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 48: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 49: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 50: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 51: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 52: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 53: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 54: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 55: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 56: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	3,  // 0: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
@@ -4051,11 +4185,11 @@ var file_bepb_be_proto_depIdxs = []int32{
 	0,  // 2: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	1,  // 3: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	6,  // 4: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	49, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	51, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	8,  // 6: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	12, // 8: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	50, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	52, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	15, // 10: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	19, // 11: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	17, // 12: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -4065,7 +4199,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	13, // 16: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	22, // 17: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	20, // 18: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	51, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	53, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	21, // 20: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	12, // 21: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	20, // 22: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -4081,37 +4215,39 @@ var file_bepb_be_proto_depIdxs = []int32{
 	8,  // 32: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
 	40, // 33: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	41, // 34: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	52, // 35: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	54, // 35: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	8,  // 36: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	53, // 37: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	55, // 37: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	8,  // 38: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
 	43, // 39: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	54, // 40: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	48, // 41: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	56, // 40: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	50, // 41: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
 	10, // 42: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
 	39, // 43: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	44, // 44: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	25, // 45: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	27, // 46: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	31, // 47: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	33, // 48: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	14, // 49: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	46, // 50: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	2,  // 51: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	5,  // 52: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11, // 53: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	42, // 54: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	45, // 55: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	26, // 56: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	28, // 57: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	32, // 58: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	34, // 59: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	16, // 60: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	47, // 61: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	4,  // 62: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	7,  // 63: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	53, // [53:64] is the sub-list for method output_type
-	42, // [42:53] is the sub-list for method input_type
+	46, // 44: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	44, // 45: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	25, // 46: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	27, // 47: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	31, // 48: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	33, // 49: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	14, // 50: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	48, // 51: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	2,  // 52: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	5,  // 53: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11, // 54: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	42, // 55: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	47, // 56: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	45, // 57: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	26, // 58: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	28, // 59: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	32, // 60: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	34, // 61: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	16, // 62: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	49, // 63: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	4,  // 64: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	7,  // 65: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	54, // [54:66] is the sub-list for method output_type
+	42, // [42:54] is the sub-list for method input_type
 	42, // [42:42] is the sub-list for extension type_name
 	42, // [42:42] is the sub-list for extension extendee
 	0,  // [0:42] is the sub-list for field type_name
@@ -4129,7 +4265,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

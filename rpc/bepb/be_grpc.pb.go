@@ -24,6 +24,7 @@ const (
 	Backend_WriteRowsets_FullMethodName    = "/dorisgo.bepb.Backend/WriteRowsets"
 	Backend_Query_FullMethodName           = "/dorisgo.bepb.Backend/Query"
 	Backend_Status_FullMethodName          = "/dorisgo.bepb.Backend/Status"
+	Backend_Seal_FullMethodName            = "/dorisgo.bepb.Backend/Seal"
 	Backend_CloneTablet_FullMethodName     = "/dorisgo.bepb.Backend/CloneTablet"
 	Backend_FetchTablet_FullMethodName     = "/dorisgo.bepb.Backend/FetchTablet"
 	Backend_CheckTablet_FullMethodName     = "/dorisgo.bepb.Backend/CheckTablet"
@@ -44,6 +45,8 @@ type BackendClient interface {
 	// Query runs a statement as its coordinator and streams the result.
 	Query(ctx context.Context, in *QueryRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[QueryChunk], error)
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
+	// Seal has groups commit now, because another transaction waits for them.
+	Seal(ctx context.Context, in *SealRequest, opts ...grpc.CallOption) (*SealReply, error)
 	CloneTablet(ctx context.Context, in *CloneTabletRequest, opts ...grpc.CallOption) (*CloneTabletReply, error)
 	// FetchTablet streams a tablet's rowsets to a BE that clones it.
 	FetchTablet(ctx context.Context, in *FetchTabletRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchTabletChunk], error)
@@ -109,6 +112,16 @@ func (c *backendClient) Status(ctx context.Context, in *StatusRequest, opts ...g
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StatusReply)
 	err := c.cc.Invoke(ctx, Backend_Status_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) Seal(ctx context.Context, in *SealRequest, opts ...grpc.CallOption) (*SealReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SealReply)
+	err := c.cc.Invoke(ctx, Backend_Seal_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -229,6 +242,8 @@ type BackendServer interface {
 	// Query runs a statement as its coordinator and streams the result.
 	Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
+	// Seal has groups commit now, because another transaction waits for them.
+	Seal(context.Context, *SealRequest) (*SealReply, error)
 	CloneTablet(context.Context, *CloneTabletRequest) (*CloneTabletReply, error)
 	// FetchTablet streams a tablet's rowsets to a BE that clones it.
 	FetchTablet(*FetchTabletRequest, grpc.ServerStreamingServer[FetchTabletChunk]) error
@@ -266,6 +281,9 @@ func (UnimplementedBackendServer) Query(*QueryRequest, grpc.ServerStreamingServe
 }
 func (UnimplementedBackendServer) Status(context.Context, *StatusRequest) (*StatusReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Status not implemented")
+}
+func (UnimplementedBackendServer) Seal(context.Context, *SealRequest) (*SealReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Seal not implemented")
 }
 func (UnimplementedBackendServer) CloneTablet(context.Context, *CloneTabletRequest) (*CloneTabletReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method CloneTablet not implemented")
@@ -344,6 +362,24 @@ func _Backend_Status_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(BackendServer).Status(ctx, req.(*StatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_Seal_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SealRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).Seal(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_Seal_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).Seal(ctx, req.(*SealRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -466,6 +502,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Status",
 			Handler:    _Backend_Status_Handler,
+		},
+		{
+			MethodName: "Seal",
+			Handler:    _Backend_Seal_Handler,
 		},
 		{
 			MethodName: "CloneTablet",

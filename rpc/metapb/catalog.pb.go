@@ -319,6 +319,7 @@ type Properties struct {
 	TimeSeriesFileCount      int64                  `protobuf:"varint,19,opt,name=time_series_file_count,json=timeSeriesFileCount,proto3" json:"time_series_file_count,omitempty"`
 	TimeSeriesTimeThresholdS int64                  `protobuf:"varint,20,opt,name=time_series_time_threshold_s,json=timeSeriesTimeThresholdS,proto3" json:"time_series_time_threshold_s,omitempty"`
 	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
+	SequenceType             string                 `protobuf:"bytes,22,opt,name=sequence_type,json=sequenceType,proto3" json:"sequence_type,omitempty"`
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -496,6 +497,13 @@ func (x *Properties) GetTimeSeriesTimeThresholdS() int64 {
 func (x *Properties) GetColocateWith() string {
 	if x != nil {
 		return x.ColocateWith
+	}
+	return ""
+}
+
+func (x *Properties) GetSequenceType() string {
+	if x != nil {
+		return x.SequenceType
 	}
 	return ""
 }
@@ -1658,7 +1666,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xec\a\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x91\b\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -1683,7 +1691,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x18time_series_goal_size_mb\x18\x12 \x01(\x03R\x14timeSeriesGoalSizeMb\x123\n" +
 	"\x16time_series_file_count\x18\x13 \x01(\x03R\x13timeSeriesFileCount\x12>\n" +
 	"\x1ctime_series_time_threshold_s\x18\x14 \x01(\x03R\x18timeSeriesTimeThresholdS\x12#\n" +
-	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\"W\n" +
+	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\x12#\n" +
+	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\"W\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +

@@ -2573,7 +2573,9 @@ type SettlePartition struct {
 	Whole       []*WholeTablet         `protobuf:"bytes,3,rep,name=whole,proto3" json:"whole,omitempty"`
 	Through     int64                  `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`
 	// Groups that count, by the beginning of their ids; 0 if there may be others.
-	Groups        []uint64 `protobuf:"fixed64,5,rep,packed,name=groups,proto3" json:"groups,omitempty"`
+	Groups []uint64 `protobuf:"fixed64,5,rep,packed,name=groups,proto3" json:"groups,omitempty"`
+	// The version through which replicas have forgotten deletes.
+	Forget        int64 `protobuf:"varint,6,opt,name=forget,proto3" json:"forget,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2641,6 +2643,13 @@ func (x *SettlePartition) GetGroups() []uint64 {
 		return x.Groups
 	}
 	return nil
+}
+
+func (x *SettlePartition) GetForget() int64 {
+	if x != nil {
+		return x.Forget
+	}
+	return 0
 }
 
 type WholeTablet struct {
@@ -4114,13 +4123,14 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\bfrontend\x18\x01 \x01(\v2\x18.dorisgo.metapb.FrontendR\bfrontend\"F\n" +
 	"\vAddFrontend\x12\x1b\n" +
 	"\traft_addr\x18\x01 \x01(\tR\braftAddr\x12\x1a\n" +
-	"\bobserver\x18\x02 \x01(\bR\bobserver\"\xb3\x01\n" +
+	"\bobserver\x18\x02 \x01(\bR\bobserver\"\xcb\x01\n" +
 	"\x0fSettlePartition\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x18\n" +
 	"\adecided\x18\x02 \x03(\x03R\adecided\x121\n" +
 	"\x05whole\x18\x03 \x03(\v2\x1b.dorisgo.metapb.WholeTabletR\x05whole\x12\x18\n" +
 	"\athrough\x18\x04 \x01(\x03R\athrough\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\x06R\x06groups\"F\n" +
+	"\x06groups\x18\x05 \x03(\x06R\x06groups\x12\x16\n" +
+	"\x06forget\x18\x06 \x01(\x03R\x06forget\"F\n" +
 	"\vWholeTablet\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1a\n" +
 	"\bbackends\x18\x02 \x03(\x03R\bbackends\"\x1e\n" +

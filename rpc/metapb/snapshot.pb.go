@@ -870,9 +870,13 @@ type PartitionState struct {
 	// The version at which it goes on once it is settled, 0 if it is.
 	Settling int64 `protobuf:"varint,9,opt,name=settling,proto3" json:"settling,omitempty"`
 	// The last version before it that counts, 0 while that is not decided.
-	Settled       int64 `protobuf:"varint,10,opt,name=settled,proto3" json:"settled,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Settled int64 `protobuf:"varint,10,opt,name=settled,proto3" json:"settled,omitempty"`
+	// Which deletes with a sequence value are forgotten (txn.Deletes).
+	DeletesForgotten int64 `protobuf:"varint,11,opt,name=deletes_forgotten,json=deletesForgotten,proto3" json:"deletes_forgotten,omitempty"`
+	DeletesNext      int64 `protobuf:"varint,12,opt,name=deletes_next,json=deletesNext,proto3" json:"deletes_next,omitempty"`
+	DeletesSince     int64 `protobuf:"varint,13,opt,name=deletes_since,json=deletesSince,proto3" json:"deletes_since,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PartitionState) Reset() {
@@ -971,6 +975,27 @@ func (x *PartitionState) GetSettling() int64 {
 func (x *PartitionState) GetSettled() int64 {
 	if x != nil {
 		return x.Settled
+	}
+	return 0
+}
+
+func (x *PartitionState) GetDeletesForgotten() int64 {
+	if x != nil {
+		return x.DeletesForgotten
+	}
+	return 0
+}
+
+func (x *PartitionState) GetDeletesNext() int64 {
+	if x != nil {
+		return x.DeletesNext
+	}
+	return 0
+}
+
+func (x *PartitionState) GetDeletesSince() int64 {
+	if x != nil {
+		return x.DeletesSince
 	}
 	return 0
 }
@@ -1199,7 +1224,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\vFinishedTxn\x12\x13\n" +
 	"\x05db_id\x18\x01 \x01(\x03R\x04dbId\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
-	"\x05since\x18\x03 \x01(\x03R\x05since\"\xbf\x02\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\"\xb4\x03\n" +
 	"\x0ePartitionState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x18\n" +
 	"\avisible\x18\x02 \x01(\x03R\avisible\x12\x1d\n" +
@@ -1212,7 +1237,10 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\amissing\x18\b \x03(\v2\x1c.dorisgo.metapb.MissingStateR\amissing\x12\x1a\n" +
 	"\bsettling\x18\t \x01(\x03R\bsettling\x12\x18\n" +
 	"\asettled\x18\n" +
-	" \x01(\x03R\asettled\"G\n" +
+	" \x01(\x03R\asettled\x12+\n" +
+	"\x11deletes_forgotten\x18\v \x01(\x03R\x10deletesForgotten\x12!\n" +
+	"\fdeletes_next\x18\f \x01(\x03R\vdeletesNext\x12#\n" +
+	"\rdeletes_since\x18\r \x01(\x03R\fdeletesSince\"G\n" +
 	"\fDurableState\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x18\n" +

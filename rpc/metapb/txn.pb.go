@@ -88,12 +88,14 @@ type GroupRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Async bool                   `protobuf:"varint,1,opt,name=async,proto3" json:"async,omitempty"`
 	// Of groups that older builds began, in place of life_ms.
-	IntervalMs    int64  `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
-	Released      bool   `protobuf:"varint,3,opt,name=released,proto3" json:"released,omitempty"`
-	Lost          bool   `protobuf:"varint,4,opt,name=lost,proto3" json:"lost,omitempty"`
-	LifeMs        int64  `protobuf:"varint,5,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"`
-	LostMs        int64  `protobuf:"varint,6,opt,name=lost_ms,json=lostMs,proto3" json:"lost_ms,omitempty"`
-	LostRows      string `protobuf:"bytes,7,opt,name=lost_rows,json=lostRows,proto3" json:"lost_rows,omitempty"`
+	IntervalMs    int64     `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	Released      bool      `protobuf:"varint,3,opt,name=released,proto3" json:"released,omitempty"`
+	Lost          bool      `protobuf:"varint,4,opt,name=lost,proto3" json:"lost,omitempty"`
+	LifeMs        int64     `protobuf:"varint,5,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"`
+	LostMs        int64     `protobuf:"varint,6,opt,name=lost_ms,json=lostMs,proto3" json:"lost_ms,omitempty"`
+	LostRows      string    `protobuf:"bytes,7,opt,name=lost_rows,json=lostRows,proto3" json:"lost_rows,omitempty"`
+	Passed        []*Passed `protobuf:"bytes,8,rep,name=passed,proto3" json:"passed,omitempty"`
+	Restored      bool      `protobuf:"varint,9,opt,name=restored,proto3" json:"restored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -177,6 +179,72 @@ func (x *GroupRecord) GetLostRows() string {
 	return ""
 }
 
+func (x *GroupRecord) GetPassed() []*Passed {
+	if x != nil {
+		return x.Passed
+	}
+	return nil
+}
+
+func (x *GroupRecord) GetRestored() bool {
+	if x != nil {
+		return x.Restored
+	}
+	return false
+}
+
+type Passed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	Version       int64                  `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Passed) Reset() {
+	*x = Passed{}
+	mi := &file_metapb_txn_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Passed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Passed) ProtoMessage() {}
+
+func (x *Passed) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_txn_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Passed.ProtoReflect.Descriptor instead.
+func (*Passed) Descriptor() ([]byte, []int) {
+	return file_metapb_txn_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Passed) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *Passed) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 type TabletCommit struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	TabletId int64                  `protobuf:"varint,1,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
@@ -195,7 +263,7 @@ type TabletCommit struct {
 
 func (x *TabletCommit) Reset() {
 	*x = TabletCommit{}
-	mi := &file_metapb_txn_proto_msgTypes[2]
+	mi := &file_metapb_txn_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -207,7 +275,7 @@ func (x *TabletCommit) String() string {
 func (*TabletCommit) ProtoMessage() {}
 
 func (x *TabletCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_txn_proto_msgTypes[2]
+	mi := &file_metapb_txn_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -220,7 +288,7 @@ func (x *TabletCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletCommit.ProtoReflect.Descriptor instead.
 func (*TabletCommit) Descriptor() ([]byte, []int) {
-	return file_metapb_txn_proto_rawDescGZIP(), []int{2}
+	return file_metapb_txn_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TabletCommit) GetTabletId() int64 {
@@ -277,13 +345,15 @@ type PartitionCommit struct {
 	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
 	Version       int64                  `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	Tablets       []*TabletCommit        `protobuf:"bytes,3,rep,name=tablets,proto3" json:"tablets,omitempty"`
+	CountsAs      int64                  `protobuf:"varint,4,opt,name=counts_as,json=countsAs,proto3" json:"counts_as,omitempty"`
+	Forget        int64                  `protobuf:"varint,5,opt,name=forget,proto3" json:"forget,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartitionCommit) Reset() {
 	*x = PartitionCommit{}
-	mi := &file_metapb_txn_proto_msgTypes[3]
+	mi := &file_metapb_txn_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +365,7 @@ func (x *PartitionCommit) String() string {
 func (*PartitionCommit) ProtoMessage() {}
 
 func (x *PartitionCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_txn_proto_msgTypes[3]
+	mi := &file_metapb_txn_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +378,7 @@ func (x *PartitionCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionCommit.ProtoReflect.Descriptor instead.
 func (*PartitionCommit) Descriptor() ([]byte, []int) {
-	return file_metapb_txn_proto_rawDescGZIP(), []int{3}
+	return file_metapb_txn_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PartitionCommit) GetPartitionId() int64 {
@@ -330,6 +400,20 @@ func (x *PartitionCommit) GetTablets() []*TabletCommit {
 		return x.Tablets
 	}
 	return nil
+}
+
+func (x *PartitionCommit) GetCountsAs() int64 {
+	if x != nil {
+		return x.CountsAs
+	}
+	return 0
+}
+
+func (x *PartitionCommit) GetForget() int64 {
+	if x != nil {
+		return x.Forget
+	}
+	return 0
 }
 
 type Txn struct {
@@ -360,13 +444,14 @@ type Txn struct {
 	DroppedRows     int64                  `protobuf:"varint,24,opt,name=dropped_rows,json=droppedRows,proto3" json:"dropped_rows,omitempty"`
 	CoordinatorText string                 `protobuf:"bytes,25,opt,name=coordinator_text,json=coordinatorText,proto3" json:"coordinator_text,omitempty"`
 	Forgotten       bool                   `protobuf:"varint,26,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
+	Barrier         int64                  `protobuf:"varint,27,opt,name=barrier,proto3" json:"barrier,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Txn) Reset() {
 	*x = Txn{}
-	mi := &file_metapb_txn_proto_msgTypes[4]
+	mi := &file_metapb_txn_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +463,7 @@ func (x *Txn) String() string {
 func (*Txn) ProtoMessage() {}
 
 func (x *Txn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_txn_proto_msgTypes[4]
+	mi := &file_metapb_txn_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +476,7 @@ func (x *Txn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Txn.ProtoReflect.Descriptor instead.
 func (*Txn) Descriptor() ([]byte, []int) {
-	return file_metapb_txn_proto_rawDescGZIP(), []int{4}
+	return file_metapb_txn_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Txn) GetId() int64 {
@@ -576,6 +661,13 @@ func (x *Txn) GetForgotten() bool {
 	return false
 }
 
+func (x *Txn) GetBarrier() int64 {
+	if x != nil {
+		return x.Barrier
+	}
+	return 0
+}
+
 var File_metapb_txn_proto protoreflect.FileDescriptor
 
 const file_metapb_txn_proto_rawDesc = "" +
@@ -587,7 +679,7 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\n" +
 	"boot_epoch\x18\x02 \x01(\x04R\tbootEpoch\x12\x1f\n" +
 	"\vowner_epoch\x18\x03 \x01(\x04R\n" +
-	"ownerEpoch\"\xc3\x01\n" +
+	"ownerEpoch\"\x8f\x02\n" +
 	"\vGroupRecord\x12\x14\n" +
 	"\x05async\x18\x01 \x01(\bR\x05async\x12\x1f\n" +
 	"\vinterval_ms\x18\x02 \x01(\x03R\n" +
@@ -596,7 +688,12 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\x04lost\x18\x04 \x01(\bR\x04lost\x12\x17\n" +
 	"\alife_ms\x18\x05 \x01(\x03R\x06lifeMs\x12\x17\n" +
 	"\alost_ms\x18\x06 \x01(\x03R\x06lostMs\x12\x1b\n" +
-	"\tlost_rows\x18\a \x01(\tR\blostRows\"\xc6\x01\n" +
+	"\tlost_rows\x18\a \x01(\tR\blostRows\x12.\n" +
+	"\x06passed\x18\b \x03(\v2\x16.dorisgo.metapb.PassedR\x06passed\x12\x1a\n" +
+	"\brestored\x18\t \x01(\bR\brestored\"E\n" +
+	"\x06Passed\x12!\n" +
+	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x03R\aversion\"\xc6\x01\n" +
 	"\fTabletCommit\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1b\n" +
 	"\trowset_id\x18\x02 \x01(\fR\browsetId\x12\x12\n" +
@@ -604,11 +701,13 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\bchecksum\x18\x04 \x01(\aR\bchecksum\x12\x1a\n" +
 	"\bbackends\x18\x05 \x03(\x03R\bbackends\x12\x14\n" +
 	"\x05parts\x18\x06 \x01(\rR\x05parts\x12\x1a\n" +
-	"\breplicas\x18\a \x03(\x03R\breplicas\"\x86\x01\n" +
+	"\breplicas\x18\a \x03(\x03R\breplicas\"\xbb\x01\n" +
 	"\x0fPartitionCommit\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x126\n" +
-	"\atablets\x18\x03 \x03(\v2\x1c.dorisgo.metapb.TabletCommitR\atablets\"\xd6\x06\n" +
+	"\atablets\x18\x03 \x03(\v2\x1c.dorisgo.metapb.TabletCommitR\atablets\x12\x1b\n" +
+	"\tcounts_as\x18\x04 \x01(\x03R\bcountsAs\x12\x16\n" +
+	"\x06forget\x18\x05 \x01(\x03R\x06forget\"\xf0\x06\n" +
 	"\x03Txn\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x19\n" +
@@ -644,7 +743,8 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\rfiltered_rows\x18\x17 \x01(\x03R\ffilteredRows\x12!\n" +
 	"\fdropped_rows\x18\x18 \x01(\x03R\vdroppedRows\x12)\n" +
 	"\x10coordinator_text\x18\x19 \x01(\tR\x0fcoordinatorText\x12\x1c\n" +
-	"\tforgotten\x18\x1a \x01(\bR\tforgottenB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
+	"\tforgotten\x18\x1a \x01(\bR\tforgotten\x12\x18\n" +
+	"\abarrier\x18\x1b \x01(\x03R\abarrierB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 
 var (
 	file_metapb_txn_proto_rawDescOnce sync.Once
@@ -658,24 +758,26 @@ func file_metapb_txn_proto_rawDescGZIP() []byte {
 	return file_metapb_txn_proto_rawDescData
 }
 
-var file_metapb_txn_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_metapb_txn_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_metapb_txn_proto_goTypes = []any{
 	(*Owner)(nil),           // 0: dorisgo.metapb.Owner
 	(*GroupRecord)(nil),     // 1: dorisgo.metapb.GroupRecord
-	(*TabletCommit)(nil),    // 2: dorisgo.metapb.TabletCommit
-	(*PartitionCommit)(nil), // 3: dorisgo.metapb.PartitionCommit
-	(*Txn)(nil),             // 4: dorisgo.metapb.Txn
+	(*Passed)(nil),          // 2: dorisgo.metapb.Passed
+	(*TabletCommit)(nil),    // 3: dorisgo.metapb.TabletCommit
+	(*PartitionCommit)(nil), // 4: dorisgo.metapb.PartitionCommit
+	(*Txn)(nil),             // 5: dorisgo.metapb.Txn
 }
 var file_metapb_txn_proto_depIdxs = []int32{
-	2, // 0: dorisgo.metapb.PartitionCommit.tablets:type_name -> dorisgo.metapb.TabletCommit
-	0, // 1: dorisgo.metapb.Txn.owner:type_name -> dorisgo.metapb.Owner
-	1, // 2: dorisgo.metapb.Txn.group:type_name -> dorisgo.metapb.GroupRecord
-	3, // 3: dorisgo.metapb.Txn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	2, // 0: dorisgo.metapb.GroupRecord.passed:type_name -> dorisgo.metapb.Passed
+	3, // 1: dorisgo.metapb.PartitionCommit.tablets:type_name -> dorisgo.metapb.TabletCommit
+	0, // 2: dorisgo.metapb.Txn.owner:type_name -> dorisgo.metapb.Owner
+	1, // 3: dorisgo.metapb.Txn.group:type_name -> dorisgo.metapb.GroupRecord
+	4, // 4: dorisgo.metapb.Txn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_metapb_txn_proto_init() }
@@ -689,7 +791,7 @@ func file_metapb_txn_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_txn_proto_rawDesc), len(file_metapb_txn_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,148 @@
+package txn
+
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+)
+
+// Only async groups acknowledge rows before they have a version, so only they can bring
+// the writes to a key out of order. This file keeps them in line (docs/protocol.md,
+// rule 14 and H34).
+
+// Passed is a partition's last version before a later write overtook a group.
+type Passed struct{ PartitionID, Version int64 }
+
+// Deletes tracks which of a partition's deletes with a sequence value are forgotten.
+type Deletes struct {
+	// Forgotten is the version through which they are. Next, the last version at FSM
+	// time Since, replaces it DeleteKeepMs later.
+	Forgotten, Next, Since int64
+}
+
+// DeleteKeepMs is the least time for which a delete keeps out rows with a lower
+// sequence value.
+const DeleteKeepMs = 3 * 24 * 3600 * 1000
+
+// countsAs is the version at which a group was passed in a partition, 0 if it was not.
+func (t *Txn) countsAs(partitionID int64) int64 {
+	if t.Group != nil {
+		for _, p := range t.Group.Passed {
+			if p.PartitionID == partitionID {
+				return p.Version
+			}
+		}
+	}
+	return 0
+}
+
+// uncommitted are the undecided async groups of a table, lost ones included, in id order.
+func (b *Book) uncommitted(tableID int64) []*Txn {
+	return b.sorted(func(yield func(int64) bool) {
+		for id := range b.undecided {
+			if t := b.txns[id]; t.TableID == tableID && t.HasWAL() && !yield(id) {
+				return
+			}
+		}
+	})
+}
+
+// CheckOrderer refuses a backend an async group of an ordered table while another
+// backend has one that was not passed in the partition. That takes a version, so the
+// groups of two backends never count as the same one.
+func (b *Book) CheckOrderer(tableID, partitionID, backendID int64) error {
+	for _, g := range b.uncommitted(tableID) {
+		if g.Owner.BackendID != backendID && g.countsAs(partitionID) == 0 {
+			return doriserr.New(doriserr.Blocked, "backend %d orders the async loads of table %d", g.Owner.BackendID, tableID)
+		}
+	}
+	return nil
+}
+
+// Awaited are the groups below a transaction's Barrier that may still take loads, in id
+// order. Its commit is Blocked while there are any.
+func (b *Book) Awaited(t *Txn) []*Txn {
+	return slices.DeleteFunc(b.uncommitted(t.TableID), func(g *Txn) bool {
+		return g.ID >= t.Barrier || g.Closes() <= b.clock || g.Owner.OwnerEpoch > 1 || g.Group.Lost
+	})
+}
+
+// takeTurn refuses a commit into an ordered table that comes too early. The first
+// request fixes the Barrier, so that a stream of new groups starves nobody.
+func (b *Book) takeTurn(t *Txn, r *Commit) (*Txn, error) {
+	if !r.Ordered || t.State != Prepare {
+		return t, nil
+	}
+	if t.HasWAL() {
+		for _, id := range b.open[tableBackend{t.TableID, t.Owner.BackendID}] {
+			if id < t.ID && b.txns[id].HasWAL() {
+				return t, waitsFor(t, b.txns[id])
+			}
+		}
+		return t, nil
+	}
+	if t.Barrier == 0 {
+		next := *t
+		next.Barrier = b.nextID
+		b.replace(t, &next)
+		t = &next
+	}
+	if groups := b.Awaited(t); len(groups) > 0 {
+		return t, waitsFor(t, groups[0])
+	}
+	return t, nil
+}
+
+func waitsFor(t, group *Txn) error {
+	return doriserr.New(doriserr.Blocked, "transaction [%d] waits for group [%d] on backend %d, which holds earlier rows of the table", t.ID, group.ID, group.Owner.BackendID)
+}
+
+// rank gives the new versions of t, which the Book still has as undecided, their
+// CountsAs and Forget.
+func (b *Book) rank(t *Txn, r *Commit) {
+	for i := range t.Partitions {
+		switch pc := &t.Partitions[i]; {
+		case r.Ordered:
+			pc.CountsAs, pc.Forget = t.countsAs(pc.PartitionID), b.pass(t, pc)
+		case r.Sequenced:
+			pc.Forget = b.ageDeletes(t.TableID, pc)
+		}
+	}
+}
+
+// pass fixes the rank of the groups that a version overtakes. It returns the lowest
+// version that this one or a later one can count as: no delete through that can win again.
+func (b *Book) pass(t *Txn, pc *PartitionCommit) (lowest int64) {
+	lowest = pc.Version - 1
+	for _, g := range b.uncommitted(t.TableID) {
+		// An async group overtakes only lost ones of its own backend.
+		earlier := g.ID < t.Barrier || g.ID < t.ID && g.Owner.BackendID == t.Owner.BackendID
+		if v := g.countsAs(pc.PartitionID); v != 0 {
+			lowest = min(lowest, v)
+		} else if earlier {
+			b.setGroup(g, func(r *GroupRecord) { r.Passed = append(slices.Clip(r.Passed), Passed{pc.PartitionID, pc.Version - 1}) })
+		}
+	}
+	return max(lowest, b.parts[pc.PartitionID].deletes.Forgotten)
+}
+
+// ageDeletes returns the version through which deletes are forgotten. They do not age
+// while rows wait in a WAL.
+func (b *Book) ageDeletes(tableID int64, pc *PartitionCommit) int64 {
+	now := b.clock
+	if groups := b.uncommitted(tableID); len(groups) > 0 {
+		now = groups[0].DeadlineFSM - groups[0].TimeoutMs
+	}
+	d := &b.parts[pc.PartitionID].deletes
+	if now-d.Since >= DeleteKeepMs {
+		*d = Deletes{Forgotten: d.Next, Next: pc.Version, Since: b.clock}
+	}
+	return d.Forgotten
+}
+
+// ForgetDeletes records what replicas forgot before the metadata went back: some of
+// them may have removed those deletes already.
+func (b *Book) ForgetDeletes(partitionID, through int64) {
+	d := &b.parts[partitionID].deletes
+	d.Forgotten, d.Next = max(d.Forgotten, through), max(d.Next, through)
+}
