@@ -110,6 +110,9 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		if given[i] {
 			continue
 		}
+		if err := t.CheckOmitted(i); err != nil {
+			return nil, err
+		}
 		if err := m.fillDefault(i); err != nil {
 			return nil, err
 		}
@@ -119,7 +122,7 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 
 func (m *Mapping) bindSources(columns []string) {
 	if columns == nil {
-		for i := range m.table.Columns {
+		for i := range m.table.Visible() {
 			m.sources = append(m.sources, source{m.table.Columns[i].Name, -1})
 		}
 		return

@@ -90,7 +90,7 @@ func (l *request) statementMapping(ctx context.Context, o load.MappingOptions) (
 	st, t := l.head.statement, l.plan.Table
 	columns := st.Columns
 	if columns == nil {
-		for i := range t.Columns {
+		for i := range t.Visible() {
 			columns = append(columns, t.Columns[i].Name)
 		}
 	}

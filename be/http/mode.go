@@ -34,9 +34,9 @@ func checkTable(h *head, p *Plan) error {
 		return err
 	}
 	switch seq := t.Props.SequenceCol; {
-	case h.sequenceCol != "" && seq == "":
+	case h.sequenceCol != "" && t.Sequence() == "":
 		return doriserr.New(doriserr.Analysis, "There is no sequence column in the table %s", t.Name)
-	case h.sequenceCol != "" && !strings.EqualFold(h.sequenceCol, seq):
+	case h.sequenceCol != "" && seq != "" && !strings.EqualFold(h.sequenceCol, seq):
 		return invalid("Invalid function_column.sequence_col: %s: the table's sequence column is %s", h.sequenceCol, seq)
 	}
 	for _, name := range h.partitions {

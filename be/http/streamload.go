@@ -240,7 +240,7 @@ func clientsAddr(advertised, came string) string {
 
 func (l *request) mapping(ctx context.Context, now time.Time) (*load.Mapping, error) {
 	o := load.MappingOptions{
-		Columns: l.head.columns, Derived: l.head.derived, Where: l.head.where, Strict: l.head.strict, Location: l.head.location,
+		Derived: l.head.computed(l.plan.Table), Where: l.head.where, Strict: l.head.strict, Location: l.head.location,
 		Now: now, StringLimit: l.limits.StringLimit,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.s.o.Compile(ctx, s) },
 	}
@@ -250,14 +250,9 @@ func (l *request) mapping(ctx context.Context, now time.Time) (*load.Mapping, er
 	if l.head.statement != nil {
 		return l.statementMapping(ctx, o)
 	}
-	if n := len(l.head.jsonForm.Paths); n > 0 && o.Columns == nil {
-		all := l.plan.Table.Columns
-		if n > len(all) {
-			return nil, invalid("Invalid jsonpaths: %d paths for the %d columns of the table", n, len(all))
-		}
-		for _, c := range all[:n] {
-			o.Columns = append(o.Columns, c.Name)
-		}
+	var err error
+	if o.Columns, err = l.head.fields(l.plan.Table); err != nil {
+		return nil, err
 	}
 	return load.NewMapping(l.plan.Table, o)
 }

@@ -1,10 +1,13 @@
 package behttp
 
 import (
+	"slices"
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/load"
 	"dorisgo/meta"
+	"dorisgo/sql/token"
 )
 
 // Update modes of unique_key_update_mode.
@@ -99,8 +102,54 @@ func (h *head) checkKind(t *meta.Table) error {
 		return doriserr.New(doriserr.Analysis, "header hidden_columns: %s: table %s has no hidden columns, only unique tables have", h.hiddenColumns, t.Name)
 	case h.negative:
 		return doriserr.New(doriserr.Analysis, "header negative: true: table %s has no SUM columns, only aggregate tables have", t.Name)
-	case h.merge != "" || h.update != "" || h.hiddenColumns != "":
-		return unsupported("merge_type, hidden_columns and partial updates")
+	case h.update != "":
+		return unsupported("partial updates (partial_columns, unique_key_update_mode) are not supported: send whole rows")
 	}
 	return nil
+}
+
+// fields are the names of a row's fields, nil for the table's visible columns. Those of
+// header hidden_columns come last.
+func (h *head) fields(t *meta.Table) ([]string, error) {
+	names, paths := slices.Clip(h.columns), len(h.jsonForm.Paths)
+	if names == nil && (paths > 0 || h.hiddenColumns != "") {
+		for _, c := range t.Visible() {
+			names = append(names, c.Name)
+		}
+	}
+	for name := range strings.FieldsFuncSeq(h.hiddenColumns, func(r rune) bool { return r == ',' || r == ' ' }) {
+		same := func(other string) bool { return strings.EqualFold(name, other) }
+		if !slices.ContainsFunc(t.Columns[len(t.Visible()):], func(c meta.Column) bool { return same(c.Name) }) {
+			return nil, invalid("Invalid hidden_columns: table %s has no hidden column %s", t.Name, name)
+		}
+		if !slices.ContainsFunc(names, same) {
+			names = append(names, name)
+		}
+	}
+	switch {
+	case paths == 0:
+		return names, nil
+	case paths > len(names), paths < len(names) && h.hiddenColumns != "":
+		return nil, invalid("Invalid jsonpaths: %d paths for the %d columns of the table", paths, len(names))
+	}
+	return names[:paths], nil
+}
+
+// computed are the derived columns, with the hidden ones that headers fill.
+func (h *head) computed(t *meta.Table) []load.Derived {
+	all := slices.Clip(h.derived)
+	switch h.merge {
+	case "DELETE":
+		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: "1"})
+	case "MERGE":
+		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: "if((" + h.deleteOn + "), 1, 0)"})
+	}
+	if h.sequenceCol != "" && t.Sequence() == meta.SequenceColumn {
+		expr := string(token.AppendName(nil, h.sequenceCol))
+		if i := slices.IndexFunc(all, func(d load.Derived) bool { return strings.EqualFold(d.Column, h.sequenceCol) }); i >= 0 {
+			expr = all[i].Expr
+		}
+		all = append(all, load.Derived{Column: meta.SequenceColumn, Expr: expr})
+	}
+	return all
 }

@@ -34,6 +34,9 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	t.Props.AutoBucket = auto
+	if err := prop.AddHiddenColumns(t); err != nil {
+		return nil, err
+	}
 	t.DBID, t.HashVersion = db.ID, value.HashVersion
 	part, err := s.srv.place(t)
 	if err != nil {

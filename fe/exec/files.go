@@ -151,6 +151,6 @@ func (s *Session) describeFunction(ctx context.Context, st *ddl.DescribeFunction
 	if len(tr.Tables) != 1 || tr.Tables[0].Files == nil {
 		return doriserr.New(doriserr.Parse, "DESC FUNCTION takes one call of local() or s3()")
 	}
-	r := columnsOf(tr.Tables[0].Table, false)
+	r := s.columnsOf(tr.Tables[0].Table, false)
 	return w.Rows(r.columns, r.rows, 0)
 }

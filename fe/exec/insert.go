@@ -105,6 +105,9 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 	if err != nil {
 		return 0, err
 	}
+	if err := s.checkUpsert(c); err != nil {
+		return 0, err
+	}
 	if h.Select {
 		return s.insertSelect(ctx, c, st, w)
 	}
@@ -114,6 +117,23 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 		return 0, err
 	}
 	return s.store(ctx, c, st, s.mode(c.table, h, expressions), rows, res, w)
+}
+
+// checkUpsert checks the columns that an INSERT into a UNIQUE KEY table leaves out.
+func (s *Session) checkUpsert(c *cachedTarget) error {
+	t := c.table
+	if t.Keys != meta.UniqueKeys {
+		return nil
+	}
+	for _, i := range c.target.Omitted() {
+		if i < len(t.Visible()) && s.vars.Bool("enable_unique_key_partial_update") {
+			return doriserr.New(doriserr.Unsupported, "partial updates are not supported: give column %s, or turn enable_unique_key_partial_update off to replace the whole row", t.Columns[i].Name)
+		}
+		if err := t.CheckOmitted(i); err != nil && s.vars.Bool("require_sequence_in_insert") {
+			return err
+		}
+	}
+	return nil
 }
 
 // store adds a statement's rows to the open transaction, or hands them to a BE.

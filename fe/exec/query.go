@@ -162,6 +162,7 @@ func (s *Session) env() *translate.Env {
 		},
 		UserVariable: func(name string) any { return plainValue(s.vars.UserVar(name)) },
 		ViewCatalog:  unrestricted{s.srv},
+		ShowHidden:   s.vars.Bool("show_hidden_columns"),
 	}
 }
 

@@ -246,7 +246,7 @@ func (r *schemaReader) columns(yield func(...mysql.Cell) bool) error {
 			if rights.Allow(priv.Load, on) && t.View == nil {
 				privileges = strings.TrimPrefix(privileges+",insert", ",")
 			}
-			for i := range t.Columns {
+			for i := range t.Visible() {
 				c := &t.Columns[i]
 				m := measuresOf(c.Type)
 				def := mysql.Null

@@ -123,7 +123,7 @@ func showColumns(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return columnsOf(t, st.Full), nil
+	return s.columnsOf(t, st.Full), nil
 }
 
 // showIndex has no rows, as tables have no indexes.
@@ -144,19 +144,27 @@ func (s *Session) FieldList(ctx context.Context, table string) ([]mysql.Column, 
 	if err != nil {
 		return nil, err
 	}
-	cols := make([]mysql.Column, len(t.Columns))
-	for i, c := range t.Columns {
+	cols := make([]mysql.Column, len(s.shownColumns(t)))
+	for i, c := range s.shownColumns(t) {
 		cols[i] = mysql.Column{Name: c.Name, Type: c.Type, Schema: s.vars.DB, Table: t.Name, NotNull: !c.Nullable}
 	}
 	return cols, nil
 }
 
-func columnsOf(t *meta.Table, full bool) *result {
+// shownColumns are the columns of a table that the session lists.
+func (s *Session) shownColumns(t *meta.Table) []meta.Column {
+	if s.vars.Bool("show_hidden_columns") {
+		return t.Columns
+	}
+	return t.Visible()
+}
+
+func (s *Session) columnsOf(t *meta.Table, full bool) *result {
 	r := &result{columns: []string{"Field", "Type", "Null", "Key", "Default", "Extra"}}
 	if full {
 		r.columns = []string{"Field", "Type", "Collation", "Null", "Key", "Default", "Extra", "Privileges", "Comment"}
 	}
-	for i := range t.Columns {
+	for i := range s.shownColumns(t) {
 		c := &t.Columns[i]
 		key := boolText(c.Key)
 		if full {
@@ -173,9 +181,9 @@ func columnsOf(t *meta.Table, full bool) *result {
 }
 
 // allColumnsOf is DESC t ALL, which lists a table's rollups. The table is its own only one.
-func allColumnsOf(t *meta.Table) *result {
+func (s *Session) allColumnsOf(t *meta.Table) *result {
 	r := &result{columns: []string{"IndexName", "IndexKeysType", "Field", "Type", "InternalType", "Null", "Key", "Default", "Extra", "Visible", "DefineExpr", "WhereClause"}}
-	for _, c := range columnsOf(t, false).rows {
+	for _, c := range s.columnsOf(t, false).rows {
 		r.rows = append(r.rows, slices.Concat([]string{"", ""}, c[:2], c[1:], []string{"true", "", ""}))
 	}
 	r.rows[0][0] = t.Name
@@ -184,7 +192,7 @@ func allColumnsOf(t *meta.Table) *result {
 }
 
 func extra(t *meta.Table, c *meta.Column) string {
-	if t.Keys == meta.DuplicateKeys && !c.Key {
+	if (t.Keys == meta.DuplicateKeys || t.Keys == meta.UniqueKeys) && !c.Key {
 		return "NONE"
 	}
 	return ""
@@ -211,9 +219,9 @@ func (s *Session) describe(st *ddl.Describe, w *mysql.ResultWriter) error {
 	if err != nil {
 		return err
 	}
-	r := columnsOf(t, false)
+	r := s.columnsOf(t, false)
 	if st.All && t.Buckets > 0 {
-		r = allColumnsOf(t)
+		r = s.allColumnsOf(t)
 	}
 	if st.Column != "" {
 		r.rows = slices.DeleteFunc(r.rows, func(row []string) bool { return !ddl.Like(st.Column, row[0]) })

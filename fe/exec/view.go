@@ -42,7 +42,7 @@ func (s *Session) buildView(ctx context.Context, db string, st *ddl.PutView) (*m
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	text, env := st.Query, s.env()
-	env.AnyGrouped, env.Files = false, refuseFilesInView
+	env.AnyGrouped, env.ShowHidden, env.Files = false, false, refuseFilesInView
 	tr, err := s.translate(ctx, []byte(text), env)
 	if err == nil && env.DB != db {
 		// The text will be read in the view's database. Without any, a name that stayed

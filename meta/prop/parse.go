@@ -8,7 +8,6 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/meta"
-	"dorisgo/value"
 )
 
 const (
@@ -142,23 +141,6 @@ func parseLightSchemaChange(c *context, name, v string) error {
 		return bad("Can not alter light_schema_change from true to false currently")
 	}
 	c.p.LightSchemaChange = on
-	return nil
-}
-
-func parseSequenceCol(c *context, _, v string) error {
-	if c.Keys != meta.UniqueKeys {
-		return bad("sequence column only support UNIQUE_KEYS")
-	}
-	col := column(c, v)
-	if col == nil {
-		return bad("The specified sequence column[%s] not exists", v)
-	}
-	switch col.Type.Kind {
-	case value.TinyInt, value.SmallInt, value.Int, value.BigInt, value.LargeInt, value.Date, value.DateTime:
-	default:
-		return bad("Sequence type only support integer types and date types")
-	}
-	c.p.SequenceCol = col.Name
 	return nil
 }
 

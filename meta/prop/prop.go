@@ -125,6 +125,9 @@ func find(name string) *entry {
 
 // check are the rules over several properties.
 func check(c *context) error {
+	if c.p.SequenceCol != "" && c.p.SequenceType != "" {
+		return bad("The sequence_col and sequence_type cannot be set at the same time")
+	}
 	if c.p.CompactionPolicy == timeSeries && c.Keys == meta.UniqueKeys {
 		return bad("Time series compaction policy is not supported for unique key table")
 	}

@@ -39,6 +39,7 @@ var table = []entry{
 	{name: "enable_unique_key_merge_on_write", parse: parseMergeOnWrite, show: showMergeOnWrite},
 	{name: "light_schema_change", mutable: true, parse: parseLightSchemaChange, show: showLightSchemaChange},
 	{name: "function_column.sequence_col", parse: parseSequenceCol, show: nonEmpty(func(p *meta.Properties) string { return p.SequenceCol })},
+	{name: "function_column.sequence_type", parse: parseSequenceType, show: nonEmpty(func(p *meta.Properties) string { return p.SequenceType })},
 	{name: "store_row_column", parse: parseStoreRow, show: showStoreRow},
 	{name: "row_store_page_size", parse: oneOf("16384")},
 	{name: "storage_page_size", parse: oneOf("65536")},

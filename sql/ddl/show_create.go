@@ -13,10 +13,7 @@ import (
 func ShowCreate(t *meta.Table, props []Property) string {
 	b := append([]byte("CREATE TABLE "), token.AppendName(nil, t.Name)...)
 	b = append(b, " (\n"...)
-	for i := range t.Columns {
-		if strings.HasPrefix(t.Columns[i].Name, "__DORIS_") {
-			continue
-		}
+	for i := range t.Visible() {
 		if i > 0 {
 			b = append(b, ",\n"...)
 		}

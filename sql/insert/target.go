@@ -97,6 +97,9 @@ func (g *Target) Width() int { return len(g.cols) }
 // Column is the definition of the column that value position i fills.
 func (g *Target) Column(i int) *meta.Column { return &g.table.Columns[g.cols[i]] }
 
+// Omitted are the indexes of the columns that take their defaults.
+func (g *Target) Omitted() []int { return g.fill }
+
 // Table is the table of the target.
 func (g *Target) Table() *meta.Table { return g.table }
 

@@ -141,7 +141,7 @@ func (t *translator) table(n sqlparser.TableName, a *sqlparser.AliasedTableExpr,
 	t.tables = append(t.tables, ref)
 	src := &source{db: db, alias: alias, sql: quoteName(ref.Name), anyCase: strings.EqualFold(db, meta.InformationSchema)}
 	for i, c := range tbl.Columns {
-		src.cols = append(src.cols, &sourceColumn{name: c.Name, sql: quoteName(c.Name), typ: c.Type, ref: ref, index: i})
+		src.cols = append(src.cols, &sourceColumn{name: c.Name, sql: quoteName(c.Name), typ: c.Type, ref: ref, index: i, hidden: i >= len(tbl.Visible())})
 	}
 	return src.sql, sc.add(src)
 }
@@ -316,7 +316,7 @@ func usingNames(j *sqlparser.JoinTableExpr, lefts, rights []*source, natural boo
 	}
 	for _, src := range lefts {
 		for _, c := range src.cols {
-			if len(columnsNamed(rights, c.name)) > 0 {
+			if !c.hidden && len(columnsNamed(rights, c.name)) > 0 {
 				names = append(names, c.name)
 			}
 		}

@@ -87,6 +87,8 @@ type sourceColumn struct {
 	index int
 	// sides are the columns that a FULL JOIN merges: whichever is not NULL counts.
 	sides []*sourceColumn
+	// hidden keeps the column out of * and NATURAL JOIN.
+	hidden bool
 }
 
 // cte is a named subquery of WITH.

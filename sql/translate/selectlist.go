@@ -103,7 +103,7 @@ func (t *translator) star(se *sqlparser.StarExpr, except *sqlparser.FuncExpr, sc
 		}
 		found = true
 		for _, c := range src.cols {
-			if table == "" && done[strings.ToLower(c.name)] {
+			if table == "" && done[strings.ToLower(c.name)] || c.hidden && !t.env.ShowHidden {
 				continue
 			}
 			add(c)

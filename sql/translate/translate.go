@@ -51,6 +51,8 @@ type Env struct {
 	// AnyGrouped lets a SELECT with GROUP BY show other columns than the groups: any of
 	// their values (sql_mode without ONLY_FULL_GROUP_BY).
 	AnyGrouped bool
+	// ShowHidden makes * include hidden columns.
+	ShowHidden bool
 	// Params allows parameters (?) whose values are not known yet. The translation
 	// then serves for its columns alone.
 	Params bool

@@ -67,7 +67,7 @@ func (t *translator) viewQuery(db, text string) (*query, error) {
 	outer, casts, room := t.env, t.casts, t.room
 	defer func() { t.env, t.casts = outer, casts }()
 	env := *outer
-	env.DB, env.AnyGrouped, env.Files = db, false, nil
+	env.DB, env.AnyGrouped, env.ShowHidden, env.Files = db, false, false, nil
 	if env.ViewCatalog != nil {
 		env.Catalog = env.ViewCatalog
 	}
