@@ -115,7 +115,6 @@ func TestWrongTables(t *testing.T) {
 		return fmt.Sprintf("CREATE TABLE x (%s) %s DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES (\"replication_num\" = \"1\"%s)", columns, keys, properties)
 	}
 	const dup = "DUPLICATE KEY(id)"
-	s.refused(table("id INT, v INT", "UNIQUE KEY(id)", ""), 0, "UNIQUE KEY")
 	s.refused(table("id INT, v INT SUM", "AGGREGATE KEY(id)", ""), 0, "AGGREGATE KEY")
 	for name, typ := range map[string]string{
 		"ARRAY": "ARRAY<INT>", "MAP": "MAP<INT, INT>", "STRUCT": "STRUCT<a: INT>", "BITMAP": "BITMAP", "HLL": "HLL", "VARIANT": "VARIANT",

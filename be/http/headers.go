@@ -105,16 +105,16 @@ var headerRules = []headerRule{
 	{"load_to_single_tablet", "", ignoredFlag},
 	{"partitions", "of the table, that the rows may go to", setPartitions},
 	{"temporary_partitions", "", refused},
-	{"function_column.sequence_col", "", func(h *head, _, v string, _ Limits) error { h.sequenceCol = v; return nil }},
+	{"function_column.sequence_col", "the field with the sequence value, for a table with `function_column.sequence_type`", func(h *head, _, v string, _ Limits) error { h.sequenceCol = v; return nil }},
 	{"two_phase_commit", "`true`: the rows become visible when [`_stream_load_2pc`](#frontend) commits them", flag(func(h *head) *bool { return &h.twoPhase })},
 	{"negative", "", flag(func(h *head) *bool { return &h.negative })},
 	{"partial_columns", "", setPartial},
 	{"unique_key_update_mode", "", setUpdateMode},
 	{"partial_update_new_key_behavior", "", oneOf("APPEND", "ERROR")},
-	{"merge_type", "", setMergeType},
-	{"delete", "", func(h *head, _, v string, _ Limits) error { h.deleteOn = v; return nil }},
+	{"merge_type", "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` decides by `delete`", setMergeType},
+	{"delete", "a condition on the fields; rows that meet it delete their keys", func(h *head, _, v string, _ Limits) error { h.deleteOn = v; return nil }},
 	{"where", "a condition; other rows are left out", func(h *head, _, v string, _ Limits) error { h.where = v; return nil }},
-	{"hidden_columns", "", func(h *head, _, v string, _ Limits) error { h.hiddenColumns = v; return nil }},
+	{"hidden_columns", "hidden columns that follow the other fields, such as `__DORIS_DELETE_SIGN__`", func(h *head, _, v string, _ Limits) error { h.hiddenColumns = v; return nil }},
 }
 
 // Headers gives the name of each header of a Stream Load, and what docs/http.md says of it.

@@ -318,7 +318,7 @@ func (b *builder) randomRefused() bool {
 
 // model refuses the table models that cannot be written yet.
 func (b *builder) model() error {
-	if b.t.Keys == meta.DuplicateKeys {
+	if b.t.Keys != meta.AggregateKeys {
 		return nil
 	}
 	return unsupported("table model %s KEY", strings.ToUpper(keysName(b.t.Keys)))
