@@ -102,7 +102,7 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			b.failed(err, rewrites > 0)
 			return
 		}
-		out, err := m.commit(b.txn, w, b.rows)
+		out, err := b.askCommit(b.txn, w, b.rows)
 		if err == nil {
 			b.free(m)
 			b.committed(out, b.rows, b.reason, b.sealedAt)
@@ -146,8 +146,9 @@ func writeError(err error) error {
 // group of an earlier life is not decided, is tried before it counts as refused.
 const blockedPatience = 10 * time.Second
 
-// commit asks until there is a decision (docs/protocol.md, rule 5).
-func (m *Manager) commit(t Txn, w Written, rows int64) (Outcome, error) {
+// askCommit asks until there is a decision (docs/protocol.md, rule 5).
+func (g *group) askCommit(t Txn, w Written, rows int64) (Outcome, error) {
+	m := g.t.m
 	maybe, begin := false, time.Now() // whether an earlier call may have committed
 	for b := newBackoff(); ; {
 		ctx, cancel := context.WithTimeout(m.ctx, m.opts.CommitTimeout)
@@ -160,6 +161,9 @@ func (m *Manager) commit(t Txn, w Written, rows int64) (Outcome, error) {
 		early := doriserr.Is(err, doriserr.Blocked) && time.Since(begin) < blockedPatience
 		if err == nil || doriserr.Decided(err) && !early {
 			return out, err
+		}
+		if early {
+			g.t.abortStrays()
 		}
 		maybe = maybe || !notInLog(err) && !early
 		m.log.Warn("commit is not decided yet, asking again", "txn_id", t.ID, "label", t.Label, "err", err)

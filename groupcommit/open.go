@@ -170,6 +170,9 @@ func (o *opening) abandon() {
 	shut(o.turn.decided)
 	if o.unsure {
 		o.closeLog() // the next start finds out whether it began
+		if o.async && o.tbl.Ordered() {
+			o.t.addStray(o.log)
+		}
 	} else {
 		o.removeLog()
 	}

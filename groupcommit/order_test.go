@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 )
 
@@ -90,4 +91,46 @@ func writeEverywhere(t *testing.T, f *fsm, seed uint64) map[int64]span {
 	r.calm.Store(true)
 	time.Sleep(2 * time.Hour)
 	return acked
+}
+
+// TestALateBeginBlocksNoCommit: a begin times out, its retry is refused, and then the
+// first call takes effect after all. Later groups must not wait for that one.
+func TestALateBeginBlocksNoCommit(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		f, late := newFSM(t), &lateBegin{}
+		n := start(t, vfs.NewMem(), f, func(n *node, o *Options) { late.sink, o.Sink = n.sink, late })
+		defer n.end()
+		tb := testTable(1)
+		tb.Keys = meta.UniqueKeys
+		n.mustAdd(newLoad(tb, true, 0, 1))
+		if _, err := n.sink.Begin(t.Context(), late.first); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(noWALPause)
+		n.mustAdd(newLoad(tb, true, 1, 1))
+		time.Sleep(leastLife)
+		wantRows(t, f, 1, 0, 1)
+		time.Sleep(time.Minute)
+		if all, _ := f.groups(); all != 0 || n.wals.Counts()[1] != 0 {
+			t.Errorf("%d groups and the WALs %v are left", all, n.wals.Counts())
+		}
+	})
+}
+
+// lateBegin holds the first begin back and refuses the second.
+type lateBegin struct {
+	*sink
+	calls atomic.Int64
+	first BeginRequest
+}
+
+func (s *lateBegin) Begin(ctx context.Context, r BeginRequest) (Txn, error) {
+	switch s.calls.Add(1) {
+	case 1:
+		s.first = r
+		return Txn{}, errBroken
+	case 2:
+		return Txn{}, doriserr.New(doriserr.Blocked, "another backend orders the table")
+	}
+	return s.sink.Begin(ctx, r)
 }

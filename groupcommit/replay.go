@@ -225,7 +225,7 @@ func (p *parked) attempt() (err error) {
 	if err != nil {
 		return writeError(err)
 	}
-	out, err := m.commit(owner, w, n)
+	out, err := p.askCommit(owner, w, n)
 	if err != nil {
 		return err
 	}

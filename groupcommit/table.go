@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
 )
 
@@ -39,6 +40,9 @@ type table struct {
 	wake      chan struct{}
 	// last is the turn of the async group of an ordered table that opened last.
 	last *turn
+	// strays are the empty WALs of such groups that were given up after a begin without
+	// an answer. That begin may still take effect.
+	strays []*wal.Writer
 	// admit is closed when the WALs found at the start are taken over; nil
 	// without any.
 	admit    chan struct{}
