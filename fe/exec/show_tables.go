@@ -183,8 +183,8 @@ func (s *Session) columnsOf(t *meta.Table, full bool) *result {
 // allColumnsOf is DESC t ALL, which lists a table's rollups. The table is its own only one.
 func (s *Session) allColumnsOf(t *meta.Table) *result {
 	r := &result{columns: []string{"IndexName", "IndexKeysType", "Field", "Type", "InternalType", "Null", "Key", "Default", "Extra", "Visible", "DefineExpr", "WhereClause"}}
-	for _, c := range s.columnsOf(t, false).rows {
-		r.rows = append(r.rows, slices.Concat([]string{"", ""}, c[:2], c[1:], []string{"true", "", ""}))
+	for i, c := range s.columnsOf(t, false).rows {
+		r.rows = append(r.rows, slices.Concat([]string{"", ""}, c[:2], c[1:], []string{boolText(i < len(t.Visible())), "", ""}))
 	}
 	r.rows[0][0] = t.Name
 	r.rows[0][1] = map[meta.KeysType]string{meta.DuplicateKeys: "DUP_KEYS", meta.UniqueKeys: "UNIQUE_KEYS", meta.AggregateKeys: "AGG_KEYS"}[t.Keys]

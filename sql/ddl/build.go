@@ -316,8 +316,12 @@ func (b *builder) randomRefused() bool {
 	return b.t.Keys == meta.UniqueKeys
 }
 
-// model refuses the table models that cannot be written yet.
+// model refuses the table models that cannot be written yet, and what a model rules out.
 func (b *builder) model() error {
+	// Scans skip replaced rows by DuckDB's column of this name, which a file must not have.
+	if b.t.Keys == meta.UniqueKeys && b.index("file_row_number") >= 0 {
+		return analysis("The column name file_row_number is reserved in UNIQUE KEY tables: choose another one")
+	}
 	if b.t.Keys != meta.AggregateKeys {
 		return nil
 	}
