@@ -149,7 +149,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 		rows, err = s.query(ctx, id, sql, w)
 		s.foundRows = rows
 	case token.Update:
-		err = doriserr.New(doriserr.Unsupported, "UPDATE is not supported: only UNIQUE KEY tables can change rows, which are not supported yet")
+		err = doriserr.New(doriserr.Unsupported, "UPDATE is not supported: INSERT the whole row into a UNIQUE KEY table instead")
 	case token.Delete:
 		err = doriserr.New(doriserr.Unsupported, "DELETE is not supported yet")
 	default:
