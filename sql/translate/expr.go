@@ -311,8 +311,7 @@ func unify(vals []expr) expr {
 		if typ.Kind == 0 {
 			continue
 		}
-		want := expr{typ: typ}
-		if v.class() != want.class() || (want.class() == date && v.typ.Kind != typ.Kind) {
+		if v.needsCast(typ) {
 			vals[i].sql = convert(v, typ)
 		}
 	}

@@ -182,8 +182,9 @@ func (l *leaf) partial() (string, bool) {
 func (l *leaf) distincts() (finals map[*aggregate]string, ok bool) {
 	finals = map[*aggregate]string{}
 	scattered := func(a *aggregate) bool {
+		// A grouping set merges groups of one leaf, which may have values in common.
 		keys := append(l.q.commonKeys(), a.arg)
-		return a.distinct && !slices.ContainsFunc(l.spread, func(ref *tableRef) bool { return l.c.t.covers(keys, ref) })
+		return a.distinct && (l.q.sets || !slices.ContainsFunc(l.spread, func(ref *tableRef) bool { return l.c.t.covers(keys, ref) }))
 	}
 	if !slices.ContainsFunc(l.q.calls, scattered) {
 		return finals, true

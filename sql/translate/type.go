@@ -110,6 +110,19 @@ func common(es []expr) value.Type {
 	return out
 }
 
+// needsCast reports whether DuckDB would not take e to the common type by itself. Beyond 38
+// digits it rounds fractions away.
+func (e expr) needsCast(common value.Type) bool {
+	switch c := e.class(); {
+	case c != expr{typ: common}.class():
+		return true
+	case c == decimal:
+		return common.Precision == value.MaxDecimalPrecision && e.typ.Scale != common.Scale
+	default:
+		return c == date && e.typ.Kind != common.Kind
+	}
+}
+
 func wider(a, b value.Type) value.Type {
 	if a == b {
 		return a

@@ -71,8 +71,7 @@ func (q *query) want(i int, typ value.Type) {
 		it.typ = typ
 		return
 	}
-	have, wanted := it.class(), expr{typ: typ}.class()
-	if have != wanted || (have == date && it.typ.Kind != typ.Kind) {
+	if it.needsCast(typ) {
 		it.as = typ
 	}
 }
