@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
@@ -32,6 +33,7 @@ func TestCursor(t *testing.T) {
 	long := strings.Repeat("x", maxChunk)
 	rows := func(texts ...string) {
 		f.queries["rows"] = func(_ context.Context, _ *fakeSession, w *ResultWriter) error {
+			w.SetWriteTimeout(time.Hour)
 			if err := w.Columns([]Column{{Name: "a", Type: value.Type{Kind: value.String}}}); err != nil {
 				return err
 			}

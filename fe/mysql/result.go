@@ -30,7 +30,7 @@ type ResultWriter struct {
 
 // SetWriteTimeout replaces Options.WriteTimeout for this connection.
 func (w *ResultWriter) SetWriteTimeout(d time.Duration) {
-	if wire := w.c.w; wire.writeTimeout != d {
+	if wire := w.c.w; wire.writeTimeout > 0 && wire.writeTimeout != d { // the buffer of a cursor has none
 		wire.writeTimeout, wire.writeBy = d, time.Time{}
 	}
 }
