@@ -161,9 +161,13 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 			sel.WriteString(", ")
 			schema.WriteString(", ")
 		}
-		if name := quoteIdent(col.Name); fileType(col.Type) != sqlType(col.Type) {
+		switch name := quoteIdent(col.Name); {
+		case fileType(col.Type) != sqlType(col.Type):
 			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, sqlType(col.Type), name)
-		} else {
+		case col.Type.Kind == value.Float || col.Type.Kind == value.Double:
+			// The same bits, but hidden from Bloom filters, for which -0 is not 0.
+			fmt.Fprintf(&sel, "-(-f.%s) AS %[1]s", name)
+		default:
 			fmt.Fprintf(&sel, "f.%s", name)
 		}
 		def := "CAST(NULL AS VARCHAR)"
