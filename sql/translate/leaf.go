@@ -116,7 +116,8 @@ type aggregate struct {
 // squares is the sum of squared deviations, from each part's count ($1), mean ($2) and
 // variance ($3): Chan's formula. The covariances give the sum of count × (mean − total
 // mean)² in one pass, where a sum of squares would cancel its digits away.
-const squares = "(sum($1 * $3) + greatest(0, count($2) * (covar_pop($1 * $2, $2) - sum($1 * $2) / sum($1) * covar_pop($1, $2))))"
+const squares = "(sum($1 * $3) + CASE WHEN count($2) < 2 THEN 0 ELSE " +
+	"greatest(0, count($2) * (covar_pop($1 * $2, $2) - sum($1 * $2) / sum($1) * covar_pop($1, $2))) END)"
 
 var moments = []string{"count", "avg", "var_pop"}
 
