@@ -49,7 +49,7 @@ type Config struct {
 	Duck        duck.Options
 	FlushMemory int64
 	LoadMemory  int64
-	// QueueTimeout bounds a statement's wait for its turn; nil is no bound.
+	// QueueTimeout bounds a statement's wait for its turn; nil means unbounded.
 	QueueTimeout func() time.Duration
 	// SpillLimit bounds what queries spill to Duck.TempDir, in bytes; 0 leaves it to DuckDB.
 	SpillLimit int64
