@@ -77,7 +77,7 @@ func TestUniqueStatements(t *testing.T) {
 		{sql: "DELETE FROM t WHERE k = 1", refused: "DELETE"},
 		{sql: "INSERT IGNORE INTO t VALUES (1, 1, 'x')", refused: "IGNORE"},
 		{sql: "INSERT INTO t VALUES (1, 1, 'x') ON DUPLICATE KEY UPDATE v = 'y'", refused: "ON"},
-		{sql: fmt.Sprintf(uniqueTable, "r", `, "store_row_column" = "true"`), refused: "store_row_column"},
+		{sql: fmt.Sprintf(uniqueTable, "r", `, "store_row_column" = "true"`)},
 		{sql: "SET enable_unique_key_partial_update = true"},
 		{sql: "INSERT INTO t (k, v) VALUES (1, 'x')", refused: "partial updates"},
 	} {

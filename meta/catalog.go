@@ -73,6 +73,7 @@ func (t *Table) Stored() []value.Column {
 		cols[i] = t.Columns[i].Stored()
 		if t.Keys == UniqueKeys {
 			cols[i].DeleteSign, cols[i].Sequence = cols[i].Name == DeleteSignColumn, cols[i].Name == t.Sequence()
+			cols[i].RowStore = t.inRowStore(i)
 		}
 	}
 	return cols
@@ -133,6 +134,7 @@ type Properties struct {
 	SequenceCol              string
 	SequenceType             string
 	StoreRowColumn           bool
+	RowStoreColumns          string // names joined by commas, empty for all
 	DisableAutoCompaction    bool
 	Compression              string
 	EnableDuplicateNoKeys    bool

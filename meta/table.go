@@ -1,6 +1,8 @@
 package meta
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -27,6 +29,12 @@ func (t *Table) Sequence() string {
 		return SequenceColumn
 	}
 	return t.Props.SequenceCol
+}
+
+// inRowStore reports whether a row store has the i-th column. It always has the key and the hidden ones.
+func (t *Table) inRowStore(i int) bool {
+	c, list := &t.Columns[i], t.Props.RowStoreColumns
+	return t.Props.StoreRowColumn && (list == "" || c.Key || i >= len(t.Visible()) || slices.Contains(strings.Split(list, ","), c.Name))
 }
 
 // Visible are the columns without the hidden ones.

@@ -20,6 +20,8 @@ type Column struct {
 	// Sequence marks the column of a UNIQUE KEY table, hidden or not, whose highest
 	// value wins among rows with the same key.
 	Sequence bool
+	// RowStore marks the columns of a UNIQUE KEY table that are also stored row by row.
+	RowStore bool
 	// Default is the text of the value that rows written before the column existed
 	// have; nil means NULL. Readers bring it: it is never stored with rows.
 	Default *string

@@ -43,6 +43,9 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	t.Partitions = []*meta.Partition{part}
+	if text := prop.LayoutWarning(t, st.Properties); text != "" {
+		s.warn(text)
+	}
 	for _, index := range st.Indexes {
 		s.warnUnbuilt(index.Name)
 	}

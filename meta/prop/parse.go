@@ -144,15 +144,6 @@ func parseLightSchemaChange(c *context, name, v string) error {
 	return nil
 }
 
-func parseStoreRow(c *context, name, v string) error {
-	on, err := parseBool(name, v)
-	if err == nil && on && c.Keys == meta.AggregateKeys {
-		err = bad("Aggregate table can't support row column now")
-	}
-	c.p.StoreRowColumn = on
-	return err
-}
-
 func parsePolicy(c *context, _, v string) error {
 	v = strings.ToLower(v)
 	if v != sizeBased && v != timeSeries {

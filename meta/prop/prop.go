@@ -131,7 +131,7 @@ func check(c *context) error {
 	if c.p.CompactionPolicy == timeSeries && c.Keys == meta.UniqueKeys {
 		return bad("Time series compaction policy is not supported for unique key table")
 	}
-	return nil
+	return checkRowStore(c)
 }
 
 // javaMap prints pairs as Doris does.

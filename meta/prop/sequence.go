@@ -68,9 +68,6 @@ func AddHiddenColumns(t *meta.Table) error {
 	if t.Keys != meta.UniqueKeys {
 		return nil
 	}
-	if t.Props.StoreRowColumn {
-		return bad("store_row_column is not supported for UNIQUE KEY tables: leave it out")
-	}
 	t.Columns = append(t.Columns, meta.Column{
 		Name: meta.DeleteSignColumn, Type: value.Type{Kind: value.TinyInt}, Default: &meta.Default{Kind: meta.DefaultLiteral, Text: "0"},
 	})

@@ -41,6 +41,8 @@ var table = []entry{
 	{name: "function_column.sequence_col", parse: parseSequenceCol, show: nonEmpty(func(p *meta.Properties) string { return p.SequenceCol })},
 	{name: "function_column.sequence_type", parse: parseSequenceType, show: nonEmpty(func(p *meta.Properties) string { return p.SequenceType })},
 	{name: "store_row_column", parse: parseStoreRow, show: showStoreRow},
+	{name: "row_store_columns", parse: parseRowStoreColumns, show: nonEmpty(func(p *meta.Properties) string { return p.RowStoreColumns })},
+	{name: orientation, parse: parseOrientation},
 	{name: "row_store_page_size", parse: oneOf("16384")},
 	{name: "storage_page_size", parse: oneOf("65536")},
 	{name: "skip_write_index_on_load", parse: oneOf("false")},
@@ -100,8 +102,6 @@ func showMergeOnWrite(t *meta.Table) (string, bool) {
 func showLightSchemaChange(t *meta.Table) (string, bool) {
 	return "true", t.Props.LightSchemaChange
 }
-
-func showStoreRow(t *meta.Table) (string, bool) { return "true", t.Props.StoreRowColumn }
 
 func showPolicy(t *meta.Table) (string, bool) {
 	return t.Props.CompactionPolicy, t.Props.CompactionPolicy != sizeBased

@@ -653,6 +653,7 @@ type ColumnDesc struct {
 	DefaultValue  *string `protobuf:"bytes,9,opt,name=default_value,json=defaultValue,proto3,oneof" json:"default_value,omitempty"`
 	DeleteSign    bool    `protobuf:"varint,10,opt,name=delete_sign,json=deleteSign,proto3" json:"delete_sign,omitempty"`
 	Sequence      bool    `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	RowStore      bool    `protobuf:"varint,12,opt,name=row_store,json=rowStore,proto3" json:"row_store,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -760,6 +761,13 @@ func (x *ColumnDesc) GetDeleteSign() bool {
 func (x *ColumnDesc) GetSequence() bool {
 	if x != nil {
 		return x.Sequence
+	}
+	return false
+}
+
+func (x *ColumnDesc) GetRowStore() bool {
+	if x != nil {
+		return x.RowStore
 	}
 	return false
 }
@@ -3809,7 +3817,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rLoadDataReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xc4\x02\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xe1\x02\n" +
 	"\n" +
 	"ColumnDesc\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
@@ -3824,7 +3832,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vdelete_sign\x18\n" +
 	" \x01(\bR\n" +
 	"deleteSign\x12\x1a\n" +
-	"\bsequence\x18\v \x01(\bR\bsequenceB\x10\n" +
+	"\bsequence\x18\v \x01(\bR\bsequence\x12\x1b\n" +
+	"\trow_store\x18\f \x01(\bR\browStoreB\x10\n" +
 	"\x0e_default_value\"\x9c\x01\n" +
 	"\x06Rowset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +

@@ -306,6 +306,7 @@ type Properties struct {
 	MergeOnWrite             bool                   `protobuf:"varint,6,opt,name=merge_on_write,json=mergeOnWrite,proto3" json:"merge_on_write,omitempty"`
 	SequenceCol              string                 `protobuf:"bytes,7,opt,name=sequence_col,json=sequenceCol,proto3" json:"sequence_col,omitempty"`
 	StoreRowColumn           bool                   `protobuf:"varint,8,opt,name=store_row_column,json=storeRowColumn,proto3" json:"store_row_column,omitempty"`
+	RowStoreColumns          string                 `protobuf:"bytes,28,opt,name=row_store_columns,json=rowStoreColumns,proto3" json:"row_store_columns,omitempty"`
 	DisableAutoCompaction    bool                   `protobuf:"varint,9,opt,name=disable_auto_compaction,json=disableAutoCompaction,proto3" json:"disable_auto_compaction,omitempty"`
 	Compression              string                 `protobuf:"bytes,10,opt,name=compression,proto3" json:"compression,omitempty"`
 	EnableDuplicateNoKeys    bool                   `protobuf:"varint,11,opt,name=enable_duplicate_no_keys,json=enableDuplicateNoKeys,proto3" json:"enable_duplicate_no_keys,omitempty"`
@@ -408,6 +409,13 @@ func (x *Properties) GetStoreRowColumn() bool {
 		return x.StoreRowColumn
 	}
 	return false
+}
+
+func (x *Properties) GetRowStoreColumns() string {
+	if x != nil {
+		return x.RowStoreColumns
+	}
+	return ""
 }
 
 func (x *Properties) GetDisableAutoCompaction() bool {
@@ -1666,7 +1674,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x91\b\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xbd\b\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -1676,7 +1684,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x13light_schema_change\x18\x05 \x01(\bR\x11lightSchemaChange\x12$\n" +
 	"\x0emerge_on_write\x18\x06 \x01(\bR\fmergeOnWrite\x12!\n" +
 	"\fsequence_col\x18\a \x01(\tR\vsequenceCol\x12(\n" +
-	"\x10store_row_column\x18\b \x01(\bR\x0estoreRowColumn\x126\n" +
+	"\x10store_row_column\x18\b \x01(\bR\x0estoreRowColumn\x12*\n" +
+	"\x11row_store_columns\x18\x1c \x01(\tR\x0frowStoreColumns\x126\n" +
 	"\x17disable_auto_compaction\x18\t \x01(\bR\x15disableAutoCompaction\x12 \n" +
 	"\vcompression\x18\n" +
 	" \x01(\tR\vcompression\x127\n" +

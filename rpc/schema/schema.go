@@ -15,7 +15,7 @@ func ToPB(cols []value.Column) []*bepb.ColumnDesc {
 		out[i] = &bepb.ColumnDesc{
 			UniqueId: c.UniqueID, Name: c.Name,
 			Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length,
-			Nullable: c.Nullable, Key: c.Key, DeleteSign: c.DeleteSign, Sequence: c.Sequence, DefaultValue: c.Default,
+			Nullable: c.Nullable, Key: c.Key, DeleteSign: c.DeleteSign, Sequence: c.Sequence, RowStore: c.RowStore, DefaultValue: c.Default,
 		}
 	}
 	return out
@@ -28,7 +28,7 @@ func FromPB(cols []*bepb.ColumnDesc) []value.Column {
 		out[i] = value.Column{
 			UniqueID: c.UniqueId, Name: c.Name,
 			Type:     value.Type{Kind: value.Kind(c.Kind), Precision: uint8(c.Precision), Scale: uint8(c.Scale), Length: c.Length},
-			Nullable: c.Nullable, Key: c.Key, DeleteSign: c.DeleteSign, Sequence: c.Sequence, Default: c.DefaultValue,
+			Nullable: c.Nullable, Key: c.Key, DeleteSign: c.DeleteSign, Sequence: c.Sequence, RowStore: c.RowStore, Default: c.DefaultValue,
 		}
 	}
 	return out

@@ -26,6 +26,7 @@ const (
 	flagKey
 	flagDeleteSign
 	flagSequence
+	flagRowStore
 )
 
 // AppendColumns appends the encoding of a column list (docs/format/rowset.md).
@@ -43,6 +44,9 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		}
 		if c.DeleteSign {
 			flags |= flagDeleteSign
+		}
+		if c.RowStore {
+			flags |= flagRowStore
 		}
 		if c.Sequence {
 			flags |= flagSequence
@@ -76,11 +80,12 @@ func DecodeColumns(src []byte) ([]value.Column, error) {
 		c.Type.Precision, c.Type.Scale = r.Byte(), r.Byte()
 		c.Type.Length = uint32(r.Uvarint())
 		flags := r.Byte()
-		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence) != 0 {
+		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence|flagRowStore) != 0 {
 			r.Fail(errors.New("unknown column flags"))
 		}
 		c.Nullable, c.Key = flags&flagNullable != 0, flags&flagKey != 0
 		c.DeleteSign, c.Sequence = flags&flagDeleteSign != 0, flags&flagSequence != 0
+		c.RowStore = flags&flagRowStore != 0
 		c.Name = string(r.Bytes(int(min(r.Uvarint(), uint64(r.Len())+1))))
 	}
 	if err := r.Done(); err != nil {
