@@ -58,6 +58,9 @@ func (p parquet) SumRows(ctx context.Context, spec *storage.FileSpec) (sum uint6
 func (p parquet) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
 		in := relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}})
+		if d := &in.Files[0]; f.Inverted {
+			d.Inverted, d.Deleted, d.Except, d.ExceptBy = true, f.Deleted, f.Dead, storage.AddressColumns
+		}
 		r, err := p.db.Query(ctx, &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)})
 		if err != nil {
 			yield(nil, err)

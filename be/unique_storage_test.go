@@ -2,15 +2,19 @@ package be
 
 import (
 	"encoding/binary"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"dorisgo/block"
 	"dorisgo/duck"
 	"dorisgo/storage"
+	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
@@ -21,6 +25,7 @@ type upsertTablet struct {
 	db      *duck.DB
 	e       *storage.Engine
 	rng     *rand.Rand
+	columns []value.Column
 	version int64
 	want    map[int64]int64
 }
@@ -41,6 +46,7 @@ func (u *upsertTablet) must(err error) {
 
 func newUpsertTablet(tb testing.TB, inlineBytes int64) *upsertTablet {
 	u := &upsertTablet{TB: tb, root: tb.TempDir(), rng: rand.New(rand.NewPCG(1, 2)), version: 1, want: map[int64]int64{}}
+	u.columns = slices.Clone(upsertColumns)
 	var err error
 	u.db, err = duck.Open(duck.Options{Dirs: []string{u.root}, Threads: 1})
 	u.must(err)
@@ -72,7 +78,7 @@ func (u *upsertTablet) commit(rows int, keys int64) {
 	u.version++
 	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation([]int{0})))
 	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
-		TabletID: 1, PartitionID: 1, TxnID: u.version, Columns: upsertColumns, Rows: int64(rows), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
+		TabletID: 1, PartitionID: 1, TxnID: u.version, Columns: u.columns, Rows: int64(rows), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 	}}
 	binary.BigEndian.PutUint64(rs.ID[:], uint64(u.version))
 	u.must(u.e.WritePending(u.Context(), u.version, 1, []storage.PendingRowset{rs}))
@@ -121,6 +127,34 @@ func (u *upsertTablet) check() int64 {
 	return info.Bytes
 }
 
+func (u *upsertTablet) storeRows(on bool) {
+	for i := range u.columns {
+		u.columns[i].RowStore = on
+	}
+}
+
+func (u *upsertTablet) newest() storage.Lookup {
+	return storage.Lookup{PartitionID: 1, TabletID: 1, Version: u.version, Columns: upsertColumns[1:3]}
+}
+
+// lookUp reads n keys and compares their rows with the map.
+func (u *upsertTablet) lookUp(first, n int64) {
+	var keys [][]byte
+	for i := range n {
+		keys = append(keys, storagetest.Key(first+i))
+	}
+	b, found, err := u.e.RowsByKey(u.Context(), u.newest(), keys)
+	if err != nil {
+		u.Fatal(err)
+	}
+	for i := range n {
+		want, exists := u.want[first+i]
+		if row, ok := slices.BinarySearch(found, int32(i)); ok != exists || ok && b.Col(0).Int64(row) != want {
+			u.Fatalf("key %d: found %t, want %d", first+i, ok, want)
+		}
+	}
+}
+
 func (u *upsertTablet) bytesIn(pattern string) (n float64) {
 	u.must(filepath.Walk(u.root, func(_ string, info fs.FileInfo, err error) error {
 		if err == nil { // Pebble may remove a file meanwhile
@@ -140,6 +174,33 @@ func TestUpsertsInParquet(t *testing.T) {
 		u.commit(c[0], int64(c[1]))
 		u.settle()
 		u.check()
+		u.lookUp(0, 3000)
+	}
+}
+
+// BenchmarkLookups reads a tablet of about 100,000 rows by key.
+func BenchmarkLookups(b *testing.B) {
+	const keys = 120_000
+	for _, rowStore := range []bool{true, false} {
+		u := newUpsertTablet(b, 0)
+		u.storeRows(rowStore)
+		for range 200 {
+			u.commit(1000, keys)
+		}
+		u.settle()
+		run := func(name string, read func(key int64)) {
+			b.Run(fmt.Sprintf("store=%t/%s", rowStore, name), func(b *testing.B) {
+				for u.TB = b; b.Loop(); {
+					read(u.rng.Int64N(keys))
+				}
+			})
+		}
+		run("key", func(k int64) { u.lookUp(k, 1) })
+		run("5000keys", func(k int64) { u.lookUp(k, 5000) })
+		run("range100", func(k int64) {
+			_, err := u.e.RowsInRange(u.Context(), u.newest(), pk.Range{From: storagetest.Key(k)}, 100)
+			u.must(err)
+		})
 	}
 }
 

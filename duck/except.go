@@ -23,6 +23,14 @@ func (c *conn) scanExcept(ctx context.Context, table string, cols []value.Column
 	for _, col := range f.ExceptBy {
 		names = append(names, quoteIdent(col.Name))
 	}
-	return fmt.Sprintf("SELECT f.* EXCLUDE (%[1]s) FROM (%[2]s) AS f ANTI JOIN %[3]s USING (%[1]s)",
-		strings.Join(names, ", "), scanFiles(slices.Concat(cols, f.ExceptBy), []File{f}, false), quoteIdent(table)), nil
+	return fmt.Sprintf("SELECT f.* EXCLUDE (%[1]s) FROM (%[2]s) AS f %[4]s %[3]s USING (%[1]s)",
+		strings.Join(names, ", "), scanFiles(slices.Concat(cols, f.ExceptBy), []File{f}, false), quoteIdent(table), f.join()), nil
+}
+
+// join is how a file meets its list of rows.
+func (f *File) join() string {
+	if f.Inverted {
+		return "SEMI JOIN"
+	}
+	return "ANTI JOIN"
 }

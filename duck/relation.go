@@ -23,6 +23,8 @@ type File struct {
 	// columns of the file that the relation does not have.
 	Except   *block.Block
 	ExceptBy []value.Column
+	// Inverted keeps only the rows that Deleted or Except name, of which there must be some.
+	Inverted bool
 }
 
 // TableInput is one relation of a query: the rows of Blocks and of Files
@@ -144,7 +146,7 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 			return nil, err
 		}
 		out = append(out, scanFiles(in.Columns, []File{f}, true)+
-			" WHERE NOT EXISTS (SELECT 1 FROM "+quoteIdent(name)+" AS d WHERE d.n = f.file_row_number)")
+			" "+f.join()+" "+quoteIdent(name)+" AS d ON d.n = f.file_row_number")
 	}
 	if len(whole) > 0 {
 		out = append([]string{scanFiles(in.Columns, whole, false)}, out...)

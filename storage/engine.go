@@ -69,6 +69,9 @@ type tabletState struct {
 	// indexGen is the generation of the key index. Only a clone changes it, holding the
 	// partition's turn as well.
 	indexGen int64
+	// indexBytes is its size at the last sweep, and sightings are those of recent sweeps.
+	indexBytes int64
+	sightings  []sighting
 	// marksSwept says that no rowset went since the delete marks were last swept.
 	marksSwept bool
 	// recorded says that the tablet's record is in Pebble as it is here.

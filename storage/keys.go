@@ -7,7 +7,7 @@ import (
 )
 
 // The key space of a root's Pebble (docs/format/storage.md). Numbers are
-// big-endian, so that keys sort by them. The letter s is kept for row stores.
+// big-endian, so that keys sort by them.
 const (
 	keyIdentity  = 'i' // the root's UUID and format version
 	keyColumns   = 'c' // columns id -> column list

@@ -41,7 +41,8 @@ type ReplicaInfo struct {
 	// Through is the version through which it is gap-free, published or not.
 	Through int64
 	// Rows, Bytes (on disk; inline ones in the block codec) and Versions, which
-	// counts rowsets, are those of what is not replaced.
+	// counts rowsets, are those of what is not replaced. Bytes includes the key
+	// index and the row store.
 	Rows, Bytes, Versions int64
 }
 
@@ -56,6 +57,7 @@ func (e *Engine) Replicas() []ReplicaInfo {
 		t.mu.Lock()
 		info := ReplicaInfo{PartitionID: t.partitionID, TabletID: t.id, ReplicaID: t.replica, Hole: t.hole, Through: t.gapFree(published)}
 		dropped := t.droppedMs != 0
+		info.Bytes = t.indexBytes
 		for rs := range t.graph.Live() {
 			info.Rows += rs.Rows - rs.Dead
 			info.Bytes += rs.DiskBytes()

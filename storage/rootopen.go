@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/uuid"
 
@@ -149,6 +150,8 @@ func (e *Engine) openPebble(r *root, create bool) error {
 		Logger:             pebbleLogger{e.opts.Logger.With("root", r.path), func(msg string) { _ = r.fail(msg) }},
 		EventListener:      pebbleEvents(e.opts.Logger.With("root", r.path)),
 	}
+	// A lookup by key then reads one level, not each. The other levels inherit it.
+	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	db, err := pebble.Open(dir, o)
 	if err != nil {
 		return fmt.Errorf("cannot open its Pebble: %w", err)

@@ -27,6 +27,7 @@ type Snapshot struct {
 	rowsets  []*tablet.Rowset
 	db       *pebble.Snapshot
 	indexGen int64
+	last     int64    // the tablet's last version with rows, which may be above Version
 	dead     deadRows // nil unless the tablet is UNIQUE
 }
 
@@ -51,6 +52,8 @@ type File struct {
 	// their row numbers, ascending, or Dead their values of AddressColumns.
 	Deleted []uint32
 	Dead    *block.Block
+	// Inverted makes Deleted or Dead the only rows to read.
+	Inverted bool
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -106,6 +109,7 @@ func (e *Engine) pin(ctx context.Context, partitionID, tabletID, version int64) 
 		rs.Ref()
 	}
 	t.snapshots++
+	s.last = t.graph.Last()
 	s.state, s.rowsets, s.db, s.indexGen = t, rowsets, t.root.db.NewSnapshot(), t.indexGen
 	return s, nil
 }

@@ -37,10 +37,12 @@ type uniqueReplica struct {
 	o        storage.Options
 	history  []storagetest.Upserts
 	sequence bool
+	// stored is how many leading columns are in the row store.
+	stored int
 }
 
 func newUnique(t *testing.T, fs vfs.FS, seed uint64, versions int) *uniqueReplica {
-	r := &uniqueReplica{t: t, o: options(fs), sequence: seed%2 == 0}
+	r := &uniqueReplica{t: t, o: options(fs), sequence: seed%2 == 0, stored: int(seed%3) * 2}
 	r.history = storagetest.History(rand.New(rand.NewPCG(seed, 0)), versions, r.sequence)
 	r.o.InlineLimitBytes, r.o.FlushMaxBytes, r.o.CompactMinFiles, r.o.StaleSweep = 300, 600, 3, -1
 	return r
@@ -57,6 +59,9 @@ func (r *uniqueReplica) rowsets(v int64) (out []storage.PendingRowset) {
 	for i, b := range r.history[v-2].Parts {
 		rs := rows(10*v+int64(i), v, uniqueTablet)
 		rs.Columns, rs.Data = storagetest.UniqueColumns(r.sequence), block.AppendEncoded(nil, b)
+		for i := range r.stored {
+			rs.Columns[i].RowStore = true
+		}
 		rs.Rows, rs.Bytes, rs.Checksum = int64(b.Rows()), int64(len(rs.Data)), rowset.Checksum(rs.Data)
 		out = append(out, rs)
 	}
@@ -95,6 +100,7 @@ func (r *uniqueReplica) clone(from *uniqueReplica, least int64) {
 // check reads a version, which may be gone only if it is below the visible one.
 func (r *uniqueReplica) check(v, visible int64) {
 	r.t.Helper()
+	r.checkLookups(v, visible)
 	got, err := read(r.t.Context(), r.o.FS, r.Engine, uniqueTablet, v)
 	if v < visible && doriserr.Is(err, doriserr.VersionGone) {
 		return

@@ -30,12 +30,17 @@ func indexBytes(rs *rowset.Record) int64 {
 	if !pk.Unique(rs.Columns) {
 		return 0
 	}
-	var keyBytes int64
-	for _, c := range pk.Needed(rs.Columns) {
-		keyBytes += int64(c.Type.Width()) + int64(c.Type.Length)
+	var keyBytes, stored int64
+	for _, c := range rs.Columns {
+		if c.Key || c.Sequence {
+			keyBytes += int64(c.Type.Width()) + int64(c.Type.Length)
+		}
+		if c.RowStore {
+			stored = max(stored, rs.Bytes) + 4*rs.Rows
+		}
 	}
-	// Twice: for the undo records, and while Pebble compacts.
-	return 2 * (25*rs.Rows + min(keyBytes*rs.Rows, rs.Bytes))
+	// Twice: for the history, and while Pebble compacts.
+	return 2 * (25*rs.Rows + min(keyBytes*rs.Rows, rs.Bytes) + stored)
 }
 
 // upserts are what one version does to the indexes of UNIQUE tablets.

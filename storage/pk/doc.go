@@ -1,13 +1,14 @@
 // Package pk decides which row of a key is alive in a tablet of a UNIQUE KEY table.
-// It keeps an index and delete marks in Pebble (docs/format/storage.md) and has no
-// lock, clock, goroutine or file of its own.
+// It keeps an index, delete marks and the row store in Pebble (docs/format/storage.md)
+// and has no lock, clock, goroutine or file of its own.
 //
 // Invariants:
 //
 //   - A row's address never changes, so merging files translates nothing.
 //   - A row dies once. The marks of all versions through V are what is dead at V.
-//   - Index and marks depend on the published versions alone, so replicas agree.
+//   - Winners and marks depend on the published versions alone, so replicas agree.
 //   - A publish that was cut off is taken back by the next one.
+//   - A View gives the row that a key had at its version, or fails; it never guesses.
 //
-// Start with publish.go.
+// Start with publish.go, then view.go.
 package pk

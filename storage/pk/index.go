@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/storage/internal/bin"
 	"dorisgo/storage/rowset"
 )
 
@@ -17,8 +18,10 @@ import (
 const (
 	sectionMarks   = 'b' // version, part -> the rows that died
 	sectionDeletes = 'd' // version, key -> nothing: deletes in the order they are forgotten
+	sectionHistory = 'h' // version, key -> the entry that the version replaced; empty or missing for none
 	sectionKeys    = 'k' // key -> entry
-	sectionUndo    = 'u' // key -> its entry before the unfinished publish, empty for none
+	sectionOldest  = 'o' // the oldest version that can be read
+	sectionUndo    = 'u' // the version of an unfinished publish
 )
 
 // batchBytes is the size at which work of any size commits its batch.
@@ -39,6 +42,42 @@ func (x Index) key(section byte, rest []byte) []byte {
 
 func (x Index) versionKey(section byte, version int64) []byte {
 	return binary.BigEndian.AppendUint64(x.key(section, nil), uint64(version))
+}
+
+func (x Index) historyKey(version int64, key []byte) []byte {
+	return append(x.versionKey(sectionHistory, version), key...)
+}
+
+func (x Index) dropHistory(b *pebble.Batch, first, last int64) error {
+	return b.DeleteRange(x.historyKey(first, nil), x.historyKey(last+1, nil), nil)
+}
+
+// get returns the value of a key, nil if there is none. It is valid until the iterator moves.
+func get(it *pebble.Iterator, k []byte) ([]byte, error) {
+	if !it.SeekPrefixGE(k) { // the prefix is the whole key
+		return nil, it.Error()
+	}
+	return it.ValueAndErr()
+}
+
+// number reads a section that is one number, 0 if it is not set.
+func (x Index) number(it *pebble.Iterator, section byte) (int64, error) {
+	v, err := get(it, x.key(section, nil))
+	if len(v) == 0 {
+		return 0, err
+	}
+	in := bin.NewReader(v)
+	return in.Int64(), in.Done()
+}
+
+func (x Index) setNumber(b *pebble.Batch, section byte, n int64) error {
+	return b.Set(x.key(section, nil), binary.AppendUvarint(nil, uint64(n)), nil)
+}
+
+// DiskBytes estimates the size of the index, without what is still in Pebble's log.
+func (x Index) DiskBytes() (int64, error) {
+	n, err := x.DB.EstimateDiskUsage(x.Prefix, x.key(0xff, nil))
+	return int64(n), err
 }
 
 // errStop ends a scan without an error.
@@ -78,11 +117,11 @@ func (x Index) spill(b *pebble.Batch, size int) error {
 	return x.Apply(b)
 }
 
-// rewrite commits the changes that visit makes for the keys of a section.
-func (x Index) rewrite(section byte, visit func(b *pebble.Batch, k, v []byte) error) error {
+// rewrite commits the changes that visit makes for a range of keys.
+func (x Index) rewrite(from, to []byte, visit func(b *pebble.Batch, k, v []byte) error) error {
 	b := x.DB.NewBatch()
 	defer b.Close()
-	err := scan(x.DB, x.key(section, nil), x.key(section+1, nil), func(k, v []byte) error {
+	err := scan(x.DB, from, to, func(k, v []byte) error {
 		if err := visit(b, k, v); err != nil {
 			return err
 		}

@@ -78,7 +78,7 @@ func (x Index) Dead(r pebble.Reader, first, last int64, visit func(row Row, died
 
 // Sweep removes the marks of rows that are gone. It may run beside a Publish.
 func (x Index) Sweep(gone func(row Row, died int64) bool) error {
-	return x.rewrite(sectionMarks, func(b *pebble.Batch, k, v []byte) error {
+	return x.rewrite(x.key(sectionMarks, nil), x.key(sectionMarks+1, nil), func(b *pebble.Batch, k, v []byte) error {
 		died, rows, err := x.decodeMarks(k, v)
 		left := slices.DeleteFunc(rows, func(r Row) bool { return gone(r, died) })
 		if len(left) == len(rows) {

@@ -108,12 +108,14 @@ func export(t *testing.T, x pk.Index) []byte {
 }
 
 // TestModel publishes random histories, with publishes that are cut off and with copies
-// of the index, and wants exactly the rows marked that a map loses.
+// of the index, and wants exactly the rows marked that a map loses, and the map's
+// rows at earlier versions.
 func TestModel(t *testing.T) {
 	for seed := range uint64(20) {
 		rng, sequence := rand.New(rand.NewPCG(seed, 0)), seed%2 == 0
 		x, live, history := newIndex(t), map[pk.Row]int64{}, storagetest.History(rng, 50, sequence)
-		for _, u := range history {
+		values, oldest := map[pk.Row]int64{}, int64(0)
+		for n, u := range history {
 			for rng.IntN(3) == 0 {
 				begin(t, x, u.Version, history[rng.IntN(len(history))].Parts, sequence)
 			}
@@ -122,12 +124,21 @@ func TestModel(t *testing.T) {
 				x.Prefix = []byte{byte(rng.IntN(3))}
 				must(t, x.Import(bytes.NewReader(data)))
 			}
+			if rng.IntN(5) == 0 {
+				to := max(0, u.Number-1-rng.Int64N(10))
+				trim(t, x, to)
+				oldest = max(oldest, to)
+			}
+			if n > 0 {
+				checkView(t, x, history[n-1-rng.IntN(min(n, 15))], oldest, values)
+			}
 			finish(t, x, begin(t, x, u.Version, u.Parts, sequence))
 			for part, b := range u.Parts {
 				for i := range b.Rows() {
 					live[pk.At(u.Number, uint32(part), i)] = b.Col(0).Int64(i)
 				}
 			}
+			maps.Copy(values, live)
 			must(t, x.Dead(x.DB, u.Number, u.Number, func(row pk.Row, _ int64) {
 				if live[row] == 0 {
 					t.Errorf("seed %d, version %d: %v is marked but was not alive", seed, u.Number, row)
@@ -144,7 +155,9 @@ func TestModel(t *testing.T) {
 // TestDeleteLeavesNothing follows one delete: its bytes, damage to a copy, and its end.
 func TestDeleteLeavesNothing(t *testing.T) {
 	x := newIndex(t)
-	empty := export(t, x)
+	blank := newIndex(t)
+	trim(t, blank, 5)
+	empty := export(t, blank)
 	b := block.New(value.Types(storagetest.UniqueColumns(true)))
 	for i, v := range []int64{0, 7, 9, 1} {
 		b.Col(i).AppendInt64(v)
@@ -152,7 +165,7 @@ func TestDeleteLeavesNothing(t *testing.T) {
 	b.EndRow()
 	finish(t, x, begin(t, x, pk.Version{Number: 5, CountsAs: 3}, []*block.Block{b}, true))
 	data := export(t, x)
-	const want = "0d62000000000000000500000000" + "020500" + "0b6400000000000000058107" + "00" + "036b8107" + "06010500028109" + "0004"
+	const want = "0d62000000000000000500000000" + "020500" + "0b6400000000000000058107" + "00" + "036b8107" + "0701050002028109" + "0004"
 	if got := hex.EncodeToString(data[:len(data)-4]); got != want {
 		t.Errorf("the format changed: got %s", got)
 	}
@@ -164,6 +177,7 @@ func TestDeleteLeavesNothing(t *testing.T) {
 			t.Errorf("damage at byte %d was not noticed", i)
 		}
 	}
+	trim(t, x, 5)
 	finish(t, x, begin(t, x, pk.Version{Number: 6, Forget: 5}, nil, true))
 	must(t, x.Sweep(func(pk.Row, int64) bool { return true }))
 	if got := export(t, x); !bytes.Equal(got, empty) {

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -32,6 +33,9 @@ func isSign(c value.Column) bool { return c.DeleteSign }
 
 // Needed returns the columns that Publish.Add reads.
 func Needed(cols []value.Column) []value.Column {
+	if HasRowStore(cols) {
+		return cols
+	}
 	return slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key && !c.Sequence && !c.DeleteSign })
 }
 
@@ -41,6 +45,8 @@ type entry struct {
 	countsAs int64
 	deleted  bool
 	sequence []byte
+	// stored is the row itself, if there is a row store.
+	stored []byte
 }
 
 func (e entry) exists() bool { return e.Version != 0 }
@@ -54,24 +60,26 @@ func (e entry) encode() []byte {
 	if !e.exists() {
 		return nil
 	}
-	b := make([]byte, 1, 16+len(e.sequence))
+	b := make([]byte, 1, 24+len(e.sequence)+len(e.stored))
 	if e.deleted {
 		b[0] = 1
 	}
-	for _, v := range [...]int64{e.Version, e.N, e.Version - e.countsAs} {
+	for _, v := range [...]int64{e.Version, e.N, e.Version - e.countsAs, int64(len(e.sequence))} {
 		b = binary.AppendUvarint(b, uint64(v))
 	}
-	return append(b, e.sequence...)
+	return append(append(b, e.sequence...), e.stored...)
 }
 
+// decodeEntry returns an entry that aliases b.
 func decodeEntry(b []byte) (e entry, err error) {
 	in := bin.NewReader(b)
 	flags := in.Byte()
 	e.deleted, e.Version, e.N = flags == 1, in.Int64(), in.Int64()
 	e.countsAs = e.Version - in.Int64()
-	e.sequence = bytes.Clone(in.Bytes(in.Len()))
+	e.sequence = in.Bytes(int(in.Uvarint()))
+	e.stored = in.Bytes(in.Len())
 	if in.Done() != nil || flags > 1 {
-		return e, fmt.Errorf("cannot read the key index entry %x", b)
+		return e, fmt.Errorf("cannot read the key index entry %.32x", b)
 	}
 	return e, nil
 }
@@ -79,13 +87,16 @@ func decodeEntry(b []byte) (e entry, err error) {
 // Publish applies the rows of one version to an index. It takes effect with the batch
 // given to Finish, and may be abandoned at any point before.
 //
-// The changes of each block but the last go ahead in a batch of their own, along with
-// what takes them back, so that a version of any size takes little memory.
+// The changes of each block but the last go ahead in a batch of their own, so that a
+// version of any size takes little memory. The entries that they replace are kept as
+// history, which serves older reads and takes an abandoned publish back.
 type Publish struct {
 	x Index
 	v Version
 	// changes are those of the last block, by key.
 	changes map[string]change
+	// rowBytes is the size of the stored rows in changes.
+	rowBytes int
 	// marks are the encoded marks of finished parts, dead those of the current one.
 	marks [][]byte
 	dead  []Row
@@ -103,25 +114,24 @@ func (x Index) Publish(v Version) (*Publish, error) {
 // undo takes back what an unfinished publish wrote ahead. It leaves the list of
 // deletes alone, which may name more than there is.
 func (x Index) undo() error {
-	undone := false
-	err := x.rewrite(sectionUndo, func(b *pebble.Batch, k, v []byte) error {
-		undone = true
-		return put(b, x.key(sectionKeys, k[len(x.Prefix)+1:]), v)
+	it, err := x.DB.NewIter(nil)
+	if err != nil {
+		return err
+	}
+	version, err := x.number(it, sectionUndo)
+	if err = errors.Join(err, it.Close()); err != nil || version == 0 {
+		return err
+	}
+	from := x.historyKey(version, nil)
+	err = x.rewrite(from, x.historyKey(version+1, nil), func(b *pebble.Batch, k, v []byte) error {
+		return put(b, x.key(sectionKeys, k[len(from):]), v)
 	})
-	if err != nil || !undone {
+	if err != nil {
 		return err
 	}
 	b := x.DB.NewBatch()
 	defer b.Close()
-	return errors.Join(x.dropUndo(b), x.spill(b, 0))
-}
-
-func (x Index) dropUndo(b *pebble.Batch) error {
-	return b.DeleteRange(x.key(sectionUndo, nil), x.key(sectionUndo+1, nil), nil)
-}
-
-func (x Index) keys() (*pebble.Iterator, error) {
-	return x.DB.NewIter(&pebble.IterOptions{LowerBound: x.key(sectionKeys, nil), UpperBound: x.key(sectionKeys+1, nil)})
+	return errors.Join(x.dropHistory(b, version, version), b.Delete(x.key(sectionUndo, nil), nil), x.spill(b, 0))
 }
 
 // find returns what the publish has made of a key so far.
@@ -129,14 +139,11 @@ func (p *Publish) find(it *pebble.Iterator, key []byte) (change, error) {
 	if c, ok := p.changes[string(key)]; ok {
 		return c, nil
 	}
-	if k := p.x.key(sectionKeys, key); !it.SeekPrefixGE(k) || !bytes.Equal(it.Key(), k) {
-		return change{}, it.Error()
-	}
-	v, err := it.ValueAndErr()
-	if err != nil {
+	v, err := get(it, p.x.key(sectionKeys, key))
+	if len(v) == 0 {
 		return change{}, err
 	}
-	e, err := decodeEntry(v)
+	e, err := decodeEntry(bytes.Clone(v))
 	return change{e, e}, err
 }
 
@@ -146,18 +153,27 @@ func (p *Publish) forgotten(e entry) bool {
 
 // Add takes the next rows of the current part, the first of which is at a position.
 func (p *Publish) Add(cols []value.Column, rows *block.Block, position int) (err error) {
-	if err := p.writeAhead(); err != nil {
-		return err
+	for next := 0; next < rows.Rows() && err == nil; {
+		if err = p.writeAhead(); err == nil {
+			next, err = p.addSome(cols, rows, position, next)
+		}
 	}
-	it, err := p.x.keys()
+	return err
+}
+
+// addSome takes rows until a batch is full, which a few small ones can do by replacing
+// large ones. It returns the first that it did not take.
+func (p *Publish) addSome(cols []value.Column, rows *block.Block, position, first int) (i int, err error) {
+	it, err := p.x.DB.NewIter(nil)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer func() { err = errors.Join(err, it.Close()) }()
 	keys, sign := rowset.KeyColumns(cols), rows.Col(slices.IndexFunc(cols, isSign))
 	sequence := slices.IndexFunc(cols, func(c value.Column) bool { return c.Sequence })
-	var key []byte
-	for i := range rows.Rows() {
+	store := HasRowStore(cols)
+	var key, row []byte
+	for i = first; i < rows.Rows() && p.rowBytes < batchBytes; i++ {
 		e := entry{Row: At(p.v.Number, uint32(len(p.marks)), position+i), countsAs: p.v.CountsAs, deleted: sign.Int64(i) != 0}
 		if sequence >= 0 {
 			e.sequence = AppendKey(nil, rows, []int{sequence}, i)
@@ -165,7 +181,7 @@ func (p *Publish) Add(cols []value.Column, rows *block.Block, position int) (err
 		key = AppendKey(key[:0], rows, keys, i)
 		c, err := p.find(it, key)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		old := c.to
 		wins := !old.exists() || p.forgotten(old) || e.beats(old)
@@ -179,9 +195,14 @@ func (p *Publish) Add(cols []value.Column, rows *block.Block, position int) (err
 		if old.exists() && !old.deleted {
 			p.dead = append(p.dead, old.Row)
 		}
+		if store && !e.deleted {
+			row = appendRow(row[:0], cols, rows, i)
+			e.stored = bytes.Clone(row)
+		}
 		p.changes[string(key)] = change{c.from, e}
+		p.rowBytes += len(c.from.stored) + len(e.stored)
 	}
-	return nil
+	return i, nil
 }
 
 // EndPart ends a part.
@@ -198,23 +219,30 @@ func (p *Publish) writeAhead() error {
 	p.ahead = true
 	b := p.x.DB.NewBatch()
 	defer b.Close()
-	for key, c := range p.changes {
-		if c.from.Version == p.v.Number {
-			continue // an earlier block saved the entry
-		}
-		if err := b.Set(p.x.key(sectionUndo, []byte(key)), c.from.encode(), nil); err != nil {
-			return err
-		}
-	}
-	if err := p.writeChanges(b); err != nil {
+	if err := errors.Join(p.writeChanges(b), p.x.setNumber(b, sectionUndo, p.v.Number)); err != nil {
 		return err
 	}
-	p.changes = map[string]change{}
+	p.changes, p.rowBytes = map[string]change{}, 0
 	return p.x.Apply(b)
 }
 
+// writeChanges goes section by section in key order, which Pebble inserts fastest.
 func (p *Publish) writeChanges(b *pebble.Batch) error {
-	for key, c := range p.changes {
+	keys := slices.Sorted(maps.Keys(p.changes))
+	for _, key := range keys {
+		from := p.changes[key].from
+		if from.Version == p.v.Number {
+			continue // an earlier block saved the entry
+		}
+		if !from.exists() && !p.ahead {
+			continue // only undo needs to know of new keys
+		}
+		if err := b.Set(p.x.historyKey(p.v.Number, []byte(key)), from.encode(), nil); err != nil {
+			return err
+		}
+	}
+	for _, key := range keys {
+		c := p.changes[key]
 		err := b.Set(p.x.key(sectionKeys, []byte(key)), c.to.encode(), nil)
 		if err == nil && c.to.deleted {
 			err = b.Set(append(p.x.versionKey(sectionDeletes, p.v.Number), key...), nil, nil)
@@ -235,7 +263,7 @@ func (p *Publish) Finish(b *pebble.Batch) error {
 		}
 	}
 	if p.ahead {
-		errs = append(errs, p.x.dropUndo(b))
+		errs = append(errs, b.Delete(p.x.key(sectionUndo, nil), nil))
 	}
 	return errors.Join(errs...)
 }
@@ -248,18 +276,23 @@ func (p *Publish) forget(b *pebble.Batch) error {
 	if p.v.Forget == 0 {
 		return nil
 	}
-	it, err := p.x.keys()
+	it, err := p.x.DB.NewIter(nil)
 	if err != nil {
 		return err
 	}
-	end, n := p.x.versionKey(sectionDeletes, min(p.v.Forget+1, p.v.Number)), 0
+	// A read below a delete finds the row through the delete's entry.
+	oldest, err := p.x.number(it, sectionOldest)
+	if err != nil {
+		return errors.Join(err, it.Close())
+	}
+	end, n := p.x.versionKey(sectionDeletes, min(p.v.Forget, oldest)+1), 0
 	err = scan(p.x.DB, p.x.key(sectionDeletes, nil), end, func(k, _ []byte) error {
 		if n++; n > forgetLimit {
 			return errStop
 		}
 		key := k[len(end):]
 		c, err := p.find(it, key)
-		if err == nil && p.forgotten(c.to) {
+		if err == nil && p.forgotten(c.to) && c.to.Version <= oldest {
 			err = b.Delete(p.x.key(sectionKeys, key), nil)
 		}
 		return errors.Join(err, b.Delete(k, nil))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -101,12 +102,30 @@ func (c Codec) ReadParquet(_ context.Context, f storage.File, cols []value.Colum
 			yield(nil, err)
 			return
 		}
+		if f.Inverted {
+			b = listed(b, f)
+		}
 		for i := 0; i < b.Rows(); i += rows {
 			if !yield(b.Slice(i, min(i+rows, b.Rows())).Project(f.Columns, cols)) {
 				return
 			}
 		}
 	}
+}
+
+// listed returns the rows that a file lists, last first: no order is promised.
+func listed(b *block.Block, f storage.File) *block.Block {
+	var rows []int32
+	for i, n := b.Rows()-1, b.NumCols(); i >= 0; i-- {
+		found := slices.Contains(f.Deleted, uint32(i))
+		for j := 0; f.Dead != nil && j < f.Dead.Rows() && !found; j++ {
+			found = f.Dead.Col(0).Int64(j) == b.Col(n-2).Int64(i) && f.Dead.Col(1).Int64(j) == b.Col(n-1).Int64(i)
+		}
+		if found {
+			rows = append(rows, int32(i))
+		}
+	}
+	return b.Gather(rows)
 }
 
 // Read reads a file that a Codec wrote.

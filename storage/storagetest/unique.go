@@ -22,12 +22,25 @@ func UniqueColumns(sequence bool) []value.Column {
 	}
 }
 
+// Keys is how many keys, from 0, a History uses.
+const Keys = 50
+
+// Key is the encoding of an integer key.
+func Key(k int64) []byte {
+	b := block.New([]value.Type{{Kind: value.BigInt}})
+	b.Col(0).AppendInt64(k)
+	b.EndRow()
+	return pk.AppendKey(nil, b, []int{0}, 0)
+}
+
 // Upserts is one version of a table with UniqueColumns.
 type Upserts struct {
 	pk.Version
 	Parts []*block.Block
 	// Live are the values of the first column at this version, sorted.
 	Live []int64
+	// ByKey has them by key.
+	ByKey map[int64]int64
 }
 
 // History makes n random versions, numbered from 2, and works out with a map what
@@ -41,7 +54,7 @@ func History(rng *rand.Rand, n int, sequence bool) []Upserts {
 	for version := int64(2); len(out) < n; version++ {
 		forget = max(forget, version-1-rng.Int64N(20))
 		maps.DeleteFunc(table, func(_ int64, r row) bool { return r.sign == 1 && r.version <= forget })
-		u := Upserts{Version: pk.Version{Number: version, Forget: forget}}
+		u := Upserts{Version: pk.Version{Number: version, Forget: forget}, ByKey: map[int64]int64{}}
 		if rng.IntN(4) == 0 {
 			u.CountsAs = max(1, version-rng.Int64N(8))
 		}
@@ -49,7 +62,7 @@ func History(rng *rand.Rand, n int, sequence bool) []Upserts {
 			b := block.New(value.Types(UniqueColumns(sequence)))
 			for range 1 + rng.IntN(16) {
 				serial++
-				k, r := rng.Int64N(50), row{serial, null + rng.Int64N(4), rng.Int64N(4) / 3, version, cmp.Or(u.CountsAs, version)}
+				k, r := rng.Int64N(Keys), row{serial, null + rng.Int64N(4), rng.Int64N(4) / 3, version, cmp.Or(u.CountsAs, version)}
 				for i, v := range []int64{r.v, k, r.s, r.sign} {
 					if v == null {
 						b.Col(i).AppendNull()
@@ -67,9 +80,9 @@ func History(rng *rand.Rand, n int, sequence bool) []Upserts {
 			}
 			u.Parts = append(u.Parts, b.Gather(b.SortPermutation([]int{1})))
 		}
-		for _, r := range table {
+		for k, r := range table {
 			if r.sign == 0 {
-				u.Live = append(u.Live, r.v)
+				u.Live, u.ByKey[k] = append(u.Live, r.v), r.v
 			}
 		}
 		slices.Sort(u.Live)
