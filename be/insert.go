@@ -58,6 +58,9 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 	if err != nil {
 		return err
 	}
+	if item.Turn != nil {
+		return in.serveTurn(stream, first.Job, target)
+	}
 	tx, err := in.begin(ctx, target.Table(), [16]byte(item.RequestId), item.Label, time.Duration(item.TimeoutMs)*time.Millisecond, txn.InsertStreaming)
 	if err != nil {
 		return err
@@ -81,13 +84,31 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 	return stream.Send(&bepb.InsertReply{Outcome: &bepb.LoadReply{Label: tx.Label, TxnId: tx.ID, State: int32(out.State), Index: out.Index}})
 }
 
+// serveTurn writes a statement's rows for a transaction of the FE.
+func (in *inserter) serveTurn(stream bepb.Backend_InsertServer, job *bepb.InsertJob, target *insert.Target) error {
+	conv := insert.NewConverter(target)
+	written, err := in.write(stream.Context(), turnTxn(job.Load.Turn), target.Table(), job.Query, conv)
+	if err != nil {
+		return err
+	}
+	reply := insertReply(conv.Result())
+	if reply.Outcome, err = writtenReply(written); err != nil {
+		return err
+	}
+	return stream.Send(reply)
+}
+
+func insertReply(res insert.Result) *bepb.InsertReply {
+	return &bepb.InsertReply{Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError)}
+}
+
 func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Target, error) {
 	if len(job.GetLoad().GetRequestId()) != 16 || job.Query == nil {
 		return nil, doriserr.New(doriserr.Internal, "an INSERT came without a request id or a query")
 	}
 	// The statement often follows a TRUNCATE. If the copy stays behind, begin reports it.
 	_ = in.catchUp(ctx)
-	t, err := in.table(ctx, job.Load.TableId, job.Load.SchemaVersion)
+	t, err := in.plannedTable(ctx, job.Load)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +121,7 @@ func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 
 // awaitCommitOrder reports what was written, and returns nil if the FE wants it committed.
 func awaitCommitOrder(stream bepb.Backend_InsertServer, res insert.Result) error {
-	if err := stream.Send(&bepb.InsertReply{Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError)}); err != nil {
+	if err := stream.Send(insertReply(res)); err != nil {
 		return doriserr.FromStatus(err)
 	}
 	if order, err := stream.Recv(); err != nil || !order.Commit {

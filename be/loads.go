@@ -123,7 +123,7 @@ func (l *loads) tryJoin(item *bepb.LoadItem) (j groupcommit.Joined, ok bool) {
 
 func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadReply, err error) {
 	defer doriserr.Catch(l.settler.log, &err)
-	t, err := l.table(ctx, item.TableId, item.SchemaVersion)
+	t, err := l.plannedTable(ctx, item)
 	if err != nil {
 		return nil, err
 	}
@@ -178,11 +178,14 @@ func (l *loads) table(ctx context.Context, id int64, schema int32) (*meta.Table,
 	return t, nil
 }
 
-// normal runs a load as a transaction of its own.
+// normal runs a load as a transaction of its own, or as part of a turn.
 func (l *loads) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	rows := block.New(t.Types())
 	if _, err := block.DecodeAppend(rows, item.Block); err != nil {
 		return nil, err
+	}
+	if item.Turn != nil {
+		return l.writeForTurn(ctx, item.Turn, t, rows)
 	}
 	tx, err := l.begin(ctx, t, [16]byte(item.RequestId), item.Label, time.Duration(item.TimeoutMs)*time.Millisecond, txn.InsertStreaming)
 	if err != nil {

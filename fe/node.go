@@ -241,6 +241,7 @@ func (n *Node) wire(members *member.Members) {
 		Node:      n.Raft, Changer: n.changer, Backends: n.Backends, Router: &n.router, Settings: cfg.Settings, Audit: cfg.Audit, Logger: n.log,
 		Limits: cfg.Limits, Self: exec.Self{ID: n.Raft.ID(), Host: cfg.Host, Version: cfg.Version},
 		Beats: n.newestBeats, Checks: checks{n}, Repairs: n.sched.Running, Members: members, Colleagues: colleagues{n}, Replica: n.replica,
+		Leader: func() peer.Caller { return n.changer.toLeader() },
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
 )
 
 // Apply decides a command at a raft index. It is deterministic and touches
@@ -23,7 +24,9 @@ func (s *State) Apply(index uint64, c Command) (Result, error) {
 	a := s.answers.byID[id]
 	if a == nil {
 		a = s.answer(c)
-		s.answers.add(id, a)
+		if _, err := a.get(); !errors.Is(err, txn.ErrTurnTaken) { // the same request comes back after the turn
+			s.answers.add(id, a)
+		}
 	}
 	return a.get()
 }

@@ -17,7 +17,8 @@ func (s *State) beginTxn(c *BeginTxn) (Result, error) {
 		}
 	}
 	if t := s.book.ByRequest(c.RequestID); t != nil {
-		return Result{ID: t.ID, Txn: t}, nil
+		t, err := s.book.Renew(t, c.TimeoutMs)
+		return txnResult(t), err
 	}
 	if err := s.admit(c); err != nil {
 		return Result{}, err
@@ -28,7 +29,7 @@ func (s *State) beginTxn(c *BeginTxn) (Result, error) {
 	t, err := s.book.Begin(&txn.Begin{
 		RequestID: c.RequestID, DBID: c.DBID, TableID: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion,
 		Label: c.Label, Owner: c.Owner, Group: c.Group, TimeoutMs: c.TimeoutMs, Source: c.Source, Coordinator: c.Coordinator,
-		WallMs: c.WallMs,
+		WallMs: c.WallMs, Uses: c.Uses, Barrier: c.Barrier,
 	}, &s.limits)
 	if err != nil {
 		return Result{Txn: t}, err
@@ -64,6 +65,9 @@ func (s *State) admit(c *BeginTxn) error {
 	if t.DBID != c.DBID {
 		return doriserr.New(doriserr.UnknownTable, "table %d is not in database %d", c.TableID, c.DBID)
 	}
+	if len(c.Uses) > 0 {
+		return s.admitTurn(c)
+	}
 	if t.Epoch != c.TableEpoch || t.SchemaVersion != c.SchemaVersion {
 		return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 	}
@@ -83,13 +87,20 @@ func (s *State) commitTxn(c *CommitTxn) (Result, error) {
 			return Result{Txn: s.book.Get(c.TxnID)}, err
 		}
 	}
+	var targets map[int64]txn.Target
+	if t := s.book.Get(c.TxnID); t != nil && t.IsTurn() && t.State == txn.Prepare {
+		var err error
+		if targets, err = s.turnTargets(t, c); err != nil {
+			return txnResult(t), err
+		}
+	}
 	timeout := c.PrecommitTimeoutMs
 	if timeout == 0 {
 		timeout = configInt(s.config, ConfigPrecommitS, defaultPrecommitS) * 1000
 	}
 	return s.commit(&txn.Commit{
 		TxnID: c.TxnID, Owner: c.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows,
-		TwoPhase: c.TwoPhase, PrecommitTimeoutMs: timeout, Lost: c.Lost, WallMs: c.WallMs,
+		TwoPhase: c.TwoPhase, PrecommitTimeoutMs: timeout, Lost: c.Lost, Targets: targets, WallMs: c.WallMs,
 	})
 }
 

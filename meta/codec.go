@@ -119,10 +119,10 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 	case *BeginTxn:
 		p.RequestId = idToPB(c.RequestID)
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_BeginTxn{BeginTxn: &metapb.BeginTxn{DbId: c.DBID, TableId: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion, Label: c.Label, Owner: ownerToPB(c.Owner), Group: groupToPB(c.Group), TimeoutMs: c.TimeoutMs, Source: uint32(c.Source), Coordinator: c.Coordinator}}
+		p.Body = &metapb.Command_BeginTxn{BeginTxn: &metapb.BeginTxn{DbId: c.DBID, TableId: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion, Label: c.Label, Owner: ownerToPB(c.Owner), Group: groupToPB(c.Group), TimeoutMs: c.TimeoutMs, Source: uint32(c.Source), Coordinator: c.Coordinator, Uses: each(c.Uses, useToPB), Barrier: c.Barrier}}
 	case *CommitTxn:
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_CommitTxn{CommitTxn: &metapb.CommitTxn{TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase, PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost}}
+		p.Body = &metapb.Command_CommitTxn{CommitTxn: &metapb.CommitTxn{TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase, PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB)}}
 	case *FinishTwoPhase:
 		p.WallMs = c.WallMs
 		p.RequestId = idToPB(c.RequestID)
@@ -296,10 +296,10 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &CompareState{}, nil
 	case *metapb.Command_BeginTxn:
 		b := v.BeginTxn
-		return &BeginTxn{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DBID: b.GetDbId(), TableID: b.GetTableId(), TableEpoch: b.GetTableEpoch(), SchemaVersion: b.GetSchemaVersion(), Label: b.GetLabel(), Owner: ownerFromPB(b.GetOwner()), Group: groupFromPB(b.GetGroup()), TimeoutMs: b.GetTimeoutMs(), Source: txn.Source(b.GetSource()), Coordinator: b.GetCoordinator()}, nil
+		return &BeginTxn{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DBID: b.GetDbId(), TableID: b.GetTableId(), TableEpoch: b.GetTableEpoch(), SchemaVersion: b.GetSchemaVersion(), Label: b.GetLabel(), Owner: ownerFromPB(b.GetOwner()), Group: groupFromPB(b.GetGroup()), TimeoutMs: b.GetTimeoutMs(), Source: txn.Source(b.GetSource()), Coordinator: b.GetCoordinator(), Uses: each(b.GetUses(), useFromPB), Barrier: b.GetBarrier()}, nil
 	case *metapb.Command_CommitTxn:
 		b := v.CommitTxn
-		return &CommitTxn{WallMs: p.GetWallMs(), TxnID: b.GetTxnId(), Owner: ownerFromPB(b.GetOwner()), Partitions: each(b.GetPartitions(), partCommitFromPB), LoadedRows: b.GetLoadedRows(), FilteredRows: b.GetFilteredRows(), TwoPhase: b.GetTwoPhase(), PrecommitTimeoutMs: b.GetPrecommitTimeoutMs(), Lost: b.GetLost()}, nil
+		return &CommitTxn{WallMs: p.GetWallMs(), TxnID: b.GetTxnId(), Owner: ownerFromPB(b.GetOwner()), Partitions: each(b.GetPartitions(), partCommitFromPB), LoadedRows: b.GetLoadedRows(), FilteredRows: b.GetFilteredRows(), TwoPhase: b.GetTwoPhase(), PrecommitTimeoutMs: b.GetPrecommitTimeoutMs(), Lost: b.GetLost(), Bases: each(b.GetBases(), baseFromPB)}, nil
 	case *metapb.Command_FinishTwoPhase:
 		b := v.FinishTwoPhase
 		return &FinishTwoPhase{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DBID: b.GetDbId(), TxnID: b.GetTxnId(), Label: b.GetLabel(), Commit: b.GetCommit()}, nil

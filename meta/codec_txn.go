@@ -76,6 +76,22 @@ func partCommitFromPB(p *metapb.PartitionCommit) txn.PartitionCommit {
 	}
 }
 
+func useToPB(u txn.Use) *metapb.Use {
+	return &metapb.Use{TableId: u.TableID, SchemaVersion: u.SchemaVersion, Read: u.Read}
+}
+
+func useFromPB(p *metapb.Use) txn.Use {
+	return txn.Use{TableID: p.GetTableId(), SchemaVersion: p.GetSchemaVersion(), Read: p.GetRead()}
+}
+
+func baseToPB(b txn.Base) *metapb.Base {
+	return &metapb.Base{PartitionId: b.PartitionID, Version: b.Version}
+}
+
+func baseFromPB(p *metapb.Base) txn.Base {
+	return txn.Base{PartitionID: p.GetPartitionId(), Version: p.GetVersion()}
+}
+
 func txnToPB(t *txn.Txn) *metapb.Txn {
 	if t == nil {
 		return nil
@@ -87,7 +103,7 @@ func txnToPB(t *txn.Txn) *metapb.Txn {
 		DeadlineFsm: t.DeadlineFSM, FinishFsm: t.FinishFSM, TimeoutMs: t.TimeoutMs, Reason: t.Reason,
 		Partitions: each(t.Partitions, partCommitToPB), Published: t.Published,
 		LoadedRows: t.LoadedRows, FilteredRows: t.FilteredRows, DroppedRows: t.DroppedRows,
-		CoordinatorText: t.CoordinatorText, Forgotten: t.Forgotten, Barrier: t.Barrier,
+		CoordinatorText: t.CoordinatorText, Forgotten: t.Forgotten, Barrier: t.Barrier, Uses: each(t.Uses, useToPB),
 	}
 }
 
@@ -102,7 +118,7 @@ func txnFromPB(p *metapb.Txn) *txn.Txn {
 		DeadlineFSM: p.GetDeadlineFsm(), FinishFSM: p.GetFinishFsm(), TimeoutMs: p.GetTimeoutMs(), Reason: p.GetReason(),
 		Partitions: each(p.GetPartitions(), partCommitFromPB), Published: p.GetPublished(),
 		LoadedRows: p.GetLoadedRows(), FilteredRows: p.GetFilteredRows(), DroppedRows: p.GetDroppedRows(),
-		CoordinatorText: p.GetCoordinatorText(), Forgotten: p.GetForgotten(), Barrier: p.GetBarrier(),
+		CoordinatorText: p.GetCoordinatorText(), Forgotten: p.GetForgotten(), Barrier: p.GetBarrier(), Uses: each(p.GetUses(), useFromPB),
 	}
 }
 

@@ -333,6 +333,10 @@ type BeginTxn struct {
 	Source      txn.Source
 	Coordinator string
 	WallMs      int64
+	// Uses make it a turn, which follows the async groups below Barrier. TableEpoch and
+	// SchemaVersion are ignored then, and a repeat renews it for TimeoutMs.
+	Uses    []txn.Use
+	Barrier int64
 }
 
 // CommitTxn decides COMMITTED, or PRECOMMITTED if TwoPhase: then for
@@ -350,6 +354,8 @@ type CommitTxn struct {
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	WallMs int64
+	// Bases are State.Bases when a turn read its tables.
+	Bases []txn.Base
 }
 
 // FinishTwoPhase commits or aborts a PRECOMMITTED transaction, by id or, if

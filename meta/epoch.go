@@ -49,7 +49,7 @@ func (s *State) Unsettled(txnID int64) bool {
 		return false
 	}
 	if t := s.book.Get(txnID); t != nil {
-		return s.UnsettledTable(t.TableID)
+		return slices.ContainsFunc(t.Tables(), func(u txn.Use) bool { return s.UnsettledTable(u.TableID) })
 	}
 	return s.book.Unsettled(func(int64) bool { return true })
 }

@@ -81,7 +81,7 @@ func (s *State) EnoughPublished(txnID int64, backends []int64) bool {
 func (s *State) OpenGroups(tableID int64) []*txn.Txn { return s.book.OpenGroups(tableID) }
 
 // Awaited are the async groups that keep a transaction from committing, by id.
-func (s *State) Awaited(t *txn.Txn) []*txn.Txn { return s.book.Awaited(t) }
+func (s *State) Awaited(t *txn.Txn) []*txn.Txn { return s.book.Awaited(t.TableID, t.Barrier) }
 
 // PublishList are the committed transactions of a partition above a version, in
 // version order; complete is false if the log does not reach back that far.

@@ -50,8 +50,10 @@ type Manager struct {
 	look  chan struct{}
 	clock clock
 	// moved is closed and replaced whenever a transaction may have become
-	// VISIBLE.
+	// VISIBLE, or a waiter may be due.
 	moved chan struct{}
+	// line is in the order of arrival.
+	line []*waiter
 	// ended is closed and replaced when a term ends.
 	ended chan struct{}
 }
@@ -94,11 +96,9 @@ func (m *Manager) Finish(ctx context.Context, c *meta.FinishTwoPhase, wait time.
 
 // decide proposes a command that may commit a transaction.
 func (m *Manager) decide(ctx context.Context, c meta.Command, wait time.Duration) (Outcome, error) {
-	m.mu.Lock()
-	ended := m.ended
-	m.mu.Unlock()
+	ended := m.termEnd()
 	start := time.Now()
-	res, err := m.proposeInTurn(ctx, c, ended)
+	res, err := m.proposeInOrder(ctx, c, ended)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -112,6 +112,9 @@ func (m *Manager) decide(ctx context.Context, c meta.Command, wait time.Duration
 		return out, nil
 	}
 	m.publish(res.Txn)
+	if res.Txn.IsTurn() {
+		m.bump()
+	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	defer m.observe("visible", time.Now())
@@ -129,9 +132,7 @@ func (m *Manager) observe(step string, start time.Time) {
 // publishes: the caller is sent there to ask again.
 func (m *Manager) waitVisible(ctx context.Context, out Outcome, ended <-chan struct{}) (Outcome, error) {
 	for {
-		m.mu.Lock()
-		moved := m.moved
-		m.mu.Unlock()
+		moved := m.nextMove()
 		gone := false
 		m.cfg.Node.View(func(s *meta.State) {
 			t := s.Txn(out.Txn.ID)
@@ -154,7 +155,19 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, ended <-chan str
 	}
 }
 
-// bump wakes everybody who waits for VISIBLE.
+func (m *Manager) termEnd() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.ended
+}
+
+func (m *Manager) nextMove() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.moved
+}
+
+// bump wakes everybody who waits for VISIBLE or for other transactions.
 func (m *Manager) bump() {
 	m.mu.Lock()
 	close(m.moved)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -36,6 +37,8 @@ type publisher struct {
 	// through is what the BE confirmed in this term and life.
 	through map[int64]int64
 	life    uint64
+	// partly is set if a report was held back for a partition that was still to be ordered.
+	partly bool
 	// giveUp ends the order that is under way, nil without one.
 	giveUp context.CancelFunc
 }
@@ -61,6 +64,11 @@ func (p *publisher) dirty(parts []txn.PartitionCommit) {
 func (p *publisher) look() {
 	p.mu.Lock()
 	p.all = true
+	if p.partly {
+		// That partition may be gone, and only another order leads to another report.
+		p.partly = false
+		clear(p.through)
+	}
 	p.mu.Unlock()
 	p.signal()
 }
@@ -240,7 +248,17 @@ func (p *publisher) during(o *order, giveUp context.CancelFunc) bool {
 func (p *publisher) report(ctx context.Context, ids []int64) error {
 	defer p.m.bump()
 	var waiting []int64
-	p.m.cfg.Node.View(func(s *meta.State) { waiting = Unreported(s, p.backendID, ids) })
+	p.mu.Lock()
+	p.m.cfg.Node.View(func(s *meta.State) {
+		for _, id := range Unreported(s, p.backendID, ids) {
+			if p.confirmedAll(s, s.Txn(id)) {
+				waiting = append(waiting, id)
+			} else {
+				p.partly = true
+			}
+		}
+	})
+	p.mu.Unlock()
 	errs := make(chan error, len(waiting))
 	for _, id := range waiting {
 		go func() { errs <- p.reports.add(ctx, id, p.backendID) }()
@@ -252,6 +270,15 @@ func (p *publisher) report(ctx context.Context, ids []int64) error {
 		}
 	}
 	return first
+}
+
+// confirmedAll reports whether the BE, which has published a partition of t, has published
+// all its others: they may go in different orders (docs/protocol.md, H81). p.mu is held.
+func (p *publisher) confirmedAll(s *meta.State, t *txn.Txn) bool {
+	here := func(tc txn.TabletCommit) bool { return s.ReplicaID(tc.TabletID, p.backendID) != 0 }
+	return len(t.Partitions) == 1 || !slices.ContainsFunc(t.Partitions, func(pc txn.PartitionCommit) bool {
+		return p.through[pc.PartitionID] < pc.Version && slices.ContainsFunc(pc.Tablets, here)
+	})
 }
 
 // again puts a failed order's partitions back. What the BE confirmed stays

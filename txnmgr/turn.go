@@ -2,6 +2,8 @@ package txnmgr
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"dorisgo/doriserr"
@@ -10,57 +12,160 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// A commit that waits for groups checks on them every turnPoll, since nothing signals the
-// abort of an empty one. It asks for their seal every sealPause: one may have been opening.
 const (
-	turnPoll  = 5 * time.Millisecond
-	sealPause = 200 * time.Millisecond
+	// Awaited groups are sealed again after pauses between these two: one may have been opening.
+	firstSealPause, lastSealPause = 5 * time.Millisecond, 200 * time.Millisecond
+	// maxTurn is how long a turn may last if others wait. It is half the time after which
+	// their transactions expire by default.
+	maxTurn = 5 * time.Minute
 )
 
-// proposeInTurn proposes a commit, and again after the async groups that must precede it
-// (docs/protocol.md, H34). The life of a group bounds the wait.
-func (m *Manager) proposeInTurn(ctx context.Context, c meta.Command, ended <-chan struct{}) (meta.Result, error) {
+// waiter is a place in the line of those whom a turn keeps out. The log knows only who has
+// a turn: a new leader's line forms as they ask again, and one who gives up leaves no trace.
+type waiter struct{ uses []txn.Use }
+
+// BeginTurn begins a turn after those who asked before, or renews the turn that the request
+// began (docs/protocol.md, rule 16). It waits up to patience for earlier async groups. The
+// state must show all that was acknowledged before the call.
+func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time.Duration) (meta.Result, error) {
+	ended := m.termEnd()
+	var t *txn.Txn
+	m.cfg.Node.View(func(s *meta.State) { t, c.Barrier = s.TxnByRequest(c.RequestID), s.NextTxnID() })
+	if t != nil {
+		if t.TimeoutMs > maxTurn.Milliseconds() && m.behindOthers(&waiter{t.Uses}) {
+			return meta.Result{}, doriserr.New(doriserr.ExceededLimit, "the statement has held its table for more than %s while other writers wait: change fewer rows at a time", maxTurn)
+		}
+		return m.ProposeTimed(ctx, c)
+	}
+	for {
+		// Outside the line, so that a dead backend's WAL holds up no blind writer.
+		wait, cancel := context.WithTimeout(ctx, patience)
+		g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn { return s.TurnAwaits(c) })
+		cancel()
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s): try again, and start that backend if it is down", g.Owner.BackendID, g.Label)
+		}
+		if err != nil {
+			return meta.Result{}, err
+		}
+		if res, err := m.proposeInLine(ctx, c, c.Uses, c.RequestID, ended); !doriserr.Is(err, doriserr.Blocked) {
+			return res, err
+		}
+	}
+}
+
+// Abort ends a transaction, and wakes those who wait for it.
+func (m *Manager) Abort(ctx context.Context, c *meta.AbortTxn) error {
+	defer m.bump()
+	_, err := m.cfg.Node.Propose(ctx, c)
+	return err
+}
+
+// proposeInOrder proposes a commit, and again after the turns and the async groups that must
+// precede it (docs/protocol.md, H34). Their lives bound the wait.
+func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-chan struct{}) (meta.Result, error) {
 	for {
 		res, err := m.cfg.Node.Propose(ctx, c)
+		if errors.Is(err, txn.ErrTurnTaken) {
+			res, err = m.proposeInLine(ctx, c, res.Txn.Tables(), [16]byte{}, ended)
+		}
 		if !doriserr.Is(err, doriserr.Blocked) || res.Txn == nil || res.Txn.Barrier == 0 {
 			return res, err
 		}
-		if err := m.awaitGroups(ctx, res.Txn, ended); err != nil {
+		if _, err := m.awaitGroups(ctx, ended, func(s *meta.State) []*txn.Txn { return s.Awaited(res.Txn) }); err != nil {
 			return meta.Result{}, err
 		}
 	}
 }
 
-func (m *Manager) awaitGroups(ctx context.Context, t *txn.Txn, ended <-chan struct{}) error {
-	poll := time.NewTicker(turnPoll)
-	defer poll.Stop()
-	var asked time.Time
+// proposeInLine proposes c once no turn and no earlier waiter clashes with uses. request is
+// that of a begin, which must not wait for the turn that another attempt of it got.
+func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, uses []txn.Use, request [16]byte, ended <-chan struct{}) (meta.Result, error) {
+	w := &waiter{uses}
+	m.mu.Lock()
+	m.line = append(m.line, w)
+	m.mu.Unlock()
+	defer m.leave(w)
 	for {
-		var last *txn.Txn
-		var be *meta.Backend
-		m.cfg.Node.View(func(s *meta.State) {
-			if groups := s.Awaited(t); len(groups) > 0 {
-				last = groups[len(groups)-1]
-				be = s.Backend(last.Owner.BackendID)
+		moved := m.nextMove()
+		due := !m.behindOthers(w)
+		m.cfg.Node.View(func(s *meta.State) { due = due && !s.TurnTaken(uses) || s.TxnByRequest(request) != nil })
+		if !due {
+			if err := pause(ctx, ended, moved, nil); err != nil {
+				return meta.Result{}, err
 			}
-		})
-		if last == nil {
-			return nil
-		}
-		if m.cfg.Seal != nil && be != nil && time.Since(asked) >= sealPause {
-			call, cancel := context.WithTimeout(ctx, m.cfg.Tick)
-			if err := m.cfg.Seal(call, be, &bepb.SealRequest{TableId: t.TableID, Through: last.ID}); err != nil {
-				m.cfg.Logger.Debug("cannot seal a group, waiting for the end of its life", "txn_id", last.ID, "backend_id", be.ID, "err", err)
-			}
-			cancel()
-			asked = time.Now()
-		}
-		select {
-		case <-poll.C:
-		case <-ended:
-			return doriserr.New(doriserr.NotLeader, "this frontend is no longer the leader")
-		case <-ctx.Done():
-			return doriserr.Wrap(doriserr.Unknown, ctx.Err(), "transaction %d still waits for group %d", t.ID, last.ID)
+		} else if res, err := m.ProposeTimed(ctx, c); !errors.Is(err, txn.ErrTurnTaken) {
+			return res, err
 		}
 	}
+}
+
+// behindOthers reports whether w clashes with a waiter before it; with any, if it is not in line.
+func (m *Manager) behindOthers(w *waiter) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	i := slices.IndexFunc(m.line, func(x *waiter) bool { return x == w || txn.Clash(x.uses, w.uses) })
+	return i >= 0 && m.line[i] != w
+}
+
+func (m *Manager) leave(w *waiter) {
+	m.mu.Lock()
+	m.line = slices.DeleteFunc(m.line, func(x *waiter) bool { return x == w })
+	m.mu.Unlock()
+	m.bump()
+}
+
+// awaitGroups has groups sealed until none is awaited. With an error it returns one that is.
+func (m *Manager) awaitGroups(ctx context.Context, ended <-chan struct{}, awaited func(*meta.State) []*txn.Txn) (*txn.Txn, error) {
+	var again time.Time
+	for wait := firstSealPause; ; {
+		moved := m.nextMove()
+		var groups []*txn.Txn
+		m.cfg.Node.View(func(s *meta.State) { groups = awaited(s) })
+		if len(groups) == 0 {
+			return nil, nil
+		}
+		if !time.Now().Before(again) {
+			m.seal(ctx, groups)
+			again, wait = time.Now().Add(wait), min(2*wait, lastSealPause)
+		}
+		if err := pause(ctx, ended, moved, time.After(time.Until(again))); err != nil {
+			return groups[0], err
+		}
+	}
+}
+
+// seal asks the backends of groups to commit them now.
+func (m *Manager) seal(ctx context.Context, groups []*txn.Txn) {
+	type queue struct{ table, backend int64 }
+	last := map[queue]int64{}
+	for _, g := range groups {
+		q := queue{g.TableID, g.Owner.BackendID}
+		last[q] = max(last[q], g.ID)
+	}
+	for q, id := range last {
+		var be *meta.Backend
+		m.cfg.Node.View(func(s *meta.State) { be = s.Backend(q.backend) })
+		if be == nil || m.cfg.Seal == nil {
+			continue
+		}
+		call, cancel := context.WithTimeout(ctx, m.cfg.Tick)
+		if err := m.cfg.Seal(call, be, &bepb.SealRequest{TableId: q.table, Through: id}); err != nil {
+			m.cfg.Logger.Debug("cannot seal a group, waiting for it", "txn_id", id, "backend_id", be.ID, "err", err)
+		}
+		cancel()
+	}
+}
+
+// pause returns nil on moved or timer.
+func pause(ctx context.Context, ended, moved <-chan struct{}, timer <-chan time.Time) error {
+	select {
+	case <-moved:
+	case <-timer:
+	case <-ended:
+		return doriserr.New(doriserr.NotLeader, "this frontend is no longer the leader")
+	case <-ctx.Done():
+		return doriserr.Wrap(doriserr.Unknown, ctx.Err(), "the transaction still waits for earlier writers of its table")
+	}
+	return nil
 }

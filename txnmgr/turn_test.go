@@ -56,3 +56,27 @@ func TestACommitWaitsItsTurn(t *testing.T) {
 		})
 	}
 }
+
+// TestTablesBecomeVisibleTogether: an order has one table of a transaction. The other one
+// follows, or is truncated.
+func TestTablesBecomeVisibleTogether(t *testing.T) {
+	for _, truncated := range []bool{false, true} {
+		c := newCluster(t, 1)
+		a, b := c.table("t1"), c.table("t2")
+		parts := append(c.begin("t1").Partitions, c.begin("t2").Partitions...)
+		id := c.do(&meta.BeginTxn{DBID: a.DBID, TableID: a.ID, Label: "both", Uses: []txn.Use{{TableID: a.ID, SchemaVersion: 1}, {TableID: b.ID, SchemaVersion: 1}}}).ID
+		c.do(&meta.CommitTxn{TxnID: id, Partitions: parts})
+		m := c.manager()
+		p := newPublisher(m, parts[0].Tablets[0].Backends[0], 1, newReports(m))
+		p.all = false
+		for i, want := range []txn.State{txn.Committed, txn.Visible} {
+			if p.dirty(parts[i : i+1]); i == 1 && truncated {
+				c.do(&meta.TruncateTable{TableID: b.ID})
+				p.look()
+			}
+			if o := p.next(); o == nil || p.send(t.Context(), o) != nil || c.state(id) != want {
+				t.Fatalf("truncated %t: %s after order %d, want %s", truncated, c.state(id), i, want)
+			}
+		}
+	}
+}

@@ -105,6 +105,8 @@ type backendInsert struct {
 	session *Session
 	target  *cachedTarget
 	now     time.Time
+	// turn is set if the backend only writes.
+	turn *bepb.Turn
 
 	// stream, label and result are those of the latest attempt.
 	stream bepb.Backend_InsertClient
@@ -152,7 +154,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 		Query: p.Request, Columns: c.header.Columns,
 		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: s.vars.InsertStrict(),
 		Load: &bepb.LoadItem{
-			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label,
+			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn,
 			TimeoutMs: time.Until(deadline).Milliseconds(), VisibleMs: s.vars.Int("insert_visible_timeout_ms"),
 		},
 	}})
@@ -164,6 +166,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 	if in.failed = err; err != nil {
 		return running, err
 	}
+	in.outcome = reply.Outcome
 	in.result = insert.Result{Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError)}
 	return running, nil
 }

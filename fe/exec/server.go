@@ -14,6 +14,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/peer"
 	"dorisgo/sql/ddl"
 	"dorisgo/tabletsched"
 )
@@ -84,6 +85,8 @@ type Config struct {
 	Settings Settings
 	Audit    Auditor
 	Logger   *slog.Logger
+	// Leader calls the leading frontend, which may be this one.
+	Leader func() peer.Caller
 	// Limits are the configuration keys that statements depend on, as they are
 	// at that moment.
 	Limits func() Limits

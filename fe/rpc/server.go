@@ -348,21 +348,44 @@ func (s *Server) Begin(ctx context.Context, r *fepb.BeginRequest) (*fepb.BeginRe
 	if r.Group {
 		c.Group = &txn.GroupRecord{Async: r.Async, LifeMs: r.LifeMs}
 	}
-	res, err := s.txns.Begin(ctx, c)
+	for _, u := range r.Uses {
+		c.Uses = append(c.Uses, txn.Use{TableID: u.TableId, SchemaVersion: u.SchemaVersion, Read: u.Read})
+	}
+	res, err := s.begin(ctx, c, time.Duration(r.WaitMs)*time.Millisecond)
 	if doriserr.Is(err, doriserr.LabelExists) && res.Txn != nil {
 		return &fepb.BeginReply{TxnId: res.Txn.ID, Label: res.Txn.Label, ExistingState: int32(res.Txn.State)}, nil
 	}
 	if err != nil {
 		return nil, s.fail(err)
 	}
-	return &fepb.BeginReply{TxnId: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch}, nil
+	reply := &fepb.BeginReply{TxnId: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch}
+	s.node.View(func(st *meta.State) {
+		if t := st.Table(r.TableId); t != nil {
+			reply.TableIndex = t.ModIndex
+		}
+	})
+	return reply, nil
+}
+
+func (s *Server) begin(ctx context.Context, c *meta.BeginTxn, wait time.Duration) (meta.Result, error) {
+	if len(c.Uses) == 0 {
+		return s.txns.Begin(ctx, c)
+	}
+	if _, err := s.node.ReadIndex(ctx, false); err != nil {
+		return meta.Result{}, err
+	}
+	return s.txns.BeginTurn(ctx, c, wait)
 }
 
 // Commit implements fepb.FrontendServer.
 func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.CommitReply, error) {
+	var bases []txn.Base
+	for _, b := range r.Bases {
+		bases = append(bases, txn.Base{PartitionID: b.PartitionId, Version: b.Version})
+	}
 	out, err := s.txns.Commit(ctx, &meta.CommitTxn{
 		TxnID: r.TxnId, Owner: owner(r.Owner), Partitions: partitions(r.Partitions), LoadedRows: r.LoadedRows, FilteredRows: r.FilteredRows,
-		TwoPhase: r.TwoPhase, Lost: r.Lost,
+		TwoPhase: r.TwoPhase, Lost: r.Lost, Bases: bases,
 	}, time.Duration(r.WaitVisibleMs)*time.Millisecond)
 	if err != nil {
 		return nil, s.fail(err)
@@ -387,7 +410,7 @@ func partitions(in []*fepb.PartitionWrite) []txn.PartitionCommit {
 
 // Abort implements fepb.FrontendServer.
 func (s *Server) Abort(ctx context.Context, r *fepb.AbortRequest) (*fepb.AbortReply, error) {
-	if _, err := s.node.Propose(ctx, &meta.AbortTxn{TxnID: r.TxnId, Owner: owner(r.Owner), Reason: r.Reason}); err != nil {
+	if err := s.txns.Abort(ctx, &meta.AbortTxn{TxnID: r.TxnId, Owner: owner(r.Owner), Reason: r.Reason}); err != nil {
 		return nil, s.fail(err)
 	}
 	return &fepb.AbortReply{}, nil

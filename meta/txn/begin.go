@@ -1,6 +1,10 @@
 package txn
 
-import "dorisgo/doriserr"
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+)
 
 // Begin asks for a transaction.
 type Begin struct {
@@ -17,6 +21,9 @@ type Begin struct {
 	Source      Source
 	Coordinator string
 	WallMs      int64
+	// Uses and Barrier are those of a turn.
+	Uses    []Use
+	Barrier int64
 }
 
 // Begin opens a transaction. A repeat of its request gets the same one,
@@ -46,7 +53,7 @@ func (b *Book) Begin(r *Begin, lim *Limits) (*Txn, error) {
 		State: Prepare, Source: r.Source, Owner: r.Owner,
 		TableEpoch: r.TableEpoch, SchemaVersion: r.SchemaVersion,
 		PrepareMs: r.WallMs, DeadlineFSM: b.clock + r.TimeoutMs, TimeoutMs: r.TimeoutMs,
-		CoordinatorText: r.Coordinator,
+		CoordinatorText: r.Coordinator, Uses: slices.Clone(r.Uses), Barrier: r.Barrier,
 	}
 	t.Owner.OwnerEpoch = 1
 	if r.Group != nil {

@@ -22,9 +22,18 @@ type Commit struct {
 	// Ordered is set for UNIQUE KEY tables without a sequence column, Sequenced for those
 	// with one (rule 14).
 	Ordered, Sequenced bool
+	// Targets take their place in a turn, by partition id. The caller has checked that
+	// the partitions exist.
+	Targets map[int64]Target
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	WallMs int64
+}
+
+// Target is the table of a partition that gets rows.
+type Target struct {
+	TableID            int64
+	Ordered, Sequenced bool
 }
 
 // CommitPlacement is what a commit needs to know of the present catalog.
@@ -83,9 +92,12 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 			return t, doriserr.New(doriserr.TxnState, "transaction [%d] is pre-committed, which its client alone may commit", t.ID)
 		}
 	}
-	t, err := b.takeTurn(t, r)
+	t, err := b.checkOrder(t, r)
 	if err != nil {
 		return t, err
+	}
+	if !t.IsTurn() && !r.TwoPhase && b.TurnTaken(t.Tables()) {
+		return t, ErrTurnTaken
 	}
 	next := *t
 	if t.State == Prepare {
@@ -157,7 +169,7 @@ func normalize(in []PartitionCommit) ([]PartitionCommit, error) {
 func present(parts []PartitionCommit, t *Txn, place CommitPlacement) (kept []PartitionCommit, dropped int64, err error) {
 	for _, p := range parts {
 		epoch, ok := place.PartitionEpoch(t.TableID, p.PartitionID)
-		if ok && epoch <= t.TableEpoch {
+		if t.IsTurn() || ok && epoch <= t.TableEpoch {
 			kept = append(kept, p)
 			continue
 		}

@@ -61,16 +61,16 @@ func (b *Book) CheckOrderer(tableID, partitionID, backendID int64) error {
 
 // Awaited are the groups below a transaction's Barrier that may still take loads, in id
 // order. Its commit is Blocked while there are any.
-func (b *Book) Awaited(t *Txn) []*Txn {
-	return slices.DeleteFunc(b.uncommitted(t.TableID), func(g *Txn) bool {
-		return g.ID >= t.Barrier || g.Closes() <= b.clock || g.Owner.OwnerEpoch > 1 || g.Group.Lost
+func (b *Book) Awaited(tableID, barrier int64) []*Txn {
+	return slices.DeleteFunc(b.uncommitted(tableID), func(g *Txn) bool {
+		return g.ID >= barrier || g.Closes() <= b.clock || g.Owner.OwnerEpoch > 1 || g.Group.Lost
 	})
 }
 
-// takeTurn refuses a commit into an ordered table that comes too early. The first
+// checkOrder refuses a commit into an ordered table that comes too early. The first
 // request fixes the Barrier, so that a stream of new groups starves nobody.
-func (b *Book) takeTurn(t *Txn, r *Commit) (*Txn, error) {
-	if !r.Ordered || t.State != Prepare {
+func (b *Book) checkOrder(t *Txn, r *Commit) (*Txn, error) {
+	if !r.Ordered || t.State != Prepare || t.IsTurn() {
 		return t, nil
 	}
 	if t.HasWAL() {
@@ -87,7 +87,7 @@ func (b *Book) takeTurn(t *Txn, r *Commit) (*Txn, error) {
 		b.replace(t, &next)
 		t = &next
 	}
-	if groups := b.Awaited(t); len(groups) > 0 {
+	if groups := b.Awaited(t.TableID, t.Barrier); len(groups) > 0 {
 		return t, waitsFor(t, groups[0])
 	}
 	return t, nil
@@ -101,20 +101,24 @@ func waitsFor(t, group *Txn) error {
 // CountsAs and Forget.
 func (b *Book) rank(t *Txn, r *Commit) {
 	for i := range t.Partitions {
-		switch pc := &t.Partitions[i]; {
-		case r.Ordered:
-			pc.CountsAs, pc.Forget = t.countsAs(pc.PartitionID), b.pass(t, pc)
-		case r.Sequenced:
-			pc.Forget = b.ageDeletes(t.TableID, pc)
+		pc, into := &t.Partitions[i], Target{t.TableID, r.Ordered, r.Sequenced}
+		if t.IsTurn() {
+			into = r.Targets[pc.PartitionID]
+		}
+		switch {
+		case into.Ordered:
+			pc.CountsAs, pc.Forget = t.countsAs(pc.PartitionID), b.pass(t, into.TableID, pc)
+		case into.Sequenced:
+			pc.Forget = b.ageDeletes(into.TableID, pc)
 		}
 	}
 }
 
 // pass fixes the rank of the groups that a version overtakes. It returns the lowest
 // version that this one or a later one can count as: no delete through that can win again.
-func (b *Book) pass(t *Txn, pc *PartitionCommit) (lowest int64) {
+func (b *Book) pass(t *Txn, tableID int64, pc *PartitionCommit) (lowest int64) {
 	lowest = pc.Version - 1
-	for _, g := range b.uncommitted(t.TableID) {
+	for _, g := range b.uncommitted(tableID) {
 		// An async group overtakes only lost ones of its own backend.
 		earlier := g.ID < t.Barrier || g.ID < t.ID && g.Owner.BackendID == t.Owner.BackendID
 		if v := g.countsAs(pc.PartitionID); v != 0 {

@@ -1,7 +1,7 @@
 package txn
 
 // Tick adds the milliseconds that the leader of a term measured by its
-// monotonic clock since its last tick. Nothing expires before the ticks of a
+// monotonic clock since its last tick. Only turns expire before the ticks of a
 // term sum up to the grace period: a new leader has had no time to hear from
 // owners (rule 15). Ticks of an older term count for nothing.
 func (b *Book) Tick(deltaMs int64, term uint64, wallMs int64, lim *Limits) {
@@ -13,6 +13,7 @@ func (b *Book) Tick(deltaMs int64, term uint64, wallMs int64, lim *Limits) {
 	}
 	b.clock += deltaMs
 	b.termMs += deltaMs
+	b.expireTurns(wallMs)
 	if !b.Settled(lim) {
 		return
 	}

@@ -43,7 +43,10 @@ type Txn struct {
 	Forgotten bool
 	// Barrier was the next transaction id when the commit into an ordered table was
 	// first requested: the rows come after those of all async groups below it.
+	// A turn gets it when it asks to begin.
 	Barrier int64
+	// Uses are the tables of a turn, of which TableID is the first. Others have none.
+	Uses []Use
 }
 
 // Owner is which life of which BE owns a transaction. A zero BackendID means

@@ -40,7 +40,9 @@ type LoadItem struct {
 	// What the rows take in block vectors, the measure of group_commit_data_bytes.
 	Bytes int64 `protobuf:"varint,10,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	// How long a load without group commit waits for VISIBLE after its commit; 0 is 60 s.
-	VisibleMs     int64 `protobuf:"varint,11,opt,name=visible_ms,json=visibleMs,proto3" json:"visible_ms,omitempty"`
+	VisibleMs int64 `protobuf:"varint,11,opt,name=visible_ms,json=visibleMs,proto3" json:"visible_ms,omitempty"`
+	// If set, the BE only writes the rows.
+	Turn          *Turn `protobuf:"bytes,20,opt,name=turn,proto3" json:"turn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -152,6 +154,76 @@ func (x *LoadItem) GetVisibleMs() int64 {
 	return 0
 }
 
+func (x *LoadItem) GetTurn() *Turn {
+	if x != nil {
+		return x.Turn
+	}
+	return nil
+}
+
+// Turn is a transaction that an FE begins and decides.
+type Turn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	TxnId int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
+	// What a higher attempt writes replaces what lower ones wrote.
+	Attempt uint64 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The BE's copy of the catalog must have reached this.
+	CatalogIndex  uint64 `protobuf:"varint,3,opt,name=catalog_index,json=catalogIndex,proto3" json:"catalog_index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Turn) Reset() {
+	*x = Turn{}
+	mi := &file_bepb_be_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Turn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Turn) ProtoMessage() {}
+
+func (x *Turn) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Turn.ProtoReflect.Descriptor instead.
+func (*Turn) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Turn) GetTxnId() int64 {
+	if x != nil {
+		return x.TxnId
+	}
+	return 0
+}
+
+func (x *Turn) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *Turn) GetCatalogIndex() uint64 {
+	if x != nil {
+		return x.CatalogIndex
+	}
+	return 0
+}
+
 type LoadReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Label string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
@@ -160,14 +232,16 @@ type LoadReply struct {
 	State int32 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"`
 	Group bool  `protobuf:"varint,4,opt,name=group,proto3" json:"group,omitempty"`
 	// index is the FE log index at which the rows are visible, 0 if they are not.
-	Index         uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	Index uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	// The whole reply in a turn: an encoded fepb.CommitRequest that names the rowsets.
+	Written       []byte `protobuf:"bytes,20,opt,name=written,proto3" json:"written,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LoadReply) Reset() {
 	*x = LoadReply{}
-	mi := &file_bepb_be_proto_msgTypes[1]
+	mi := &file_bepb_be_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -179,7 +253,7 @@ func (x *LoadReply) String() string {
 func (*LoadReply) ProtoMessage() {}
 
 func (x *LoadReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[1]
+	mi := &file_bepb_be_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -192,7 +266,7 @@ func (x *LoadReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadReply.ProtoReflect.Descriptor instead.
 func (*LoadReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{1}
+	return file_bepb_be_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LoadReply) GetLabel() string {
@@ -230,6 +304,13 @@ func (x *LoadReply) GetIndex() uint64 {
 	return 0
 }
 
+func (x *LoadReply) GetWritten() []byte {
+	if x != nil {
+		return x.Written
+	}
+	return nil
+}
+
 type InsertRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *InsertJob             `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -240,7 +321,7 @@ type InsertRequest struct {
 
 func (x *InsertRequest) Reset() {
 	*x = InsertRequest{}
-	mi := &file_bepb_be_proto_msgTypes[2]
+	mi := &file_bepb_be_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +333,7 @@ func (x *InsertRequest) String() string {
 func (*InsertRequest) ProtoMessage() {}
 
 func (x *InsertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[2]
+	mi := &file_bepb_be_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +346,7 @@ func (x *InsertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InsertRequest.ProtoReflect.Descriptor instead.
 func (*InsertRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{2}
+	return file_bepb_be_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *InsertRequest) GetJob() *InsertJob {
@@ -300,7 +381,7 @@ type InsertJob struct {
 
 func (x *InsertJob) Reset() {
 	*x = InsertJob{}
-	mi := &file_bepb_be_proto_msgTypes[3]
+	mi := &file_bepb_be_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -312,7 +393,7 @@ func (x *InsertJob) String() string {
 func (*InsertJob) ProtoMessage() {}
 
 func (x *InsertJob) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[3]
+	mi := &file_bepb_be_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -325,7 +406,7 @@ func (x *InsertJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InsertJob.ProtoReflect.Descriptor instead.
 func (*InsertJob) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{3}
+	return file_bepb_be_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *InsertJob) GetQuery() *QueryRequest {
@@ -375,7 +456,7 @@ type InsertReply struct {
 	Loaded     int64                  `protobuf:"varint,1,opt,name=loaded,proto3" json:"loaded,omitempty"`
 	Filtered   int64                  `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	FirstError []byte                 `protobuf:"bytes,3,opt,name=first_error,json=firstError,proto3" json:"first_error,omitempty"`
-	// Only in the reply to the commit order.
+	// In the reply to the commit order, and in the only reply of a turn.
 	Outcome       *LoadReply `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -383,7 +464,7 @@ type InsertReply struct {
 
 func (x *InsertReply) Reset() {
 	*x = InsertReply{}
-	mi := &file_bepb_be_proto_msgTypes[4]
+	mi := &file_bepb_be_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -395,7 +476,7 @@ func (x *InsertReply) String() string {
 func (*InsertReply) ProtoMessage() {}
 
 func (x *InsertReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[4]
+	mi := &file_bepb_be_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -408,7 +489,7 @@ func (x *InsertReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InsertReply.ProtoReflect.Descriptor instead.
 func (*InsertReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{4}
+	return file_bepb_be_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *InsertReply) GetLoaded() int64 {
@@ -451,7 +532,7 @@ type LoadDataRequest struct {
 
 func (x *LoadDataRequest) Reset() {
 	*x = LoadDataRequest{}
-	mi := &file_bepb_be_proto_msgTypes[5]
+	mi := &file_bepb_be_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -463,7 +544,7 @@ func (x *LoadDataRequest) String() string {
 func (*LoadDataRequest) ProtoMessage() {}
 
 func (x *LoadDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[5]
+	mi := &file_bepb_be_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -476,7 +557,7 @@ func (x *LoadDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDataRequest.ProtoReflect.Descriptor instead.
 func (*LoadDataRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{5}
+	return file_bepb_be_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LoadDataRequest) GetHead() *LoadDataHead {
@@ -515,7 +596,7 @@ type LoadDataHead struct {
 
 func (x *LoadDataHead) Reset() {
 	*x = LoadDataHead{}
-	mi := &file_bepb_be_proto_msgTypes[6]
+	mi := &file_bepb_be_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +608,7 @@ func (x *LoadDataHead) String() string {
 func (*LoadDataHead) ProtoMessage() {}
 
 func (x *LoadDataHead) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[6]
+	mi := &file_bepb_be_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +621,7 @@ func (x *LoadDataHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDataHead.ProtoReflect.Descriptor instead.
 func (*LoadDataHead) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{6}
+	return file_bepb_be_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LoadDataHead) GetDb() string {
@@ -590,7 +671,7 @@ type LoadDataReply struct {
 
 func (x *LoadDataReply) Reset() {
 	*x = LoadDataReply{}
-	mi := &file_bepb_be_proto_msgTypes[7]
+	mi := &file_bepb_be_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +683,7 @@ func (x *LoadDataReply) String() string {
 func (*LoadDataReply) ProtoMessage() {}
 
 func (x *LoadDataReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[7]
+	mi := &file_bepb_be_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +696,7 @@ func (x *LoadDataReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDataReply.ProtoReflect.Descriptor instead.
 func (*LoadDataReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{7}
+	return file_bepb_be_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LoadDataReply) GetLoaded() int64 {
@@ -660,7 +741,7 @@ type ColumnDesc struct {
 
 func (x *ColumnDesc) Reset() {
 	*x = ColumnDesc{}
-	mi := &file_bepb_be_proto_msgTypes[8]
+	mi := &file_bepb_be_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -672,7 +753,7 @@ func (x *ColumnDesc) String() string {
 func (*ColumnDesc) ProtoMessage() {}
 
 func (x *ColumnDesc) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[8]
+	mi := &file_bepb_be_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -685,7 +766,7 @@ func (x *ColumnDesc) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDesc.ProtoReflect.Descriptor instead.
 func (*ColumnDesc) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{8}
+	return file_bepb_be_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ColumnDesc) GetUniqueId() int32 {
@@ -787,7 +868,7 @@ type Rowset struct {
 
 func (x *Rowset) Reset() {
 	*x = Rowset{}
-	mi := &file_bepb_be_proto_msgTypes[9]
+	mi := &file_bepb_be_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -799,7 +880,7 @@ func (x *Rowset) String() string {
 func (*Rowset) ProtoMessage() {}
 
 func (x *Rowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[9]
+	mi := &file_bepb_be_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -812,7 +893,7 @@ func (x *Rowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rowset.ProtoReflect.Descriptor instead.
 func (*Rowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{9}
+	return file_bepb_be_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Rowset) GetId() []byte {
@@ -877,7 +958,7 @@ type WriteRowsetsRequest struct {
 
 func (x *WriteRowsetsRequest) Reset() {
 	*x = WriteRowsetsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[10]
+	mi := &file_bepb_be_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +970,7 @@ func (x *WriteRowsetsRequest) String() string {
 func (*WriteRowsetsRequest) ProtoMessage() {}
 
 func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[10]
+	mi := &file_bepb_be_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +983,7 @@ func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsRequest.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{10}
+	return file_bepb_be_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WriteRowsetsRequest) GetTxnId() int64 {
@@ -969,7 +1050,7 @@ type WriteRowsetsReply struct {
 
 func (x *WriteRowsetsReply) Reset() {
 	*x = WriteRowsetsReply{}
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1062,7 @@ func (x *WriteRowsetsReply) String() string {
 func (*WriteRowsetsReply) ProtoMessage() {}
 
 func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1075,7 @@ func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsReply.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{11}
+	return file_bepb_be_proto_rawDescGZIP(), []int{12}
 }
 
 // TabletReplica is a BE's replica of a tablet.
@@ -1013,7 +1094,7 @@ type TabletReplica struct {
 
 func (x *TabletReplica) Reset() {
 	*x = TabletReplica{}
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1106,7 @@ func (x *TabletReplica) String() string {
 func (*TabletReplica) ProtoMessage() {}
 
 func (x *TabletReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1119,7 @@ func (x *TabletReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletReplica.ProtoReflect.Descriptor instead.
 func (*TabletReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{12}
+	return file_bepb_be_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TabletReplica) GetTabletId() int64 {
@@ -1084,7 +1165,7 @@ type PublishTablet struct {
 
 func (x *PublishTablet) Reset() {
 	*x = PublishTablet{}
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1177,7 @@ func (x *PublishTablet) String() string {
 func (*PublishTablet) ProtoMessage() {}
 
 func (x *PublishTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1190,7 @@ func (x *PublishTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishTablet.ProtoReflect.Descriptor instead.
 func (*PublishTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{13}
+	return file_bepb_be_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PublishTablet) GetTabletId() int64 {
@@ -1161,7 +1242,7 @@ type PartitionsRequest struct {
 
 func (x *PartitionsRequest) Reset() {
 	*x = PartitionsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1254,7 @@ func (x *PartitionsRequest) String() string {
 func (*PartitionsRequest) ProtoMessage() {}
 
 func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1267,7 @@ func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsRequest.ProtoReflect.Descriptor instead.
 func (*PartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{14}
+	return file_bepb_be_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PartitionsRequest) GetMetaEpoch() uint64 {
@@ -1229,7 +1310,7 @@ type PartitionTxns struct {
 
 func (x *PartitionTxns) Reset() {
 	*x = PartitionTxns{}
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1322,7 @@ func (x *PartitionTxns) String() string {
 func (*PartitionTxns) ProtoMessage() {}
 
 func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1335,7 @@ func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTxns.ProtoReflect.Descriptor instead.
 func (*PartitionTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{15}
+	return file_bepb_be_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PartitionTxns) GetPartitionId() int64 {
@@ -1291,7 +1372,7 @@ type PartitionsReply struct {
 
 func (x *PartitionsReply) Reset() {
 	*x = PartitionsReply{}
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1303,7 +1384,7 @@ func (x *PartitionsReply) String() string {
 func (*PartitionsReply) ProtoMessage() {}
 
 func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1316,7 +1397,7 @@ func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReply.ProtoReflect.Descriptor instead.
 func (*PartitionsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{16}
+	return file_bepb_be_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PartitionsReply) GetReplicas() []*HeldReplica {
@@ -1356,7 +1437,7 @@ type PublishedTxns struct {
 
 func (x *PublishedTxns) Reset() {
 	*x = PublishedTxns{}
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1449,7 @@ func (x *PublishedTxns) String() string {
 func (*PublishedTxns) ProtoMessage() {}
 
 func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1462,7 @@ func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedTxns.ProtoReflect.Descriptor instead.
 func (*PublishedTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{17}
+	return file_bepb_be_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PublishedTxns) GetTxns() *PartitionTxns {
@@ -1434,7 +1515,7 @@ type WrittenRowsets struct {
 
 func (x *WrittenRowsets) Reset() {
 	*x = WrittenRowsets{}
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1527,7 @@ func (x *WrittenRowsets) String() string {
 func (*WrittenRowsets) ProtoMessage() {}
 
 func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1540,7 @@ func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WrittenRowsets.ProtoReflect.Descriptor instead.
 func (*WrittenRowsets) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{18}
+	return file_bepb_be_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WrittenRowsets) GetPartitionId() int64 {
@@ -1510,7 +1591,7 @@ type HeldReplica struct {
 
 func (x *HeldReplica) Reset() {
 	*x = HeldReplica{}
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1522,7 +1603,7 @@ func (x *HeldReplica) String() string {
 func (*HeldReplica) ProtoMessage() {}
 
 func (x *HeldReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1535,7 +1616,7 @@ func (x *HeldReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldReplica.ProtoReflect.Descriptor instead.
 func (*HeldReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{19}
+	return file_bepb_be_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HeldReplica) GetTabletId() int64 {
@@ -1580,7 +1661,7 @@ type PartitionBase struct {
 
 func (x *PartitionBase) Reset() {
 	*x = PartitionBase{}
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1673,7 @@ func (x *PartitionBase) String() string {
 func (*PartitionBase) ProtoMessage() {}
 
 func (x *PartitionBase) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1686,7 @@ func (x *PartitionBase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionBase.ProtoReflect.Descriptor instead.
 func (*PartitionBase) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{20}
+	return file_bepb_be_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PartitionBase) GetPartitionId() int64 {
@@ -1643,7 +1724,7 @@ type TabletHole struct {
 
 func (x *TabletHole) Reset() {
 	*x = TabletHole{}
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1736,7 @@ func (x *TabletHole) String() string {
 func (*TabletHole) ProtoMessage() {}
 
 func (x *TabletHole) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1749,7 @@ func (x *TabletHole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletHole.ProtoReflect.Descriptor instead.
 func (*TabletHole) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{21}
+	return file_bepb_be_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TabletHole) GetPartitionId() int64 {
@@ -1716,7 +1797,7 @@ type PublishVersion struct {
 
 func (x *PublishVersion) Reset() {
 	*x = PublishVersion{}
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +1809,7 @@ func (x *PublishVersion) String() string {
 func (*PublishVersion) ProtoMessage() {}
 
 func (x *PublishVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +1822,7 @@ func (x *PublishVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishVersion.ProtoReflect.Descriptor instead.
 func (*PublishVersion) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{22}
+	return file_bepb_be_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PublishVersion) GetTxnId() int64 {
@@ -1808,7 +1889,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1901,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +1914,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{23}
+	return file_bepb_be_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PublishRequest) GetMetaEpoch() uint64 {
@@ -1885,7 +1966,7 @@ type PublishReply struct {
 
 func (x *PublishReply) Reset() {
 	*x = PublishReply{}
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +1978,7 @@ func (x *PublishReply) String() string {
 func (*PublishReply) ProtoMessage() {}
 
 func (x *PublishReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +1991,7 @@ func (x *PublishReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishReply.ProtoReflect.Descriptor instead.
 func (*PublishReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{24}
+	return file_bepb_be_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PublishReply) GetDoneTxnIds() []int64 {
@@ -1953,7 +2034,7 @@ type CloneTabletRequest struct {
 
 func (x *CloneTabletRequest) Reset() {
 	*x = CloneTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2046,7 @@ func (x *CloneTabletRequest) String() string {
 func (*CloneTabletRequest) ProtoMessage() {}
 
 func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2059,7 @@ func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletRequest.ProtoReflect.Descriptor instead.
 func (*CloneTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{25}
+	return file_bepb_be_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CloneTabletRequest) GetMetaEpoch() uint64 {
@@ -2043,7 +2124,7 @@ type CloneTabletReply struct {
 
 func (x *CloneTabletReply) Reset() {
 	*x = CloneTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2136,7 @@ func (x *CloneTabletReply) String() string {
 func (*CloneTabletReply) ProtoMessage() {}
 
 func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2149,7 @@ func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletReply.ProtoReflect.Descriptor instead.
 func (*CloneTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{26}
+	return file_bepb_be_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CloneTabletReply) GetThrough() int64 {
@@ -2107,7 +2188,7 @@ type FetchTabletRequest struct {
 
 func (x *FetchTabletRequest) Reset() {
 	*x = FetchTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2200,7 @@ func (x *FetchTabletRequest) String() string {
 func (*FetchTabletRequest) ProtoMessage() {}
 
 func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2213,7 @@ func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletRequest.ProtoReflect.Descriptor instead.
 func (*FetchTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{27}
+	return file_bepb_be_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FetchTabletRequest) GetPartitionId() int64 {
@@ -2176,7 +2257,7 @@ type FetchTabletChunk struct {
 
 func (x *FetchTabletChunk) Reset() {
 	*x = FetchTabletChunk{}
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2188,7 +2269,7 @@ func (x *FetchTabletChunk) String() string {
 func (*FetchTabletChunk) ProtoMessage() {}
 
 func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2201,7 +2282,7 @@ func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletChunk.ProtoReflect.Descriptor instead.
 func (*FetchTabletChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{28}
+	return file_bepb_be_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FetchTabletChunk) GetPlan() *FetchTabletPlan {
@@ -2229,7 +2310,7 @@ type FetchTabletPlan struct {
 
 func (x *FetchTabletPlan) Reset() {
 	*x = FetchTabletPlan{}
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2322,7 @@ func (x *FetchTabletPlan) String() string {
 func (*FetchTabletPlan) ProtoMessage() {}
 
 func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2335,7 @@ func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletPlan.ProtoReflect.Descriptor instead.
 func (*FetchTabletPlan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{29}
+	return file_bepb_be_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *FetchTabletPlan) GetKeep() int64 {
@@ -2291,7 +2372,7 @@ type FetchRowset struct {
 
 func (x *FetchRowset) Reset() {
 	*x = FetchRowset{}
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2384,7 @@ func (x *FetchRowset) String() string {
 func (*FetchRowset) ProtoMessage() {}
 
 func (x *FetchRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2397,7 @@ func (x *FetchRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRowset.ProtoReflect.Descriptor instead.
 func (*FetchRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{30}
+	return file_bepb_be_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FetchRowset) GetRecord() []byte {
@@ -2352,7 +2433,7 @@ type CheckTabletRequest struct {
 
 func (x *CheckTabletRequest) Reset() {
 	*x = CheckTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +2445,7 @@ func (x *CheckTabletRequest) String() string {
 func (*CheckTabletRequest) ProtoMessage() {}
 
 func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +2458,7 @@ func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletRequest.ProtoReflect.Descriptor instead.
 func (*CheckTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+	return file_bepb_be_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CheckTabletRequest) GetPartitionId() int64 {
@@ -2419,7 +2500,7 @@ type CheckTabletReply struct {
 
 func (x *CheckTabletReply) Reset() {
 	*x = CheckTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2512,7 @@ func (x *CheckTabletReply) String() string {
 func (*CheckTabletReply) ProtoMessage() {}
 
 func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2525,7 @@ func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletReply.ProtoReflect.Descriptor instead.
 func (*CheckTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{32}
+	return file_bepb_be_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CheckTabletReply) GetSum() uint64 {
@@ -2475,7 +2556,7 @@ type DistrustReplicaRequest struct {
 
 func (x *DistrustReplicaRequest) Reset() {
 	*x = DistrustReplicaRequest{}
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2568,7 @@ func (x *DistrustReplicaRequest) String() string {
 func (*DistrustReplicaRequest) ProtoMessage() {}
 
 func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2581,7 @@ func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaRequest.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{33}
+	return file_bepb_be_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DistrustReplicaRequest) GetMetaEpoch() uint64 {
@@ -2553,7 +2634,7 @@ type DistrustReplicaReply struct {
 
 func (x *DistrustReplicaReply) Reset() {
 	*x = DistrustReplicaReply{}
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2565,7 +2646,7 @@ func (x *DistrustReplicaReply) String() string {
 func (*DistrustReplicaReply) ProtoMessage() {}
 
 func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2659,7 @@ func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaReply.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{34}
+	return file_bepb_be_proto_rawDescGZIP(), []int{35}
 }
 
 type ScanTablet struct {
@@ -2596,7 +2677,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2608,7 +2689,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2621,7 +2702,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{35}
+	return file_bepb_be_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -2678,7 +2759,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2771,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2784,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{36}
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *QueryTable) GetName() string {
@@ -2760,7 +2841,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2853,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2866,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -2812,7 +2893,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +2905,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +2918,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -2882,7 +2963,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +2975,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +2988,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -3012,7 +3093,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3105,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3118,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -3097,7 +3178,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3190,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3203,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Outfile) GetUri() string {
@@ -3165,7 +3246,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3258,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3271,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -3234,7 +3315,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3327,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3340,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -3336,7 +3417,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +3429,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3361,7 +3442,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -3386,7 +3467,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3479,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3492,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 type StatusRequest struct {
@@ -3422,7 +3503,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3434,7 +3515,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3447,7 +3528,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 type StatusReply struct {
@@ -3460,7 +3541,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3472,7 +3553,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3485,7 +3566,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -3505,7 +3586,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3517,7 +3598,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3530,7 +3611,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -3549,7 +3630,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +3642,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +3655,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -3611,7 +3692,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3704,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3717,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -3762,7 +3843,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xaf\x02\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xd7\x02\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -3778,13 +3859,19 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05bytes\x18\n" +
 	" \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"visible_ms\x18\v \x01(\x03R\tvisibleMs\"z\n" +
+	"visible_ms\x18\v \x01(\x03R\tvisibleMs\x12&\n" +
+	"\x04turn\x18\x14 \x01(\v2\x12.dorisgo.bepb.TurnR\x04turn\"\\\n" +
+	"\x04Turn\x12\x15\n" +
+	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12#\n" +
+	"\rcatalog_index\x18\x03 \x01(\x04R\fcatalogIndex\"\x94\x01\n" +
 	"\tLoadReply\x12\x14\n" +
 	"\x05label\x18\x01 \x01(\tR\x05label\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\x05R\x05state\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\bR\x05group\x12\x14\n" +
-	"\x05index\x18\x05 \x01(\x04R\x05index\"R\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x18\n" +
+	"\awritten\x18\x14 \x01(\fR\awritten\"R\n" +
 	"\rInsertRequest\x12)\n" +
 	"\x03job\x18\x01 \x01(\v2\x17.dorisgo.bepb.InsertJobR\x03job\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\bR\x06commit\"\xc6\x01\n" +
@@ -4128,138 +4215,140 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
-	(*LoadReply)(nil),              // 1: dorisgo.bepb.LoadReply
-	(*InsertRequest)(nil),          // 2: dorisgo.bepb.InsertRequest
-	(*InsertJob)(nil),              // 3: dorisgo.bepb.InsertJob
-	(*InsertReply)(nil),            // 4: dorisgo.bepb.InsertReply
-	(*LoadDataRequest)(nil),        // 5: dorisgo.bepb.LoadDataRequest
-	(*LoadDataHead)(nil),           // 6: dorisgo.bepb.LoadDataHead
-	(*LoadDataReply)(nil),          // 7: dorisgo.bepb.LoadDataReply
-	(*ColumnDesc)(nil),             // 8: dorisgo.bepb.ColumnDesc
-	(*Rowset)(nil),                 // 9: dorisgo.bepb.Rowset
-	(*WriteRowsetsRequest)(nil),    // 10: dorisgo.bepb.WriteRowsetsRequest
-	(*WriteRowsetsReply)(nil),      // 11: dorisgo.bepb.WriteRowsetsReply
-	(*TabletReplica)(nil),          // 12: dorisgo.bepb.TabletReplica
-	(*PublishTablet)(nil),          // 13: dorisgo.bepb.PublishTablet
-	(*PartitionsRequest)(nil),      // 14: dorisgo.bepb.PartitionsRequest
-	(*PartitionTxns)(nil),          // 15: dorisgo.bepb.PartitionTxns
-	(*PartitionsReply)(nil),        // 16: dorisgo.bepb.PartitionsReply
-	(*PublishedTxns)(nil),          // 17: dorisgo.bepb.PublishedTxns
-	(*WrittenRowsets)(nil),         // 18: dorisgo.bepb.WrittenRowsets
-	(*HeldReplica)(nil),            // 19: dorisgo.bepb.HeldReplica
-	(*PartitionBase)(nil),          // 20: dorisgo.bepb.PartitionBase
-	(*TabletHole)(nil),             // 21: dorisgo.bepb.TabletHole
-	(*PublishVersion)(nil),         // 22: dorisgo.bepb.PublishVersion
-	(*PublishRequest)(nil),         // 23: dorisgo.bepb.PublishRequest
-	(*PublishReply)(nil),           // 24: dorisgo.bepb.PublishReply
-	(*CloneTabletRequest)(nil),     // 25: dorisgo.bepb.CloneTabletRequest
-	(*CloneTabletReply)(nil),       // 26: dorisgo.bepb.CloneTabletReply
-	(*FetchTabletRequest)(nil),     // 27: dorisgo.bepb.FetchTabletRequest
-	(*FetchTabletChunk)(nil),       // 28: dorisgo.bepb.FetchTabletChunk
-	(*FetchTabletPlan)(nil),        // 29: dorisgo.bepb.FetchTabletPlan
-	(*FetchRowset)(nil),            // 30: dorisgo.bepb.FetchRowset
-	(*CheckTabletRequest)(nil),     // 31: dorisgo.bepb.CheckTabletRequest
-	(*CheckTabletReply)(nil),       // 32: dorisgo.bepb.CheckTabletReply
-	(*DistrustReplicaRequest)(nil), // 33: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 34: dorisgo.bepb.DistrustReplicaReply
-	(*ScanTablet)(nil),             // 35: dorisgo.bepb.ScanTablet
-	(*QueryTable)(nil),             // 36: dorisgo.bepb.QueryTable
-	(*SharedQuery)(nil),            // 37: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 38: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 39: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 40: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 41: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 42: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 43: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 44: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 45: dorisgo.bepb.SealReply
-	(*StatusRequest)(nil),          // 46: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 47: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 48: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 49: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 50: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 51: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 52: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 53: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 54: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 55: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 56: dorisgo.bepb.StatusReply.WalsEntry
+	(*Turn)(nil),                   // 1: dorisgo.bepb.Turn
+	(*LoadReply)(nil),              // 2: dorisgo.bepb.LoadReply
+	(*InsertRequest)(nil),          // 3: dorisgo.bepb.InsertRequest
+	(*InsertJob)(nil),              // 4: dorisgo.bepb.InsertJob
+	(*InsertReply)(nil),            // 5: dorisgo.bepb.InsertReply
+	(*LoadDataRequest)(nil),        // 6: dorisgo.bepb.LoadDataRequest
+	(*LoadDataHead)(nil),           // 7: dorisgo.bepb.LoadDataHead
+	(*LoadDataReply)(nil),          // 8: dorisgo.bepb.LoadDataReply
+	(*ColumnDesc)(nil),             // 9: dorisgo.bepb.ColumnDesc
+	(*Rowset)(nil),                 // 10: dorisgo.bepb.Rowset
+	(*WriteRowsetsRequest)(nil),    // 11: dorisgo.bepb.WriteRowsetsRequest
+	(*WriteRowsetsReply)(nil),      // 12: dorisgo.bepb.WriteRowsetsReply
+	(*TabletReplica)(nil),          // 13: dorisgo.bepb.TabletReplica
+	(*PublishTablet)(nil),          // 14: dorisgo.bepb.PublishTablet
+	(*PartitionsRequest)(nil),      // 15: dorisgo.bepb.PartitionsRequest
+	(*PartitionTxns)(nil),          // 16: dorisgo.bepb.PartitionTxns
+	(*PartitionsReply)(nil),        // 17: dorisgo.bepb.PartitionsReply
+	(*PublishedTxns)(nil),          // 18: dorisgo.bepb.PublishedTxns
+	(*WrittenRowsets)(nil),         // 19: dorisgo.bepb.WrittenRowsets
+	(*HeldReplica)(nil),            // 20: dorisgo.bepb.HeldReplica
+	(*PartitionBase)(nil),          // 21: dorisgo.bepb.PartitionBase
+	(*TabletHole)(nil),             // 22: dorisgo.bepb.TabletHole
+	(*PublishVersion)(nil),         // 23: dorisgo.bepb.PublishVersion
+	(*PublishRequest)(nil),         // 24: dorisgo.bepb.PublishRequest
+	(*PublishReply)(nil),           // 25: dorisgo.bepb.PublishReply
+	(*CloneTabletRequest)(nil),     // 26: dorisgo.bepb.CloneTabletRequest
+	(*CloneTabletReply)(nil),       // 27: dorisgo.bepb.CloneTabletReply
+	(*FetchTabletRequest)(nil),     // 28: dorisgo.bepb.FetchTabletRequest
+	(*FetchTabletChunk)(nil),       // 29: dorisgo.bepb.FetchTabletChunk
+	(*FetchTabletPlan)(nil),        // 30: dorisgo.bepb.FetchTabletPlan
+	(*FetchRowset)(nil),            // 31: dorisgo.bepb.FetchRowset
+	(*CheckTabletRequest)(nil),     // 32: dorisgo.bepb.CheckTabletRequest
+	(*CheckTabletReply)(nil),       // 33: dorisgo.bepb.CheckTabletReply
+	(*DistrustReplicaRequest)(nil), // 34: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 35: dorisgo.bepb.DistrustReplicaReply
+	(*ScanTablet)(nil),             // 36: dorisgo.bepb.ScanTablet
+	(*QueryTable)(nil),             // 37: dorisgo.bepb.QueryTable
+	(*SharedQuery)(nil),            // 38: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 39: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 40: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 41: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 42: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 43: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 44: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 45: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 46: dorisgo.bepb.SealReply
+	(*StatusRequest)(nil),          // 47: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 48: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 49: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 50: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 51: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 52: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 53: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 54: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 55: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 56: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 57: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
-	3,  // 0: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	39, // 1: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
-	0,  // 2: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
-	1,  // 3: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
-	6,  // 4: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	51, // 5: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
-	8,  // 6: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	12, // 8: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	52, // 9: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	15, // 10: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	19, // 11: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	17, // 12: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	18, // 13: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	15, // 14: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	12, // 15: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	13, // 16: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	22, // 17: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	20, // 18: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	53, // 19: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	21, // 20: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	12, // 21: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	20, // 22: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	29, // 23: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	30, // 24: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	8,  // 25: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	35, // 26: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	38, // 27: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	39, // 28: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	39, // 29: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	37, // 30: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	36, // 31: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	8,  // 32: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	40, // 33: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	41, // 34: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	54, // 35: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	8,  // 36: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	55, // 37: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	8,  // 38: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	43, // 39: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	56, // 40: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	50, // 41: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	10, // 42: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	39, // 43: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	46, // 44: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	44, // 45: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	25, // 46: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	27, // 47: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	31, // 48: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	33, // 49: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	14, // 50: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	48, // 51: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	2,  // 52: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	5,  // 53: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11, // 54: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	42, // 55: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	47, // 56: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	45, // 57: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	26, // 58: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	28, // 59: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	32, // 60: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	34, // 61: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	16, // 62: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	49, // 63: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	4,  // 64: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	7,  // 65: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	54, // [54:66] is the sub-list for method output_type
-	42, // [42:54] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	1,  // 0: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
+	4,  // 1: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
+	40, // 2: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	0,  // 3: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
+	2,  // 4: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
+	7,  // 5: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
+	52, // 6: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	10, // 8: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	13, // 9: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	53, // 10: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	16, // 11: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	20, // 12: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	18, // 13: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	19, // 14: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	16, // 15: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	13, // 16: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	14, // 17: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	23, // 18: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	21, // 19: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	54, // 20: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	22, // 21: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	13, // 22: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	21, // 23: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	30, // 24: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	31, // 25: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	9,  // 26: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	36, // 27: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	39, // 28: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	40, // 29: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	40, // 30: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	38, // 31: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	37, // 32: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	9,  // 33: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	41, // 34: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	42, // 35: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	55, // 36: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	9,  // 37: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	56, // 38: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	9,  // 39: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	44, // 40: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	57, // 41: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	51, // 42: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	11, // 43: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	40, // 44: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	47, // 45: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	45, // 46: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	26, // 47: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	28, // 48: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	32, // 49: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	34, // 50: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	15, // 51: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	49, // 52: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 53: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 54: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	12, // 55: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	43, // 56: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	48, // 57: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	46, // 58: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	27, // 59: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	29, // 60: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	33, // 61: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	35, // 62: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	17, // 63: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	50, // 64: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 65: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 66: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	55, // [55:67] is the sub-list for method output_type
+	43, // [43:55] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -4267,14 +4356,14 @@ func file_bepb_be_proto_init() {
 	if File_bepb_be_proto != nil {
 		return
 	}
-	file_bepb_be_proto_msgTypes[8].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

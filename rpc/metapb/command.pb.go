@@ -2841,6 +2841,8 @@ type BeginTxn struct {
 	TimeoutMs     int64                  `protobuf:"varint,8,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Source        uint32                 `protobuf:"varint,9,opt,name=source,proto3" json:"source,omitempty"`
 	Coordinator   string                 `protobuf:"bytes,10,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	Uses          []*Use                 `protobuf:"bytes,40,rep,name=uses,proto3" json:"uses,omitempty"`
+	Barrier       int64                  `protobuf:"varint,41,opt,name=barrier,proto3" json:"barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2945,6 +2947,20 @@ func (x *BeginTxn) GetCoordinator() string {
 	return ""
 }
 
+func (x *BeginTxn) GetUses() []*Use {
+	if x != nil {
+		return x.Uses
+	}
+	return nil
+}
+
+func (x *BeginTxn) GetBarrier() int64 {
+	if x != nil {
+		return x.Barrier
+	}
+	return 0
+}
+
 type CommitTxn struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	TxnId              int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
@@ -2955,6 +2971,7 @@ type CommitTxn struct {
 	TwoPhase           bool                   `protobuf:"varint,6,opt,name=two_phase,json=twoPhase,proto3" json:"two_phase,omitempty"`
 	PrecommitTimeoutMs int64                  `protobuf:"varint,7,opt,name=precommit_timeout_ms,json=precommitTimeoutMs,proto3" json:"precommit_timeout_ms,omitempty"`
 	Lost               string                 `protobuf:"bytes,8,opt,name=lost,proto3" json:"lost,omitempty"`
+	Bases              []*Base                `protobuf:"bytes,40,rep,name=bases,proto3" json:"bases,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -3043,6 +3060,13 @@ func (x *CommitTxn) GetLost() string {
 		return x.Lost
 	}
 	return ""
+}
+
+func (x *CommitTxn) GetBases() []*Base {
+	if x != nil {
+		return x.Bases
+	}
+	return nil
 }
 
 type FinishTwoPhase struct {
@@ -4138,7 +4162,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\")\n" +
 	"\x11RaiseFeatureLevel\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\rR\x05level\"\x0e\n" +
-	"\fCompareState\"\xd1\x02\n" +
+	"\fCompareState\"\x94\x03\n" +
 	"\bBeginTxn\x12\x13\n" +
 	"\x05db_id\x18\x01 \x01(\x03R\x04dbId\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12\x1f\n" +
@@ -4152,7 +4176,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"timeout_ms\x18\b \x01(\x03R\ttimeoutMs\x12\x16\n" +
 	"\x06source\x18\t \x01(\rR\x06source\x12 \n" +
 	"\vcoordinator\x18\n" +
-	" \x01(\tR\vcoordinator\"\xb9\x02\n" +
+	" \x01(\tR\vcoordinator\x12'\n" +
+	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
+	"\abarrier\x18) \x01(\x03R\abarrier\"\xe5\x02\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -4164,7 +4190,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\rfiltered_rows\x18\x05 \x01(\x03R\ffilteredRows\x12\x1b\n" +
 	"\ttwo_phase\x18\x06 \x01(\bR\btwoPhase\x120\n" +
 	"\x14precommit_timeout_ms\x18\a \x01(\x03R\x12precommitTimeoutMs\x12\x12\n" +
-	"\x04lost\x18\b \x01(\tR\x04lost\"j\n" +
+	"\x04lost\x18\b \x01(\tR\x04lost\x12*\n" +
+	"\x05bases\x18( \x03(\v2\x14.dorisgo.metapb.BaseR\x05bases\"j\n" +
 	"\x0eFinishTwoPhase\x12\x13\n" +
 	"\x05db_id\x18\x01 \x01(\x03R\x04dbId\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
@@ -4315,8 +4342,10 @@ var file_metapb_command_proto_goTypes = []any{
 	(*Frontend)(nil),            // 56: dorisgo.metapb.Frontend
 	(*Owner)(nil),               // 57: dorisgo.metapb.Owner
 	(*GroupRecord)(nil),         // 58: dorisgo.metapb.GroupRecord
-	(*PartitionCommit)(nil),     // 59: dorisgo.metapb.PartitionCommit
-	(*Txn)(nil),                 // 60: dorisgo.metapb.Txn
+	(*Use)(nil),                 // 59: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 60: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 61: dorisgo.metapb.Base
+	(*Txn)(nil),                 // 62: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -4377,16 +4406,18 @@ var file_metapb_command_proto_depIdxs = []int32{
 	30, // 55: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
 	57, // 56: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
 	58, // 57: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	57, // 58: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	59, // 59: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	57, // 60: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	42, // 61: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	60, // 62: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	59, // 58: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	57, // 59: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	60, // 60: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	61, // 61: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	57, // 62: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	42, // 63: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	62, // 64: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }

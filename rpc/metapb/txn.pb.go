@@ -445,6 +445,7 @@ type Txn struct {
 	CoordinatorText string                 `protobuf:"bytes,25,opt,name=coordinator_text,json=coordinatorText,proto3" json:"coordinator_text,omitempty"`
 	Forgotten       bool                   `protobuf:"varint,26,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
 	Barrier         int64                  `protobuf:"varint,27,opt,name=barrier,proto3" json:"barrier,omitempty"`
+	Uses            []*Use                 `protobuf:"bytes,40,rep,name=uses,proto3" json:"uses,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -668,6 +669,127 @@ func (x *Txn) GetBarrier() int64 {
 	return 0
 }
 
+func (x *Txn) GetUses() []*Use {
+	if x != nil {
+		return x.Uses
+	}
+	return nil
+}
+
+// Use is a table of a turn.
+type Use struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	SchemaVersion int32                  `protobuf:"varint,2,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
+	Read          bool                   `protobuf:"varint,3,opt,name=read,proto3" json:"read,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Use) Reset() {
+	*x = Use{}
+	mi := &file_metapb_txn_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Use) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Use) ProtoMessage() {}
+
+func (x *Use) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_txn_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Use.ProtoReflect.Descriptor instead.
+func (*Use) Descriptor() ([]byte, []int) {
+	return file_metapb_txn_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Use) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *Use) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
+	}
+	return 0
+}
+
+func (x *Use) GetRead() bool {
+	if x != nil {
+		return x.Read
+	}
+	return false
+}
+
+// Base is the version at which a turn read a partition.
+type Base struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	Version       int64                  `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Base) Reset() {
+	*x = Base{}
+	mi := &file_metapb_txn_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Base) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Base) ProtoMessage() {}
+
+func (x *Base) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_txn_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Base.ProtoReflect.Descriptor instead.
+func (*Base) Descriptor() ([]byte, []int) {
+	return file_metapb_txn_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Base) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *Base) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 var File_metapb_txn_proto protoreflect.FileDescriptor
 
 const file_metapb_txn_proto_rawDesc = "" +
@@ -707,7 +829,7 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x126\n" +
 	"\atablets\x18\x03 \x03(\v2\x1c.dorisgo.metapb.TabletCommitR\atablets\x12\x1b\n" +
 	"\tcounts_as\x18\x04 \x01(\x03R\bcountsAs\x12\x16\n" +
-	"\x06forget\x18\x05 \x01(\x03R\x06forget\"\xf0\x06\n" +
+	"\x06forget\x18\x05 \x01(\x03R\x06forget\"\x99\a\n" +
 	"\x03Txn\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x19\n" +
@@ -744,7 +866,15 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\fdropped_rows\x18\x18 \x01(\x03R\vdroppedRows\x12)\n" +
 	"\x10coordinator_text\x18\x19 \x01(\tR\x0fcoordinatorText\x12\x1c\n" +
 	"\tforgotten\x18\x1a \x01(\bR\tforgotten\x12\x18\n" +
-	"\abarrier\x18\x1b \x01(\x03R\abarrierB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
+	"\abarrier\x18\x1b \x01(\x03R\abarrier\x12'\n" +
+	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\"[\n" +
+	"\x03Use\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12%\n" +
+	"\x0eschema_version\x18\x02 \x01(\x05R\rschemaVersion\x12\x12\n" +
+	"\x04read\x18\x03 \x01(\bR\x04read\"C\n" +
+	"\x04Base\x12!\n" +
+	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x03R\aversionB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 
 var (
 	file_metapb_txn_proto_rawDescOnce sync.Once
@@ -758,7 +888,7 @@ func file_metapb_txn_proto_rawDescGZIP() []byte {
 	return file_metapb_txn_proto_rawDescData
 }
 
-var file_metapb_txn_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_metapb_txn_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_metapb_txn_proto_goTypes = []any{
 	(*Owner)(nil),           // 0: dorisgo.metapb.Owner
 	(*GroupRecord)(nil),     // 1: dorisgo.metapb.GroupRecord
@@ -766,6 +896,8 @@ var file_metapb_txn_proto_goTypes = []any{
 	(*TabletCommit)(nil),    // 3: dorisgo.metapb.TabletCommit
 	(*PartitionCommit)(nil), // 4: dorisgo.metapb.PartitionCommit
 	(*Txn)(nil),             // 5: dorisgo.metapb.Txn
+	(*Use)(nil),             // 6: dorisgo.metapb.Use
+	(*Base)(nil),            // 7: dorisgo.metapb.Base
 }
 var file_metapb_txn_proto_depIdxs = []int32{
 	2, // 0: dorisgo.metapb.GroupRecord.passed:type_name -> dorisgo.metapb.Passed
@@ -773,11 +905,12 @@ var file_metapb_txn_proto_depIdxs = []int32{
 	0, // 2: dorisgo.metapb.Txn.owner:type_name -> dorisgo.metapb.Owner
 	1, // 3: dorisgo.metapb.Txn.group:type_name -> dorisgo.metapb.GroupRecord
 	4, // 4: dorisgo.metapb.Txn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	6, // 5: dorisgo.metapb.Txn.uses:type_name -> dorisgo.metapb.Use
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_metapb_txn_proto_init() }
@@ -791,7 +924,7 @@ func file_metapb_txn_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_txn_proto_rawDesc), len(file_metapb_txn_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,109 @@
+package meta
+
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
+)
+
+// NextTxnID is above the ids of all transactions so far.
+func (s *State) NextTxnID() int64 { return s.book.NextID() }
+
+// TxnByRequest is the transaction that a request began, nil if there is none.
+func (s *State) TxnByRequest(id [16]byte) *txn.Txn { return s.book.ByRequest(id) }
+
+// TurnTaken reports whether an undecided turn keeps others from these uses.
+func (s *State) TurnTaken(uses []txn.Use) bool { return s.book.TurnTaken(uses) }
+
+// TurnAwaits are the async groups that keep a turn from beginning.
+func (s *State) TurnAwaits(c *BeginTxn) (groups []*txn.Txn) {
+	for _, u := range c.Uses {
+		switch t := s.tables[u.TableID]; {
+		case t == nil:
+		case u.Read:
+			truncated := func(g *txn.Txn) bool {
+				return !slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.Epoch <= g.TableEpoch })
+			}
+			groups = append(groups, slices.DeleteFunc(s.book.Unread(t.ID, c.Barrier), truncated)...)
+		case t.Ordered():
+			groups = append(groups, s.book.Awaited(t.ID, c.Barrier)...)
+		}
+	}
+	return groups
+}
+
+// HasInvisibleRows reports whether async groups may have acknowledged rows of a table that
+// are not visible yet.
+func (s *State) HasInvisibleRows(tableID int64) bool {
+	return len(s.TurnAwaits(&BeginTxn{Uses: []txn.Use{{TableID: tableID, Read: true}}, Barrier: s.NextTxnID()})) > 0 ||
+		slices.ContainsFunc(s.book.Committed(), func(t *txn.Txn) bool { return t.TableID == tableID && t.Group != nil && t.Group.Async })
+}
+
+// Bases are the committed versions of the tables that a turn reads, without partitions
+// that never had rows. visible reports whether readers see them all.
+func (s *State) Bases(uses []txn.Use) (bases []txn.Base, visible bool) {
+	visible = true
+	for _, u := range uses {
+		t := s.tables[u.TableID]
+		if t == nil || !u.Read {
+			continue
+		}
+		for _, p := range t.Partitions {
+			if v, _ := s.PartitionVersion(p.ID); v.Committed > txn.FirstVersion {
+				bases = append(bases, txn.Base{PartitionID: p.ID, Version: v.Committed})
+				visible = visible && v.Visible == v.Committed
+			}
+		}
+	}
+	return bases, visible
+}
+
+func (s *State) checkUses(uses []txn.Use) error {
+	for _, u := range uses {
+		t, err := s.liveTable(u.TableID)
+		switch {
+		case err != nil:
+			return err
+		case t.SchemaVersion != u.SchemaVersion:
+			return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
+		case s.UnsettledTable(t.ID):
+			return doriserr.New(doriserr.NotAdmitted, "the metadata went back to an earlier state: table %s can be changed again once its replicas have said what they have", t.Name)
+		}
+	}
+	return nil
+}
+
+func (s *State) admitTurn(c *BeginTxn) error {
+	if err := s.checkUses(c.Uses); err != nil {
+		return err
+	}
+	if groups := s.TurnAwaits(c); len(groups) > 0 {
+		return doriserr.New(doriserr.Blocked, "the statement waits for group [%d], which holds earlier rows of its table", groups[0].ID)
+	}
+	if s.book.TurnTaken(c.Uses) {
+		return txn.ErrTurnTaken
+	}
+	return nil
+}
+
+// turnTargets checks that a turn's tables are still what it read and wrote into, and
+// returns the table of each partition with rows. A turn keeps out commits, but no DDL.
+func (s *State) turnTargets(t *txn.Txn, c *CommitTxn) (map[int64]txn.Target, error) {
+	if err := s.checkUses(t.Uses); err != nil {
+		return nil, err
+	}
+	if now, _ := s.Bases(t.Uses); !slices.Equal(now, c.Bases) {
+		return nil, doriserr.New(doriserr.Conflict, "a table changed after transaction [%d] read it, try again", t.ID)
+	}
+	targets := map[int64]txn.Target{}
+	for _, pc := range c.Partitions {
+		p := s.places[pc.PartitionID]
+		if p == nil || !slices.ContainsFunc(t.Uses, func(u txn.Use) bool { return u.TableID == p.tableID }) {
+			return nil, doriserr.New(doriserr.Conflict, "transaction [%d] wrote into partition %d, which its tables no longer have, try again", t.ID, pc.PartitionID)
+		}
+		table := s.tables[p.tableID]
+		targets[pc.PartitionID] = txn.Target{TableID: table.ID, Ordered: table.Ordered(), Sequenced: table.Sequence() != ""}
+	}
+	return targets, nil
+}
