@@ -3,6 +3,7 @@ package be
 import (
 	"context"
 
+	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
 
@@ -14,4 +15,13 @@ func (n *Node) Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, 
 	}
 	defer n.inflight.leave()
 	return n.loads.load(ctx, item)
+}
+
+// Lookup reads rows by key for an FE in the same process, on the caller's goroutine.
+func (n *Node) Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
+	if !n.inflight.admit() {
+		return nil, doriserr.New(doriserr.Stopping, "the backend is stopping")
+	}
+	defer n.inflight.leave()
+	return n.executor.Lookup(ctx, r)
 }

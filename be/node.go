@@ -82,6 +82,7 @@ type Node struct {
 
 	queries, flushes *duck.DB
 	files            *files.Service
+	executor         *exec.Executor
 	loads            *loads
 	sink             *sink.Sink
 	rpc              *peer.Server
@@ -365,6 +366,7 @@ func (n *Node) serve() error {
 			Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
 		},
 	}
+	n.executor = server.Exec
 	server.ObeySince(n.identity.MetaEpoch, n.term)
 	server.ServeInsert, server.ServeLoadData = newInserter(n.loads, server.Exec.Query).serve, n.loadData
 	server.Register(n.rpc)

@@ -22,6 +22,7 @@ var (
 	snapshots   = MetricList.Counter("dorisgo_fe_snapshots_sent_total", "snapshots", "Snapshots of the metadata sent to another frontend, which was too far behind for the log. One that needs several in a row does not catch up.", "frontend")
 	connections = MetricList.Gauge("doris_fe_connection_total", "connections", "Open MySQL connections.")
 	again       = MetricList.Counter("dorisgo_fe_queries_planned_again_total", "queries", "Times that a query was started again with other replicas, because a backend failed.")
+	byKey       = MetricList.Counter("dorisgo_fe_short_circuit_queries_total", "queries", "SELECTs that were answered by key, past the planner and DuckDB.")
 	alive       = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")
 
 	undecided   = MetricList.Gauge("dorisgo_fe_undecided_txns", "transactions", "Transactions that are neither committed nor aborted: running loads, open groups, and loads in two phases that wait for their client.")
@@ -82,6 +83,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	compared.Send(ch, float64(k.Differ), "different")
 	distrusted.Send(ch, float64(k.Distrusted))
 	again.Send(ch, float64(c.n.Exec.PlannedAgain()))
+	byKey.Send(ch, float64(c.n.Exec.ShortCircuits()))
 	c.n.Raft.View(func(st *meta.State) {
 		level.Send(ch, float64(st.FeatureLevel()))
 		lost := 0

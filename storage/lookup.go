@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -21,6 +22,8 @@ type Lookup struct {
 	PartitionID, TabletID, Version int64
 	// Columns are those of the answer, found as block.Project finds them.
 	Columns []value.Column
+	// MaxBytes bounds the answer, which is ExceededLimit beyond it; 0 for 512 MiB.
+	MaxBytes int
 }
 
 // RowsByKey returns the rows of full keys (pk.AppendKey) in the order of the keys, and for
@@ -76,7 +79,7 @@ func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *an
 			err = cerr
 		}
 	}()
-	a := &answer{s: s, decoder: pk.RowDecoder{Columns: l.Columns}, rows: block.New(value.Types(l.Columns))}
+	a := &answer{s: s, most: cmp.Or(l.MaxBytes, maxAnswerBytes), decoder: pk.RowDecoder{Columns: l.Columns}, rows: block.New(value.Types(l.Columns))}
 	if len(s.rowsets) == 0 {
 		return a.rows, nil
 	}
@@ -100,6 +103,7 @@ const maxAnswerBytes = 512 << 20
 // with one read of each rowset that has some.
 type answer struct {
 	s       *Snapshot
+	most    int
 	decoder pk.RowDecoder
 	rows    *block.Block
 	// order says, for each place in the answer, which of rows belongs there.
@@ -130,8 +134,8 @@ func (a *answer) add(hit pk.Hit) error {
 }
 
 func (a *answer) checkSize() error {
-	if a.rows.Bytes() > maxAnswerBytes {
-		return doriserr.New(doriserr.ExceededLimit, "the rows of these keys take more than %d MiB: name fewer at a time", maxAnswerBytes>>20)
+	if a.rows.Bytes() > a.most {
+		return doriserr.New(doriserr.ExceededLimit, "the rows of these keys take more than %d bytes: name fewer at a time", a.most)
 	}
 	return nil
 }

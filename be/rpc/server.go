@@ -72,6 +72,9 @@ func (s *Server) Register(srv *peer.Server) {
 	peer.HandleCalls(srv, writeService, func(ctx context.Context, r *bepb.WriteRowsetsRequest) (proto.Message, error) {
 		return nil, write(ctx, s.Engine, r)
 	})
+	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (proto.Message, error) {
+		return s.Exec.Lookup(ctx, r)
+	})
 	peer.HandleCalls(srv, peer.PublishService, func(ctx context.Context, r *bepb.PublishRequest) (proto.Message, error) {
 		return s.Publish(ctx, r)
 	})

@@ -24,8 +24,9 @@ type Backends struct {
 	local atomic.Pointer[localBackend]
 }
 
-// Loader takes loads in this process; be.Node implements it.
+// Loader takes loads and reads by key in this process; be.Node implements it.
 type Loader interface {
+	Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, error)
 }
 
@@ -69,6 +70,18 @@ func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadIt
 		return nil, doriserr.Wrap(doriserr.Unknown, err, "the load was sent to the backend and its outcome is unknown")
 	}
 	return nil, err
+}
+
+// Lookup reads rows by key, over a connection that no load or order shares.
+func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
+	if l := b.local.Load(); l != nil && l.id == be.ID {
+		return l.Lookup(ctx, r)
+	}
+	reply := &bepb.LookupReply{}
+	if err := b.pool.Calls(node(be), peer.LookupService).Call(ctx, r, reply); err != nil {
+		return nil, err
+	}
+	return reply, nil
 }
 
 // Reach returns an error if a BE takes no connection for loads. It costs nothing while

@@ -35,6 +35,7 @@ type world struct {
 	load     func(n int, item *bepb.LoadItem) (*bepb.LoadReply, error)
 	insert   func(*bepb.InsertRequest) error
 	query    error
+	lookup   func(context.Context, *meta.Backend, *bepb.LookupRequest) error
 	answer   func(be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	records  map[int64][]*bepb.StreamLoadRecord
 	unknown  error                   // why this FE cannot catch up
@@ -44,6 +45,7 @@ type world struct {
 	reports  map[int64]ReplicaReport // by replica
 	beats    map[int64]Beat          // by backend
 	server   *Server
+	addr     string
 	before   func() // runs once, before the next command is applied
 	settings [][2]string
 	follows  bool // another frontend leads
@@ -181,6 +183,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	if err != nil {
 		t.Fatal(err)
 	}
+	w.addr = l.Addr().String()
 	served := make(chan error, 1)
 	go func() { served <- srv.Serve(l) }()
 	t.Cleanup(func() {

@@ -24,7 +24,7 @@ func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *
 	var lines []string
 	switch sql, analyze := []byte(st.SQL), st.Level == "ANALYZE"; {
 	case token.Classify(sql) == token.Query:
-		lines, err = s.explainQuery(ctx, id, sql, analyze)
+		lines, err = s.explainSelect(ctx, id, sql, analyze)
 	case token.Classify(sql) == token.Insert && !analyze:
 		lines, err = s.explainInsert(ctx, id, sql)
 	default:

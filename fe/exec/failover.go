@@ -60,18 +60,23 @@ func (f *failover) again(p *plan.Plan, place doriserr.Place, at progress, err er
 			return false
 		}
 	}
+	f.learn(place, err)
+	return true
+}
+
+// learn notes what the next plan leaves out.
+func (f *failover) learn(place doriserr.Place, err error) {
 	switch {
 	case doriserr.Is(err, doriserr.VersionGone) && !f.gone[place]:
 		if f.gone == nil {
 			f.gone = map[doriserr.Place]bool{}
 		}
 		f.gone[place] = true
-	case unreached:
+	case place.TabletID == 0:
 		f.avoid.Backend(place.BackendID)
 	default:
 		f.avoid.Replica(place.TabletID, place.BackendID)
 	}
-	return true
 }
 
 // noPlan is the error of a query that cannot be planned. After a failure the

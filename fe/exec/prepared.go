@@ -126,11 +126,16 @@ func (p *preparedText) Columns() []mysql.Column { return p.columns }
 
 // Execute implements mysql.Statement.
 func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
-	text, err := args.Substitute(nil, p.sql, p.session.vars.NoBackslashEscapes())
+	text, err := p.Text(args)
 	if err != nil {
 		return err
 	}
 	return p.session.Query(ctx, text, w)
+}
+
+// Text implements mysql.TextStatement.
+func (p *preparedText) Text(args *mysql.ExecuteArgs) ([]byte, error) {
+	return args.Substitute(make([]byte, 0, len(p.sql)+2*len(args.Values)), p.sql, p.session.vars.NoBackslashEscapes())
 }
 
 // Close implements mysql.Statement.

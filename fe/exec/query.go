@@ -26,6 +26,9 @@ import (
 func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (_ int64, err error) {
 	ctx, finish := s.queryContext(ctx)
 	defer finish(&err)
+	if rows, done, err := s.shortCircuit(ctx, sql, w); done {
+		return rows, err
+	}
 	sql, into, err := translate.CutOutfile(sql)
 	if err != nil {
 		return 0, err
@@ -354,6 +357,6 @@ func resultColumns(tr *translate.Translated, head *bepb.QueryChunk) ([]value.Typ
 
 // planQuery takes the visible versions and the BEs at one moment.
 func (s *Server) planQuery(r *reading) (*plan.Plan, error) {
-	r.Seed, r.Suspects = s.queries.Add(1), slices.Concat(s.suspects.list(time.Now()), s.Router.Silent())
+	r.Seed, r.Suspects = s.queries.Add(1), s.suspected()
 	return plan.Make(s.Node.View, &r.Query)
 }

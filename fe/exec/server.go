@@ -47,6 +47,7 @@ type Backends interface {
 	Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error)
 	LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error)
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
+	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Status(ctx context.Context, be *meta.Backend) (*bepb.StatusReply, error)
 	StreamLoads(ctx context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error)
 }
@@ -152,6 +153,8 @@ type Server struct {
 	// again counts those that were made because a replica could not be read.
 	again    atomic.Uint64
 	suspects suspects
+	// shortCircuits counts the SELECTs that were answered by key.
+	shortCircuits atomic.Uint64
 	// long has room for the long queries that are translated at the same time.
 	long      chan struct{}
 	schema    schemaEngine

@@ -35,6 +35,7 @@ type Session struct {
 	rowsOf  *meta.Table
 	info0   []byte
 	spare   *spareItem
+	points  points
 	// foundRows is how many rows the last SELECT returned.
 	foundRows int64
 	// patience bounds INSERTs into groups.

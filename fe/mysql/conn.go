@@ -33,6 +33,8 @@ type conn struct {
 	lastStmt  uint32
 	heldBytes int
 	rw        ResultWriter
+	// rest are the statements of the present command that wait for their turn.
+	rest []byte
 	// salt is what passwords are mixed with.
 	salt [saltSize]byte
 	// ctx is that of commands. It lives as long as the connection; KILL QUERY
@@ -303,7 +305,9 @@ func (c *conn) commandQuery(ctx context.Context, sql []byte) error {
 	}
 	for {
 		stmt, rest := nextStatement(sql, c.session.Status().NoBackslashEscapes)
-		if err := c.run(ctx, stmt, rest != nil); err != nil || rest == nil {
+		c.rest = rest
+		err := c.run(ctx, stmt, rest != nil)
+		if c.rest = nil; err != nil || rest == nil {
 			return err
 		}
 		if c.rw.state == resultFailed {

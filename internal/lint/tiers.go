@@ -9,7 +9,7 @@ var tiers = [][]string{
 	3: {"load", "groupcommit", "storage", "txnmgr", "tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.
-	4: {"query/exec", "query/files"},
+	4: {"query/exec", "query/files", "query/point"},
 	5: {"fe", "be", "client"},
 	6: {"standalone", "bench"},
 	7: {"cmd/dorisgo", "internal/testcluster", "internal/replicatest", "internal/lint", "e2e", "examples", "docs"},

@@ -14,12 +14,15 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
+	"dorisgo/storage/pk"
 	"dorisgo/value"
 )
 
-// Storage pins tablets; storage.Engine implements it.
+// Storage pins and reads tablets; storage.Engine implements it.
 type Storage interface {
 	Snapshot(ctx context.Context, partitionID, tabletID, version int64) (*storage.Snapshot, error)
+	RowsByKey(ctx context.Context, l storage.Lookup, keys [][]byte) (*block.Block, []int32, error)
+	RowsInRange(ctx context.Context, l storage.Lookup, r pk.Range, limit int) (*block.Block, error)
 	WaitPublished(ctx context.Context, partitionID, version int64) error
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // late is a storage in which no version is published.
-type late struct{}
+type late struct{ Storage }
 
 // Snapshot implements Storage.
 func (late) Snapshot(_ context.Context, partition, _, version int64) (*storage.Snapshot, error) {

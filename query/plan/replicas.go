@@ -105,10 +105,9 @@ func (r *reader) table(i int) error {
 			if buckets != nil && !slices.Contains(buckets, int32(tb.Bucket)) || ref.Tablets != nil && !slices.Contains(ref.Tablets, tb.ID) {
 				continue
 			}
-			on := r.holders(part, tb, v.Visible)
-			if len(on) == 0 {
-				return doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s",
-					tb.ID, t.Name, r.describe(part, tb, v.Visible))
+			on, err := r.Holders(r.st, t, part, tb, v.Visible)
+			if err != nil {
+				return err
 			}
 			scan := &bepb.ScanTablet{PartitionId: part.ID, TabletId: tb.ID, Version: v.Visible}
 			r.tables[i] = append(r.tables[i], &tablet{scan, slot{n, tb.Bucket}, on})
@@ -147,7 +146,16 @@ func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
 	return b.Buckets(cols, t.Buckets, make([]int32, 0, rows))
 }
 
-// holders are the backends that can read a tablet.
+// Holders are the backends on which q can read a tablet at a version. If there is none,
+// the error is NoBackend and says why.
+func (q *Query) Holders(st *meta.State, t *meta.Table, part *meta.Partition, tb *meta.Tablet, version int64) ([]int64, error) {
+	r := reader{Query: q, st: st}
+	if on := r.holders(part, tb, version); len(on) > 0 {
+		return on, nil
+	}
+	return nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s", tb.ID, t.Name, r.describe(part, tb, version))
+}
+
 func (r *reader) holders(part *meta.Partition, t *meta.Tablet, version int64) []int64 {
 	var on []int64
 	for _, rep := range t.Replicas {
@@ -159,10 +167,10 @@ func (r *reader) holders(part *meta.Partition, t *meta.Tablet, version int64) []
 	return r.unsuspected(on)
 }
 
-// unsuspected takes the suspects out, unless there are only suspects.
+// unsuspected takes the suspects out of ids, unless there are only suspects.
 func (r *reader) unsuspected(ids []int64) []int64 {
-	if good := slices.DeleteFunc(slices.Clone(ids), r.suspect); len(good) > 0 {
-		return good
+	if slices.ContainsFunc(ids, func(id int64) bool { return !r.suspect(id) }) {
+		return slices.DeleteFunc(ids, r.suspect)
 	}
 	return ids
 }

@@ -2740,6 +2740,312 @@ func (x *ScanTablet) GetAlternatives() bool {
 	return false
 }
 
+// LookupRequest asks for rows of UNIQUE KEY tables by key (peer.LookupService).
+type LookupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Reads []*TableLookup         `protobuf:"bytes,1,rep,name=reads,proto3" json:"reads,omitempty"`
+	// most_bytes bounds the rows of all reads together.
+	MostBytes     int64 `protobuf:"varint,2,opt,name=most_bytes,json=mostBytes,proto3" json:"most_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LookupRequest) Reset() {
+	*x = LookupRequest{}
+	mi := &file_bepb_be_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LookupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LookupRequest) ProtoMessage() {}
+
+func (x *LookupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
+func (*LookupRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *LookupRequest) GetReads() []*TableLookup {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+func (x *LookupRequest) GetMostBytes() int64 {
+	if x != nil {
+		return x.MostBytes
+	}
+	return 0
+}
+
+type TableLookup struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Columns []*ColumnDesc          `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
+	Tablets []*TabletLookup        `protobuf:"bytes,2,rep,name=tablets,proto3" json:"tablets,omitempty"`
+	// The range for tablets without keys, as in storage/pk, and how many of its rows
+	// each of them gives; 0 for all.
+	From       []byte `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	To         []byte `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	Descending bool   `protobuf:"varint,5,opt,name=descending,proto3" json:"descending,omitempty"`
+	Limit      int64  `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Beyond these the answer is too_large.
+	MostRows      int64 `protobuf:"varint,7,opt,name=most_rows,json=mostRows,proto3" json:"most_rows,omitempty"`
+	MostBytes     int64 `protobuf:"varint,8,opt,name=most_bytes,json=mostBytes,proto3" json:"most_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableLookup) Reset() {
+	*x = TableLookup{}
+	mi := &file_bepb_be_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableLookup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableLookup) ProtoMessage() {}
+
+func (x *TableLookup) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
+func (*TableLookup) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *TableLookup) GetColumns() []*ColumnDesc {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *TableLookup) GetTablets() []*TabletLookup {
+	if x != nil {
+		return x.Tablets
+	}
+	return nil
+}
+
+func (x *TableLookup) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *TableLookup) GetTo() []byte {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *TableLookup) GetDescending() bool {
+	if x != nil {
+		return x.Descending
+	}
+	return false
+}
+
+func (x *TableLookup) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *TableLookup) GetMostRows() int64 {
+	if x != nil {
+		return x.MostRows
+	}
+	return 0
+}
+
+func (x *TableLookup) GetMostBytes() int64 {
+	if x != nil {
+		return x.MostBytes
+	}
+	return 0
+}
+
+type TabletLookup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tablet        *ScanTablet            `protobuf:"bytes,1,opt,name=tablet,proto3" json:"tablet,omitempty"`
+	Keys          [][]byte               `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TabletLookup) Reset() {
+	*x = TabletLookup{}
+	mi := &file_bepb_be_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TabletLookup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TabletLookup) ProtoMessage() {}
+
+func (x *TabletLookup) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
+func (*TabletLookup) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *TabletLookup) GetTablet() *ScanTablet {
+	if x != nil {
+		return x.Tablet
+	}
+	return nil
+}
+
+func (x *TabletLookup) GetKeys() [][]byte {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+type LookupReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reads         []*LookupRows          `protobuf:"bytes,1,rep,name=reads,proto3" json:"reads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LookupReply) Reset() {
+	*x = LookupReply{}
+	mi := &file_bepb_be_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LookupReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LookupReply) ProtoMessage() {}
+
+func (x *LookupReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
+func (*LookupReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *LookupReply) GetReads() []*LookupRows {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+type LookupRows struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Encoded blocks, back to back.
+	Blocks        []byte `protobuf:"bytes,1,opt,name=blocks,proto3" json:"blocks,omitempty"`
+	TooLarge      bool   `protobuf:"varint,2,opt,name=too_large,json=tooLarge,proto3" json:"too_large,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LookupRows) Reset() {
+	*x = LookupRows{}
+	mi := &file_bepb_be_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LookupRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LookupRows) ProtoMessage() {}
+
+func (x *LookupRows) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
+func (*LookupRows) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *LookupRows) GetBlocks() []byte {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
+func (x *LookupRows) GetTooLarge() bool {
+	if x != nil {
+		return x.TooLarge
+	}
+	return false
+}
+
 type QueryTable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The relation's name in the statement.
@@ -2759,7 +3065,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2771,7 +3077,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2784,7 +3090,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *QueryTable) GetName() string {
@@ -2841,7 +3147,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2853,7 +3159,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2866,7 +3172,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -2893,7 +3199,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3211,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3224,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -2963,7 +3269,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +3281,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +3294,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -3093,7 +3399,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3105,7 +3411,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3118,7 +3424,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -3178,7 +3484,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3190,7 +3496,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3203,7 +3509,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Outfile) GetUri() string {
@@ -3246,7 +3552,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3258,7 +3564,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3271,7 +3577,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -3315,7 +3621,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3633,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3646,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -3417,7 +3723,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3429,7 +3735,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3442,7 +3748,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -3467,7 +3773,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3479,7 +3785,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3492,7 +3798,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 type StatusRequest struct {
@@ -3503,7 +3809,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3515,7 +3821,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3528,7 +3834,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
 }
 
 type StatusReply struct {
@@ -3541,7 +3847,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +3859,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3566,7 +3872,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -3586,7 +3892,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3598,7 +3904,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3611,7 +3917,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -3630,7 +3936,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3642,7 +3948,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3655,7 +3961,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -3692,7 +3998,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3704,7 +4010,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +4023,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -4082,7 +4388,32 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x04 \x01(\x03R\tbackendId\x12\"\n" +
-	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xf0\x01\n" +
+	"\falternatives\x18\x05 \x01(\bR\falternatives\"_\n" +
+	"\rLookupRequest\x12/\n" +
+	"\x05reads\x18\x01 \x03(\v2\x19.dorisgo.bepb.TableLookupR\x05reads\x12\x1d\n" +
+	"\n" +
+	"most_bytes\x18\x02 \x01(\x03R\tmostBytes\"\x8d\x02\n" +
+	"\vTableLookup\x122\n" +
+	"\acolumns\x18\x01 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x124\n" +
+	"\atablets\x18\x02 \x03(\v2\x1a.dorisgo.bepb.TabletLookupR\atablets\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\fR\x04from\x12\x0e\n" +
+	"\x02to\x18\x04 \x01(\fR\x02to\x12\x1e\n" +
+	"\n" +
+	"descending\x18\x05 \x01(\bR\n" +
+	"descending\x12\x14\n" +
+	"\x05limit\x18\x06 \x01(\x03R\x05limit\x12\x1b\n" +
+	"\tmost_rows\x18\a \x01(\x03R\bmostRows\x12\x1d\n" +
+	"\n" +
+	"most_bytes\x18\b \x01(\x03R\tmostBytes\"T\n" +
+	"\fTabletLookup\x120\n" +
+	"\x06tablet\x18\x01 \x01(\v2\x18.dorisgo.bepb.ScanTabletR\x06tablet\x12\x12\n" +
+	"\x04keys\x18\x02 \x03(\fR\x04keys\"=\n" +
+	"\vLookupReply\x12.\n" +
+	"\x05reads\x18\x01 \x03(\v2\x18.dorisgo.bepb.LookupRowsR\x05reads\"A\n" +
+	"\n" +
+	"LookupRows\x12\x16\n" +
+	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xf0\x01\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -4215,7 +4546,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Turn)(nil),                   // 1: dorisgo.bepb.Turn
@@ -4254,40 +4585,45 @@ var file_bepb_be_proto_goTypes = []any{
 	(*DistrustReplicaRequest)(nil), // 34: dorisgo.bepb.DistrustReplicaRequest
 	(*DistrustReplicaReply)(nil),   // 35: dorisgo.bepb.DistrustReplicaReply
 	(*ScanTablet)(nil),             // 36: dorisgo.bepb.ScanTablet
-	(*QueryTable)(nil),             // 37: dorisgo.bepb.QueryTable
-	(*SharedQuery)(nil),            // 38: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 39: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 40: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 41: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 42: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 43: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 44: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 45: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 46: dorisgo.bepb.SealReply
-	(*StatusRequest)(nil),          // 47: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 48: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 49: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 50: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 51: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 52: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 53: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 54: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 55: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 56: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 57: dorisgo.bepb.StatusReply.WalsEntry
+	(*LookupRequest)(nil),          // 37: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 38: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 39: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 40: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 41: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 42: dorisgo.bepb.QueryTable
+	(*SharedQuery)(nil),            // 43: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 44: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 45: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 46: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 47: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 48: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 49: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 50: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 51: dorisgo.bepb.SealReply
+	(*StatusRequest)(nil),          // 52: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 53: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 54: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 55: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 56: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 57: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 58: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 59: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 60: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 61: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 62: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
 	4,  // 1: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	40, // 2: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	45, // 2: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	0,  // 3: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	2,  // 4: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	7,  // 5: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	52, // 6: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	57, // 6: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	10, // 8: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	13, // 9: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	53, // 10: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	58, // 10: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	16, // 11: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	20, // 12: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	18, // 13: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -4297,58 +4633,63 @@ var file_bepb_be_proto_depIdxs = []int32{
 	14, // 17: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	23, // 18: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	21, // 19: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	54, // 20: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	59, // 20: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	22, // 21: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	13, // 22: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	21, // 23: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
 	30, // 24: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
 	31, // 25: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	9,  // 26: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	36, // 27: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	39, // 28: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	40, // 29: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	40, // 30: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	38, // 31: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	37, // 32: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	9,  // 33: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	41, // 34: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	42, // 35: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	55, // 36: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	9,  // 37: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	56, // 38: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	9,  // 39: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	44, // 40: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	57, // 41: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	51, // 42: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	11, // 43: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	40, // 44: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	47, // 45: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	45, // 46: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	26, // 47: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	28, // 48: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	32, // 49: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	34, // 50: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	15, // 51: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	49, // 52: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 53: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 54: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	12, // 55: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	43, // 56: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	48, // 57: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	46, // 58: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	27, // 59: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	29, // 60: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	33, // 61: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	35, // 62: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	17, // 63: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	50, // 64: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 65: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 66: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	55, // [55:67] is the sub-list for method output_type
-	43, // [43:55] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	38, // 26: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	9,  // 27: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	39, // 28: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	36, // 29: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	41, // 30: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	9,  // 31: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	36, // 32: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	44, // 33: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	45, // 34: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	45, // 35: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	43, // 36: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	42, // 37: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	9,  // 38: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	46, // 39: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	47, // 40: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	60, // 41: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	9,  // 42: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	61, // 43: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	9,  // 44: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	49, // 45: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	62, // 46: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	56, // 47: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	11, // 48: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	45, // 49: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	52, // 50: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	50, // 51: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	26, // 52: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	28, // 53: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	32, // 54: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	34, // 55: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	15, // 56: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	54, // 57: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 58: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 59: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	12, // 60: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	48, // 61: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	53, // 62: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	51, // 63: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	27, // 64: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	29, // 65: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	33, // 66: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	35, // 67: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	17, // 68: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	55, // 69: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 70: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 71: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	60, // [60:72] is the sub-list for method output_type
+	48, // [48:60] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -4363,7 +4704,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   58,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

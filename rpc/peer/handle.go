@@ -18,11 +18,13 @@ const (
 	PublishService = "publish"
 	// LoadService takes the loads of INSERT statements: bepb.LoadItem, LoadReply.
 	LoadService = "load"
+	// LookupService takes reads by key: bepb.LookupRequest, LookupReply.
+	LookupService = "lookup"
 )
 
 // keepWorkers is how many goroutines of a connection wait for its next calls: a
 // new one would have to grow its stack again in each call.
-const keepWorkers = 4
+const keepWorkers = 64
 
 // Request is a call that a server has received. Answer answers it, once.
 type Request[R proto.Message] struct {

@@ -1,0 +1,222 @@
+package exec
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"dorisgo/fe/mysql"
+	"dorisgo/meta"
+	"dorisgo/query/point"
+	"dorisgo/value"
+)
+
+const (
+	// planBytes bounds the plans that a session keeps; a column counts as columnBytes.
+	planBytes, columnBytes = 1 << 20, 512
+	// maxAhead is how many statements may be read together with the one before them.
+	maxAhead = 127
+	// aheadBytes bounds the rows of each of them.
+	aheadBytes = 64 << 10
+)
+
+// points is a session's state for SELECTs that package point answers.
+type points struct {
+	shape []byte
+	// plans are by shape, for statements in database db.
+	plans map[string]*pointPlan
+	db    string
+	bytes int
+	// ahead are statements that were read before their turn, in order. The client had sent
+	// them by then, and only SELECTs stand before them, so their rows are recent enough.
+	ahead []pointQuery
+	// alone is how many statements do not look ahead, because as many were read in vain.
+	alone int
+}
+
+type pointPlan struct {
+	*point.Plan
+	columns []mysql.Column
+}
+
+type pointQuery struct {
+	*point.Query
+	plan *pointPlan
+	// at and sql identify a statement that is read ahead.
+	at  mysql.Position
+	sql []byte
+}
+
+// shortCircuit answers a SELECT by key. Unless it is done, nothing has happened.
+func (s *Session) shortCircuit(ctx context.Context, sql []byte, w *mysql.ResultWriter) (rows int64, done bool, err error) {
+	q, ok := s.points.takeAhead(w.Position(), sql)
+	if !ok {
+		if q, ok = s.pointQuery(ctx, sql); !ok {
+			return 0, false, nil
+		}
+		if ok, err = s.readPoints(ctx, q, s.followingPoints(ctx, w)); !ok {
+			return 0, err != nil, err
+		}
+	}
+	result := q.Result()
+	s.srv.shortCircuits.Add(1)
+	w.SetWriteTimeout(time.Duration(s.vars.Int("net_write_timeout")) * time.Second)
+	if err = w.Columns(q.plan.columns); err == nil {
+		err = w.Block(result)
+	}
+	if err == nil {
+		err = w.End(0)
+	}
+	return int64(result.Rows()), true, err
+}
+
+// ShortCircuits is how many SELECTs were answered by key.
+func (s *Server) ShortCircuits() uint64 { return s.shortCircuits.Load() }
+
+func (p *points) takeAhead(at mysql.Position, sql []byte) (q pointQuery, ok bool) {
+	// A statement may have failed before it reached the session.
+	if len(p.ahead) == 0 || p.ahead[0].at != at || !bytes.Equal(p.ahead[0].sql, sql) {
+		p.ahead = nil
+		return q, false
+	}
+	q, p.ahead[0] = p.ahead[0], q
+	p.ahead = p.ahead[1:]
+	return q, true
+}
+
+// followingPoints are the SELECTs by key that wait right behind the present statement.
+func (s *Session) followingPoints(ctx context.Context, w *mysql.ResultWriter) (following []pointQuery) {
+	if s.points.alone > 0 {
+		s.points.alone--
+		return nil
+	}
+	for at, sql := range w.Following {
+		q, ok := s.pointQuery(ctx, sql)
+		if !ok || len(following) == maxAhead {
+			break
+		}
+		q.at, q.sql, q.Read.MostBytes = at, bytes.Clone(sql), aheadBytes
+		following = append(following, q)
+	}
+	return following
+}
+
+// readPoints reads the rows of q, and keeps those of the following statements for their
+// turn. Without an error, false leaves q to the general path.
+func (s *Session) readPoints(ctx context.Context, q pointQuery, following []pointQuery) (bool, error) {
+	if err := s.catchUp(ctx); err != nil || s.barred(q) {
+		return false, err
+	}
+	following = before(following, s.barred)
+	reads := []*point.Read{&q.Read}
+	for _, f := range following {
+		reads = append(reads, &f.Read)
+	}
+	s.points.alone += len(following)
+	err := s.srv.Lookup(ctx, nil, reads...)
+	if err != nil && len(following) > 0 {
+		return s.readPoints(ctx, q, nil) // the failure may be another statement's
+	}
+	if err != nil || q.Read.TooLarge {
+		return false, err
+	}
+	// What is read again sees a later moment, and nothing behind it may see an earlier one.
+	s.points.ahead = before(following, func(f pointQuery) bool { return f.Read.TooLarge })
+	s.points.alone -= len(s.points.ahead)
+	return true, nil
+}
+
+func before(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
+	if i := slices.IndexFunc(queries, stop); i >= 0 {
+		return queries[:i]
+	}
+	return queries
+}
+
+// barred reports whether the table has changed since q was planned, or may not be read.
+func (s *Session) barred(q pointQuery) bool {
+	return s.outdated(q.plan) || s.allowed("SELECT", meta.Scope{DB: q.plan.DB, Table: q.plan.Table.Name}) != nil
+}
+
+func (s *Session) outdated(p *pointPlan) bool {
+	t, _ := unrestricted{s.srv}.Table(p.DB, p.Table.Name)
+	return t != p.Table
+}
+
+// pointQuery recognizes a SELECT by key, by metadata that may be behind.
+func (s *Session) pointQuery(ctx context.Context, sql []byte) (q pointQuery, ok bool) {
+	if !s.vars.Bool("enable_short_circuit_query") || s.vars.Bool("enable_profile") || s.vars.Bool("show_hidden_columns") {
+		return q, false
+	}
+	st := point.Statement{Shape: s.points.shape}
+	ok = st.Split(sql)
+	if s.points.shape = st.Shape; !ok {
+		return q, false
+	}
+	q.plan = s.points.plans[string(st.Shape)]
+	if q.plan == nil || s.points.db != s.vars.DB || s.outdated(q.plan) {
+		return s.planPoint(ctx, sql, &st)
+	}
+	q.Query = q.plan.Bind(&st, st.Where(q.plan.From, s.vars.Location()), s.vars.Int("sql_select_limit"))
+	return q, q.Query != nil
+}
+
+// planPoint is pointQuery for the first statement of a shape. The translator has the last
+// word, and is asked last: other queries would pay for it twice.
+func (s *Session) planPoint(ctx context.Context, sql []byte, st *point.Statement) (q pointQuery, ok bool) {
+	db, name, alias, ok := st.Table()
+	if !ok {
+		return q, false
+	}
+	from := point.From{DB: cmp.Or(db, s.vars.DB), Alias: alias}
+	from.Table, _ = unrestricted{s.srv}.Table(from.DB, name)
+	if from.Table == nil || !slices.ContainsFunc(from.Table.Stored(), func(c value.Column) bool { return c.RowStore }) {
+		return q, false
+	}
+	where := st.Where(from, s.vars.Location())
+	if q.plan = (&pointPlan{Plan: point.Compile(st, from, where)}); q.plan.Plan == nil {
+		return q, false
+	}
+	if q.Query = q.plan.Bind(st, where, s.vars.Int("sql_select_limit")); q.Query == nil {
+		return q, false
+	}
+	tr, err := s.translate(ctx, sql, s.clientEnv())
+	if err != nil || !q.plan.Agrees(tr) {
+		return q, false
+	}
+	for i := range tr.Columns {
+		q.plan.columns = append(q.plan.columns, column(&tr.Columns[i], tr.Columns[i].Type))
+	}
+	s.points.keep(s.vars.DB, string(st.Shape), q.plan)
+	return q, true
+}
+
+// keep forgets all plans if there is no room, or they are for another database.
+func (p *points) keep(db, shape string, plan *pointPlan) {
+	size := len(shape) + columnBytes*(len(plan.columns)+plan.Table.KeyCount)
+	if p.bytes += size; p.plans == nil || p.db != db || p.bytes > planBytes {
+		p.plans, p.db, p.bytes = map[string]*pointPlan{}, db, size
+	}
+	p.plans[shape] = plan
+}
+
+// explainSelect is explainQuery for a SELECT whose rows would go to the client.
+func (s *Session) explainSelect(ctx context.Context, id [16]byte, sql []byte, analyze bool) ([]string, error) {
+	var err error
+	q, ok := s.pointQuery(ctx, sql)
+	if ok && analyze {
+		ok, err = s.readPoints(ctx, q, nil)
+	} else if ok {
+		err = s.catchUp(ctx)
+		ok = !s.barred(q)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case ok:
+		return q.Explain(), nil
+	}
+	return s.explainQuery(ctx, id, sql, analyze)
+}

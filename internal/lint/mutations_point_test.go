@@ -1,0 +1,12 @@
+package lint
+
+// These break the rules of reads by key.
+func init() {
+	mutations = append(mutations, []mutation{
+		{"point: no literal is rounded", "query/point/scanner.go", `exact = len(fraction) <= int(t.Scale)`, `exact = true`, "query/point", "TestWhere"},
+		{"point: OR selects nothing", "query/point/where.go", `p.at("OR", `, `p.at(`, "query/point", "TestWhere"},
+		{"point: NULL is in no range", "query/point/selection.go", `slices.Concat(prefix, afterNull)`, `prefix`, "query/point", "TestWhere"},
+		{"point: held versions are read", "query/point/read.go", `cmp.Or(at[part.ID], v.Visible)`, `v.Visible`, "internal/testcluster", "TestShortCircuit"},
+		{"point: a kept plan is checked", "fe/exec/point.go", `err != nil || s.barred(q)`, `err != nil`, "internal/testcluster", "TestShortCircuit"},
+	}...)
+}

@@ -1,0 +1,14 @@
+// Package point reads rows of UNIQUE KEY tables by key, past the planner and DuckDB.
+//
+// Where finds the keys or the key range in a condition, and Route turns reads of them
+// into one call for each backend. Split and Compile recognize the SELECTs that need no
+// more than that, and Query.Result computes their answers.
+//
+// Invariants:
+//   - What is in doubt is declined, never refused: errors, and the names and types of
+//     result columns, are those of sql/translate.
+//   - A literal counts only if it is exactly a value of its column's type, so that no
+//     comparison depends on rounding (TestWhere).
+//   - Answers are those of the general path (TestShortCircuitAgrees in
+//     internal/testcluster).
+package point

@@ -1,0 +1,162 @@
+package point
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/query/plan"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/value"
+)
+
+const (
+	// MaxRows bounds the rows of a range, and the keys of a condition.
+	MaxRows = 1 << 16
+	// MaxBytes bounds the rows of a read, and those of all reads in one call to a backend.
+	MaxBytes = 64 << 20
+)
+
+// Read asks for rows of a UNIQUE KEY table, and takes the answer.
+type Read struct {
+	Table   *meta.Table
+	Columns []value.Column
+	Selection
+	// Limit, unless it is 0, says that the first rows of each tablet's range suffice.
+	Limit int
+	// Most and MostBytes, unless they are 0, replace MaxRows and MaxBytes.
+	Most, MostBytes int
+
+	// Rows are in no order. They are nil if they are TooLarge.
+	Rows     *block.Block
+	TooLarge bool
+
+	wire   []*bepb.ColumnDesc // Columns, if they were converted before
+	shares []share
+}
+
+func (r *Read) most() (rows, bytes int) {
+	rows = cmp.Or(r.Most, MaxRows)
+	if r.Keys != nil {
+		rows = r.Keys.Rows()
+	}
+	return rows, cmp.Or(r.MostBytes, MaxBytes)
+}
+
+// Versions maps partitions to versions.
+type Versions map[int64]int64
+
+// Call is all that one backend is asked.
+type Call struct {
+	Backend *meta.Backend
+	Request bepb.LookupRequest
+	// Alternatives says that other backends could answer all of it.
+	Alternatives bool
+
+	reads []*Read // for each of Request.Reads
+}
+
+// Route empties the reads' answers and returns the calls that fill them. Partitions in at
+// are read at that version; the others at the visible versions of one view, which are
+// added to at unless it is nil. q says which replicas to avoid.
+func Route(view func(func(*meta.State)), q *plan.Query, at Versions, reads []*Read) ([]*Call, error) {
+	for _, r := range reads {
+		r.Rows, r.TooLarge, r.shares = block.New(value.Types(r.Columns)), false, r.byBucket(r.Table)
+	}
+	var rt router
+	view(func(st *meta.State) {
+		for i := 0; i < len(reads) && rt.err == nil; i++ {
+			rt.err = rt.route(st, q, at, reads[i])
+		}
+	})
+	return rt.calls, rt.err
+}
+
+type router struct {
+	calls []*Call
+	err   error
+}
+
+func (rt *router) route(st *meta.State, q *plan.Query, at Versions, r *Read) error {
+	t := st.Table(r.Table.ID) // replicas move, and TRUNCATE replaces partitions
+	if t == nil {
+		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", r.Table.Name)
+	}
+	for _, part := range t.Partitions {
+		v, ok := st.PartitionVersion(part.ID)
+		if !ok || len(part.Tablets) != r.Table.Buckets {
+			return fmt.Errorf("BUG: partition %d of table %s has no version, or other buckets than the table", part.ID, t.Name)
+		}
+		version := cmp.Or(at[part.ID], v.Visible)
+		if at != nil {
+			at[part.ID] = version
+		}
+		for _, share := range r.shares {
+			tablet := part.Tablets[share.bucket]
+			holders, err := q.Holders(st, t, part, tablet, version)
+			if err != nil {
+				return err
+			}
+			scan := &bepb.ScanTablet{PartitionId: part.ID, TabletId: tablet.ID, Version: version, Alternatives: len(holders) > 1}
+			rt.callTo(st, holders, tablet.ID).add(r, &bepb.TabletLookup{Tablet: scan, Keys: share.keys})
+		}
+	}
+	return nil
+}
+
+// callTo prefers a backend that is called anyway. Otherwise a tablet is always read on the
+// same one, whose cache has it.
+func (rt *router) callTo(st *meta.State, holders []int64, tablet int64) *Call {
+	for _, c := range rt.calls {
+		if slices.Contains(holders, c.Backend.ID) {
+			return c
+		}
+	}
+	mixed := uint64(tablet) * 0x9e3779b97f4a7c15 >> 32 // ids come in strides
+	c := &Call{Backend: st.Backend(holders[mixed%uint64(len(holders))]), Alternatives: true}
+	c.Request.MostBytes = MaxBytes
+	rt.calls = append(rt.calls, c)
+	return c
+}
+
+func (c *Call) add(r *Read, t *bepb.TabletLookup) {
+	if n := len(c.reads); n == 0 || c.reads[n-1] != r {
+		rows, bytes := r.most()
+		l := &bepb.TableLookup{
+			Columns: r.wire, From: r.Range.From, To: r.Range.To, Descending: r.Range.Descending,
+			Limit: int64(r.Limit), MostRows: int64(rows), MostBytes: int64(bytes),
+		}
+		if l.Columns == nil {
+			l.Columns = schema.ToPB(r.Columns)
+		}
+		c.reads, c.Request.Reads = append(c.reads, r), append(c.Request.Reads, l)
+	}
+	l := c.Request.Reads[len(c.reads)-1]
+	l.Tablets = append(l.Tablets, t)
+	c.Alternatives = c.Alternatives && t.Tablet.Alternatives
+}
+
+// Take adds the backend's rows to the reads.
+func (c *Call) Take(reply *bepb.LookupReply) (err error) {
+	if len(reply.Reads) != len(c.reads) {
+		return doriserr.New(doriserr.Internal, "backend %d answered %d of %d reads", c.Backend.ID, len(reply.Reads), len(c.reads))
+	}
+	for i, r := range c.reads {
+		if r.TooLarge {
+			continue
+		}
+		for rest := reply.Reads[i].Blocks; len(rest) > 0; {
+			if rest, err = block.DecodeAppend(r.Rows, rest); err != nil {
+				return fmt.Errorf("cannot read the rows of backend %d: %w", c.Backend.ID, err)
+			}
+		}
+		if rows, bytes := r.most(); reply.Reads[i].TooLarge || r.Rows.Rows() > rows || r.Rows.Bytes() > bytes {
+			r.Rows, r.TooLarge = nil, true
+		}
+	}
+	return nil
+}

@@ -1,0 +1,155 @@
+package point
+
+import (
+	"bytes"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/meta"
+	"dorisgo/storage/pk"
+	"dorisgo/value"
+)
+
+// Selection names rows by their keys. The zero value is the whole table.
+type Selection struct {
+	// Keys has the key columns of distinct keys. If it is nil, Range counts.
+	Keys  *block.Block
+	Range pk.Range
+
+	// prefix is nil, or one row: the leading columns that all keys of Range share.
+	prefix *block.Block
+}
+
+// afterNull is where the encodings of a column's values begin.
+var afterNull = pk.After([]byte{0})
+
+// Bounded reports whether s is keys, or a range with two ends.
+func (s *Selection) Bounded() bool {
+	return s.Keys != nil || bytes.Compare(s.Range.From, afterNull) > 0 && len(s.Range.To) > 0
+}
+
+// fixed is the number of columns in the prefix.
+func (s *Selection) fixed() int {
+	if s.prefix == nil {
+		return 0
+	}
+	return s.prefix.NumCols()
+}
+
+// selectKeys sets Keys if the tests list values for all key columns, and returns how many
+// tests that took.
+func (c *Condition) selectKeys(t *meta.Table) (used int) {
+	c.Keys, used = c.combinations(t, t.KeyCount, MaxRows)
+	return used
+}
+
+// combinations returns all values that the tests leave to the first n columns, and how
+// many tests say so; nil if there may be more than most.
+func (c *Condition) combinations(table *meta.Table, n, most int) (_ *block.Block, used int) {
+	lists, listed, rows := make([]*test, 0, 4), make([]bool, n), 1
+	for i := range c.tests {
+		t := &c.tests[i]
+		if t.op != equal || rows*len(t.keys) > most || slices.ContainsFunc(t.cols, func(col int) bool { return col >= n || listed[col] }) {
+			continue
+		}
+		lists, rows = append(lists, t), rows*len(t.keys)
+		for _, col := range t.cols {
+			listed[col] = true
+		}
+	}
+	if len(lists) == 0 || slices.Contains(listed, false) {
+		return nil, 0
+	}
+	if n == 1 {
+		return lists[0].values, 1
+	}
+	b := keyBlock(table, n)
+	for row := range rows {
+		for _, t := range lists {
+			for i, col := range t.cols {
+				b.Col(col).AppendFrom(t.values.Col(i), row%len(t.keys))
+			}
+			row /= len(t.keys)
+		}
+		b.EndRow()
+	}
+	return b, len(lists)
+}
+
+func keyBlock(t *meta.Table, n int) *block.Block {
+	types := make([]value.Type, n)
+	for i := range types {
+		types[i] = t.Columns[i].Type
+	}
+	return block.New(types)
+}
+
+// selectRange sets Range by the leading columns that have one value and the bounds of the
+// next one, and returns how many tests that took.
+func (c *Condition) selectRange(table *meta.Table) (used int) {
+	for n := table.KeyCount - 1; n > 0 && c.prefix == nil; n-- {
+		c.prefix, used = c.combinations(table, n, 1)
+	}
+	var prefix []byte
+	if c.prefix != nil {
+		prefix = pk.AppendKey(nil, c.prefix, upTo(c.fixed()), 0)
+		c.narrow(prefix, pk.After(prefix))
+	}
+	for _, t := range c.tests {
+		if t.cols[0] != c.fixed() || t.op < below || t.op > atLeast {
+			continue
+		}
+		used++
+		bound := slices.Concat(prefix, t.keys[0])
+		if t.op == atMost || t.op == above {
+			bound = pk.After(bound)
+		}
+		if t.op == below || t.op == atMost {
+			c.narrow(slices.Concat(prefix, afterNull), bound)
+		} else {
+			c.narrow(bound, nil)
+		}
+	}
+	if r := c.Range; r.To != nil && bytes.Compare(r.From, r.To) >= 0 {
+		c.Selection = Selection{Keys: keyBlock(table, table.KeyCount)}
+	}
+	return used
+}
+
+func (s *Selection) narrow(from, to []byte) {
+	if bytes.Compare(from, s.Range.From) > 0 {
+		s.Range.From = from
+	}
+	if s.Range.To == nil || to != nil && bytes.Compare(to, s.Range.To) < 0 {
+		s.Range.To = to
+	}
+}
+
+// share is what a selection asks of one bucket; no keys stand for the range.
+type share struct {
+	bucket int
+	keys   [][]byte
+}
+
+// byBucket returns the buckets that can have rows of s.
+func (s *Selection) byBucket(t *meta.Table) (shares []share) {
+	switch {
+	case s.Keys != nil:
+		cols, at := upTo(t.KeyCount), map[int32]int{}
+		for row, bucket := range s.Keys.Buckets(t.DistCols, t.Buckets, nil) {
+			i, ok := at[bucket]
+			if !ok {
+				i, at[bucket] = len(shares), len(shares)
+				shares = append(shares, share{bucket: int(bucket)})
+			}
+			shares[i].keys = append(shares[i].keys, pk.AppendKey(nil, s.Keys, cols, row))
+		}
+	case slices.Max(t.DistCols) < s.fixed():
+		shares = []share{{bucket: int(s.prefix.Buckets(t.DistCols, t.Buckets, nil)[0])}}
+	default:
+		for bucket := range t.Buckets {
+			shares = append(shares, share{bucket: bucket})
+		}
+	}
+	return shares
+}
