@@ -106,8 +106,6 @@ func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 	if len(job.GetLoad().GetRequestId()) != 16 || job.Query == nil {
 		return nil, doriserr.New(doriserr.Internal, "an INSERT came without a request id or a query")
 	}
-	// The statement often follows a TRUNCATE. If the copy stays behind, begin reports it.
-	_ = in.catchUp(ctx)
 	t, err := in.plannedTable(ctx, job.Load)
 	if err != nil {
 		return nil, err
@@ -142,7 +140,7 @@ func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, q *be
 	defer stopReading()
 	next, stop := iter.Pull2(in.blocks(reading, t, q, conv))
 	defer stop()
-	written, err := in.sink.WriteStream(ctx, tx, t, func(ctx context.Context) (*block.Block, error) {
+	written, err := in.sink.WriteStream(ctx, tx, in.catalog.Placed(ctx, t, tx.TableIndex), func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
 		b, err, ok := next()
 		if !ok {

@@ -2,6 +2,7 @@ package be
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	behttp "dorisgo/be/http"
@@ -105,16 +106,9 @@ func (l *Loader) Serves(host string, port int) bool { return l.catalog.Serves(ho
 
 // GroupCommit implements behttp.Loader.
 func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.GroupResult, error) {
-	load := &groupcommit.Load{Table: g.Plan.Table, Async: g.Async && !l.wait(), RequestID: g.RequestID}
-	var ack groupcommit.Ack
-	var err error
-	if g.Own != nil {
-		load.Async = false
-		ack, err = l.groups.AddAlone(ctx, load, g.Own.Next)
-	} else {
-		load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, g.Block), g.Block.Rows(), int64(g.Block.Bytes())
-		load.Joined = g.Admitted
-		ack, err = l.groups.Add(ctx, load)
+	ack, taken, err := l.addToGroup(ctx, g.Plan.Table, g)
+	if now := l.inNewEpoch(ctx, g.Plan.Table, err); now != nil && !taken {
+		ack, _, err = l.addToGroup(ctx, now, g)
 	}
 	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && l.drains(ctx) {
 		return l.ungrouped(ctx, g)
@@ -122,7 +116,30 @@ func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.G
 	if err != nil {
 		return behttp.GroupResult{}, err
 	}
-	return behttp.GroupResult{Label: ack.Label, TxnID: ack.TxnID, Async: ack.Async, Visible: ack.Visible}, nil
+	return behttp.GroupResult{Label: ack.Label, TxnID: ack.TxnID, Async: ack.Async, Visible: ack.Visible, Elsewhere: ack.Elsewhere()}, nil
+}
+
+// addToGroup gives a load to a group of t. taken is false if none of its rows were used.
+func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupLoad) (ack groupcommit.Ack, taken bool, err error) {
+	load := &groupcommit.Load{Table: t, RequestID: g.RequestID}
+	var used atomic.Bool
+	if g.Own != nil {
+		ack, err = l.groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
+			used.Store(true)
+			return g.Own.Next(ctx)
+		})
+		return ack, used.Load(), err
+	}
+	load.Async = g.Async && !l.wait()
+	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, g.Block), g.Block.Rows(), int64(g.Block.Bytes())
+	load.Joined = func() {
+		used.Store(true)
+		if g.Admitted != nil {
+			g.Admitted()
+		}
+	}
+	ack, err = l.groups.Add(ctx, load)
+	return ack, used.Load(), err
 }
 
 // drains reports whether this BE is being decommissioned, and so opens no groups.
@@ -157,7 +174,7 @@ func (l *Loader) Normal(ctx context.Context, n *behttp.NormalLoad) (behttp.Norma
 		return behttp.NormalResult{}, err
 	}
 	res := behttp.NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
-	w, err := l.sink.WriteStream(ctx, tx, n.Plan.Table, n.Blocks.Next)
+	w, err := l.sink.WriteStream(ctx, tx, l.catalog.Placed(ctx, n.Plan.Table, tx.TableIndex), n.Blocks.Next)
 	if err != nil {
 		l.abort(ctx, tx, err)
 		return res, err

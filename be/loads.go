@@ -206,6 +206,10 @@ func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label str
 	wait, cancel := context.WithTimeout(ctx, beginWait)
 	defer cancel()
 	tx, err := l.sink.Begin(wait, r)
+	if now := l.inNewEpoch(wait, t, err); now != nil {
+		r.TableEpoch = now.Epoch
+		tx, err = l.sink.Begin(wait, r)
+	}
 	if err != nil && (wait.Err() != nil || doriserr.Is(err, doriserr.Unknown)) {
 		l.settler.add(undecided{begin: r, reason: "the load ended while its transaction began: " + err.Error()})
 		if wait.Err() != nil && ctx.Err() == nil {
@@ -213,6 +217,17 @@ func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label str
 		}
 	}
 	return tx, err
+}
+
+// inNewEpoch is t as it is now, if err refused a load only because this BE had not heard of
+// a TRUNCATE yet. Otherwise it is nil.
+func (l *loads) inNewEpoch(ctx context.Context, t *meta.Table, err error) *meta.Table {
+	if doriserr.Is(err, doriserr.SchemaChanged) && l.catchUp(ctx) == nil {
+		if now := l.catalog.Placed(ctx, t, 0); now.Epoch > t.Epoch {
+			return now
+		}
+	}
+	return nil
 }
 
 // finish writes and commits, and waits as long as visible for VISIBLE. A write that
@@ -223,9 +238,7 @@ func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label str
 // that are there now.
 func (l *loads) finish(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, filtered int64, visible time.Duration) (sink.Outcome, error) {
 	for pause := 100 * time.Millisecond; ; pause *= 2 {
-		if now, ok := l.catalog.TableByID(t.ID); ok && now.SchemaVersion == t.SchemaVersion && now.Epoch == t.Epoch {
-			t = now
-		}
+		t = l.catalog.Placed(ctx, t, tx.TableIndex)
 		w, err := l.sink.Write(ctx, tx, t, rows, false)
 		if err != nil {
 			l.abort(ctx, tx, err)

@@ -170,7 +170,7 @@ func (o *opening) abandon() {
 	shut(o.turn.decided)
 	if o.unsure {
 		o.closeLog() // the next start finds out whether it began
-		if o.async && o.tbl.Ordered() {
+		if o.async {
 			o.t.addStray(o.log)
 		}
 	} else {

@@ -30,13 +30,14 @@ func (q *queue) hurry() {
 }
 
 // SealThrough seals a table's async groups up to a transaction id, because another
-// commit waits for them.
+// transaction waits for them.
 func (m *Manager) SealThrough(tableID, txnID int64) {
 	found, ok := m.tables.Load(tableID)
 	if !ok {
 		return
 	}
 	t := found.(*table)
+	defer t.abortStrays()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for q := range t.queues() {
@@ -53,7 +54,7 @@ func (t *table) addStray(log *wal.Writer) {
 }
 
 // abortStrays ends the strays that began after all. The FSM cannot know that they are
-// empty, and holds back this backend's later groups for them.
+// empty, and holds back this backend's later groups, and all turns, for them.
 func (t *table) abortStrays() {
 	t.mu.Lock()
 	strays := t.strays

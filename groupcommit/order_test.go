@@ -117,6 +117,27 @@ func TestALateBeginBlocksNoCommit(t *testing.T) {
 	})
 }
 
+// TestASealEndsALateBegin: a turn waits for that group although no later one does.
+func TestASealEndsALateBegin(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		f, late := newFSM(t), &lateBegin{}
+		n := start(t, vfs.NewMem(), f, func(n *node, o *Options) { late.sink, o.Sink = n.sink, late })
+		defer n.end()
+		tb := testTable(1)
+		tb.Keys = meta.UniqueKeys
+		if ack := n.mustAdd(newLoad(tb, true, 0, 1)); !ack.Elsewhere() {
+			t.Errorf("the load ran as sync because %q", ack.Switched)
+		}
+		stray, err := n.sink.Begin(t.Context(), late.first)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n.SealThrough(1, stray.ID); f.open(stray.ID) {
+			t.Error("the group is still undecided")
+		}
+	})
+}
+
 // lateBegin holds the first begin back and refuses the second.
 type lateBegin struct {
 	*sink

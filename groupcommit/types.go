@@ -52,11 +52,17 @@ type Ack struct {
 	Switched string
 }
 
+// Elsewhere reports whether the load ran as sync because another backend orders the async
+// loads of its table.
+func (a *Ack) Elsewhere() bool { return a.Switched == errElsewhere.Error() }
+
 // Txn is a group's transaction under one owner.
 type Txn struct {
 	ID         int64
 	Label      string
 	OwnerEpoch uint64
+	// TableIndex is the log index of the table's last change before the begin.
+	TableIndex uint64
 	// Replay: the rows were acknowledged long ago; writing them may use what
 	// is reserved on a full disk.
 	Replay bool

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
@@ -168,6 +169,23 @@ func (c *Catalog) Wait(ctx context.Context, index uint64) error {
 		got, loaded := c.Index()
 		return loaded && got >= index
 	})
+}
+
+// placedWait bounds the wait of Placed.
+const placedWait = 5 * time.Second
+
+// Placed is t with the partitions and replicas that it has at a log index or later. If the
+// copy stays behind or the schema has changed, they may be older: commits check them.
+func (c *Catalog) Placed(ctx context.Context, t *meta.Table, index uint64) *meta.Table {
+	if t.ModIndex < index {
+		wait, cancel := context.WithTimeout(ctx, placedWait)
+		defer cancel()
+		_ = c.Wait(wait, index)
+	}
+	if now, ok := c.TableByID(t.ID); ok && now.SchemaVersion == t.SchemaVersion && now.ModIndex >= t.ModIndex {
+		return now
+	}
+	return t
 }
 
 // Until returns when ok is true; it asks after each change.

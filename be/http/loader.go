@@ -113,8 +113,9 @@ type GroupResult struct {
 	// Label and TxnID are those of the group.
 	Label string
 	TxnID int64
-	// Async is false if a load that asked for async_mode ran as sync.
-	Async bool
+	// Async is false if a load that asked for async_mode ran as sync. Elsewhere says
+	// that it did because another backend orders the async loads of its table.
+	Async, Elsewhere bool
 	// Visible is true for a sync load whose group is visible. A sync load that
 	// is committed and not yet visible in time has Async and Visible false, and
 	// is reported as Publish Timeout.

@@ -18,7 +18,7 @@ var (
 	results  = Metrics.Counter("dorisgo_stream_load_results_total", "requests", "Stream Loads that were answered, by the `Status` of their answer.", "status")
 	duration = Metrics.Histogram("doris_be_streaming_load_duration_ms", "milliseconds", "Time from a Stream Load's headers to its answer.")
 	amounts  = Metrics.Counter("doris_be_stream_load", "bytes, rows", "What Stream Loads brought: receive_bytes are the bytes of their bodies, load_rows the rows that were stored.", "type")
-	switched = Metrics.Counter("dorisgo_group_commit_async_to_sync_total", "loads", "Stream Loads in `async_mode` that had to wait for their commit, by reason: chunked (no Content-Length), size (larger than a group), memory or wal_space (there was none left).", "reason")
+	switched = Metrics.Counter("dorisgo_group_commit_async_to_sync_total", "loads", "Stream Loads in `async_mode` that had to wait for their commit, by reason: chunked (no Content-Length), size (larger than a group), order (another backend takes the async loads of the UNIQUE KEY table), memory or wal_space (there was none left).", "reason")
 	memory   = Metrics.Gauge("dorisgo_stream_load_memory_bytes", "bytes", "Memory of bodies that are still arriving, of `group_commit_body_mem_limit`.")
 )
 

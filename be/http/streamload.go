@@ -333,7 +333,9 @@ func (l *request) groupDone(src *source, res GroupResult, way mode) {
 	if c := src.rows.Counts(); c.TooMany(l.head.ratio) {
 		l.out.message = fmt.Sprintf("OK, max_filter_ratio was not enforced: the load has more than %d rows (group_commit_memory_rows_for_max_filter_ratio)", l.limits.MemoryRows)
 	}
-	if way.async && !res.Async && way.switched == "" {
+	if res.Elsewhere {
+		way.switched = "order"
+	} else if way.async && !res.Async && way.switched == "" {
 		way.switched = "wal_space"
 	}
 	if way.switched != "" {

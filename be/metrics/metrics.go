@@ -76,7 +76,7 @@ var (
 	commits     = List.Counter("dorisgo_be_group_commits_total", "groups", "Groups that were committed, by why they took no more loads: interval (their age), bytes (their size), memory, wal (its file failed), schema (the table was changed), order (a later write to a UNIQUE KEY table waits for it), asked (by a statement that waits for it), stop (of the node), replay (committed from the WAL, after a failure or restart).", "sealed")
 	seconds     = List.Histogram("dorisgo_be_group_commit_seconds", "seconds", "Time from when a group takes no more loads to its commit. Clients in `sync_mode` wait that long after the interval.")
 	groupFailed = List.Counter("dorisgo_be_group_commit_failures_total", "groups", "Groups in `sync_mode` that failed: their clients got an error and nothing was stored.")
-	switched    = List.Counter("dorisgo_be_group_commit_async_to_sync_total", "loads", "Loads in `async_mode`, INSERTs included, that had to wait for their commit because the WAL had no room or they were larger than a group.")
+	switched    = List.Counter("dorisgo_be_group_commit_async_to_sync_total", "loads", "Loads in `async_mode`, INSERTs included, that had to wait for their commit because the WAL had no room, they were larger than a group, or another backend orders their table.")
 	steps       = List.Histogram("dorisgo_be_load_step_seconds", "seconds", "Time of the steps of a load or group: build (make the files), write (send them to all replicas), commit (ask the frontend, until the rows are visible).", "step")
 
 	walFiles    = List.Gauge("doris_be_wal_files", "files", "WAL files of a table. One for each group that is not committed yet.", "table_id")

@@ -47,9 +47,7 @@ func (g Groups) Begin(ctx context.Context, r groupcommit.BeginRequest) (groupcom
 // Write implements groupcommit.Sink.
 func (g Groups) Write(ctx context.Context, t groupcommit.Txn, table *meta.Table, rows *block.Block) (groupcommit.Written, error) {
 	// Placement may have changed since the group opened.
-	if now, ok := g.Catalog.TableByID(table.ID); ok && now.SchemaVersion == table.SchemaVersion {
-		table = now
-	}
+	table = g.Catalog.Placed(ctx, table, t.TableIndex)
 	return g.Sink.Write(ctx, t, table, rows, t.Replay)
 }
 

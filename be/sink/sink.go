@@ -92,7 +92,7 @@ func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 	if reply.ExistingState != 0 {
 		return Txn{}, &txn.LabelUsed{Label: reply.Label, TxnID: reply.TxnId, State: txn.State(reply.ExistingState)}
 	}
-	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch}, nil
+	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex}, nil
 }
 
 // Commit asks for the decision until it has one or ctx ends. VISIBLE, or

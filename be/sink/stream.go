@@ -75,5 +75,5 @@ func (s *Sink) CatalogIndex(ctx context.Context) (uint64, error) {
 
 // WriteStream implements groupcommit.Sink.
 func (g Groups) WriteStream(ctx context.Context, t groupcommit.Txn, table *meta.Table, next groupcommit.Stream) (groupcommit.Written, error) {
-	return g.Sink.WriteStream(ctx, t, table, next)
+	return g.Sink.WriteStream(ctx, t, g.Catalog.Placed(ctx, table, t.TableIndex), next)
 }

@@ -1,0 +1,55 @@
+package be
+
+import (
+	"context"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/be/catalog"
+	behttp "dorisgo/be/http"
+	"dorisgo/meta"
+)
+
+// TestALoadRightAfterTruncate: the backend planned it knowing none, or only the first, of
+// the statement's two steps.
+func TestALoadRightAfterTruncate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		f, n := oneLife(t, "c")
+		defer f.close()
+		defer kill(n)
+		defer cancel()
+		for i, way := range []string{"alone", "alone", "grouped", "grouped", "large", "large", "late catalog", "late catalog"} {
+			load := normalLoad(f, string(rune('a'+i)), i, 3, io.EOF)
+			raised, _ := f.Propose(ctx, &meta.RaiseTableEpoch{TableID: theTable(f).ID})
+			if i%2 == 1 {
+				load.Plan.Table = theTable(f)
+			}
+			_, err := f.Propose(ctx, &meta.TruncateTable{TableID: raised.ID, Epoch: raised.Epoch})
+			if err != nil {
+				t.Fatal(err)
+			}
+			l := &Loader{loads: new(*n.loads)}
+			switch way {
+			case "late catalog":
+				l.catalog = catalog.New()
+				time.AfterFunc(time.Second, func() { l.catalog.Follow(ctx, n.cfg.Leader, n.ID, f.logger) })
+				fallthrough
+			case "alone":
+				_, err = l.Normal(ctx, load)
+			case "grouped":
+				_, err = l.GroupCommit(ctx, &behttp.GroupLoad{Plan: load.Plan, RequestID: load.RequestID, Block: load.Blocks.(*blocks).list[0]})
+			case "large":
+				_, err = l.GroupCommit(ctx, &behttp.GroupLoad{Plan: load.Plan, RequestID: load.RequestID, Own: load.Blocks})
+			}
+			if err != nil {
+				t.Errorf("%s, %d steps known: %v", way, i%2, err)
+			} else if ids, err := readAll(ctx, f, n); len(ids) != 3 {
+				t.Errorf("%s, %d steps known: rows %v, %v", way, i%2, ids, err)
+			}
+			time.Sleep(time.Minute) // spare groups end
+		}
+	})
+}
