@@ -66,7 +66,7 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 		return err
 	}
 	conv := insert.NewConverter(target)
-	written, err := in.write(ctx, tx, target.Table(), first.Job.Query, conv)
+	written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
 	if err == nil {
 		err = awaitCommitOrder(stream, conv.Result())
 	}
@@ -87,7 +87,7 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 // serveTurn writes a statement's rows for a transaction of the FE.
 func (in *inserter) serveTurn(stream bepb.Backend_InsertServer, job *bepb.InsertJob, target *insert.Target) error {
 	conv := insert.NewConverter(target)
-	written, err := in.write(stream.Context(), turnTxn(job.Load.Turn), target.Table(), job.Query, conv)
+	written, err := in.write(stream.Context(), turnTxn(job.Load.Turn), target.Table(), job, conv)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (in *inserter) serveTurn(stream bepb.Backend_InsertServer, job *bepb.Insert
 }
 
 func insertReply(res insert.Result) *bepb.InsertReply {
-	return &bepb.InsertReply{Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError)}
+	return &bepb.InsertReply{Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError), FirstId: res.FirstID}
 }
 
 func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Target, error) {
@@ -129,7 +129,7 @@ func awaitCommitOrder(stream bepb.Backend_InsertServer, res insert.Result) error
 }
 
 // write streams the result of a query to the replicas of t.
-func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, q *bepb.QueryRequest, conv *insert.Converter) (*sink.Written, error) {
+func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *bepb.InsertJob, conv *insert.Converter) (*sink.Written, error) {
 	select {
 	case in.slots <- struct{}{}:
 		defer func() { <-in.slots }()
@@ -138,7 +138,7 @@ func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, q *be
 	}
 	reading, stopReading := context.WithCancel(ctx)
 	defer stopReading()
-	next, stop := iter.Pull2(in.blocks(reading, t, q, conv))
+	next, stop := iter.Pull2(in.blocks(reading, t, job.Query, conv))
 	defer stop()
 	written, err := in.sink.WriteStream(ctx, tx, in.catalog.Placed(ctx, t, tx.TableIndex), func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
@@ -146,6 +146,11 @@ func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, q *be
 		if !ok {
 			return nil, io.EOF
 		}
+		if err != nil {
+			return nil, err
+		}
+		ids, err := in.ids.Fill(ctx, t, b, job.NumbersZero)
+		conv.Numbered(ids.First)
 		return b, err
 	})
 	if _, read := doriserr.PlaceOf(err); !read && doriserr.Is(err, doriserr.NoBackend) {

@@ -252,7 +252,7 @@ var lifeTypes = []value.Type{{Kind: value.Int}, {Kind: value.VarChar, Length: 50
 // makeTable makes d.t on all of the FE's BEs and waits until they know it.
 func makeTable(ctx context.Context, f *frontend, nodes ...*Node) error {
 	t := &meta.Table{
-		Name: "t", Keys: meta.DuplicateKeys, KeyCount: 1, DistCols: []int{0}, Buckets: 2, HashVersion: 1,
+		Name: "t", Keys: meta.DuplicateKeys, DistCols: []int{0}, Buckets: 2, HashVersion: 1,
 		Columns:       []meta.Column{{UniqueID: 0, Name: "id", Type: lifeTypes[0], Key: true}, {UniqueID: 1, Name: "name", Type: lifeTypes[1], Nullable: true}},
 		SchemaVersion: 1, NextColumnID: 2,
 		Props:      meta.Properties{ReplicationNum: int32(len(nodes)), GroupCommitIntervalMs: 1000, GroupCommitDataBytes: 1 << 20, LightSchemaChange: true},

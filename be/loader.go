@@ -106,9 +106,14 @@ func (l *Loader) Serves(host string, port int) bool { return l.catalog.Serves(ho
 
 // GroupCommit implements behttp.Loader.
 func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.GroupResult, error) {
+	if g.Block != nil {
+		if _, err := l.ids.Fill(ctx, g.Plan.Table, g.Block, false); err != nil {
+			return behttp.GroupResult{}, err
+		}
+	}
 	ack, taken, err := l.addToGroup(ctx, g.Plan.Table, g)
-	if now := l.inNewEpoch(ctx, g.Plan.Table, err); now != nil && !taken {
-		ack, _, err = l.addToGroup(ctx, now, g)
+	for now := l.newer(ctx, g.Plan.Table, err); now != nil && !taken; now = l.newer(ctx, now, err) {
+		ack, taken, err = l.addToGroup(ctx, now, g)
 	}
 	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && l.drains(ctx) {
 		return l.ungrouped(ctx, g)
@@ -122,16 +127,27 @@ func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.G
 // addToGroup gives a load to a group of t. taken is false if none of its rows were used.
 func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupLoad) (ack groupcommit.Ack, taken bool, err error) {
 	load := &groupcommit.Load{Table: t, RequestID: g.RequestID}
+	// The body was read by the planned schema, and cannot be read again.
+	reshape := func(b *block.Block, err error) (*block.Block, error) {
+		if t == g.Plan.Table || err != nil {
+			return b, err
+		}
+		return b.Project(g.Plan.Table.Stored(), t.Stored())
+	}
 	var used atomic.Bool
 	if g.Own != nil {
 		ack, err = l.groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
 			used.Store(true)
-			return g.Own.Next(ctx)
+			return reshape(l.numbered(g.Plan.Table, g.Own.Next)(ctx))
 		})
 		return ack, used.Load(), err
 	}
+	rows, err := reshape(g.Block, nil)
+	if err != nil {
+		return ack, false, err
+	}
 	load.Async = g.Async && !l.wait()
-	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, g.Block), g.Block.Rows(), int64(g.Block.Bytes())
+	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, rows), rows.Rows(), int64(rows.Bytes())
 	load.Joined = func() {
 		used.Store(true)
 		if g.Admitted != nil {
@@ -174,7 +190,7 @@ func (l *Loader) Normal(ctx context.Context, n *behttp.NormalLoad) (behttp.Norma
 		return behttp.NormalResult{}, err
 	}
 	res := behttp.NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
-	w, err := l.sink.WriteStream(ctx, tx, l.catalog.Placed(ctx, n.Plan.Table, tx.TableIndex), n.Blocks.Next)
+	w, err := l.sink.WriteStream(ctx, tx, l.catalog.Placed(ctx, n.Plan.Table, tx.TableIndex), l.numbered(n.Plan.Table, n.Blocks.Next))
 	if err != nil {
 		l.abort(ctx, tx, err)
 		return res, err

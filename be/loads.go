@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"dorisgo/autoid"
 	"dorisgo/be/catalog"
 	"dorisgo/be/sink"
 	"dorisgo/block"
@@ -41,6 +42,7 @@ type loads struct {
 	groups  *groupcommit.Manager
 	sink    *sink.Sink
 	settler *settler
+	ids     autoid.Filler
 	// inflight counts the loads of FEs, which are admitted until the node stops.
 	inflight *busy
 	// publishWait is how long a Stream Load waits for VISIBLE before its answer
@@ -206,8 +208,9 @@ func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label str
 	wait, cancel := context.WithTimeout(ctx, beginWait)
 	defer cancel()
 	tx, err := l.sink.Begin(wait, r)
-	if now := l.inNewEpoch(wait, t, err); now != nil {
-		r.TableEpoch = now.Epoch
+	// The rows keep the planned columns, as they do if the schema changes a moment later.
+	for now := l.newer(wait, t, err); now != nil; now = l.newer(wait, now, err) {
+		r.TableEpoch, r.SchemaVersion = now.Epoch, now.SchemaVersion
 		tx, err = l.sink.Begin(wait, r)
 	}
 	if err != nil && (wait.Err() != nil || doriserr.Is(err, doriserr.Unknown)) {
@@ -219,15 +222,26 @@ func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label str
 	return tx, err
 }
 
-// inNewEpoch is t as it is now, if err refused a load only because this BE had not heard of
-// a TRUNCATE yet. Otherwise it is nil.
-func (l *loads) inNewEpoch(ctx context.Context, t *meta.Table, err error) *meta.Table {
+// newer is t as it is now, if err refused a load only because of a TRUNCATE or a light schema
+// change since it was planned. Otherwise it is nil.
+func (l *loads) newer(ctx context.Context, t *meta.Table, err error) *meta.Table {
 	if doriserr.Is(err, doriserr.SchemaChanged) && l.catchUp(ctx) == nil {
-		if now := l.catalog.Placed(ctx, t, 0); now.Epoch > t.Epoch {
+		if now, ok := l.catalog.TableByID(t.ID); ok && (now.Epoch > t.Epoch || now.SchemaVersion > t.SchemaVersion) {
 			return now
 		}
 	}
 	return nil
+}
+
+// numbered fills the AUTO_INCREMENT column of a Stream Load's blocks.
+func (l *loads) numbered(t *meta.Table, next groupcommit.Stream) groupcommit.Stream {
+	return func(ctx context.Context) (*block.Block, error) {
+		b, err := next(ctx)
+		if err == nil {
+			_, err = l.ids.Fill(ctx, t, b, false)
+		}
+		return b, err
+	}
 }
 
 // finish writes and commits, and waits as long as visible for VISIBLE. A write that

@@ -355,11 +355,12 @@ func (n *Node) serve() error {
 		commitTime = 180 * time.Second
 	}
 	n.loads = &loads{id: n.ID, publishWait: commitTime / 2, catalog: n.Catalog, groups: n.Groups, sink: n.sink, settler: newSettler(n.sink, n.log), inflight: &n.inflight, wait: cfg.WaitGroups}
+	n.loads.ids.Take = n.sink.TakeIDs
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.handle)
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, StreamLoadRecords: n.records.list, Fetch: peers.Fetch, Files: n.files,
-		SealThrough: n.Groups.SealThrough,
+		SealThrough: n.Groups.SealThrough, CatalogReached: n.Catalog.Wait,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},

@@ -184,7 +184,7 @@ func TestSettleDecided(t *testing.T) {
 }
 
 func plainTable() *meta.Table {
-	return &meta.Table{ID: 10, DBID: 9, Name: "t", KeyCount: 1, Columns: []meta.Column{{UniqueID: 0, Name: "id", Type: value.Type{Kind: value.Int}}},
+	return &meta.Table{ID: 10, DBID: 9, Name: "t", Columns: []meta.Column{{UniqueID: 0, Name: "id", Type: value.Type{Kind: value.Int}}},
 		Partitions: []*meta.Partition{{ID: 11, Tablets: []*meta.Tablet{{ID: 12, Replicas: []meta.Replica{{BackendID: 1}}}}}}}
 }
 

@@ -153,3 +153,12 @@ func (c *changer) once(ctx context.Context, cmd meta.Command) (meta.Result, erro
 	})
 	return res, err
 }
+
+// takeIDs asks the leader for automatic ids, without a connection if that is this frontend.
+func (n *Node) takeIDs(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error) {
+	reply, err := n.rpc.IDs.Take(ctx, r)
+	if doriserr.Is(err, doriserr.NotLeader) || doriserr.Is(err, doriserr.Unknown) {
+		return peer.Ask(ctx, n.changer.toLeader(), fepb.FrontendClient.TakeIDs, r)
+	}
+	return reply, err
+}

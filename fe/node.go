@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dorisgo/autoid"
 	"dorisgo/doriserr"
 	"dorisgo/fe/backends"
 	"dorisgo/fe/exec"
@@ -237,8 +238,8 @@ func (n *Node) wire(members *member.Members) {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
 	n.Exec = exec.New(exec.Config{
-		Variables: variables,
-		Node:      n.Raft, Changer: n.changer, Backends: n.Backends, Router: &n.router, Settings: cfg.Settings, Audit: cfg.Audit, Logger: n.log,
+		Variables: variables, IDs: &autoid.Filler{Take: n.takeIDs},
+		Node: n.Raft, Changer: n.changer, Backends: n.Backends, Router: &n.router, Settings: cfg.Settings, Audit: cfg.Audit, Logger: n.log,
 		Limits: cfg.Limits, Self: exec.Self{ID: n.Raft.ID(), Host: cfg.Host, Version: cfg.Version},
 		Beats: n.newestBeats, Checks: checks{n}, Repairs: n.sched.Running, Members: members, Colleagues: colleagues{n}, Replica: n.replica,
 		Leader: func() peer.Caller { return n.changer.toLeader() },

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dorisgo/meta"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -74,7 +75,7 @@ func (m *Mapping) simple(expr string, o *MappingOptions) (k simpleKind, text str
 	now := o.Now.In(o.Location)
 	switch word {
 	case "NOW", "CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP":
-		return constantText, stampText(now, scale)
+		return constantText, (&meta.Default{Kind: meta.DefaultCurrentTimestamp, Scale: scale}).At(now)
 	case "CURDATE", "CURRENT_DATE":
 		if scale == 0 {
 			return constantText, now.Format("2006-01-02")

@@ -69,7 +69,7 @@ func (m *Mapping) constant(col int, kind simpleKind, text string) error {
 	switch {
 	case kind == columnDefault:
 		return m.fillDefault(col)
-	case kind == constantNull && !c.Nullable:
+	case kind == constantNull && !c.TakesNull():
 		return doriserr.New(doriserr.Analysis, "column %s is NOT NULL", c.Name)
 	case kind == constantNull:
 		m.fills = append(m.fills, fill{col: col})

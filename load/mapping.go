@@ -187,7 +187,7 @@ func (m *Mapping) fillDefault(col int) error {
 	f := fill{col: col}
 	if m.hasDefault(col) {
 		f.from = m.templates.Col(col)
-	} else if !m.table.Columns[col].Nullable {
+	} else if !m.table.Columns[col].TakesNull() {
 		return doriserr.New(doriserr.Analysis, "Column has no default value, column=%s", m.table.Columns[col].Name)
 	}
 	m.fills = append(m.fills, f)
@@ -206,33 +206,12 @@ func (m *Mapping) evaluate(o MappingOptions) error {
 			dst.AppendNull()
 			continue
 		}
-		if err := dst.AppendText(defaultText(c.Default, now), &m.opts); err != nil {
+		if err := dst.AppendText([]byte(c.Default.At(now)), &m.opts); err != nil {
 			return doriserr.Wrap(doriserr.Analysis, err, "cannot evaluate the default of column %s", c.Name)
 		}
 	}
 	m.templates.EndRow()
 	return nil
-}
-
-func defaultText(d *meta.Default, now time.Time) []byte {
-	switch d.Kind {
-	case meta.DefaultCurrentTimestamp:
-		return []byte(stampText(now, d.Scale))
-	case meta.DefaultCurrentDate:
-		return now.AppendFormat(nil, "2006-01-02")
-	default:
-		return []byte(d.Text)
-	}
-}
-
-// stampText is a time with so many digits of its fraction: cut, not rounded, so
-// that it never lies in the future.
-func stampText(now time.Time, scale uint8) string {
-	unit := time.Second
-	for range min(scale, value.MaxDateTimeScale) {
-		unit /= 10
-	}
-	return now.Truncate(unit).Format("2006-01-02 15:04:05.000000")
 }
 
 func (m *Mapping) hasDefault(col int) bool {
@@ -266,7 +245,7 @@ func (m *Mapping) FieldType(i int) (t value.Type, ok bool) {
 // a column that is NOT NULL and has no default.
 func (m *Mapping) CanMiss(i int) error {
 	for _, t := range m.targets {
-		if c := &m.table.Columns[t.col]; t.field == i && !c.Nullable && !m.hasDefault(t.col) {
+		if c := &m.table.Columns[t.col]; t.field == i && !c.TakesNull() && !m.hasDefault(t.col) {
 			return doriserr.New(doriserr.Analysis, "Column has no default value, column=%s", c.Name)
 		}
 	}

@@ -141,7 +141,7 @@ func (r *Rows) appendNothing(c *block.Column, col int, missing bool) bool {
 	switch {
 	case missing && r.m.hasDefault(col):
 		c.AppendFrom(r.m.templates.Col(col), 0)
-	case r.m.table.Columns[col].Nullable:
+	case r.m.table.Columns[col].TakesNull():
 		c.AppendNull()
 	default:
 		return false

@@ -212,7 +212,7 @@ func (r *Rows) appendDerived(row *stagedRow, col int, from *block.Column, i int)
 		row.reason, _ = r.refused(col, text, err, false)
 	}
 	c.AppendNull()
-	if row.reason == "" && !r.m.table.Columns[col].Nullable {
+	if row.reason == "" && !r.m.table.Columns[col].TakesNull() {
 		row.reason = r.nullReason(col)
 	}
 }

@@ -104,6 +104,12 @@ func (s *State) decideCatalog(c Command) (Result, error) {
 		return s.dropReplica(c)
 	case *DropTable:
 		return s.dropTable(c)
+	case *AlterTable:
+		return s.alterTable(c)
+	case *RenameTables:
+		return s.renameTables(c)
+	case *ReserveIDs:
+		return s.reserveIDs(c)
 	case *PutView:
 		return s.putView(c)
 	case *DropView:

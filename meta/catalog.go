@@ -1,6 +1,9 @@
 package meta
 
 import (
+	"cmp"
+	"time"
+
 	"dorisgo/value"
 )
 
@@ -31,15 +34,12 @@ const (
 // Table is a table's definition and placement. Versions are not here: they
 // change with every commit (PartitionVersion).
 type Table struct {
-	ID   int64
-	DBID int64
-	Name string
-	Keys KeysType
-	// KeyCount is how many leading columns form the key; 0 for a DUPLICATE
-	// table without keys.
-	KeyCount int
-	Columns  []Column
-	Comment  string
+	ID      int64
+	DBID    int64
+	Name    string
+	Keys    KeysType
+	Columns []Column
+	Comment string
 	// DistCols are the indexes in Columns of the HASH columns; empty for
 	// RANDOM distribution.
 	DistCols []int
@@ -61,6 +61,23 @@ type Table struct {
 	CreatedMs int64
 	// View is set if this is a view, which has columns but no keys, properties or partitions.
 	View *View
+	// MySQL says that the table was created in MySQL's spelling, and is shown in it.
+	MySQL   bool
+	Indexes []Index
+	// AutoStart is the lowest automatic id. Those through AutoReserved may be in use.
+	AutoStart, AutoReserved int64
+	// SchemaChanges are the latest ones, oldest first.
+	SchemaChanges []SchemaChange
+}
+
+// KeyColumns are the indexes of the key's columns. Those of a PRIMARY KEY need not be the first.
+func (t *Table) KeyColumns() (keys []int) {
+	for i := range t.Columns {
+		if t.Columns[i].Key {
+			keys = append(keys, i)
+		}
+	}
+	return keys
 }
 
 // Types are the types of the columns, in order.
@@ -90,16 +107,22 @@ type Column struct {
 	Key      bool
 	Default  *Default
 	Comment  string
+	// Declared is the type of MySQL that Type stands in for, if any.
+	Declared      string
+	AutoIncrement bool
+	// OnUpdate is ON UPDATE CURRENT_TIMESTAMP.
+	OnUpdate bool
+	// Initial is the value of rows that were written before the column was added; nil is
+	// NULL. Unlike Default, it never changes.
+	Initial *string
 }
 
-// Stored is the column as rows are stored and read with it. Only a literal
-// default reaches rows that were written before the column existed.
+// TypeName is the type as it was declared.
+func (c *Column) TypeName() string { return cmp.Or(c.Declared, c.Type.String()) }
+
+// Stored is the column as rows are stored and read with it.
 func (c *Column) Stored() value.Column {
-	out := value.Column{UniqueID: c.UniqueID, Name: c.Name, Type: c.Type, Nullable: c.Nullable, Key: c.Key}
-	if c.Default != nil && c.Default.Kind == DefaultLiteral {
-		out.Default = &c.Default.Text
-	}
-	return out
+	return value.Column{UniqueID: c.UniqueID, Name: c.Name, Type: c.Type, Nullable: c.Nullable, Key: c.Key, Default: c.Initial}
 }
 
 // DefaultKind tells literal defaults from evaluated ones.
@@ -120,6 +143,22 @@ type Default struct {
 	// Text is the literal; for CURRENT_TIMESTAMP(p) Scale is p.
 	Text  string
 	Scale uint8
+}
+
+// At is the text of a default other than NULL at a time. Fractions are cut, not rounded, so
+// that it never lies in the future.
+func (d *Default) At(now time.Time) string {
+	switch d.Kind {
+	case DefaultCurrentTimestamp:
+		unit := time.Second
+		for range min(d.Scale, value.MaxDateTimeScale) {
+			unit /= 10
+		}
+		return now.Truncate(unit).Format(time.DateTime + ".000000")
+	case DefaultCurrentDate:
+		return now.Format(time.DateOnly)
+	}
+	return d.Text
 }
 
 // Properties are the table properties that have a meaning to us, parsed. Their

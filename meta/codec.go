@@ -45,6 +45,13 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.RequestId = idToPB(c.RequestID)
 		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_DropTable{DropTable: &metapb.DropTable{Db: c.DB, Name: c.Name, TableId: c.TableID, IfExists: c.IfExists, Force: c.Force}}
+	case *AlterTable:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_AlterTable{AlterTable: &metapb.AlterTable{Table: tablePB(c.Table)}}
+	case *RenameTables:
+		p.Body = &metapb.Command_RenameTables{RenameTables: &metapb.RenameTables{Renames: each(c.Renames, renameToPB)}}
+	case *ReserveIDs:
+		p.Body = &metapb.Command_ReserveIds{ReserveIds: &metapb.ReserveIDs{TableId: c.TableID, Through: c.Through}}
 	case *PutView:
 		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_PutView{PutView: &metapb.PutView{Db: c.DB, View: tablePB(c.View), Mode: uint32(c.Mode)}}
@@ -206,6 +213,12 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 	case *metapb.Command_DropTable:
 		b := v.DropTable
 		return &DropTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Name: b.GetName(), TableID: b.GetTableId(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
+	case *metapb.Command_AlterTable:
+		return &AlterTable{WallMs: p.GetWallMs(), Table: tableOrNil(v.AlterTable.GetTable())}, nil
+	case *metapb.Command_RenameTables:
+		return &RenameTables{Renames: each(v.RenameTables.GetRenames(), renameFromPB)}, nil
+	case *metapb.Command_ReserveIds:
+		return &ReserveIDs{TableID: v.ReserveIds.GetTableId(), Through: v.ReserveIds.GetThrough()}, nil
 	case *metapb.Command_PutView:
 		b := v.PutView
 		return &PutView{WallMs: p.GetWallMs(), DB: b.GetDb(), View: tableOrNil(b.GetView()), Mode: ViewMode(b.GetMode())}, nil

@@ -82,21 +82,25 @@ func databaseFromPB(p *metapb.Database) *Database {
 
 func tableToPB(t *Table) *metapb.Table {
 	return &metapb.Table{
-		Id: t.ID, DbId: t.DBID, Name: t.Name, Keys: uint32(t.Keys), KeyCount: int32(t.KeyCount),
+		Id: t.ID, DbId: t.DBID, Name: t.Name, Keys: uint32(t.Keys),
 		Columns: each(t.Columns, columnToPB), Comment: t.Comment,
 		DistCols: each(t.DistCols, func(i int) int32 { return int32(i) }), Buckets: int32(t.Buckets), HashVersion: uint32(t.HashVersion),
 		Partitions: each(t.Partitions, partitionToPB), SchemaVersion: t.SchemaVersion, Epoch: t.Epoch,
 		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex, CreatedMs: t.CreatedMs, View: viewToPB(t.View),
+		Mysql: t.MySQL, Indexes: each(t.Indexes, indexToPB), AutoStart: t.AutoStart, AutoReserved: t.AutoReserved,
+		SchemaChanges: each(t.SchemaChanges, schemaChangeToPB),
 	}
 }
 
 func tableFromPB(p *metapb.Table) *Table {
 	return &Table{
-		ID: p.GetId(), DBID: p.GetDbId(), Name: p.GetName(), Keys: KeysType(p.GetKeys()), KeyCount: int(p.GetKeyCount()),
+		ID: p.GetId(), DBID: p.GetDbId(), Name: p.GetName(), Keys: KeysType(p.GetKeys()),
 		Columns: each(p.GetColumns(), columnFromPB), Comment: p.GetComment(),
 		DistCols: each(p.GetDistCols(), func(i int32) int { return int(i) }), Buckets: int(p.GetBuckets()), HashVersion: uint8(p.GetHashVersion()),
 		Partitions: each(p.GetPartitions(), partitionFromPB), SchemaVersion: p.GetSchemaVersion(), Epoch: p.GetEpoch(),
 		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(), CreatedMs: p.GetCreatedMs(), View: viewFromPB(p.GetView()),
+		MySQL: p.GetMysql(), Indexes: each(p.GetIndexes(), indexFromPB), AutoStart: p.GetAutoStart(), AutoReserved: p.GetAutoReserved(),
+		SchemaChanges: each(p.GetSchemaChanges(), schemaChangeFromPB),
 	}
 }
 
@@ -117,6 +121,7 @@ func viewFromPB(p *metapb.View) *View {
 func columnToPB(c Column) *metapb.Column {
 	p := &metapb.Column{
 		UniqueId: c.UniqueID, Name: c.Name, Nullable: c.Nullable, Key: c.Key, Comment: c.Comment,
+		Declared: c.Declared, AutoIncrement: c.AutoIncrement, OnUpdate: c.OnUpdate, Initial: c.Initial,
 		Type: &metapb.Type{Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length},
 	}
 	if d := c.Default; d != nil {
@@ -129,6 +134,7 @@ func columnFromPB(p *metapb.Column) Column {
 	t := p.GetType()
 	c := Column{
 		UniqueID: p.GetUniqueId(), Name: p.GetName(), Nullable: p.GetNullable(), Key: p.GetKey(), Comment: p.GetComment(),
+		Declared: p.GetDeclared(), AutoIncrement: p.GetAutoIncrement(), OnUpdate: p.GetOnUpdate(), Initial: p.Initial,
 		Type: value.Type{Kind: value.Kind(t.GetKind()), Precision: uint8(t.GetPrecision()), Scale: uint8(t.GetScale()), Length: t.GetLength()},
 	}
 	if d := p.GetDefault(); d != nil {

@@ -26,6 +26,7 @@ func (s *State) StartEpoch(frontend string) {
 	s.metaEpoch++
 	s.nextID = l.nextID
 	s.book.StartEpoch(l.nextTxn)
+	s.leapTables()
 	for id, f := range s.frontends {
 		switch {
 		case id == frontend || f.Dropped:
@@ -35,6 +36,20 @@ func (s *State) StartEpoch(frontend string) {
 			s.frontends[id] = &Frontend{ID: id, Dropped: true}
 			delete(s.requests, id)
 		}
+	}
+}
+
+// leapTables skips the column ids and automatic ids that stored rows may have. A narrow
+// AUTO_INCREMENT column cannot spare a full leap.
+func (s *State) leapTables() {
+	const columnLeap = 1 << 16
+	for id, t := range s.tables {
+		next := *t
+		next.NextColumnID += columnLeap
+		if t.AutoColumn() >= 0 {
+			next.AutoReserved += min(idLeap, (t.MaxAutoID()-max(t.AutoReserved, 0))/4)
+		}
+		s.tables[id] = &next
 	}
 }
 

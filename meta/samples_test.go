@@ -10,13 +10,15 @@ import (
 // sampleTable has every kind of thing that a table may have.
 func sampleTable(name string, backend int64) *Table {
 	return &Table{
-		Name: name, Keys: UniqueKeys, KeyCount: 1, Comment: "a table", DistCols: []int{0}, Buckets: 2, HashVersion: 1, SchemaVersion: 3,
+		Name: name, Keys: UniqueKeys, Comment: "a table", DistCols: []int{0}, Buckets: 2, HashVersion: 1, SchemaVersion: 3,
 		Columns: []Column{
-			{Name: "k", Type: value.Type{Kind: value.Int}, Key: true, Comment: "key"},
+			{Name: "k", Type: value.Type{Kind: value.Int}, Key: true, Comment: "key", Declared: "mediumint", AutoIncrement: true},
 			{Name: "d", Type: value.Type{Kind: value.Decimal, Precision: 9, Scale: 3}, Nullable: true, Default: &Default{Kind: DefaultLiteral, Text: "1.5"}},
-			{Name: "t", Type: value.Type{Kind: value.DateTime, Scale: 3}, Default: &Default{Kind: DefaultCurrentTimestamp, Scale: 3}},
-			{Name: "v", Type: value.Type{Kind: value.VarChar, Length: 50}, Nullable: true, Default: &Default{Kind: DefaultNull}},
+			{Name: "t", Type: value.Type{Kind: value.DateTime, Scale: 3}, Default: &Default{Kind: DefaultCurrentTimestamp, Scale: 3}, OnUpdate: true},
+			{Name: "v", Type: value.Type{Kind: value.VarChar, Length: 50}, Nullable: true, Default: &Default{Kind: DefaultNull}, Initial: new("")},
 		},
+		MySQL: true, AutoStart: 5, AutoReserved: 4, SchemaChanges: []SchemaChange{{1, 2, 3}},
+		Indexes: []Index{{Name: "c", Kind: Check, Detail: "(k > 0)"}, {Name: "f", Kind: ForeignKey, Columns: []string{"k"}, References: &Reference{"db", "u", []string{"id"}, "CASCADE", "SET NULL"}}},
 		Props: Properties{
 			ReplicationNum: 1, GroupCommitIntervalMs: 200, GroupCommitDataBytes: 1 << 20, GroupCommitMode: "async_mode", LightSchemaChange: true,
 			MergeOnWrite: true, SequenceCol: "k", StoreRowColumn: true, DisableAutoCompaction: true, Compression: "ZSTD", EnableDuplicateNoKeys: true,
@@ -28,6 +30,16 @@ func sampleTable(name string, backend int64) *Table {
 			{Bucket: 1, Replicas: []Replica{{BackendID: backend}}},
 		}}},
 	}
+}
+
+// sampleAltered is the samples' first table with another comment.
+func sampleAltered() *Table {
+	t := sampleTable("t", 10001)
+	t.ID, t.ModIndex, t.NextColumnID, t.Comment = 10003, 6, 5, "altered"
+	for i := range t.Columns {
+		t.Columns[i].UniqueID = int32(i) + 1
+	}
+	return t
 }
 
 // sampleOwner is the owner that samples name.
@@ -51,6 +63,7 @@ func samples() []Command {
 		&CreateDatabase{RequestID: id(2), Name: "d", IfNotExists: true},
 		&CreateTable{RequestID: id(3), DB: "d", Table: sampleTable("t", 10001), IfNotExists: true},
 		&AlterTableProps{RequestID: id(4), TableID: 10003, Props: sampleTable("t", 1).Props, ExpectModIndex: 5},
+		&AlterTable{Table: sampleAltered(), WallMs: 5},
 		&SetGlobalVar{Name: "time_zone", Value: "UTC"},
 		&SetConfig{Key: ConfigLabelMax, Value: "100"},
 		&CreateUser{RequestID: id(5), User: User{Name: "u", NativeHash: []byte{1}, SHA2Hash: []byte{2}, Grants: []Grant{{Privileges: []string{"SELECT", "LOAD"}}}}, IfNotExists: true},
@@ -84,6 +97,8 @@ func samples() []Command {
 		},
 		&TakeOver{TxnID: 4, BackendID: 10001, BootEpoch: 1, Attempt: true},
 		&CreateTable{DB: "d", Table: sampleTable("t2", 10001)},
+		&RenameTables{Renames: []Rename{{"d", "t2", "u"}, {"d", "u", "t2"}}},
+		&ReserveIDs{TableID: 10009, Through: 1000},
 		&RaiseTableEpoch{RequestID: id(9), TableID: 10009},
 		&TruncateTable{RequestID: id(10), TableID: 10009, Epoch: 2, WallMs: 13},
 		&DropTable{RequestID: id(11), DB: "d", Name: "t2", IfExists: true, WallMs: 14},

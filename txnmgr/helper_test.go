@@ -66,7 +66,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	}
 	for _, name := range []string{"t1", "t2"} {
 		c.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
-			Name: name, Keys: meta.DuplicateKeys, KeyCount: 1, DistCols: []int{0}, Buckets: 1, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
+			Name: name, Keys: meta.DuplicateKeys, DistCols: []int{0}, Buckets: 1, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
 			Columns:    []meta.Column{{Name: "k", Type: value.Type{Kind: value.Int}, Key: true}},
 			Props:      meta.Properties{ReplicationNum: int32(n)},
 			Partitions: []*meta.Partition{{Name: name, Tablets: []*meta.Tablet{{Replicas: slices.Clone(replicas)}}}},

@@ -175,15 +175,15 @@ func (c *Catalog) Wait(ctx context.Context, index uint64) error {
 const placedWait = 5 * time.Second
 
 // Placed is t with the partitions and replicas that it has at a log index or later. If the
-// copy stays behind or the schema has changed, they may be older: commits check them.
+// copy stays behind, they may be older: commits check them.
 func (c *Catalog) Placed(ctx context.Context, t *meta.Table, index uint64) *meta.Table {
 	if t.ModIndex < index {
 		wait, cancel := context.WithTimeout(ctx, placedWait)
 		defer cancel()
 		_ = c.Wait(wait, index)
 	}
-	if now, ok := c.TableByID(t.ID); ok && now.SchemaVersion == t.SchemaVersion && now.ModIndex >= t.ModIndex {
-		return now
+	if now, ok := c.TableByID(t.ID); ok && now.ModIndex >= t.ModIndex {
+		return t.PlacedAs(now)
 	}
 	return t
 }

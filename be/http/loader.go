@@ -30,9 +30,8 @@ type Loader interface {
 	Serves(host string, port int) bool
 	// GroupCommit adds one complete load to a group and returns when it may be
 	// acknowledged: async after its WAL record is on disk, sync after the group
-	// is visible. It refuses a blocked table with a Blocked error and an old
-	// schema with SchemaChanged (the load is then planned and decoded again by
-	// the client). Ownership of the blocks passes to the callee.
+	// is visible. It refuses a blocked table with a Blocked error.
+	// Ownership of the blocks passes to the callee.
 	GroupCommit(ctx context.Context, l *GroupLoad) (GroupResult, error)
 
 	// Normal runs a load as a transaction of its own. It begins the transaction

@@ -30,6 +30,8 @@ type Server struct {
 	Files         *files.Service
 	// SealThrough seals the async groups of a table up to a transaction.
 	SealThrough func(tableID, txnID int64)
+	// CatalogReached waits until the copy of the catalog has reached an index.
+	CatalogReached func(ctx context.Context, index uint64) error
 	// WALs counts the WAL files of each table.
 	WALs func() map[int64]int
 	// StreamLoadRecords lists the finished Stream Loads of a database.
@@ -182,6 +184,11 @@ func (s *Server) Status(context.Context, *bepb.StatusRequest) (*bepb.StatusReply
 		reply.Wals[table] = int64(n)
 	}
 	return reply, nil
+}
+
+// AwaitCatalog implements bepb.BackendServer.
+func (s *Server) AwaitCatalog(ctx context.Context, r *bepb.AwaitCatalogRequest) (*bepb.AwaitCatalogReply, error) {
+	return &bepb.AwaitCatalogReply{}, doriserr.ToStatus(s.CatalogReached(ctx, r.Index))
 }
 
 // Seal implements bepb.BackendServer. An early seal is harmless, whoever asks for it.

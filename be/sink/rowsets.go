@@ -45,10 +45,7 @@ func build(t *meta.Table, b *block.Block, workers int, newID func(tablet int64) 
 		return nil, doriserr.New(doriserr.Unsupported, "table %s has %d partitions; partitioned tables are not supported", t.Name, len(t.Partitions))
 	}
 	part := t.Partitions[0]
-	keys := make([]int, t.KeyCount)
-	for i := range keys {
-		keys[i] = i
-	}
+	keys := t.KeyColumns()
 	var out []builtRowset
 	var rows [][]int32 // of each of out
 	for bucket, idx := range split(t, part, b, b.SortPermutation(keys)) {

@@ -132,3 +132,8 @@ func (s *Sink) Release(ctx context.Context, txnIDs []int64) error {
 	_, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Release, &fepb.ReleaseRequest{BackendId: s.id.BackendID, BootEpoch: s.id.BootEpoch, TxnIds: txnIDs})
 	return err
 }
+
+// TakeIDs asks the leader for automatic ids.
+func (s *Sink) TakeIDs(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error) {
+	return peer.Ask(ctx, s.leader, fepb.FrontendClient.TakeIDs, r)
+}

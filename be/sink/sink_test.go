@@ -26,7 +26,7 @@ import (
 // table is a table whose tablet i, with id 100+i, is on the given backends.
 func table(keys meta.KeysType, dist []int, replicas ...[]int64) *meta.Table {
 	t := &meta.Table{
-		ID: 7, DBID: 1, Name: "t", Keys: keys, KeyCount: 1, DistCols: dist, Buckets: len(replicas), HashVersion: 1, SchemaVersion: 4, Epoch: 2,
+		ID: 7, DBID: 1, Name: "t", Keys: keys, DistCols: dist, Buckets: len(replicas), HashVersion: 1, SchemaVersion: 4, Epoch: 2,
 		Columns: []meta.Column{
 			{UniqueID: 0, Name: "k", Type: value.Type{Kind: value.Int}, Key: true, Nullable: true},
 			{UniqueID: 3, Name: "s", Type: value.Type{Kind: value.VarChar, Length: 20}, Nullable: true, Default: &meta.Default{Kind: meta.DefaultLiteral, Text: "x"}},

@@ -134,6 +134,16 @@ func (b *Backends) Status(ctx context.Context, be *meta.Backend) (*bepb.StatusRe
 	return r, doriserr.FromStatus(err)
 }
 
+// AwaitCatalog waits until a BE's copy of the catalog has reached an index.
+func (b *Backends) AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error {
+	c, err := b.client(be)
+	if err != nil {
+		return err
+	}
+	_, err = c.AwaitCatalog(ctx, &bepb.AwaitCatalogRequest{Index: index})
+	return doriserr.FromStatus(err)
+}
+
 // Seal asks a BE to commit groups now.
 func (b *Backends) Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error {
 	c, err := b.client(be)

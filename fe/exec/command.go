@@ -70,14 +70,17 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	if err := s.commitOpen(ctx, w); err != nil {
 		return err
 	}
-	if st, ok := stmt.(*ddl.TruncateTable); ok {
+	switch st := stmt.(type) {
+	case *ddl.TruncateTable:
 		return s.truncate(ctx, st, w)
-	}
-	if st, ok := stmt.(*ddl.CreateTableAs); ok {
+	case *ddl.CreateTableAs:
 		return s.createTableAs(ctx, id, st, w)
-	}
-	if st, ok := stmt.(*ddl.PutView); ok {
+	case *ddl.PutView:
 		return s.putView(ctx, st, w)
+	case *ddl.AlterTable:
+		return s.alterDefinition(ctx, st, w)
+	case *ddl.RenameTables:
+		return s.renameTables(ctx, st, w)
 	}
 	if order := s.order(stmt); order != nil {
 		return s.runOrder(ctx, order, sql, w)
@@ -114,8 +117,6 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
 	case *ddl.AlterTableSet:
 		return s.alterTable(st)
-	case *ddl.CreateIndex:
-		return nil, s.createIndex(st)
 	case *ddl.AlterTableKeys:
 		_, _, err := s.tableOf(st.Name)
 		return nil, err

@@ -25,12 +25,12 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	if db == nil {
 		return nil, doriserr.New(doriserr.NoPrivilege, "no table can be created in database '%s'", dbName)
 	}
-	t, err := st.Build(ddl.BuildOptions{AutoBuckets: 1, MaxBuckets: s.srv.Limits().MaxBuckets})
+	t, err := st.Build(ddl.BuildOptions{AutoBuckets: 1, MaxBuckets: s.srv.Limits().MaxBuckets, Warn: s.warn})
 	if err != nil {
 		return nil, err
 	}
 	auto := t.Props.AutoBucket
-	if t.Props, err = prop.Create(s.srv.propTarget(t), st.Properties); err != nil {
+	if t.Props, err = prop.Create(s.srv.propTarget(t), st.AllProperties()); err != nil {
 		return nil, err
 	}
 	t.Props.AutoBucket = auto
@@ -46,26 +46,7 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	if text := prop.LayoutWarning(t, st.Properties); text != "" {
 		s.warn(text)
 	}
-	for _, index := range st.Indexes {
-		s.warnUnbuilt(index.Name)
-	}
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
-}
-
-func (s *Session) createIndex(st *ddl.CreateIndex) error {
-	_, t, err := s.tableOf(st.Name)
-	if err != nil {
-		return err
-	}
-	if err := st.Check(t); err != nil {
-		return err
-	}
-	s.warnUnbuilt(st.Index.Name)
-	return nil
-}
-
-func (s *Session) warnUnbuilt(index string) {
-	s.warn("index '" + index + "' is not built: dorisgo has no secondary indexes, and queries scan the column")
 }
 
 func (s *Server) propTarget(t *meta.Table) *prop.Target {

@@ -86,6 +86,8 @@ func (w *world) Status(context.Context, *meta.Backend) (*bepb.StatusReply, error
 	return &bepb.StatusReply{}, nil
 }
 
+func (w *world) AwaitCatalog(context.Context, *meta.Backend, uint64) error { return nil }
+
 func (w *world) StreamLoads(_ context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error) {
 	if be.ID == w.silent {
 		return nil, doriserr.New(doriserr.Unknown, "connection refused")

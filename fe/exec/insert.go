@@ -141,6 +141,9 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	if err := s.checkFiltered(&res); err != nil {
 		return 0, err
 	}
+	if err := s.number(ctx, c.table, rows, w); err != nil {
+		return 0, err
+	}
 	h := c.header
 	if s.gathers() {
 		return int64(res.Loaded), s.addToTransaction(c, h.Label, mode, rows, &res, w)
@@ -249,7 +252,7 @@ func (s *Session) decode(h *insert.Header, st *statement, c *cachedTarget, rows 
 	s.decoder.Expressions = false
 	res, err := run()
 	if _, ok := errors.AsType[*insert.ExpressionError](err); ok {
-		s.decoder.Expressions = true
+		s.decoder.Expressions, s.decoder.LastInsertID = true, s.vars.Int("last_insert_id")
 		res, err = run()
 		return res, true, err
 	}

@@ -36,6 +36,9 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		if err := in.run(ctx, st.id, tr); err != nil {
 			return 0, err
 		}
+		if err := s.generated(in.result.FirstID, w); err != nil {
+			return 0, err
+		}
 		return int64(in.result.Loaded), s.answer(ctx, c, st, &in.result, in.outcome, w)
 	}
 	out := &collector{conv: insert.NewConverter(c.target), rows: block.New(c.table.Types()), budget: s.info.Budget}
@@ -151,7 +154,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 	in.label = cmp.Or(c.header.Label, txn.InsertLabel(id))
 	deadline, _ := ctx.Deadline()
 	reply, err := in.exchange(&bepb.InsertRequest{Job: &bepb.InsertJob{
-		Query: p.Request, Columns: c.header.Columns,
+		Query: p.Request, Columns: c.header.Columns, NumbersZero: in.turn == nil && s.numbersZero(c.table),
 		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: s.vars.InsertStrict(),
 		Load: &bepb.LoadItem{
 			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn,
@@ -167,7 +170,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 		return running, err
 	}
 	in.outcome = reply.Outcome
-	in.result = insert.Result{Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError)}
+	in.result = insert.Result{Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError), FirstID: reply.FirstId}
 	return running, nil
 }
 

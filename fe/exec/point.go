@@ -195,7 +195,7 @@ func (s *Session) planPoint(ctx context.Context, sql []byte, st *point.Statement
 
 // keep forgets all plans if there is no room, or they are for another database.
 func (p *points) keep(db, shape string, plan *pointPlan) {
-	size := len(shape) + columnBytes*(len(plan.columns)+plan.Table.KeyCount)
+	size := len(shape) + columnBytes*(len(plan.columns)+len(plan.Table.KeyColumns()))
 	if p.bytes += size; p.plans == nil || p.db != db || p.bytes > planBytes {
 		p.plans, p.db, p.bytes = map[string]*pointPlan{}, db, size
 	}

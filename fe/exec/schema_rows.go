@@ -248,18 +248,14 @@ func (r *schemaReader) columns(yield func(...mysql.Cell) bool) error {
 			}
 			for i := range t.Visible() {
 				c := &t.Columns[i]
-				m := measuresOf(c.Type)
+				m := declaredMeasures(t, c)
 				def := mysql.Null
 				if c.Default != nil && c.Default.Kind != meta.DefaultNull {
 					def = mysql.Text(defaultText(c))
 				}
-				key := ""
-				if c.Key {
-					key = keysMark(t.Keys)
-				}
 				if !yield(internal, mysql.Text(d.name), mysql.Text(t.Name), mysql.Text(c.Name), whole(i+1), def, yesOrNo(c.Nullable),
-					mysql.Text(m.dataType), m.length, m.length, m.precision, m.scale, m.fraction, m.charset, m.collation, mysql.Text(m.columnType), mysql.Text(key),
-					mysql.Text(""), mysql.Text(privileges), mysql.Text(c.Comment), m.size, m.scale, mysql.Null, mysql.Null) {
+					mysql.Text(m.dataType), m.length, m.length, m.precision, m.scale, m.fraction, m.charset, m.collation, mysql.Text(m.columnType), mysql.Text(columnKey(t, c)),
+					mysql.Text(columnExtra(c)), mysql.Text(privileges), mysql.Text(c.Comment), m.size, m.scale, mysql.Null, mysql.Null) {
 					return nil
 				}
 			}
@@ -352,8 +348,8 @@ func (r *schemaReader) tableOptions(yield func(...mysql.Cell) bool) error {
 				continue
 			}
 			var keys, hashed []string
-			for _, c := range t.Columns[:t.KeyCount] {
-				keys = append(keys, c.Name)
+			for _, i := range t.KeyColumns() {
+				keys = append(keys, t.Columns[i].Name)
 			}
 			kind := "RANDOM"
 			for _, i := range t.DistCols {

@@ -17,6 +17,8 @@ import (
 
 func TestInformationSchema(t *testing.T) { runScript(t, "testdata/information_schema.txt") }
 
+func TestDefinitions(t *testing.T) { runScript(t, "testdata/definitions.txt") }
+
 // runScript runs the statements of a file as the user that each of its commands
 // names. There is no backend that could answer.
 func runScript(t *testing.T, path string) {

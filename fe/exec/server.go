@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dorisgo/autoid"
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/session"
@@ -49,6 +50,7 @@ type Backends interface {
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Status(ctx context.Context, be *meta.Backend) (*bepb.StatusReply, error)
+	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
 	StreamLoads(ctx context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error)
 }
 
@@ -83,6 +85,7 @@ type Config struct {
 	Changer  Changer
 	Backends Backends
 	Router   *router.Router
+	IDs      *autoid.Filler
 	Settings Settings
 	Audit    Auditor
 	Logger   *slog.Logger

@@ -86,7 +86,7 @@ func init() {
 		ddl.ShowView:            {show: showView, catchUp: (*Session).catchUp},
 		ddl.ShowCreateView:      {show: showCreateView, catchUp: (*Session).catchUp},
 		ddl.ShowLoad:            empty("JobId", "Label", "State", "Progress", "Type", "EtlInfo", "TaskInfo", "ErrorMsg", "CreateTime", "EtlStartTime", "EtlFinishTime", "LoadStartTime", "LoadFinishTime", "URL", "JobDetails", "TransactionId", "ErrorTablets", "User", "Comment", "FirstErrorMsg"),
-		ddl.ShowAlterColumn:     empty("JobId", "TableName", "CreateTime", "FinishTime", "IndexName", "IndexId", "OriginIndexId", "SchemaVersion", "TransactionId", "State", "Msg", "Progress", "Timeout"),
+		ddl.ShowAlterColumn:     {show: showAlterColumn, catchUp: (*Session).catchUp},
 		ddl.ShowAlterRollup:     empty("JobId", "TableName", "CreateTime", "FinishTime", "BaseIndexName", "RollupIndexName", "RollupId", "TransactionId", "State", "Msg", "Progress", "Timeout"),
 		ddl.ShowCatalogs:        fixed([]string{"CatalogId", "CatalogName", "Type", "IsCurrent", "CreateTime", "LastUpdateTime", "Comment"}, []string{"0", "internal", "internal", "yes", "UNRECORDED", "", "Doris internal catalog"}),
 	}

@@ -126,12 +126,6 @@ func showColumns(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
 	return s.columnsOf(t, st.Full), nil
 }
 
-// showIndex has no rows, as tables have no indexes.
-func showIndex(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
-	_, err := s.shownTable(st.Table)
-	return &result{columns: []string{"Table", "Non_unique", "Key_name", "Seq_in_index", "Column_name", "Collation", "Cardinality", "Sub_part", "Packed", "Null", "Index_type", "Comment", "Properties"}}, err
-}
-
 // FieldList implements mysql.Session.
 func (s *Session) FieldList(ctx context.Context, table string) ([]mysql.Column, error) {
 	if err := s.catchUp(ctx); err != nil {
@@ -166,16 +160,19 @@ func (s *Session) columnsOf(t *meta.Table, full bool) *result {
 	}
 	for i := range s.shownColumns(t) {
 		c := &t.Columns[i]
-		key := boolText(c.Key)
-		if full {
-			key = ""
-			if c.Key {
-				key = "YES"
-			}
-			r.rows = append(r.rows, []string{c.Name, c.Type.String(), cmp.Or(measuresOf(c.Type).collation.Text, mysql.NullText), strings.ToUpper(yesNo(c.Nullable)), key, defaultText(c), "", "", c.Comment})
-			continue
+		null, key, more := strings.ToUpper(yesNo(c.Nullable)), columnKey(t, c), columnExtra(c)
+		switch {
+		case t.MySQL:
+		case !full:
+			null, key, more = yesNo(c.Nullable), boolText(c.Key), extra(t, c)
+		case c.Key:
+			key = "YES"
 		}
-		r.rows = append(r.rows, []string{c.Name, c.Type.String(), yesNo(c.Nullable), key, defaultText(c), extra(t, c)})
+		row := []string{c.Name, c.TypeName(), null, key, defaultText(c), more}
+		if full {
+			row = append(slices.Insert(row, 2, cmp.Or(measuresOf(c.Type).collation.Text, mysql.NullText)), "", c.Comment)
+		}
+		r.rows = append(r.rows, row)
 	}
 	return r
 }
@@ -193,9 +190,9 @@ func (s *Session) allColumnsOf(t *meta.Table) *result {
 
 func extra(t *meta.Table, c *meta.Column) string {
 	if (t.Keys == meta.DuplicateKeys || t.Keys == meta.UniqueKeys) && !c.Key {
-		return "NONE"
+		return strings.TrimSuffix("NONE,"+strings.ToUpper(columnExtra(c)), ",")
 	}
-	return ""
+	return strings.ToUpper(columnExtra(c))
 }
 
 func defaultText(c *meta.Column) string {
@@ -206,7 +203,7 @@ func defaultText(c *meta.Column) string {
 	case meta.DefaultLiteral:
 		return c.Default.Text
 	case meta.DefaultCurrentTimestamp:
-		return "CURRENT_TIMESTAMP"
+		return ddl.CurrentTimestamp(c.Default.Scale)
 	case meta.DefaultCurrentDate:
 		return "CURRENT_DATE"
 	}

@@ -50,7 +50,7 @@ func newTurnWorld(t *testing.T) *turnWorld {
 	be := w.do(&meta.RegisterBackend{UUID: "b1", Host: "be1", HeartbeatPort: 3}).ID
 	for _, name := range []string{"a", "b"} {
 		w.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
-			Name: name, Keys: meta.UniqueKeys, KeyCount: 1, Buckets: 1, Props: meta.Properties{ReplicationNum: 1},
+			Name: name, Keys: meta.UniqueKeys, Buckets: 1, Props: meta.Properties{ReplicationNum: 1},
 			Columns:    []meta.Column{{Name: "k", Type: value.Type{Kind: value.Int}, Key: true}},
 			Partitions: []*meta.Partition{{Name: name, Tablets: []*meta.Tablet{{Replicas: []meta.Replica{{BackendID: be}}}}}},
 		}})

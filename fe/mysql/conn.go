@@ -103,7 +103,7 @@ func (c *conn) status(more bool) uint16 {
 }
 
 func (c *conn) writeOK() error {
-	appendOK(c, 0x00, 0, 0, "", false)
+	appendOK(c, 0x00, 0, 0, 0, "", false)
 	return c.w.end()
 }
 

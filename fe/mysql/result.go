@@ -23,10 +23,14 @@ type ResultWriter struct {
 	c      *conn
 	binary bool
 	// more says that another statement of the same packet follows.
-	more  bool
-	state resultState
-	cols  []Column
+	more     bool
+	state    resultState
+	cols     []Column
+	insertID uint64
 }
+
+// SetInsertID sets the AUTO_INCREMENT id that the statement's OK reports.
+func (w *ResultWriter) SetInsertID(id int64) { w.insertID = uint64(id) }
 
 // SetWriteTimeout replaces Options.WriteTimeout for this connection.
 func (w *ResultWriter) SetWriteTimeout(d time.Duration) {
@@ -46,7 +50,7 @@ const (
 
 func (w *ResultWriter) reset(binary, more bool) {
 	w.binary, w.more, w.state = binary, more, resultNone
-	w.cols = w.cols[:0]
+	w.cols, w.insertID = w.cols[:0], 0
 }
 
 // Binary reports whether rows go out in the binary protocol.
@@ -58,7 +62,7 @@ func (w *ResultWriter) OK(affected, warnings uint64, info string) error {
 	if err := w.step(resultNone, resultDone); err != nil {
 		return err
 	}
-	appendOK(w.c, 0x00, affected, warnings, info, w.more)
+	appendOK(w.c, 0x00, affected, w.insertID, warnings, info, w.more)
 	return w.c.w.end()
 }
 
@@ -67,7 +71,7 @@ func (w *ResultWriter) OKBytes(affected, warnings uint64, info []byte) error {
 	if err := w.step(resultNone, resultDone); err != nil {
 		return err
 	}
-	appendOK(w.c, 0x00, affected, warnings, info, w.more)
+	appendOK(w.c, 0x00, affected, w.insertID, warnings, info, w.more)
 	return w.c.w.end()
 }
 
@@ -177,7 +181,7 @@ func (w *ResultWriter) End(warnings uint64) error {
 		return err
 	}
 	if w.c.has(proto.CLIENT_DEPRECATE_EOF) {
-		appendOK(w.c, 0xfe, 0, warnings, "", w.more)
+		appendOK(w.c, 0xfe, 0, 0, warnings, "", w.more)
 		return w.c.w.end()
 	}
 	return w.c.writeEOF(warnings, w.more)
@@ -210,11 +214,11 @@ func (w *ResultWriter) misuse(what string) error {
 // form (header 0xfe). The info is length-encoded whether the client tracks the
 // session or not: documents tell of a bare text in the latter case, but the C
 // library, hence most clients, reads a length first.
-func appendOK[S string | []byte](c *conn, header byte, affected, warnings uint64, info S, more bool) {
+func appendOK[S string | []byte](c *conn, header byte, affected, insertID, warnings uint64, info S, more bool) {
 	c.w.begin()
 	b := append(c.w.out, header)
 	b = appendLenInt(b, affected)
-	b = append(b, 0) // last insert id
+	b = appendLenInt(b, insertID)
 	status, warn := c.status(more), uint16(min(warnings, math.MaxUint16))
 	b = append(b, byte(status), byte(status>>8), byte(warn), byte(warn>>8))
 	if len(info) > 0 {

@@ -159,7 +159,7 @@ func newServer(n *node) *Server {
 // table is a table for CreateTable on one backend.
 func table(name string, backend int64) *meta.Table {
 	return &meta.Table{
-		Name: name, Keys: meta.DuplicateKeys, KeyCount: 1, DistCols: []int{0}, Buckets: 2, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
+		Name: name, Keys: meta.DuplicateKeys, DistCols: []int{0}, Buckets: 2, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
 		Columns: []meta.Column{{Name: "k", Type: value.Type{Kind: value.Int}, Key: true}}, Props: meta.Properties{ReplicationNum: 1},
 		Partitions: []*meta.Partition{{Name: name, Tablets: []*meta.Tablet{
 			{Replicas: []meta.Replica{{BackendID: backend}}}, {Bucket: 1, Replicas: []meta.Replica{{BackendID: backend}}},

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/autoid"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -62,6 +63,8 @@ type Server struct {
 	pressure router.Pressure
 	hints    hints
 	feed     feed
+	// IDs counts for AUTO_INCREMENT columns.
+	IDs *autoid.Counters
 
 	mu    sync.Mutex
 	beats map[int64]Beat
@@ -85,7 +88,7 @@ type Beat struct {
 // knows), the leader's transaction driver and the router of this FE, which it gives the
 // hints of its own terms.
 func New(node Node, leaderAddr func() string, txns *txnmgr.Manager, r *router.Router, log *slog.Logger) *Server {
-	return &Server{node: node, leaderAddr: leaderAddr, txns: txns, router: r, log: log, beats: map[int64]Beat{}, hints: hints{now: &fepb.Hints{}, changed: make(chan struct{})}}
+	return &Server{node: node, IDs: &autoid.Counters{Node: node}, leaderAddr: leaderAddr, txns: txns, router: r, log: log, beats: map[int64]Beat{}, hints: hints{now: &fepb.Hints{}, changed: make(chan struct{})}}
 }
 
 // Offer makes a server offer the Frontend service; all is s, or embeds it.
@@ -95,6 +98,16 @@ func (s *Server) Offer(srv *peer.Server, all fepb.FrontendServer) {
 	peer.HandleMethod(srv, fepb.Frontend_Begin_FullMethodName, s.Begin)
 	peer.HandleMethod(srv, fepb.Frontend_Commit_FullMethodName, s.Commit)
 	peer.HandleMethod(srv, fepb.Frontend_ReadIndex_FullMethodName, s.ReadIndex)
+	peer.HandleMethod(srv, fepb.Frontend_TakeIDs_FullMethodName, s.TakeIDs)
+}
+
+// TakeIDs implements fepb.FrontendServer.
+func (s *Server) TakeIDs(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error) {
+	reply, err := s.IDs.Take(ctx, r)
+	if err != nil {
+		return nil, s.fail(err)
+	}
+	return reply, nil
 }
 
 // fail is an error for the wire; an FE that does not lead names the leader.

@@ -135,6 +135,11 @@ func (s *Session) Autocommit() bool { return s.autocommit }
 // NoBackslashEscapes reports whether sql_mode has NO_BACKSLASH_ESCAPES.
 func (s *Session) NoBackslashEscapes() bool { return s.noBackslash }
 
+// NoAutoValueOnZero reports whether sql_mode has NO_AUTO_VALUE_ON_ZERO.
+func (s *Session) NoAutoValueOnZero() bool {
+	return hasMode(s.Text("sql_mode"), "NO_AUTO_VALUE_ON_ZERO")
+}
+
 // OnlyFullGroupBy reports whether sql_mode has ONLY_FULL_GROUP_BY.
 func (s *Session) OnlyFullGroupBy() bool { return hasMode(s.Text("sql_mode"), "ONLY_FULL_GROUP_BY") }
 

@@ -113,7 +113,7 @@ func (c *cluster) table(name string, tablets int) {
 		part.Tablets = append(part.Tablets, tablet)
 	}
 	id := c.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
-		Name: name, Keys: meta.DuplicateKeys, KeyCount: 1, Buckets: tablets, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
+		Name: name, Keys: meta.DuplicateKeys, Buckets: tablets, HashVersion: 1, SchemaVersion: 1, NextColumnID: 1,
 		Columns:    []meta.Column{{UniqueID: 1, Name: "k", Type: value.Type{Kind: value.BigInt}, Key: true}},
 		Props:      meta.Properties{ReplicationNum: replication},
 		Partitions: []*meta.Partition{part},

@@ -100,7 +100,7 @@ func showMergeOnWrite(t *meta.Table) (string, bool) {
 }
 
 func showLightSchemaChange(t *meta.Table) (string, bool) {
-	return "true", t.Props.LightSchemaChange
+	return strconv.FormatBool(t.Props.LightSchemaChange), true
 }
 
 func showPolicy(t *meta.Table) (string, bool) {

@@ -51,7 +51,7 @@ func (r *room) create(name string, tablets ...[]int) *meta.Table {
 
 func (r *room) createWith(name string, change func(*meta.Table), tablets ...[]int) *meta.Table {
 	t := &meta.Table{
-		Name: name, Keys: meta.DuplicateKeys, KeyCount: 1, DistCols: []int{0}, Buckets: len(tablets), HashVersion: 1, SchemaVersion: 1, NextColumnID: 2,
+		Name: name, Keys: meta.DuplicateKeys, DistCols: []int{0}, Buckets: len(tablets), HashVersion: 1, SchemaVersion: 1, NextColumnID: 2,
 		Columns: []meta.Column{
 			{UniqueID: 0, Name: "k", Type: value.Type{Kind: value.Int}, Key: true},
 			{UniqueID: 1, Name: "v", Type: value.Type{Kind: value.Decimal, Precision: 9, Scale: 2}, Nullable: true, Default: &meta.Default{Kind: meta.DefaultLiteral, Text: "1.5"}},

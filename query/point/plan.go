@@ -18,6 +18,7 @@ type Plan struct {
 	// cols are the indexes in the table of the columns that are read, the key's first.
 	// Items and order name columns by their place in it.
 	cols   []int
+	keys   int // how many of cols are the key's
 	stored []value.Column
 	wire   []*bepb.ColumnDesc
 
@@ -57,7 +58,8 @@ type sortKey struct {
 // Compile plans a statement whose WHERE is c. It returns nil if the statement needs the
 // general path. The plan may be used only if it Agrees with that.
 func Compile(st *Statement, from From, c *Condition) *Plan {
-	p := &Plan{From: from, cols: upTo(from.Table.KeyCount)}
+	p := &Plan{From: from, cols: from.Table.KeyColumns()}
+	p.keys = len(p.cols)
 	if !c.Exact || !p.selectList(scan(st.list)) || !p.orderBy(scan(st.order)) {
 		return nil
 	}

@@ -61,7 +61,7 @@ func (p *Plan) keyOrder(fixed int) (descending, ok bool) {
 	next := fixed
 	for _, k := range p.order {
 		switch {
-		case k.col < next || next == p.Table.KeyCount: // decides nothing
+		case k.col < next || next == p.keys: // decides nothing
 		case k.col > next || next > fixed && k.descending != descending:
 			return false, false
 		default:
@@ -118,7 +118,7 @@ func (q *Query) arrange(in *block.Block, rows []int32) []int32 {
 		}
 	} else {
 		// Ties fall as they did when the tablets were cut off, or pages would overlap.
-		for col := range p.Table.KeyCount {
+		for col := range p.keys {
 			order = append(order, sortKey{col, q.Read.Range.Descending})
 		}
 	}

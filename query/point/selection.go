@@ -39,35 +39,36 @@ func (s *Selection) fixed() int {
 // selectKeys sets Keys if the tests list values for all key columns, and returns how many
 // tests that took.
 func (c *Condition) selectKeys(t *meta.Table) (used int) {
-	c.Keys, used = c.combinations(t, t.KeyCount, MaxRows)
+	c.Keys, used = c.combinations(t, t.KeyColumns(), MaxRows)
 	return used
 }
 
-// combinations returns all values that the tests leave to the first n columns, and how
+// combinations returns all values that the tests leave to some key columns, and how
 // many tests say so; nil if there may be more than most.
-func (c *Condition) combinations(table *meta.Table, n, most int) (_ *block.Block, used int) {
-	lists, listed, rows := make([]*test, 0, 4), make([]bool, n), 1
+func (c *Condition) combinations(table *meta.Table, cols []int, most int) (_ *block.Block, used int) {
+	lists, listed, rows := make([]*test, 0, 4), make([]bool, len(cols)), 1
+	useless := func(col int) bool { return !slices.Contains(cols, col) || listed[slices.Index(cols, col)] }
 	for i := range c.tests {
 		t := &c.tests[i]
-		if t.op != equal || rows*len(t.keys) > most || slices.ContainsFunc(t.cols, func(col int) bool { return col >= n || listed[col] }) {
+		if t.op != equal || rows*len(t.keys) > most || slices.ContainsFunc(t.cols, useless) {
 			continue
 		}
 		lists, rows = append(lists, t), rows*len(t.keys)
 		for _, col := range t.cols {
-			listed[col] = true
+			listed[slices.Index(cols, col)] = true
 		}
 	}
 	if len(lists) == 0 || slices.Contains(listed, false) {
 		return nil, 0
 	}
-	if n == 1 {
+	if len(cols) == 1 {
 		return lists[0].values, 1
 	}
-	b := keyBlock(table, n)
+	b := keyBlock(table, cols)
 	for row := range rows {
 		for _, t := range lists {
 			for i, col := range t.cols {
-				b.Col(col).AppendFrom(t.values.Col(i), row%len(t.keys))
+				b.Col(slices.Index(cols, col)).AppendFrom(t.values.Col(i), row%len(t.keys))
 			}
 			row /= len(t.keys)
 		}
@@ -76,10 +77,10 @@ func (c *Condition) combinations(table *meta.Table, n, most int) (_ *block.Block
 	return b, len(lists)
 }
 
-func keyBlock(t *meta.Table, n int) *block.Block {
-	types := make([]value.Type, n)
-	for i := range types {
-		types[i] = t.Columns[i].Type
+func keyBlock(t *meta.Table, cols []int) *block.Block {
+	types := make([]value.Type, len(cols))
+	for i, col := range cols {
+		types[i] = t.Columns[col].Type
 	}
 	return block.New(types)
 }
@@ -87,8 +88,9 @@ func keyBlock(t *meta.Table, n int) *block.Block {
 // selectRange sets Range by the leading columns that have one value and the bounds of the
 // next one, and returns how many tests that took.
 func (c *Condition) selectRange(table *meta.Table) (used int) {
-	for n := table.KeyCount - 1; n > 0 && c.prefix == nil; n-- {
-		c.prefix, used = c.combinations(table, n, 1)
+	keys := table.KeyColumns()
+	for n := len(keys) - 1; n > 0 && c.prefix == nil; n-- {
+		c.prefix, used = c.combinations(table, keys[:n], 1)
 	}
 	var prefix []byte
 	if c.prefix != nil {
@@ -96,7 +98,7 @@ func (c *Condition) selectRange(table *meta.Table) (used int) {
 		c.narrow(prefix, pk.After(prefix))
 	}
 	for _, t := range c.tests {
-		if t.cols[0] != c.fixed() || t.op < below || t.op > atLeast {
+		if t.cols[0] != keys[c.fixed()] || t.op < below || t.op > atLeast {
 			continue
 		}
 		used++
@@ -111,7 +113,7 @@ func (c *Condition) selectRange(table *meta.Table) (used int) {
 		}
 	}
 	if r := c.Range; r.To != nil && bytes.Compare(r.From, r.To) >= 0 {
-		c.Selection = Selection{Keys: keyBlock(table, table.KeyCount)}
+		c.Selection = Selection{Keys: keyBlock(table, keys)}
 	}
 	return used
 }
@@ -133,10 +135,14 @@ type share struct {
 
 // byBucket returns the buckets that can have rows of s.
 func (s *Selection) byBucket(t *meta.Table) (shares []share) {
+	keys, hashed := t.KeyColumns(), make([]int, len(t.DistCols))
+	for i, col := range t.DistCols {
+		hashed[i] = slices.Index(keys, col)
+	}
 	switch {
 	case s.Keys != nil:
-		cols, at := upTo(t.KeyCount), map[int32]int{}
-		for row, bucket := range s.Keys.Buckets(t.DistCols, t.Buckets, nil) {
+		cols, at := upTo(len(keys)), map[int32]int{}
+		for row, bucket := range s.Keys.Buckets(hashed, t.Buckets, nil) {
 			i, ok := at[bucket]
 			if !ok {
 				i, at[bucket] = len(shares), len(shares)
@@ -144,8 +150,8 @@ func (s *Selection) byBucket(t *meta.Table) (shares []share) {
 			}
 			shares[i].keys = append(shares[i].keys, pk.AppendKey(nil, s.Keys, cols, row))
 		}
-	case slices.Max(t.DistCols) < s.fixed():
-		shares = []share{{bucket: int(s.prefix.Buckets(t.DistCols, t.Buckets, nil)[0])}}
+	case slices.Max(hashed) < s.fixed():
+		shares = []share{{bucket: int(s.prefix.Buckets(hashed, t.Buckets, nil)[0])}}
 	default:
 		for bucket := range t.Buckets {
 			shares = append(shares, share{bucket: bucket})

@@ -14,7 +14,7 @@ import (
 )
 
 var from = From{DB: "d", Table: &meta.Table{
-	Name: "t", Keys: meta.UniqueKeys, KeyCount: 2, DistCols: []int{0}, Buckets: 4, Props: meta.Properties{StoreRowColumn: true},
+	Name: "t", Keys: meta.UniqueKeys, DistCols: []int{0}, Buckets: 4, Props: meta.Properties{StoreRowColumn: true},
 	Columns: []meta.Column{
 		{Name: "a", Key: true, Type: value.Type{Kind: value.TinyInt}},
 		{Name: "b", Key: true, Type: value.Type{Kind: value.VarChar, Length: 2}},

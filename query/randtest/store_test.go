@@ -70,11 +70,11 @@ func (s *store) Table(_, name string) (*meta.Table, bool) {
 func (s *store) create(t *table) *meta.Table {
 	part := &meta.Partition{Name: t.name}
 	def := &meta.Table{
-		Name: t.name, Keys: meta.DuplicateKeys, KeyCount: 2, DistCols: t.hash, Buckets: len(t.buckets), HashVersion: 1, SchemaVersion: 1,
+		Name: t.name, Keys: meta.DuplicateKeys, DistCols: t.hash, Buckets: len(t.buckets), HashVersion: 1, SchemaVersion: 1,
 		Props: meta.Properties{ReplicationNum: int32(len(t.buckets[0]))}, Partitions: []*meta.Partition{part},
 	}
 	for i, f := range fields {
-		def.Columns = append(def.Columns, meta.Column{Name: f.name, Type: t.types[i].ours, Key: i < def.KeyCount, Nullable: i > 0})
+		def.Columns = append(def.Columns, meta.Column{Name: f.name, Type: t.types[i].ours, Key: i < 2, Nullable: i > 0})
 	}
 	for i, on := range t.buckets {
 		tablet := &meta.Tablet{Bucket: i}

@@ -365,7 +365,9 @@ func (x *InsertRequest) GetCommit() bool {
 
 type InsertJob struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Query *QueryRequest          `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
+	// In an AUTO_INCREMENT column 0 asks for an id, as NULL does.
+	NumbersZero bool          `protobuf:"varint,30,opt,name=numbers_zero,json=numbersZero,proto3" json:"numbers_zero,omitempty"`
+	Query       *QueryRequest `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
 	// The table, label and timeouts; it has no rows.
 	Load *LoadItem `protobuf:"bytes,2,opt,name=load,proto3" json:"load,omitempty"`
 	// The columns that the query fills; empty for all.
@@ -407,6 +409,13 @@ func (x *InsertJob) ProtoReflect() protoreflect.Message {
 // Deprecated: Use InsertJob.ProtoReflect.Descriptor instead.
 func (*InsertJob) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *InsertJob) GetNumbersZero() bool {
+	if x != nil {
+		return x.NumbersZero
+	}
+	return false
 }
 
 func (x *InsertJob) GetQuery() *QueryRequest {
@@ -457,7 +466,9 @@ type InsertReply struct {
 	Filtered   int64                  `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	FirstError []byte                 `protobuf:"bytes,3,opt,name=first_error,json=firstError,proto3" json:"first_error,omitempty"`
 	// In the reply to the commit order, and in the only reply of a turn.
-	Outcome       *LoadReply `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	Outcome *LoadReply `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	// The first automatic id, 0 for none.
+	FirstId       int64 `protobuf:"varint,30,opt,name=first_id,json=firstId,proto3" json:"first_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -518,6 +529,13 @@ func (x *InsertReply) GetOutcome() *LoadReply {
 		return x.Outcome
 	}
 	return nil
+}
+
+func (x *InsertReply) GetFirstId() int64 {
+	if x != nil {
+		return x.FirstId
+	}
+	return 0
 }
 
 type LoadDataRequest struct {
@@ -2422,11 +2440,14 @@ func (x *FetchRowset) GetBytes() int64 {
 }
 
 type CheckTabletRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
-	TabletId      int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
-	ReplicaId     int64                  `protobuf:"varint,3,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
-	Version       int64                  `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	ReplicaId   int64                  `protobuf:"varint,3,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
+	Version     int64                  `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	// The rows are summed as rows of this schema, whatever they were written with.
+	Columns       []*ColumnDesc `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
+	SchemaVersion int32         `protobuf:"varint,6,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2485,6 +2506,20 @@ func (x *CheckTabletRequest) GetReplicaId() int64 {
 func (x *CheckTabletRequest) GetVersion() int64 {
 	if x != nil {
 		return x.Version
+	}
+	return 0
+}
+
+func (x *CheckTabletRequest) GetColumns() []*ColumnDesc {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *CheckTabletRequest) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
 	}
 	return 0
 }
@@ -3057,6 +3092,8 @@ type QueryTable struct {
 	Tablets []*ScanTablet `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
 	// parts are queries whose rows belong to the relation as well.
 	Parts []*QueryPart `protobuf:"bytes,7,rep,name=parts,proto3" json:"parts,omitempty"`
+	// The version of the schema that columns are taken from.
+	SchemaVersion int32 `protobuf:"varint,30,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	// blocks are rows that come with the request, in the block codec.
 	Blocks        [][]byte `protobuf:"bytes,6,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3126,6 +3163,13 @@ func (x *QueryTable) GetParts() []*QueryPart {
 		return x.Parts
 	}
 	return nil
+}
+
+func (x *QueryTable) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
+	}
+	return 0
 }
 
 func (x *QueryTable) GetBlocks() [][]byte {
@@ -3801,6 +3845,86 @@ func (*SealReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
+type AwaitCatalogRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitCatalogRequest) Reset() {
+	*x = AwaitCatalogRequest{}
+	mi := &file_bepb_be_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitCatalogRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitCatalogRequest) ProtoMessage() {}
+
+func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
+func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *AwaitCatalogRequest) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+type AwaitCatalogReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitCatalogReply) Reset() {
+	*x = AwaitCatalogReply{}
+	mi := &file_bepb_be_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitCatalogReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitCatalogReply) ProtoMessage() {}
+
+func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
+func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3809,7 +3933,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3821,7 +3945,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3834,7 +3958,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 type StatusReply struct {
@@ -3847,7 +3971,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3983,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +3996,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -3892,7 +4016,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3904,7 +4028,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3917,7 +4041,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -3936,7 +4060,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3948,7 +4072,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3961,7 +4085,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -3998,7 +4122,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4010,7 +4134,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4023,7 +4147,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -4180,20 +4304,22 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\awritten\x18\x14 \x01(\fR\awritten\"R\n" +
 	"\rInsertRequest\x12)\n" +
 	"\x03job\x18\x01 \x01(\v2\x17.dorisgo.bepb.InsertJobR\x03job\x12\x16\n" +
-	"\x06commit\x18\x02 \x01(\bR\x06commit\"\xc6\x01\n" +
-	"\tInsertJob\x120\n" +
+	"\x06commit\x18\x02 \x01(\bR\x06commit\"\xe9\x01\n" +
+	"\tInsertJob\x12!\n" +
+	"\fnumbers_zero\x18\x1e \x01(\bR\vnumbersZero\x120\n" +
 	"\x05query\x18\x01 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\x12*\n" +
 	"\x04load\x18\x02 \x01(\v2\x16.dorisgo.bepb.LoadItemR\x04load\x12\x18\n" +
 	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x15\n" +
 	"\x06now_us\x18\x04 \x01(\x03R\x05nowUs\x12\x12\n" +
 	"\x04zone\x18\x05 \x01(\tR\x04zone\x12\x16\n" +
-	"\x06strict\x18\x06 \x01(\bR\x06strict\"\x95\x01\n" +
+	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xb0\x01\n" +
 	"\vInsertReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1f\n" +
 	"\vfirst_error\x18\x03 \x01(\fR\n" +
 	"firstError\x121\n" +
-	"\aoutcome\x18\x04 \x01(\v2\x17.dorisgo.bepb.LoadReplyR\aoutcome\"g\n" +
+	"\aoutcome\x18\x04 \x01(\v2\x17.dorisgo.bepb.LoadReplyR\aoutcome\x12\x19\n" +
+	"\bfirst_id\x18\x1e \x01(\x03R\afirstId\"g\n" +
 	"\x0fLoadDataRequest\x12.\n" +
 	"\x04head\x18\x01 \x01(\v2\x1a.dorisgo.bepb.LoadDataHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
@@ -4361,13 +4487,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vFetchRowset\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x18\n" +
 	"\acolumns\x18\x02 \x01(\fR\acolumns\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\x8d\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\xe8\x01\n" +
 	"\x12CheckTabletRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x03 \x01(\x03R\treplicaId\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x03R\aversion\"8\n" +
+	"\aversion\x18\x04 \x01(\x03R\aversion\x122\n" +
+	"\acolumns\x18\x05 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12%\n" +
+	"\x0eschema_version\x18\x06 \x01(\x05R\rschemaVersion\"8\n" +
 	"\x10CheckTabletReply\x12\x10\n" +
 	"\x03sum\x18\x01 \x01(\x06R\x03sum\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\"\xc0\x01\n" +
@@ -4413,14 +4541,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xf0\x01\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\x97\x02\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x122\n" +
 	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
 	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12-\n" +
-	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
+	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12%\n" +
+	"\x0eschema_version\x18\x1e \x01(\x05R\rschemaVersion\x12\x16\n" +
 	"\x06blocks\x18\x06 \x03(\fR\x06blocksJ\x04\b\x05\x10\x06\"S\n" +
 	"\vSharedQuery\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
@@ -4485,7 +4614,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vSealRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\"\v\n" +
-	"\tSealReply\"\x0f\n" +
+	"\tSealReply\"+\n" +
+	"\x13AwaitCatalogRequest\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x13\n" +
+	"\x11AwaitCatalogReply\"\x0f\n" +
 	"\rStatusRequest\"\x7f\n" +
 	"\vStatusReply\x127\n" +
 	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x1a7\n" +
@@ -4518,11 +4650,12 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04user\x18\x0f \x01(\tR\x04user\x12\x18\n" +
 	"\acomment\x18\x10 \x01(\tR\acomment\x12\x1f\n" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
-	"firstError2\xa3\a\n" +
+	"firstError2\xf7\a\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
-	"\x06Status\x12\x1b.dorisgo.bepb.StatusRequest\x1a\x19.dorisgo.bepb.StatusReply\x12:\n" +
+	"\x06Status\x12\x1b.dorisgo.bepb.StatusRequest\x1a\x19.dorisgo.bepb.StatusReply\x12R\n" +
+	"\fAwaitCatalog\x12!.dorisgo.bepb.AwaitCatalogRequest\x1a\x1f.dorisgo.bepb.AwaitCatalogReply\x12:\n" +
 	"\x04Seal\x12\x19.dorisgo.bepb.SealRequest\x1a\x17.dorisgo.bepb.SealReply\x12O\n" +
 	"\vCloneTablet\x12 .dorisgo.bepb.CloneTabletRequest\x1a\x1e.dorisgo.bepb.CloneTabletReply\x12Q\n" +
 	"\vFetchTablet\x12 .dorisgo.bepb.FetchTabletRequest\x1a\x1e.dorisgo.bepb.FetchTabletChunk0\x01\x12O\n" +
@@ -4546,7 +4679,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Turn)(nil),                   // 1: dorisgo.bepb.Turn
@@ -4600,17 +4733,19 @@ var file_bepb_be_proto_goTypes = []any{
 	(*FragmentProfile)(nil),        // 49: dorisgo.bepb.FragmentProfile
 	(*SealRequest)(nil),            // 50: dorisgo.bepb.SealRequest
 	(*SealReply)(nil),              // 51: dorisgo.bepb.SealReply
-	(*StatusRequest)(nil),          // 52: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 53: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 54: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 55: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 56: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 57: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 58: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 59: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 60: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 61: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 62: dorisgo.bepb.StatusReply.WalsEntry
+	(*AwaitCatalogRequest)(nil),    // 52: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 53: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 54: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 55: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 56: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 57: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 58: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 59: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 60: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 61: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 62: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 63: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 64: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
@@ -4619,11 +4754,11 @@ var file_bepb_be_proto_depIdxs = []int32{
 	0,  // 3: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	2,  // 4: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	7,  // 5: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	57, // 6: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	59, // 6: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	10, // 8: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	13, // 9: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	58, // 10: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	60, // 10: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	16, // 11: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	20, // 12: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	18, // 13: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -4633,63 +4768,66 @@ var file_bepb_be_proto_depIdxs = []int32{
 	14, // 17: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	23, // 18: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	21, // 19: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	59, // 20: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	61, // 20: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	22, // 21: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	13, // 22: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	21, // 23: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
 	30, // 24: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
 	31, // 25: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	38, // 26: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	9,  // 27: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	39, // 28: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	36, // 29: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	41, // 30: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	9,  // 31: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	36, // 32: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	44, // 33: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	45, // 34: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	45, // 35: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	43, // 36: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	42, // 37: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	9,  // 38: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	46, // 39: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	47, // 40: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	60, // 41: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	9,  // 42: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	61, // 43: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	9,  // 44: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	49, // 45: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	62, // 46: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	56, // 47: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	11, // 48: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	45, // 49: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	52, // 50: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	50, // 51: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	26, // 52: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	28, // 53: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	32, // 54: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	34, // 55: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	15, // 56: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	54, // 57: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 58: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 59: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	12, // 60: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	48, // 61: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	53, // 62: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	51, // 63: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	27, // 64: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	29, // 65: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	33, // 66: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	35, // 67: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	17, // 68: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	55, // 69: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 70: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 71: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	60, // [60:72] is the sub-list for method output_type
-	48, // [48:60] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	9,  // 26: dorisgo.bepb.CheckTabletRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	38, // 27: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	9,  // 28: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	39, // 29: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	36, // 30: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	41, // 31: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	9,  // 32: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	36, // 33: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	44, // 34: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	45, // 35: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	45, // 36: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	43, // 37: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	42, // 38: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	9,  // 39: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	46, // 40: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	47, // 41: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	62, // 42: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	9,  // 43: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	63, // 44: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	9,  // 45: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	49, // 46: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	64, // 47: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	58, // 48: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	11, // 49: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	45, // 50: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	54, // 51: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	52, // 52: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	50, // 53: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	26, // 54: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	28, // 55: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	32, // 56: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	34, // 57: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	15, // 58: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	56, // 59: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 60: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 61: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	12, // 62: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	48, // 63: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	55, // 64: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	53, // 65: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	51, // 66: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	27, // 67: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	29, // 68: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	33, // 69: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	35, // 70: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	17, // 71: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	57, // 72: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 73: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 74: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	62, // [62:75] is the sub-list for method output_type
+	49, // [49:62] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -4704,7 +4842,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   63,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -24,6 +24,7 @@ const (
 	Backend_WriteRowsets_FullMethodName    = "/dorisgo.bepb.Backend/WriteRowsets"
 	Backend_Query_FullMethodName           = "/dorisgo.bepb.Backend/Query"
 	Backend_Status_FullMethodName          = "/dorisgo.bepb.Backend/Status"
+	Backend_AwaitCatalog_FullMethodName    = "/dorisgo.bepb.Backend/AwaitCatalog"
 	Backend_Seal_FullMethodName            = "/dorisgo.bepb.Backend/Seal"
 	Backend_CloneTablet_FullMethodName     = "/dorisgo.bepb.Backend/CloneTablet"
 	Backend_FetchTablet_FullMethodName     = "/dorisgo.bepb.Backend/FetchTablet"
@@ -45,6 +46,8 @@ type BackendClient interface {
 	// Query runs a statement as its coordinator and streams the result.
 	Query(ctx context.Context, in *QueryRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[QueryChunk], error)
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
+	// AwaitCatalog returns when the backend's copy of the catalog has reached an index.
+	AwaitCatalog(ctx context.Context, in *AwaitCatalogRequest, opts ...grpc.CallOption) (*AwaitCatalogReply, error)
 	// Seal has groups commit now, because another transaction waits for them.
 	Seal(ctx context.Context, in *SealRequest, opts ...grpc.CallOption) (*SealReply, error)
 	CloneTablet(ctx context.Context, in *CloneTabletRequest, opts ...grpc.CallOption) (*CloneTabletReply, error)
@@ -112,6 +115,16 @@ func (c *backendClient) Status(ctx context.Context, in *StatusRequest, opts ...g
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StatusReply)
 	err := c.cc.Invoke(ctx, Backend_Status_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) AwaitCatalog(ctx context.Context, in *AwaitCatalogRequest, opts ...grpc.CallOption) (*AwaitCatalogReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AwaitCatalogReply)
+	err := c.cc.Invoke(ctx, Backend_AwaitCatalog_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -242,6 +255,8 @@ type BackendServer interface {
 	// Query runs a statement as its coordinator and streams the result.
 	Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
+	// AwaitCatalog returns when the backend's copy of the catalog has reached an index.
+	AwaitCatalog(context.Context, *AwaitCatalogRequest) (*AwaitCatalogReply, error)
 	// Seal has groups commit now, because another transaction waits for them.
 	Seal(context.Context, *SealRequest) (*SealReply, error)
 	CloneTablet(context.Context, *CloneTabletRequest) (*CloneTabletReply, error)
@@ -281,6 +296,9 @@ func (UnimplementedBackendServer) Query(*QueryRequest, grpc.ServerStreamingServe
 }
 func (UnimplementedBackendServer) Status(context.Context, *StatusRequest) (*StatusReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Status not implemented")
+}
+func (UnimplementedBackendServer) AwaitCatalog(context.Context, *AwaitCatalogRequest) (*AwaitCatalogReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method AwaitCatalog not implemented")
 }
 func (UnimplementedBackendServer) Seal(context.Context, *SealRequest) (*SealReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Seal not implemented")
@@ -362,6 +380,24 @@ func _Backend_Status_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(BackendServer).Status(ctx, req.(*StatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_AwaitCatalog_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AwaitCatalogRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).AwaitCatalog(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_AwaitCatalog_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).AwaitCatalog(ctx, req.(*AwaitCatalogRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -502,6 +538,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Status",
 			Handler:    _Backend_Status_Handler,
+		},
+		{
+			MethodName: "AwaitCatalog",
+			Handler:    _Backend_AwaitCatalog_Handler,
 		},
 		{
 			MethodName: "Seal",

@@ -36,6 +36,7 @@ const (
 	Frontend_Change_FullMethodName         = "/dorisgo.fepb.Frontend/Change"
 	Frontend_CatalogIndex_FullMethodName   = "/dorisgo.fepb.Frontend/CatalogIndex"
 	Frontend_ReadIndex_FullMethodName      = "/dorisgo.fepb.Frontend/ReadIndex"
+	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
 	Frontend_WatchHints_FullMethodName     = "/dorisgo.fepb.Frontend/WatchHints"
 	Frontend_Show_FullMethodName           = "/dorisgo.fepb.Frontend/Show"
@@ -75,6 +76,8 @@ type FrontendClient interface {
 	// ReadIndex is the log index from which on an FE's state shows all that was
 	// acknowledged before the call. The leader answers.
 	ReadIndex(ctx context.Context, in *ReadIndexRequest, opts ...grpc.CallOption) (*ReadIndexReply, error)
+	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
+	TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error)
@@ -247,6 +250,16 @@ func (c *frontendClient) ReadIndex(ctx context.Context, in *ReadIndexRequest, op
 	return out, nil
 }
 
+func (c *frontendClient) TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TakeIDsReply)
+	err := c.cc.Invoke(ctx, Frontend_TakeIDs_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StateHashReply)
@@ -347,6 +360,8 @@ type FrontendServer interface {
 	// ReadIndex is the log index from which on an FE's state shows all that was
 	// acknowledged before the call. The leader answers.
 	ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error)
+	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
+	TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(context.Context, *StateHashRequest) (*StateHashReply, error)
@@ -411,6 +426,9 @@ func (UnimplementedFrontendServer) CatalogIndex(context.Context, *CatalogIndexRe
 }
 func (UnimplementedFrontendServer) ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReadIndex not implemented")
+}
+func (UnimplementedFrontendServer) TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method TakeIDs not implemented")
 }
 func (UnimplementedFrontendServer) StateHash(context.Context, *StateHashRequest) (*StateHashReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method StateHash not implemented")
@@ -696,6 +714,24 @@ func _Frontend_ReadIndex_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_TakeIDs_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TakeIDsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).TakeIDs(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_TakeIDs_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).TakeIDs(ctx, req.(*TakeIDsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_StateHash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StateHashRequest)
 	if err := dec(in); err != nil {
@@ -855,6 +891,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReadIndex",
 			Handler:    _Frontend_ReadIndex_Handler,
+		},
+		{
+			MethodName: "TakeIDs",
+			Handler:    _Frontend_TakeIDs_Handler,
 		},
 		{
 			MethodName: "StateHash",

@@ -153,6 +153,10 @@ type Column struct {
 	Key           bool                   `protobuf:"varint,5,opt,name=key,proto3" json:"key,omitempty"`
 	Default       *DefaultValue          `protobuf:"bytes,6,opt,name=default,proto3" json:"default,omitempty"`
 	Comment       string                 `protobuf:"bytes,7,opt,name=comment,proto3" json:"comment,omitempty"`
+	AutoIncrement bool                   `protobuf:"varint,8,opt,name=auto_increment,json=autoIncrement,proto3" json:"auto_increment,omitempty"`
+	OnUpdate      bool                   `protobuf:"varint,9,opt,name=on_update,json=onUpdate,proto3" json:"on_update,omitempty"`
+	Declared      string                 `protobuf:"bytes,10,opt,name=declared,proto3" json:"declared,omitempty"`
+	Initial       *string                `protobuf:"bytes,11,opt,name=initial,proto3,oneof" json:"initial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -236,6 +240,246 @@ func (x *Column) GetComment() string {
 	return ""
 }
 
+func (x *Column) GetAutoIncrement() bool {
+	if x != nil {
+		return x.AutoIncrement
+	}
+	return false
+}
+
+func (x *Column) GetOnUpdate() bool {
+	if x != nil {
+		return x.OnUpdate
+	}
+	return false
+}
+
+func (x *Column) GetDeclared() string {
+	if x != nil {
+		return x.Declared
+	}
+	return ""
+}
+
+func (x *Column) GetInitial() string {
+	if x != nil && x.Initial != nil {
+		return *x.Initial
+	}
+	return ""
+}
+
+type Index struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Columns       []string               `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
+	Detail        string                 `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	References    *Reference             `protobuf:"bytes,5,opt,name=references,proto3" json:"references,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Index) Reset() {
+	*x = Index{}
+	mi := &file_metapb_catalog_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Index) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Index) ProtoMessage() {}
+
+func (x *Index) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Index.ProtoReflect.Descriptor instead.
+func (*Index) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Index) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Index) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Index) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *Index) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *Index) GetReferences() *Reference {
+	if x != nil {
+		return x.References
+	}
+	return nil
+}
+
+type Reference struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	Table         string                 `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
+	Columns       []string               `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
+	OnDelete      string                 `protobuf:"bytes,4,opt,name=on_delete,json=onDelete,proto3" json:"on_delete,omitempty"`
+	OnUpdate      string                 `protobuf:"bytes,5,opt,name=on_update,json=onUpdate,proto3" json:"on_update,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reference) Reset() {
+	*x = Reference{}
+	mi := &file_metapb_catalog_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reference) ProtoMessage() {}
+
+func (x *Reference) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reference.ProtoReflect.Descriptor instead.
+func (*Reference) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Reference) GetDb() string {
+	if x != nil {
+		return x.Db
+	}
+	return ""
+}
+
+func (x *Reference) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *Reference) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *Reference) GetOnDelete() string {
+	if x != nil {
+		return x.OnDelete
+	}
+	return ""
+}
+
+func (x *Reference) GetOnUpdate() string {
+	if x != nil {
+		return x.OnUpdate
+	}
+	return ""
+}
+
+type SchemaChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	WallMs        int64                  `protobuf:"varint,2,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
+	SchemaVersion int32                  `protobuf:"varint,3,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SchemaChange) Reset() {
+	*x = SchemaChange{}
+	mi := &file_metapb_catalog_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SchemaChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SchemaChange) ProtoMessage() {}
+
+func (x *SchemaChange) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SchemaChange.ProtoReflect.Descriptor instead.
+func (*SchemaChange) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SchemaChange) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *SchemaChange) GetWallMs() int64 {
+	if x != nil {
+		return x.WallMs
+	}
+	return 0
+}
+
+func (x *SchemaChange) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
+	}
+	return 0
+}
+
 type DefaultValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -247,7 +491,7 @@ type DefaultValue struct {
 
 func (x *DefaultValue) Reset() {
 	*x = DefaultValue{}
-	mi := &file_metapb_catalog_proto_msgTypes[3]
+	mi := &file_metapb_catalog_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -259,7 +503,7 @@ func (x *DefaultValue) String() string {
 func (*DefaultValue) ProtoMessage() {}
 
 func (x *DefaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[3]
+	mi := &file_metapb_catalog_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -272,7 +516,7 @@ func (x *DefaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefaultValue.ProtoReflect.Descriptor instead.
 func (*DefaultValue) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{3}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DefaultValue) GetKind() uint32 {
@@ -327,7 +571,7 @@ type Properties struct {
 
 func (x *Properties) Reset() {
 	*x = Properties{}
-	mi := &file_metapb_catalog_proto_msgTypes[4]
+	mi := &file_metapb_catalog_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -339,7 +583,7 @@ func (x *Properties) String() string {
 func (*Properties) ProtoMessage() {}
 
 func (x *Properties) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[4]
+	mi := &file_metapb_catalog_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -352,7 +596,7 @@ func (x *Properties) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Properties.ProtoReflect.Descriptor instead.
 func (*Properties) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{4}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Properties) GetReplicationNum() int32 {
@@ -527,7 +771,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_metapb_catalog_proto_msgTypes[5]
+	mi := &file_metapb_catalog_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -539,7 +783,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[5]
+	mi := &file_metapb_catalog_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -552,7 +796,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{5}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Replica) GetId() int64 {
@@ -587,7 +831,7 @@ type Tablet struct {
 
 func (x *Tablet) Reset() {
 	*x = Tablet{}
-	mi := &file_metapb_catalog_proto_msgTypes[6]
+	mi := &file_metapb_catalog_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -599,7 +843,7 @@ func (x *Tablet) String() string {
 func (*Tablet) ProtoMessage() {}
 
 func (x *Tablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[6]
+	mi := &file_metapb_catalog_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -612,7 +856,7 @@ func (x *Tablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tablet.ProtoReflect.Descriptor instead.
 func (*Tablet) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{6}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Tablet) GetId() int64 {
@@ -648,7 +892,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_metapb_catalog_proto_msgTypes[7]
+	mi := &file_metapb_catalog_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -660,7 +904,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[7]
+	mi := &file_metapb_catalog_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -673,7 +917,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{7}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Partition) GetId() int64 {
@@ -710,7 +954,6 @@ type Table struct {
 	DbId          int64                  `protobuf:"varint,2,opt,name=db_id,json=dbId,proto3" json:"db_id,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	Keys          uint32                 `protobuf:"varint,4,opt,name=keys,proto3" json:"keys,omitempty"`
-	KeyCount      int32                  `protobuf:"varint,5,opt,name=key_count,json=keyCount,proto3" json:"key_count,omitempty"`
 	Columns       []*Column              `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty"`
 	Comment       string                 `protobuf:"bytes,7,opt,name=comment,proto3" json:"comment,omitempty"`
 	DistCols      []int32                `protobuf:"varint,8,rep,packed,name=dist_cols,json=distCols,proto3" json:"dist_cols,omitempty"`
@@ -724,14 +967,19 @@ type Table struct {
 	ModIndex      uint64                 `protobuf:"varint,16,opt,name=mod_index,json=modIndex,proto3" json:"mod_index,omitempty"`
 	CreatedMs     int64                  `protobuf:"varint,17,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
 	// Set for a view, which has no partitions.
-	View          *View `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
+	View          *View           `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
+	Mysql         bool            `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
+	Indexes       []*Index        `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
+	AutoStart     int64           `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
+	AutoReserved  int64           `protobuf:"varint,22,opt,name=auto_reserved,json=autoReserved,proto3" json:"auto_reserved,omitempty"`
+	SchemaChanges []*SchemaChange `protobuf:"bytes,23,rep,name=schema_changes,json=schemaChanges,proto3" json:"schema_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_metapb_catalog_proto_msgTypes[8]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +991,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[8]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +1004,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{8}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Table) GetId() int64 {
@@ -783,13 +1031,6 @@ func (x *Table) GetName() string {
 func (x *Table) GetKeys() uint32 {
 	if x != nil {
 		return x.Keys
-	}
-	return 0
-}
-
-func (x *Table) GetKeyCount() int32 {
-	if x != nil {
-		return x.KeyCount
 	}
 	return 0
 }
@@ -885,6 +1126,41 @@ func (x *Table) GetView() *View {
 	return nil
 }
 
+func (x *Table) GetMysql() bool {
+	if x != nil {
+		return x.Mysql
+	}
+	return false
+}
+
+func (x *Table) GetIndexes() []*Index {
+	if x != nil {
+		return x.Indexes
+	}
+	return nil
+}
+
+func (x *Table) GetAutoStart() int64 {
+	if x != nil {
+		return x.AutoStart
+	}
+	return 0
+}
+
+func (x *Table) GetAutoReserved() int64 {
+	if x != nil {
+		return x.AutoReserved
+	}
+	return 0
+}
+
+func (x *Table) GetSchemaChanges() []*SchemaChange {
+	if x != nil {
+		return x.SchemaChanges
+	}
+	return nil
+}
+
 type View struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Query         string                 `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
@@ -896,7 +1172,7 @@ type View struct {
 
 func (x *View) Reset() {
 	*x = View{}
-	mi := &file_metapb_catalog_proto_msgTypes[9]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -908,7 +1184,7 @@ func (x *View) String() string {
 func (*View) ProtoMessage() {}
 
 func (x *View) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[9]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -921,7 +1197,7 @@ func (x *View) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use View.ProtoReflect.Descriptor instead.
 func (*View) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{9}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *View) GetQuery() string {
@@ -958,7 +1234,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1246,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1259,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -1033,7 +1309,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1321,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1334,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -1115,7 +1391,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1127,7 +1403,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1140,7 +1416,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Backend) GetId() int64 {
@@ -1272,7 +1548,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1560,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1573,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Tag) GetKey() string {
@@ -1339,7 +1615,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1627,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1640,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Frontend) GetId() string {
@@ -1467,7 +1743,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1479,7 +1755,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1768,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *User) GetName() string {
@@ -1547,7 +1823,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1835,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1848,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Role) GetName() string {
@@ -1601,7 +1877,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1613,7 +1889,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1626,7 +1902,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Grant) GetDb() string {
@@ -1662,7 +1938,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x1c\n" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
 	"\x05scale\x18\x03 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06length\x18\x04 \x01(\rR\x06length\"\xe3\x01\n" +
+	"\x06length\x18\x04 \x01(\rR\x06length\"\xee\x02\n" +
 	"\x06Column\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12(\n" +
@@ -1670,7 +1946,32 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\bnullable\x18\x04 \x01(\bR\bnullable\x12\x10\n" +
 	"\x03key\x18\x05 \x01(\bR\x03key\x126\n" +
 	"\adefault\x18\x06 \x01(\v2\x1c.dorisgo.metapb.DefaultValueR\adefault\x12\x18\n" +
-	"\acomment\x18\a \x01(\tR\acomment\"L\n" +
+	"\acomment\x18\a \x01(\tR\acomment\x12%\n" +
+	"\x0eauto_increment\x18\b \x01(\bR\rautoIncrement\x12\x1b\n" +
+	"\ton_update\x18\t \x01(\bR\bonUpdate\x12\x1a\n" +
+	"\bdeclared\x18\n" +
+	" \x01(\tR\bdeclared\x12\x1d\n" +
+	"\ainitial\x18\v \x01(\tH\x00R\ainitial\x88\x01\x01B\n" +
+	"\n" +
+	"\b_initial\"\x9c\x01\n" +
+	"\x05Index\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
+	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x16\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\x129\n" +
+	"\n" +
+	"references\x18\x05 \x01(\v2\x19.dorisgo.metapb.ReferenceR\n" +
+	"references\"\x85\x01\n" +
+	"\tReference\x12\x0e\n" +
+	"\x02db\x18\x01 \x01(\tR\x02db\x12\x14\n" +
+	"\x05table\x18\x02 \x01(\tR\x05table\x12\x18\n" +
+	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x1b\n" +
+	"\ton_delete\x18\x04 \x01(\tR\bonDelete\x12\x1b\n" +
+	"\ton_update\x18\x05 \x01(\tR\bonUpdate\"^\n" +
+	"\fSchemaChange\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x17\n" +
+	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12%\n" +
+	"\x0eschema_version\x18\x03 \x01(\x05R\rschemaVersion\"L\n" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
@@ -1716,13 +2017,12 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x120\n" +
-	"\atablets\x18\x04 \x03(\v2\x16.dorisgo.metapb.TabletR\atablets\"\xcd\x04\n" +
+	"\atablets\x18\x04 \x03(\v2\x16.dorisgo.metapb.TabletR\atablets\"\x86\x06\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
-	"\x04keys\x18\x04 \x01(\rR\x04keys\x12\x1b\n" +
-	"\tkey_count\x18\x05 \x01(\x05R\bkeyCount\x120\n" +
+	"\x04keys\x18\x04 \x01(\rR\x04keys\x120\n" +
 	"\acolumns\x18\x06 \x03(\v2\x16.dorisgo.metapb.ColumnR\acolumns\x12\x18\n" +
 	"\acomment\x18\a \x01(\tR\acomment\x12\x1b\n" +
 	"\tdist_cols\x18\b \x03(\x05R\bdistCols\x12\x18\n" +
@@ -1739,7 +2039,13 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tmod_index\x18\x10 \x01(\x04R\bmodIndex\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\x11 \x01(\x03R\tcreatedMs\x12(\n" +
-	"\x04view\x18\x12 \x01(\v2\x14.dorisgo.metapb.ViewR\x04view\"P\n" +
+	"\x04view\x18\x12 \x01(\v2\x14.dorisgo.metapb.ViewR\x04view\x12\x14\n" +
+	"\x05mysql\x18\x13 \x01(\bR\x05mysql\x12/\n" +
+	"\aindexes\x18\x14 \x03(\v2\x15.dorisgo.metapb.IndexR\aindexes\x12\x1d\n" +
+	"\n" +
+	"auto_start\x18\x15 \x01(\x03R\tautoStart\x12#\n" +
+	"\rauto_reserved\x18\x16 \x01(\x03R\fautoReserved\x12C\n" +
+	"\x0eschema_changes\x18\x17 \x03(\v2\x1c.dorisgo.metapb.SchemaChangeR\rschemaChangesJ\x04\b\x05\x10\x06\"P\n" +
 	"\x04View\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
@@ -1828,46 +2134,52 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),      // 0: dorisgo.metapb.Database
 	(*Type)(nil),          // 1: dorisgo.metapb.Type
 	(*Column)(nil),        // 2: dorisgo.metapb.Column
-	(*DefaultValue)(nil),  // 3: dorisgo.metapb.DefaultValue
-	(*Properties)(nil),    // 4: dorisgo.metapb.Properties
-	(*Replica)(nil),       // 5: dorisgo.metapb.Replica
-	(*Tablet)(nil),        // 6: dorisgo.metapb.Tablet
-	(*Partition)(nil),     // 7: dorisgo.metapb.Partition
-	(*Table)(nil),         // 8: dorisgo.metapb.Table
-	(*View)(nil),          // 9: dorisgo.metapb.View
-	(*RecycledTable)(nil), // 10: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),    // 11: dorisgo.metapb.BackendDir
-	(*Backend)(nil),       // 12: dorisgo.metapb.Backend
-	(*Tag)(nil),           // 13: dorisgo.metapb.Tag
-	(*Frontend)(nil),      // 14: dorisgo.metapb.Frontend
-	(*User)(nil),          // 15: dorisgo.metapb.User
-	(*Role)(nil),          // 16: dorisgo.metapb.Role
-	(*Grant)(nil),         // 17: dorisgo.metapb.Grant
+	(*Index)(nil),         // 3: dorisgo.metapb.Index
+	(*Reference)(nil),     // 4: dorisgo.metapb.Reference
+	(*SchemaChange)(nil),  // 5: dorisgo.metapb.SchemaChange
+	(*DefaultValue)(nil),  // 6: dorisgo.metapb.DefaultValue
+	(*Properties)(nil),    // 7: dorisgo.metapb.Properties
+	(*Replica)(nil),       // 8: dorisgo.metapb.Replica
+	(*Tablet)(nil),        // 9: dorisgo.metapb.Tablet
+	(*Partition)(nil),     // 10: dorisgo.metapb.Partition
+	(*Table)(nil),         // 11: dorisgo.metapb.Table
+	(*View)(nil),          // 12: dorisgo.metapb.View
+	(*RecycledTable)(nil), // 13: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),    // 14: dorisgo.metapb.BackendDir
+	(*Backend)(nil),       // 15: dorisgo.metapb.Backend
+	(*Tag)(nil),           // 16: dorisgo.metapb.Tag
+	(*Frontend)(nil),      // 17: dorisgo.metapb.Frontend
+	(*User)(nil),          // 18: dorisgo.metapb.User
+	(*Role)(nil),          // 19: dorisgo.metapb.Role
+	(*Grant)(nil),         // 20: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
-	3,  // 1: dorisgo.metapb.Column.default:type_name -> dorisgo.metapb.DefaultValue
-	5,  // 2: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
-	6,  // 3: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
-	2,  // 4: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
-	7,  // 5: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
-	4,  // 6: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	9,  // 7: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
-	8,  // 8: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	11, // 9: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	13, // 10: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	17, // 11: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	17, // 12: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	6,  // 1: dorisgo.metapb.Column.default:type_name -> dorisgo.metapb.DefaultValue
+	4,  // 2: dorisgo.metapb.Index.references:type_name -> dorisgo.metapb.Reference
+	8,  // 3: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
+	9,  // 4: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
+	2,  // 5: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
+	10, // 6: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
+	7,  // 7: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
+	12, // 8: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	3,  // 9: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
+	5,  // 10: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
+	11, // 11: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	14, // 12: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	16, // 13: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	20, // 14: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	20, // 15: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -1875,13 +2187,14 @@ func file_metapb_catalog_proto_init() {
 	if File_metapb_catalog_proto != nil {
 		return
 	}
+	file_metapb_catalog_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

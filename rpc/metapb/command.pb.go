@@ -80,6 +80,9 @@ type Command struct {
 	//	*Command_SettlePartition
 	//	*Command_PutView
 	//	*Command_DropView
+	//	*Command_AlterTable
+	//	*Command_RenameTables
+	//	*Command_ReserveIds
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -555,6 +558,33 @@ func (x *Command) GetDropView() *DropView {
 	return nil
 }
 
+func (x *Command) GetAlterTable() *AlterTable {
+	if x != nil {
+		if x, ok := x.Body.(*Command_AlterTable); ok {
+			return x.AlterTable
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRenameTables() *RenameTables {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RenameTables); ok {
+			return x.RenameTables
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetReserveIds() *ReserveIDs {
+	if x != nil {
+		if x, ok := x.Body.(*Command_ReserveIds); ok {
+			return x.ReserveIds
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -739,6 +769,18 @@ type Command_DropView struct {
 	DropView *DropView `protobuf:"bytes,61,opt,name=drop_view,json=dropView,proto3,oneof"`
 }
 
+type Command_AlterTable struct {
+	AlterTable *AlterTable `protobuf:"bytes,90,opt,name=alter_table,json=alterTable,proto3,oneof"`
+}
+
+type Command_RenameTables struct {
+	RenameTables *RenameTables `protobuf:"bytes,91,opt,name=rename_tables,json=renameTables,proto3,oneof"`
+}
+
+type Command_ReserveIds struct {
+	ReserveIds *ReserveIDs `protobuf:"bytes,92,opt,name=reserve_ids,json=reserveIds,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -828,6 +870,12 @@ func (*Command_SettlePartition) isCommand_Body() {}
 func (*Command_PutView) isCommand_Body() {}
 
 func (*Command_DropView) isCommand_Body() {}
+
+func (*Command_AlterTable) isCommand_Body() {}
+
+func (*Command_RenameTables) isCommand_Body() {}
+
+func (*Command_ReserveIds) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -1459,6 +1507,206 @@ func (x *AlterTableProps) GetExpectModIndex() uint64 {
 	return 0
 }
 
+type AlterTable struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlterTable) Reset() {
+	*x = AlterTable{}
+	mi := &file_metapb_command_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlterTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlterTable) ProtoMessage() {}
+
+func (x *AlterTable) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlterTable.ProtoReflect.Descriptor instead.
+func (*AlterTable) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *AlterTable) GetTable() *Table {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+type RenameTables struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Renames       []*Rename              `protobuf:"bytes,1,rep,name=renames,proto3" json:"renames,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenameTables) Reset() {
+	*x = RenameTables{}
+	mi := &file_metapb_command_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenameTables) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenameTables) ProtoMessage() {}
+
+func (x *RenameTables) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
+func (*RenameTables) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RenameTables) GetRenames() []*Rename {
+	if x != nil {
+		return x.Renames
+	}
+	return nil
+}
+
+type Rename struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	To            string                 `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rename) Reset() {
+	*x = Rename{}
+	mi := &file_metapb_command_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rename) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rename) ProtoMessage() {}
+
+func (x *Rename) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rename.ProtoReflect.Descriptor instead.
+func (*Rename) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Rename) GetDb() string {
+	if x != nil {
+		return x.Db
+	}
+	return ""
+}
+
+func (x *Rename) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *Rename) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+type ReserveIDs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Through       int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReserveIDs) Reset() {
+	*x = ReserveIDs{}
+	mi := &file_metapb_command_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReserveIDs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReserveIDs) ProtoMessage() {}
+
+func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
+func (*ReserveIDs) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ReserveIDs) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *ReserveIDs) GetThrough() int64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
 type RaiseTableEpoch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -1468,7 +1716,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1728,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1741,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -1513,7 +1761,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1773,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1786,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -1565,7 +1813,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1825,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1838,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -1617,7 +1865,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1877,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1890,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -1669,7 +1917,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1929,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1942,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -1721,7 +1969,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1981,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1994,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DropUser) GetName() string {
@@ -1774,7 +2022,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +2034,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +2047,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetPassword) GetName() string {
@@ -1840,7 +2088,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1852,7 +2100,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1865,7 +2113,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetGrants) GetName() string {
@@ -1920,7 +2168,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1932,7 +2180,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1945,7 +2193,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateRole) GetName() string {
@@ -1972,7 +2220,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1984,7 +2232,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1997,7 +2245,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DropRole) GetName() string {
@@ -2026,7 +2274,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2038,7 +2286,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2299,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -2105,7 +2353,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2365,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2378,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -2257,7 +2505,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2517,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2530,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -2323,7 +2571,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2583,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2596,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -2376,7 +2624,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2636,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2649,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -2428,7 +2676,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2688,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2701,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -2479,7 +2727,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2739,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2752,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -2524,7 +2772,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2784,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2797,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -2582,7 +2830,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2842,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2855,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -2662,7 +2910,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2922,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2935,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -2713,7 +2961,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2725,7 +2973,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2738,7 +2986,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -2757,7 +3005,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +3017,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +3030,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -2801,7 +3049,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2813,7 +3061,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2826,7 +3074,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 type BeginTxn struct {
@@ -2849,7 +3097,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2861,7 +3109,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2874,7 +3122,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -2978,7 +3226,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3238,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3251,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -3081,7 +3329,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3093,7 +3341,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3106,7 +3354,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -3149,7 +3397,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3409,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3422,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -3218,7 +3466,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3230,7 +3478,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3243,7 +3491,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -3284,7 +3532,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3544,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3557,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -3337,7 +3585,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3597,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3610,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -3395,7 +3643,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3655,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3668,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -3440,7 +3688,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3700,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3713,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -3494,7 +3742,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3506,7 +3754,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3519,7 +3767,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -3566,7 +3814,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3578,7 +3826,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3591,7 +3839,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -3660,7 +3908,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3672,7 +3920,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3933,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -3712,7 +3960,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +3972,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +3985,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -3764,7 +4012,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3776,7 +4024,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3789,7 +4037,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -3816,7 +4064,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3828,7 +4076,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3841,7 +4089,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -3874,7 +4122,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3886,7 +4134,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3899,7 +4147,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -3955,7 +4203,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xe5\x18\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xa8\x1a\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -4015,7 +4263,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\rcompare_state\x183 \x01(\v2\x1c.dorisgo.metapb.CompareStateH\x00R\fcompareState\x12L\n" +
 	"\x10settle_partition\x187 \x01(\v2\x1f.dorisgo.metapb.SettlePartitionH\x00R\x0fsettlePartition\x124\n" +
 	"\bput_view\x18< \x01(\v2\x17.dorisgo.metapb.PutViewH\x00R\aputView\x127\n" +
-	"\tdrop_view\x18= \x01(\v2\x18.dorisgo.metapb.DropViewH\x00R\bdropViewB\x06\n" +
+	"\tdrop_view\x18= \x01(\v2\x18.dorisgo.metapb.DropViewH\x00R\bdropView\x12=\n" +
+	"\valter_table\x18Z \x01(\v2\x1a.dorisgo.metapb.AlterTableH\x00R\n" +
+	"alterTable\x12C\n" +
+	"\rrename_tables\x18[ \x01(\v2\x1c.dorisgo.metapb.RenameTablesH\x00R\frenameTables\x12=\n" +
+	"\vreserve_ids\x18\\ \x01(\v2\x1a.dorisgo.metapb.ReserveIDsH\x00R\n" +
+	"reserveIdsB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -4066,7 +4319,20 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x0fAlterTableProps\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x120\n" +
 	"\x05props\x18\x02 \x01(\v2\x1a.dorisgo.metapb.PropertiesR\x05props\x12(\n" +
-	"\x10expect_mod_index\x18\x03 \x01(\x04R\x0eexpectModIndex\",\n" +
+	"\x10expect_mod_index\x18\x03 \x01(\x04R\x0eexpectModIndex\"9\n" +
+	"\n" +
+	"AlterTable\x12+\n" +
+	"\x05table\x18\x01 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\"@\n" +
+	"\fRenameTables\x120\n" +
+	"\arenames\x18\x01 \x03(\v2\x16.dorisgo.metapb.RenameR\arenames\"<\n" +
+	"\x06Rename\x12\x0e\n" +
+	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\"A\n" +
+	"\n" +
+	"ReserveIDs\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough\",\n" +
 	"\x0fRaiseTableEpoch\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\"@\n" +
 	"\rTruncateTable\x12\x19\n" +
@@ -4281,7 +4547,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -4294,58 +4560,62 @@ var file_metapb_command_proto_goTypes = []any{
 	(*DropView)(nil),            // 8: dorisgo.metapb.DropView
 	(*RecoverTable)(nil),        // 9: dorisgo.metapb.RecoverTable
 	(*AlterTableProps)(nil),     // 10: dorisgo.metapb.AlterTableProps
-	(*RaiseTableEpoch)(nil),     // 11: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 12: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 13: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 14: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 15: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 16: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 17: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 18: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 19: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 20: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 21: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 22: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 23: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 24: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 25: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 26: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 27: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 28: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 29: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 30: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 31: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 32: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 33: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 34: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 35: dorisgo.metapb.CommitTxn
-	(*FinishTwoPhase)(nil),      // 36: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 37: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 38: dorisgo.metapb.TakeOver
-	(*PublishDone)(nil),         // 39: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 40: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 41: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 42: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 43: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 44: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 45: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 46: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 47: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 48: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 49: dorisgo.metapb.Result
-	nil,                         // 50: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Table)(nil),               // 51: dorisgo.metapb.Table
-	(*Properties)(nil),          // 52: dorisgo.metapb.Properties
-	(*User)(nil),                // 53: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 54: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 55: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 56: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 57: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 58: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 59: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 60: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 61: dorisgo.metapb.Base
-	(*Txn)(nil),                 // 62: dorisgo.metapb.Txn
+	(*AlterTable)(nil),          // 11: dorisgo.metapb.AlterTable
+	(*RenameTables)(nil),        // 12: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 13: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 14: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 15: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 16: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 17: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 18: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 19: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 20: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 21: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 22: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 23: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 24: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 25: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 26: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 27: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 28: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 29: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 30: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 31: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 32: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 33: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 34: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 35: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 36: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 37: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 38: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 39: dorisgo.metapb.CommitTxn
+	(*FinishTwoPhase)(nil),      // 40: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 41: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 42: dorisgo.metapb.TakeOver
+	(*PublishDone)(nil),         // 43: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 44: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 45: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 46: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 47: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 48: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 49: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 50: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 51: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 52: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 53: dorisgo.metapb.Result
+	nil,                         // 54: dorisgo.metapb.InitCluster.ConfigEntry
+	(*Table)(nil),               // 55: dorisgo.metapb.Table
+	(*Properties)(nil),          // 56: dorisgo.metapb.Properties
+	(*User)(nil),                // 57: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 58: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 59: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 60: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 61: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 62: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 63: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 64: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 65: dorisgo.metapb.Base
+	(*Txn)(nil),                 // 66: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -4356,68 +4626,73 @@ var file_metapb_command_proto_depIdxs = []int32{
 	6,  // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
 	9,  // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
 	10, // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	11, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	12, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	13, // 10: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	14, // 11: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	15, // 12: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	16, // 13: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	17, // 14: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	18, // 15: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	22, // 16: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	23, // 17: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	24, // 18: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	26, // 19: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	27, // 20: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	31, // 21: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	32, // 22: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	34, // 23: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	35, // 24: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	36, // 25: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	37, // 26: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	38, // 27: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	39, // 28: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	40, // 29: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	41, // 30: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	43, // 31: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	44, // 32: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	47, // 33: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	48, // 34: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	25, // 35: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	45, // 36: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	46, // 37: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	19, // 38: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	20, // 39: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	21, // 40: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	28, // 41: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	33, // 42: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	29, // 43: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	15, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	16, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	17, // 10: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	18, // 11: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	19, // 12: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	20, // 13: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	21, // 14: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	22, // 15: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	26, // 16: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	27, // 17: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	28, // 18: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	30, // 19: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	31, // 20: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	35, // 21: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	36, // 22: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	38, // 23: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	39, // 24: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	40, // 25: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	41, // 26: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	42, // 27: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	43, // 28: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	44, // 29: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	45, // 30: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	47, // 31: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	48, // 32: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	51, // 33: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	52, // 34: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	29, // 35: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	49, // 36: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	50, // 37: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	23, // 38: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	24, // 39: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	25, // 40: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	32, // 41: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	37, // 42: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	33, // 43: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
 	7,  // 44: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
 	8,  // 45: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	50, // 46: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	51, // 47: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	51, // 48: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	52, // 49: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	53, // 50: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	54, // 51: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	42, // 52: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	55, // 53: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	56, // 54: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	30, // 55: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	57, // 56: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	58, // 57: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	59, // 58: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	57, // 59: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	60, // 60: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	61, // 61: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	57, // 62: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	42, // 63: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	62, // 64: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	65, // [65:65] is the sub-list for method output_type
-	65, // [65:65] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	11, // 46: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	12, // 47: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	14, // 48: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	54, // 49: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	55, // 50: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	55, // 51: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	56, // 52: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	55, // 53: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	13, // 54: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	57, // 55: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	58, // 56: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	46, // 57: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	59, // 58: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	60, // 59: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	34, // 60: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	61, // 61: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	62, // 62: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	63, // 63: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	61, // 64: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	64, // 65: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	65, // 66: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	61, // 67: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	46, // 68: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	66, // 69: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -4473,6 +4748,9 @@ func file_metapb_command_proto_init() {
 		(*Command_SettlePartition)(nil),
 		(*Command_PutView)(nil),
 		(*Command_DropView)(nil),
+		(*Command_AlterTable)(nil),
+		(*Command_RenameTables)(nil),
+		(*Command_ReserveIds)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4480,7 +4758,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -32,7 +32,9 @@ func About(s Statement) (kind string, on TableName) {
 		return "TRUNCATE TABLE", s.Name
 	case *AlterTableSet:
 		return "ALTER TABLE", s.Name
-	case *CreateIndex:
+	case *RenameTables:
+		return "ALTER TABLE", s.From[0]
+	case *AlterTable:
 		return "ALTER TABLE", s.Name
 	case *AlterTableKeys:
 		return "ALTER TABLE", s.Name

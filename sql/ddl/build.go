@@ -17,29 +17,44 @@ type BuildOptions struct {
 	AutoBuckets int
 	// MaxBuckets refuses more; 0 is no limit.
 	MaxBuckets int
+	// Warn, unless nil, hears of what the statement asks for and the table does not get.
+	Warn func(text string)
 }
 
 // noKeysProperty makes a table without a key clause one without keys.
 const noKeysProperty = "enable_duplicate_without_keys_by_default"
 
 // Build checks a CREATE TABLE and makes its table, without ids, partitions and
-// Props: the caller fills these (c.Properties are the properties as written).
+// Props: the caller fills these (see AllProperties).
 // Only Props.AutoBucket is set, for BUCKETS AUTO. The texts are those of Doris.
 func (c *CreateTable) Build(o BuildOptions) (*meta.Table, error) {
-	b := builder{c: c, t: &meta.Table{Name: c.Name.Table, Comment: c.Comment, Keys: c.Keys}}
+	b := builder{c: c, t: &meta.Table{Name: c.Name.Table, Comment: c.Comment, Keys: c.Keys, MySQL: c.isMySQL()}}
+	b.warn(c.Lost...)
 	for _, step := range []func() error{
-		b.clauses, b.columns, b.keys, b.types, b.indexes, func() error { return b.distribution(o) }, b.model,
+		b.clauses, b.columns, b.autoIncrement, b.keys, b.types,
+		func() error { return b.addIndexes(c.Indexes...) }, func() error { return b.distribution(o) }, b.model,
 	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
+	if o.Warn != nil {
+		for _, text := range b.warnings() {
+			o.Warn(text)
+		}
+	}
 	return b.t, nil
 }
 
+// builder makes the table of a CREATE TABLE, or changes that of an ALTER TABLE.
 type builder struct {
-	c *CreateTable
-	t *meta.Table
+	// c is nil for ALTER TABLE.
+	c      *CreateTable
+	t      *meta.Table
+	losses []loss
+	// now and hashed, the ids of the distribution columns, are set for ALTER TABLE.
+	now    time.Time
+	hashed []int32
 }
 
 func analysis(format string, args ...any) error {
@@ -54,7 +69,7 @@ func unsupported(format string, args ...any) error {
 func (b *builder) clauses() error {
 	c := b.c
 	switch {
-	case c.Engine != "" && c.Engine != "OLAP":
+	case c.Engine != "" && c.Engine != "OLAP" && !slices.Contains(mysqlEngines, c.Engine):
 		return doriserr.New(doriserr.Unsupported, "ENGINE=%s is not supported: leave it out, every table is ENGINE=OLAP", c.Engine)
 	case c.Partition != "":
 		return unsupported("PARTITION BY")
@@ -75,12 +90,8 @@ func (b *builder) columns() error {
 		if err := b.columnName(d.Name); err != nil {
 			return err
 		}
-		t, err := d.columnType()
+		col, err := b.column(d)
 		if err != nil {
-			return err
-		}
-		col := meta.Column{Name: d.Name, Type: t, Nullable: d.Nullable, Default: d.Default, Comment: d.Comment}
-		if err := checkDefault(&col); err != nil {
 			return err
 		}
 		b.t.Columns = append(b.t.Columns, col)
@@ -111,6 +122,9 @@ func checkDefault(c *meta.Column) error {
 	if d == nil {
 		return nil
 	}
+	if c.AutoIncrement {
+		return analysis("the auto increment column %s can't have default value.", c.Name)
+	}
 	switch d.Kind {
 	case meta.DefaultNull:
 		if !c.Nullable {
@@ -136,17 +150,23 @@ func checkDefault(c *meta.Column) error {
 	return nil
 }
 
-// keys finds the key columns, which lead the columns.
+// keys finds the key columns. In Doris' spelling they lead the columns.
 func (b *builder) keys() error {
+	if d := b.c.primaryKey(); d != nil {
+		return b.primaryKeys(d)
+	}
 	if b.t.Keys == 0 {
 		b.t.Keys = meta.DuplicateKeys
-		if !b.wantsNoKeys() {
-			b.t.KeyCount = b.defaultKeys()
-		}
-		if b.t.KeyCount == 0 && !b.wantsNoKeys() {
+		switch n := b.defaultKeys(); {
+		case b.wantsNoKeys():
+		case b.t.MySQL:
+			b.warn("the table has no PRIMARY KEY: it is a DUPLICATE KEY table, whose rows cannot be updated")
+		case n == 0:
 			return analysis("The olap table first column could not be float, double, string or array, struct, map, please use decimal or varchar instead.")
+		default:
+			b.markKeys(n)
 		}
-		return b.markKeys()
+		return nil
 	}
 	cols := b.c.KeyColumns
 	if len(cols) > len(b.t.Columns) {
@@ -161,8 +181,8 @@ func (b *builder) keys() error {
 				"but corresponding column is %s in the previous columns declaration.", i, name, got)
 		}
 	}
-	b.t.KeyCount = len(cols)
-	return b.markKeys()
+	b.markKeys(len(cols))
+	return nil
 }
 
 func (b *builder) wantsNoKeys() bool {
@@ -213,35 +233,36 @@ func keySize(t value.Type) int {
 	return t.Width()
 }
 
-func (b *builder) markKeys() error {
-	for i := range b.t.KeyCount {
+func (b *builder) markKeys(n int) {
+	for i := range n {
 		b.t.Columns[i].Key = true
+	}
+}
+
+func (b *builder) types() error {
+	for i := range b.t.Columns {
+		if err := b.role(&b.t.Columns[i], &b.c.Columns[i]); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// types checks the types of keys and the aggregations of the others.
-func (b *builder) types() error {
-	for i := range b.t.Columns {
-		c, d := &b.t.Columns[i], &b.c.Columns[i]
-		if c.Key {
-			if d.Aggregate != "" {
-				return analysis("Key column %s can not set aggregation type", c.Name)
-			}
-			if err := keyTypeError(c); err != nil {
-				return err
-			}
-			continue
-		}
-		if d.Key {
-			return analysis("Column[%s] is not in the key clause", c.Name)
-		}
-		switch {
-		case b.t.Keys == meta.AggregateKeys && d.Aggregate == "":
-			return analysis("should set aggregation type to non-key column in aggregate key table")
-		case b.t.Keys != meta.AggregateKeys && d.Aggregate != "":
-			return analysis("Cannot specify aggregation type %s of column %s in a table that is not an AGGREGATE KEY table", d.Aggregate, c.Name)
-		}
+// role checks the type of a key, or the aggregation of another column.
+func (b *builder) role(c *meta.Column, d *ColumnDef) error {
+	switch {
+	case c.Key && d.Aggregate != "":
+		return analysis("Key column %s can not set aggregation type", c.Name)
+	case c.Key && c.OnUpdate && b.t.Keys == meta.UniqueKeys:
+		return analysis("Key column %s can not have ON UPDATE", c.Name)
+	case c.Key:
+		return keyTypeError(c)
+	case d.Key:
+		return analysis("Column[%s] is not in the key clause", c.Name)
+	case b.t.Keys == meta.AggregateKeys && d.Aggregate == "":
+		return analysis("should set aggregation type to non-key column in aggregate key table")
+	case b.t.Keys != meta.AggregateKeys && d.Aggregate != "":
+		return analysis("Cannot specify aggregation type %s of column %s in a table that is not an AGGREGATE KEY table", d.Aggregate, c.Name)
 	}
 	return nil
 }
@@ -259,11 +280,14 @@ func keyTypeError(c *meta.Column) error {
 	return nil
 }
 
-// distribution checks DISTRIBUTED BY; without one the table is RANDOM AUTO.
+// distribution checks DISTRIBUTED BY; without one the table is hashed by its PRIMARY KEY, or RANDOM.
 func (b *builder) distribution(o BuildOptions) error {
 	d := b.c.Distribution
 	if d == nil {
 		d = &Distribution{}
+		if key := b.c.primaryKey(); key != nil {
+			d.Columns = key.Columns
+		}
 	}
 	for _, name := range d.Columns {
 		i := b.index(name)

@@ -29,7 +29,7 @@ func TestBuild(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Name != "dt" || got.Keys != meta.DuplicateKeys || got.KeyCount != 1 || got.Comment != "c" ||
+	if got.Name != "dt" || got.Keys != meta.DuplicateKeys || len(got.KeyColumns()) != 1 || got.Comment != "c" ||
 		got.Buckets != 3 || !reflect.DeepEqual(got.DistCols, []int{1, 0}) || got.Props.AutoBucket {
 		t.Errorf("table %+v", got)
 	}
@@ -54,7 +54,7 @@ func TestDefaultKeys(t *testing.T) {
 		"a int, b string":                    1,
 	} {
 		got, err := build(t, "create table t ("+cols+")")
-		if err != nil || got.KeyCount != want || !got.Columns[0].Key {
+		if err != nil || len(got.KeyColumns()) != want || !got.Columns[0].Key {
 			t.Errorf("%s: %+v, %v, want %d keys", cols, got, err, want)
 		}
 		if got.Buckets != 4 || !got.Props.AutoBucket || got.DistCols != nil {
@@ -62,7 +62,7 @@ func TestDefaultKeys(t *testing.T) {
 		}
 	}
 	got, err := build(t, `create table t (a double, b int) distributed by random buckets 2 properties ("enable_duplicate_without_keys_by_default" = "true")`)
-	if err != nil || got.KeyCount != 0 || got.Columns[0].Key {
+	if err != nil || len(got.KeyColumns()) != 0 || got.Columns[0].Key {
 		t.Errorf("without keys: %+v, %v", got, err)
 	}
 }
@@ -96,8 +96,6 @@ func TestBuildErrors(t *testing.T) {
 		"create table t (a datetime default current_timestamp(3))":                     "default value precision: current_timestamp(3) can not be greater than type precision: datetime",
 		"create table t (a int default current_date)":                                  "Types other than DATE and DATEV2 cannot use current_date",
 		"create table t (a foo)":                                                       "unknown type: foo",
-		"create table t (a timestamp)":                                                 "unknown type: timestamp, use datetime",
-		"create table t (a MediumText)":                                                "unknown type: mediumtext, use string",
 		"create table t (a varchar(70000))":                                            "varchar size must be <= 65533: 70000",
 		"create table `a b` (a int)":                                                   "Incorrect table name 'a b'",
 		"create table `1a` (a int)":                                                    "Incorrect table name '1a'",

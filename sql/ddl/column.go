@@ -9,37 +9,92 @@ import (
 	"dorisgo/value"
 )
 
-// ColumnDef is a column of CREATE TABLE as written.
+// ColumnDef is a column of CREATE TABLE or ALTER TABLE as written.
 type ColumnDef struct {
-	Name string
-	// TypeName and TypeParams are what value.ParseType takes.
+	Name       string
 	TypeName   string
 	TypeParams []int
-	Key        bool
+	// Members are those of an ENUM or a SET.
+	Members  []string
+	Unsigned bool
+	Key      bool
 	// Aggregate is the aggregation in upper case, empty for none.
 	Aggregate string
 	Nullable  bool
 	Default   *meta.Default
+	// OnUpdate is ON UPDATE CURRENT_TIMESTAMP.
+	OnUpdate      bool
+	AutoIncrement bool
+	// AutoStart is the n of Doris' AUTO_INCREMENT(n).
+	AutoStart *int64
 	Comment   string
+	// Indexes are the keys and constraints among the column's clauses.
+	Indexes []IndexDef
+	// Lost are warnings about clauses that have no effect.
+	Lost []string
 }
 
-// columnType is the column's type, refused by name if there is no such type.
-func (c *ColumnDef) columnType() (value.Type, error) {
-	// FLOAT(bits) is standard SQL, and how pandas declares its floats.
-	if strings.EqualFold(c.TypeName, "float") && len(c.TypeParams) == 1 {
-		switch bits := c.TypeParams[0]; {
-		case bits <= 24:
-			return value.Type{Kind: value.Float}, nil
-		case bits <= 53:
-			return value.Type{Kind: value.Double}, nil
+// column makes a column and checks it by itself.
+func (b *builder) column(d *ColumnDef) (meta.Column, error) {
+	s, declared := d.storedAs(b.t.MySQL)
+	t, err := value.ParseType(s.name, s.params...)
+	c := meta.Column{
+		Name: d.Name, Type: t, Declared: declared, Nullable: d.Nullable && !d.AutoIncrement, Default: d.Default,
+		OnUpdate: d.OnUpdate, AutoIncrement: d.AutoIncrement, Comment: d.Comment,
+	}
+	switch e, _ := errors.AsType[*value.TypeError](err); {
+	case e != nil && e.Unsupported:
+		return c, doriserr.New(doriserr.Unsupported, "column %s: %s", c.Name, e.Msg)
+	case err != nil:
+		return c, analysis("column %s: %s", c.Name, err)
+	case c.OnUpdate && t.Kind != value.DateTime:
+		return c, analysis("Invalid ON UPDATE clause for '%s' column: it needs a DATETIME or TIMESTAMP", c.Name)
+	case c.AutoIncrement && (t.Kind < value.TinyInt || t.Kind > value.BigInt):
+		return c, analysis("the auto increment column %s must be BIGINT or a smaller integer type.", c.Name)
+	}
+	b.lose(c.Name, s.lost)
+	for _, what := range d.Lost {
+		b.lose(c.Name, what)
+	}
+	return c, checkDefault(&c)
+}
+
+// loss is what some columns, or the table if there are none, do not get.
+type loss struct {
+	what    string
+	columns []string
+}
+
+// lose notes a warning. Columns with the same one share it, so that the rare ones stand out.
+func (b *builder) lose(column, what string) {
+	for i := range b.losses {
+		if l := &b.losses[i]; l.what == what && l.columns != nil {
+			l.columns = append(l.columns, column)
+			return
 		}
 	}
-	t, err := value.ParseType(c.TypeName, c.TypeParams...)
-	if e, ok := errors.AsType[*value.TypeError](err); ok {
-		if e.Unsupported {
-			return t, doriserr.New(doriserr.Unsupported, "column %s: %s", c.Name, e.Msg)
-		}
-		return t, doriserr.New(doriserr.Analysis, "column %s: %s", c.Name, e.Msg)
+	if what != "" {
+		b.losses = append(b.losses, loss{what, []string{column}})
 	}
-	return t, err
+}
+
+// warn notes warnings about the table.
+func (b *builder) warn(texts ...string) {
+	for _, text := range texts {
+		b.losses = append(b.losses, loss{what: text})
+	}
+}
+
+func (b *builder) warnings() (texts []string) {
+	for _, l := range b.losses {
+		switch names := strings.Join(l.columns, "', '"); len(l.columns) {
+		case 0:
+			texts = append(texts, l.what)
+		case 1:
+			texts = append(texts, "column '"+names+"': "+l.what)
+		default:
+			texts = append(texts, "columns '"+names+"': "+l.what)
+		}
+	}
+	return texts
 }

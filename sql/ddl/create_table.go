@@ -2,8 +2,8 @@ package ddl
 
 import (
 	"strconv"
+	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/sql/token"
 )
@@ -39,50 +39,17 @@ func (p *parser) createTable() Statement {
 func (p *parser) tableElements(s *CreateTable) {
 	p.expectSign('(')
 	for {
-		p.refuseConstraint()
-		if index, ok := p.index(); ok {
-			s.Indexes = append(s.Indexes, index)
+		if p.atIndex() {
+			s.Indexes = append(s.Indexes, p.index())
 		} else {
-			s.Columns = append(s.Columns, p.columnDef())
+			c := p.columnDef()
+			s.Columns, s.Indexes = append(s.Columns, c), append(s.Indexes, c.Indexes...)
 		}
 		if !p.acceptSign(',') || p.isSign(')') {
 			break
 		}
 	}
 	p.expectSign(')')
-}
-
-// refusedClauses are those of MySQL's CREATE TABLE that dorisgo has not, by their
-// first word, with what to do instead.
-var refusedClauses = map[string]string{
-	"PRIMARY":        "PRIMARY KEY is not supported: write DUPLICATE KEY(column, ...) after the list of columns; it sorts rows and lets them repeat",
-	"UNIQUE":         "UNIQUE of a column is not supported: leave it out; rows may repeat",
-	"FOREIGN":        "FOREIGN KEY is not supported: leave it out",
-	"REFERENCES":     "FOREIGN KEY is not supported: leave it out",
-	"UNSIGNED":       "UNSIGNED is not supported: take a larger type",
-	"CHARACTER":      "CHARACTER SET is not supported: leave it out; texts are UTF-8",
-	"CHARSET":        "CHARACTER SET is not supported: leave it out; texts are UTF-8",
-	"COLLATE":        "COLLATE is not supported: leave it out; texts are compared byte by byte",
-	"AUTO_INCREMENT": "AUTO_INCREMENT is not supported",
-}
-
-// refuseClause refuses the next word if it is one of refusedClauses.
-func (p *parser) refuseClause() {
-	if t := p.peek(); t.Kind == token.Word {
-		if text, ok := refusedClauses[upper(p.text(t))]; ok {
-			p.fail(doriserr.New(doriserr.Unsupported, "%s", text))
-		}
-	}
-}
-
-// refuseConstraint refuses a key among the columns; a column may have its name.
-func (p *parser) refuseConstraint() {
-	pos := p.lex.Pos
-	key := p.acceptOne("PRIMARY", "UNIQUE", "FOREIGN") != "" && (p.isWord("KEY", "INDEX") || p.isSign('('))
-	p.lex.Pos = pos
-	if key {
-		p.refuseClause()
-	}
 }
 
 // tableClause reads one clause after the columns. Their order is free.
@@ -114,9 +81,11 @@ func (p *parser) tableClause(s *CreateTable) {
 		s.Properties = append(s.Properties, p.properties()...)
 	case p.accept("BROKER"):
 		p.unsupported("CREATE TABLE with BROKER")
+	case p.accept("AUTO_INCREMENT"):
+		p.acceptSign('=')
+		s.AutoStart = p.integer()
+	case p.acceptSign(','), p.ignoredOption(&s.Lost):
 	default:
-		p.accept("DEFAULT")
-		p.refuseClause()
 		p.wrong(p.peek(), "{<EOF>, 'COMMENT', 'DISTRIBUTED', 'DUPLICATE', 'ENGINE', 'PARTITION', 'PROPERTIES', 'UNIQUE'}")
 	}
 }
@@ -176,7 +145,25 @@ func (p *parser) columnDef() ColumnDef {
 
 // columnType reads a type and its parameters.
 func (p *parser) columnType(c *ColumnDef) {
-	c.TypeName = p.name()
+	switch {
+	case p.accept("DOUBLE", "PRECISION"):
+		c.TypeName = "double"
+	case p.accept("CHARACTER", "VARYING"):
+		c.TypeName = "varchar"
+	case p.accept("SERIAL"):
+		c.TypeName, c.Unsigned, c.AutoIncrement = "bigint", true, true
+	default:
+		p.accept("NATIONAL")
+		c.TypeName = p.name()
+	}
+	if name := strings.ToLower(c.TypeName); name == "enum" || name == "set" {
+		p.expectSign('(')
+		for more := true; more; more = p.acceptSign(',') {
+			c.Members = append(c.Members, p.str())
+		}
+		p.expectSign(')')
+		return
+	}
 	if p.isSign('<') {
 		p.unsupported("type " + c.TypeName)
 	}
@@ -216,16 +203,26 @@ func (p *parser) columnOption(c *ColumnDef) bool {
 		c.Default = p.defaultValue()
 	case p.accept("COMMENT"):
 		c.Comment = p.str()
-	case p.isWord("AUTO_INCREMENT"):
-		p.unsupported("AUTO_INCREMENT of column " + c.Name)
-	case p.isWord("ON"):
-		p.unsupported("ON UPDATE of column " + c.Name)
+	case p.accept("AUTO_INCREMENT"):
+		if c.AutoIncrement = true; p.acceptSign('(') {
+			c.AutoStart = new(p.integer())
+			p.expectSign(')')
+		}
+	case p.accept("ON", "UPDATE"):
+		if t := p.peek(); p.defaultValue().Kind != meta.DefaultCurrentTimestamp {
+			p.wrong(t, "CURRENT_TIMESTAMP")
+		}
+		c.OnUpdate = true
+	case p.accept("UNSIGNED"):
+		c.Unsigned = true
+	case p.accept("ZEROFILL"):
+		c.Unsigned, c.Lost = true, append(c.Lost, "ZEROFILL is ignored")
+	case p.acceptOne("SIGNED", "BINARY") != "", p.textOption(&c.Lost), p.columnIndex(c):
 	case p.isWord("GENERATED", "AS"):
 		p.unsupported("generated column " + c.Name)
 	default:
 		agg := p.acceptOne(aggregateWords...)
 		if agg == "" {
-			p.refuseClause()
 			return false
 		}
 		c.Aggregate = agg
@@ -235,6 +232,15 @@ func (p *parser) columnOption(c *ColumnDef) bool {
 
 // defaultValue reads what follows DEFAULT.
 func (p *parser) defaultValue() *meta.Default {
+	if !p.acceptSign('(') {
+		return p.bareDefault()
+	}
+	d := p.bareDefault()
+	p.expectSign(')')
+	return d
+}
+
+func (p *parser) bareDefault() *meta.Default {
 	t := p.next()
 	switch t.Kind {
 	case token.String:
@@ -250,11 +256,20 @@ func (p *parser) defaultValue() *meta.Default {
 		switch w := upper(p.text(t)); w {
 		case "NULL":
 			return &meta.Default{Kind: meta.DefaultNull}
-		case "TRUE", "FALSE":
-			return literal(string(p.text(t)))
-		case "CURRENT_TIMESTAMP", "NOW":
+		case "TRUE":
+			return literal("1")
+		case "FALSE":
+			return literal("0")
+		case "B":
+			if p.peek().Kind != token.String {
+				break
+			}
+			if n, err := strconv.ParseUint(p.str(), 2, 64); err == nil {
+				return literal(strconv.FormatUint(n, 10))
+			}
+		case "CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP":
 			return &meta.Default{Kind: meta.DefaultCurrentTimestamp, Scale: p.optionalScale()}
-		case "CURRENT_DATE":
+		case "CURRENT_DATE", "CURDATE":
 			p.optionalScale()
 			return &meta.Default{Kind: meta.DefaultCurrentDate}
 		case "PI", "E", "BITMAP_EMPTY", "HLL_EMPTY":

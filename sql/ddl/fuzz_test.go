@@ -9,6 +9,8 @@ import (
 
 func FuzzParse(f *testing.F) {
 	for _, s := range []string{
+		"create table t (a enum('x') unique, b int unsigned auto_increment, constraint c check (b > 0), primary key (b), foreign key (a) references u (a) on delete cascade) charset=utf8",
+		"alter table t add x int not null default 1 first, change v w varchar(9) after k, drop index i, rename column k to l, drop w, order by (l, x)",
 		"create index if not exists i on d.t (a) using bitmap comment 'c'",
 		"create table if not exists d.t (a int(11) not null default 'x' comment 'c', index i (a) using inverted) engine=olap duplicate key(a) partition by range(a) () distributed by hash(a) buckets 3 properties ('a'='b')",
 		"show full columns from t from d where a = 1 and not (b like 'x' or c in (1,2)) order by a desc limit 1,2",
@@ -38,6 +40,14 @@ func FuzzParse(f *testing.F) {
 			}
 			if _, err := Parse(ShowCreate(tab, s.Properties)); err != nil {
 				t.Fatalf("%q is shown as %q: %v", sql, ShowCreate(tab, s.Properties), err)
+			}
+		case *AlterTable:
+			tab, _, _ := define(nil, "create table t (k int primary key, v char(3), key i (v, k))")
+			if tab, _, err = define(tab, sql); err != nil {
+				return
+			}
+			if _, _, err := define(nil, ShowCreate(tab, nil)); err != nil {
+				t.Fatalf("%q is shown as %q: %v", sql, ShowCreate(tab, nil), err)
 			}
 		case *PutView:
 			if _, err := Parse("CREATE VIEW v AS " + s.Query); err != nil {

@@ -1,97 +1,313 @@
 package ddl
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"dorisgo/meta"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
-// IndexDef is an INDEX clause of CREATE TABLE. It is checked, so that definitions written for
-// Doris load, but no index is built or stored.
+// IndexDef is an index or a constraint as written. Its name may be empty.
 type IndexDef struct {
-	Name    string
-	Columns []string
-	// Using is INVERTED, BITMAP or NGRAM_BF.
+	meta.Index
+	IfNotExists bool
+	// Using is INVERTED, BITMAP or NGRAM_BF, if a meta.SearchIndex names its type.
 	Using      string
 	Properties []Property
 }
 
-// index reads an INDEX clause; a column may be called index as well.
-func (p *parser) index() (d IndexDef, ok bool) {
-	if !p.atIndex() {
-		return d, false
-	}
-	p.expect("INDEX")
-	p.accept("IF", "NOT", "EXISTS")
-	return p.indexDef(p.name()), true
-}
+// primaryName is the name of every primary key.
+const primaryName = "PRIMARY"
 
-// CreateIndex is CREATE INDEX, which like an INDEX clause is only checked.
-type CreateIndex struct {
-	Name  TableName
-	Index IndexDef
-}
+// maxIndexes bounds the indexes and constraints of a table.
+const maxIndexes = 1024
 
-func (p *parser) createIndex() *CreateIndex {
-	p.accept("IF", "NOT", "EXISTS")
-	name := p.name()
-	p.expect("ON")
-	return &CreateIndex{Name: p.table(), Index: p.indexDef(name)}
-}
-
-// Check checks the index against its table.
-func (c *CreateIndex) Check(t *meta.Table) error {
-	b := builder{c: &CreateTable{Indexes: []IndexDef{c.Index}}, t: t}
-	return b.indexes()
-}
-
-// indexDef reads an index from its columns on.
-func (p *parser) indexDef(name string) IndexDef {
-	d := IndexDef{Name: name, Columns: p.names(), Using: "INVERTED"}
-	if p.accept("USING") {
-		if d.Using = p.acceptOne("INVERTED", "BITMAP", "NGRAM_BF"); d.Using == "" {
-			p.wrong(p.peek(), "{'BITMAP', 'INVERTED', 'NGRAM_BF'}")
-		}
-	}
-	d.Properties = p.optionalProperties()
-	p.optionalComment()
-	return d
-}
-
-// atIndex tells INDEX date (day) from the column index char(3).
+// atIndex tells an index or a constraint from a column that is named like its first word:
+// INDEX date (day) from index char(3).
 func (p *parser) atIndex() bool {
 	ahead := *p
-	if !ahead.accept("INDEX") {
+	if ahead.accept("CONSTRAINT") && !ahead.isWord(constraintWords...) {
+		ahead.next()
+	}
+	if ahead.accept("CHECK") {
+		return ahead.isSign('(')
+	}
+	if ahead.indexKind() == "" {
 		return false
 	}
 	ahead.accept("IF", "NOT", "EXISTS")
-	ahead.next()
-	return ahead.acceptSign('(') && ahead.peek().Kind != token.Integer && !ahead.isSign('*')
+	if !ahead.isSign('(') && !ahead.isWord("USING") {
+		ahead.next()
+	}
+	return ahead.isWord("USING") || ahead.acceptSign('(') && !ahead.isSign('*') && ahead.peek().Kind != token.Integer && ahead.peek().Kind != token.String
 }
 
-// indexes checks the INDEX clauses.
-func (b *builder) indexes() error {
-	seen := map[string]bool{}
-	for _, d := range b.c.Indexes {
-		switch {
-		case d.Name == "" || len(d.Name) > maxTableName:
-			return analysis("the name of index '%s' must have 1 to %d bytes", token.Shown([]byte(d.Name)), maxTableName)
-		case seen[strings.ToLower(d.Name)]:
-			return analysis("Duplicate index name '%s'", d.Name)
-		case len(d.Columns) != 1:
-			return analysis("index '%s' has %d columns: write an index for each", d.Name, len(d.Columns))
-		case b.index(d.Columns[0]) < 0:
-			return analysis("column '%s' of index '%s' does not exist", d.Columns[0], d.Name)
+var constraintWords = []string{"PRIMARY", "UNIQUE", "FOREIGN", "CHECK"}
+
+// indexKind reads the words that start an index.
+func (p *parser) indexKind() meta.IndexKind {
+	switch {
+	case p.accept("PRIMARY", "KEY"):
+		return meta.PrimaryKey
+	case p.accept("FOREIGN", "KEY"):
+		return meta.ForeignKey
+	case p.accept("KEY"):
+		return meta.PlainIndex
+	case p.accept("INDEX"):
+		return meta.SearchIndex
+	case p.accept("UNIQUE"):
+		p.acceptOne("KEY", "INDEX")
+		return meta.UniqueIndex
+	case p.accept("FULLTEXT"):
+		p.acceptOne("KEY", "INDEX")
+		return meta.FulltextIndex
+	}
+	return ""
+}
+
+// index reads what atIndex found.
+func (p *parser) index() (d IndexDef) {
+	if p.accept("CONSTRAINT") && !p.isWord(constraintWords...) {
+		d.Name = p.name()
+	}
+	if p.accept("CHECK") {
+		start := p.peek().Pos
+		p.skipParens()
+		d.Kind, d.Detail = meta.Check, string(p.lex.Src[start:p.lex.Pos])
+		if !p.accept("ENFORCED") {
+			p.accept("NOT", "ENFORCED")
 		}
-		seen[strings.ToLower(d.Name)] = true
-		if err := d.check(b.t.Columns[b.index(d.Columns[0])].Type); err != nil {
-			return err
+		return d
+	}
+	p.indexHead(&d)
+	p.indexBody(&d)
+	return d
+}
+
+// createIndex reads what follows CREATE.
+func (p *parser) createIndex() Statement {
+	var d IndexDef
+	p.indexHead(&d)
+	p.expect("ON")
+	name := p.table()
+	p.indexBody(&d)
+	for p.alterHint() {
+	}
+	return &AlterTable{Name: name, changes: []change{func(b *builder) error { return b.addIndexes(d) }}}
+}
+
+func (p *parser) indexHead(d *IndexDef) {
+	d.Kind = p.indexKind()
+	d.IfNotExists = p.accept("IF", "NOT", "EXISTS")
+	if !p.isSign('(') && !p.isWord("USING") {
+		d.Name = cmp.Or(d.Name, p.name())
+	}
+	p.indexType(d)
+}
+
+func (p *parser) indexType(d *IndexDef) bool {
+	switch {
+	case !p.accept("USING"):
+		return false
+	case p.acceptOne("BTREE", "HASH") == "":
+		if d.Using = p.acceptOne("INVERTED", "BITMAP", "NGRAM_BF"); d.Using == "" {
+			p.wrong(p.peek(), "{'BITMAP', 'INVERTED', 'NGRAM_BF'}")
+		}
+	case d.Kind == meta.SearchIndex:
+		d.Kind = meta.PlainIndex
+	}
+	return true
+}
+
+// indexBody reads an index from its columns on.
+func (p *parser) indexBody(d *IndexDef) {
+	p.expectSign('(')
+	for more := true; more; more = p.acceptSign(',') {
+		if p.isSign('(') {
+			p.unsupported("an index on an expression")
+		}
+		d.Columns = append(d.Columns, p.name())
+		if p.isSign('(') {
+			if d.Kind == meta.PrimaryKey {
+				p.unsupported("a PRIMARY KEY on the prefix of a column")
+			}
+			p.skipParens()
+		}
+		p.acceptOne("ASC", "DESC")
+	}
+	p.expectSign(')')
+	if d.Kind == meta.ForeignKey {
+		d.References = p.reference()
+	}
+	for {
+		switch {
+		case p.indexType(d), p.acceptOne("VISIBLE", "INVISIBLE") != "":
+		case p.accept("PROPERTIES"):
+			d.Properties = p.properties()
+		case p.accept("COMMENT"), p.accept("WITH", "PARSER"):
+			p.nameOrString()
+		default:
+			return
 		}
 	}
+}
+
+func (p *parser) reference() *meta.Reference {
+	p.expect("REFERENCES")
+	name := p.table()
+	r := &meta.Reference{DB: name.DB, Table: name.Table, Columns: p.names()}
+	for {
+		switch {
+		case p.accept("MATCH"):
+			p.name()
+		case p.accept("ON", "DELETE"):
+			r.OnDelete = p.referenceAction()
+		case p.accept("ON", "UPDATE"):
+			r.OnUpdate = p.referenceAction()
+		default:
+			return r
+		}
+	}
+}
+
+func (p *parser) referenceAction() string {
+	for _, action := range []string{"CASCADE", "RESTRICT", "NO ACTION", "SET NULL", "SET DEFAULT"} {
+		if p.accept(strings.Fields(action)...) {
+			return action
+		}
+	}
+	p.wrong(p.peek(), "{'CASCADE', 'NO', 'RESTRICT', 'SET'}")
+	return ""
+}
+
+// columnIndex reads a key or a constraint among the clauses of a column.
+func (p *parser) columnIndex(c *ColumnDef) bool {
+	d := IndexDef{Index: meta.Index{Columns: []string{c.Name}}}
+	switch {
+	case p.isWord("CONSTRAINT", "CHECK") && p.atIndex():
+		d = p.index()
+	case p.isWord("REFERENCES"):
+		d.Kind, d.References = meta.ForeignKey, p.reference()
+	case p.isWord("PRIMARY", "UNIQUE"):
+		d.Kind = p.indexKind()
+	}
+	if d.Kind != "" {
+		c.Indexes = append(c.Indexes, d)
+	}
+	return d.Kind != ""
+}
+
+// findIndex is the position of an index, or -1. As in MySQL, a constraint may have the name of an index.
+func (b *builder) findIndex(name string, constraint bool) int {
+	return slices.IndexFunc(b.t.Indexes, func(x meta.Index) bool {
+		return x.Kind.IsConstraint() == constraint && strings.EqualFold(x.Name, name)
+	})
+}
+
+// indexName names an index as MySQL does.
+func (b *builder) indexName(d *IndexDef) string {
+	if d.Kind == meta.PrimaryKey {
+		return primaryName
+	}
+	for n := 1; d.Name == ""; n++ {
+		stem, suffix := b.t.Name, "_"+strconv.Itoa(n)
+		switch {
+		case d.Kind == meta.ForeignKey:
+			suffix = "_ibfk" + suffix
+		case d.Kind == meta.Check:
+			suffix = "_chk" + suffix
+		case n == 1:
+			stem, suffix = d.Columns[0], ""
+		default:
+			stem = d.Columns[0]
+		}
+		name := string(value.TruncateUTF8([]byte(stem), maxTableName-len(suffix))) + suffix
+		if b.findIndex(name, d.Kind.IsConstraint()) < 0 {
+			return name
+		}
+	}
+	return d.Name
+}
+
+func checkIndexName(name string) error {
+	if name == "" || len(name) > maxTableName || !utf8.ValidString(name) {
+		return analysis("the name of index '%s' must have 1 to %d bytes", token.Shown([]byte(name)), maxTableName)
+	}
 	return nil
+}
+
+// addIndexes checks indexes and records them.
+func (b *builder) addIndexes(defs ...IndexDef) error {
+	for _, d := range defs {
+		d.Name = b.indexName(&d)
+		exists := b.findIndex(d.Name, d.Kind.IsConstraint()) >= 0
+		switch {
+		case exists && d.IfNotExists:
+			continue
+		case exists && d.Kind == meta.PrimaryKey:
+			return analysis("Multiple primary key defined")
+		case exists:
+			return analysis("Duplicate index name '%s'", d.Name)
+		case d.Kind == meta.PrimaryKey && b.c == nil:
+			return errPrimaryKey
+		case len(b.t.Indexes) == maxIndexes:
+			return analysis("a table may have at most %d indexes and constraints", maxIndexes)
+		case d.References != nil && len(d.References.Columns) != len(d.Columns):
+			return analysis("foreign key '%s' has %d columns and references %d", d.Name, len(d.Columns), len(d.References.Columns))
+		}
+		if err := cmp.Or(checkIndexName(d.Name), b.resolveIndex(&d)); err != nil {
+			return err
+		}
+		b.t.Indexes = append(b.t.Indexes, d.Index)
+		b.warnIndex(&d)
+	}
+	return nil
+}
+
+// resolveIndex spells the columns of an index as the table does, and decides whether an
+// INDEX is Doris' or MySQL's.
+func (b *builder) resolveIndex(d *IndexDef) error {
+	d.Columns = slices.Clone(d.Columns)
+	for i, name := range d.Columns {
+		at := b.index(name)
+		if at < 0 {
+			return analysis("column '%s' of index '%s' does not exist", name, d.Name)
+		}
+		if d.Columns[i] = b.t.Columns[at].Name; slices.Contains(d.Columns[:i], d.Columns[i]) {
+			return analysis("Duplicate column name '%s' in index '%s'", name, d.Name)
+		}
+	}
+	switch {
+	case d.Kind != meta.SearchIndex:
+		return nil
+	case d.Using == "" && (b.t.MySQL || len(d.Columns) > 1):
+		d.Kind = meta.PlainIndex
+		return nil
+	case len(d.Columns) != 1:
+		return analysis("index '%s' has %d columns: write an index for each", d.Name, len(d.Columns))
+	}
+	d.Using = cmp.Or(d.Using, "INVERTED")
+	if d.Detail = d.Using; len(d.Properties) > 0 {
+		d.Detail += " PROPERTIES(" + string(appendProperties(nil, d.Properties, ", ")) + ")"
+	}
+	return d.check(b.t.Columns[b.index(d.Columns[0])].Type)
+}
+
+func (b *builder) warnIndex(d *IndexDef) {
+	switch d.Kind {
+	case meta.PrimaryKey:
+	case meta.UniqueIndex:
+		b.warn("UNIQUE KEY '" + d.Name + "' is not enforced: only the table's own key is unique")
+	case meta.ForeignKey, meta.Check:
+		b.warn(string(d.Kind) + " '" + d.Name + "' is not enforced")
+	default:
+		b.warn("index '" + d.Name + "' is not built: dorisgo has no secondary indexes, and queries scan the column")
+	}
 }
 
 // ngramRanges are the bounds of the properties of NGRAM_BF.

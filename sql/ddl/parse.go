@@ -46,6 +46,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"DROP":      (*parser).drop,
 	"TRUNCATE":  (*parser).truncate,
 	"ALTER":     (*parser).alter,
+	"RENAME":    (*parser).renameTables,
 	"USE":       func(p *parser) Statement { return &Use{Database: p.database()} },
 	"SET":       (*parser).set,
 	"SHOW":      (*parser).show,
@@ -74,7 +75,7 @@ var firstWords = map[string]func(*parser) Statement{
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
 	"ANALYZE", "BACKUP", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
-	"OPTIMIZE", "PAUSE", "RECOVER", "REFRESH", "RENAME", "REPLACE", "RESTORE",
+	"OPTIMIZE", "PAUSE", "RECOVER", "REFRESH", "REPLACE", "RESTORE",
 	"RESUME", "STOP", "UNINSTALL", "UNSET", "WARM",
 }
 
@@ -111,7 +112,7 @@ func (p *parser) create() Statement {
 	switch {
 	case p.accept("TABLE"):
 		return p.createTable()
-	case p.accept("INDEX"):
+	case p.isWord("INDEX", "UNIQUE", "FULLTEXT"):
 		return p.createIndex()
 	case p.accept("OR", "REPLACE"):
 		return p.putView(meta.CreateOrReplaceView)
@@ -151,8 +152,12 @@ func (p *parser) drop() Statement {
 	switch {
 	case p.accept("TABLE"):
 		s := &DropTable{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
-		s.Force = p.accept("FORCE")
+		s.Force = p.acceptOne("FORCE", "CASCADE", "RESTRICT") == "FORCE"
 		return s
+	case p.accept("INDEX"):
+		drop := p.dropIndex(false)
+		p.expect("ON")
+		return &AlterTable{Name: p.table(), changes: []change{drop}}
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		s := &DropDatabase{IfExists: p.accept("IF", "EXISTS"), Name: p.database()}
 		s.Force = p.accept("FORCE")
@@ -177,7 +182,7 @@ func (p *parser) refuse(verb, expecting string) {
 }
 
 func (p *parser) truncate() Statement {
-	p.expect("TABLE")
+	p.accept("TABLE")
 	s := &TruncateTable{Name: p.table()}
 	if p.isWord("PARTITION", "PARTITIONS") {
 		p.unsupported("TRUNCATE of single partitions")
@@ -208,15 +213,7 @@ func (p *parser) alterTable() Statement {
 		return &AlterTableKeys{Name: s.Name}
 	}
 	if !p.accept("SET") {
-		t := p.next()
-		if t.Kind != token.Word {
-			p.wrong(t, "SET")
-		}
-		what := upper(p.text(t))
-		if object := p.acceptOne("COLUMN", "PARTITION", "INDEX", "ROLLUP"); object != "" {
-			what += " " + object
-		}
-		p.unsupported("ALTER TABLE " + token.Shown([]byte(what)))
+		return p.alterDefinition(s.Name)
 	}
 	s.Properties = p.properties()
 	if len(s.Properties) == 0 {

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,10 +18,16 @@ func ShowCreate(t *meta.Table, props []Property) string {
 		if i > 0 {
 			b = append(b, ",\n"...)
 		}
-		b = appendColumn(append(b, "  "...), &t.Columns[i])
+		b = appendColumn(append(b, "  "...), t, &t.Columns[i])
+	}
+	for i := range t.Indexes {
+		b = appendIndex(append(b, ",\n  "...), &t.Indexes[i])
 	}
 	if t.Buckets == 0 { // of information_schema
 		return string(append(b, "\n) ENGINE=SCHEMA;"...))
+	}
+	if t.MySQL {
+		return string(appendMySQLOptions(b, t, props))
 	}
 	b = append(b, "\n) ENGINE=OLAP\n"...)
 	b = appendKeys(b, t)
@@ -28,62 +35,148 @@ func ShowCreate(t *meta.Table, props []Property) string {
 		b = append(appendQuoted(append(b, "COMMENT "...), t.Comment, '\''), '\n')
 	}
 	b = appendDistribution(b, t)
-	b = append(b, "\nPROPERTIES (\n"...)
+	b = appendProperties(append(b, "\nPROPERTIES (\n"...), props, ",\n")
+	return string(append(b, "\n);"...))
+}
+
+// appendMySQLOptions ends a table in MySQL's spelling. ORMs expect its options in one line.
+func appendMySQLOptions(b []byte, t *meta.Table, props []Property) []byte {
+	b = append(b, "\n) ENGINE=InnoDB"...)
+	if t.AutoColumn() >= 0 && t.AutoStart > 1 {
+		b = strconv.AppendInt(append(b, " AUTO_INCREMENT="...), t.AutoStart, 10)
+	}
+	b = append(b, " DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin "...)
+	if t.Comment != "" {
+		b = append(appendMySQLQuoted(append(b, "COMMENT="...), t.Comment), ' ')
+	}
+	if hasPrimaryKey(t) && !t.Props.StoreRowColumn {
+		props = append(slices.Clip(props), Property{Key: "store_row_column", Value: "false"})
+	}
+	b = appendDistribution(appendKeys(b, t), t)
+	return append(appendProperties(append(b, " PROPERTIES ("...), props, ", "), ')')
+}
+
+func appendProperties(b []byte, props []Property, separator string) []byte {
 	for i, p := range props {
 		if i > 0 {
-			b = append(b, ",\n"...)
+			b = append(b, separator...)
 		}
 		b = appendQuoted(b, p.Key, '"')
 		b = appendQuoted(append(b, " = "...), p.Value, '"')
 	}
-	return string(append(b, "\n);"...))
+	return b
 }
 
 // appendColumn appends a column's definition.
-func appendColumn(b []byte, c *meta.Column) []byte {
+func appendColumn(b []byte, t *meta.Table, c *meta.Column) []byte {
+	quote := func(b []byte, s string) []byte { return appendQuoted(b, s, '"') }
+	if t.MySQL {
+		quote = appendMySQLQuoted
+	}
 	b = append(token.AppendName(b, c.Name), ' ')
-	b = append(b, c.Type.String()...)
+	b = append(b, c.TypeName()...)
 	if c.Nullable {
 		b = append(b, " NULL"...)
 	} else {
 		b = append(b, " NOT NULL"...)
 	}
-	b = appendDefault(b, c.Default)
-	if c.Comment != "" {
-		b = appendQuoted(append(b, " COMMENT "...), c.Comment, '"')
-	}
-	return b
-}
-
-func appendDefault(b []byte, d *meta.Default) []byte {
-	if d == nil {
-		return b
-	}
-	switch d.Kind {
-	case meta.DefaultLiteral:
-		return appendQuoted(append(b, " DEFAULT "...), d.Text, '"')
-	case meta.DefaultCurrentTimestamp:
-		b = append(b, " DEFAULT CURRENT_TIMESTAMP"...)
-		if d.Scale > 0 {
-			b = append(strconv.AppendUint(append(b, '('), uint64(d.Scale), 10), ')')
+	if c.AutoIncrement {
+		if b = append(b, " AUTO_INCREMENT"...); !t.MySQL {
+			b = append(strconv.AppendInt(append(b, '('), t.AutoStart, 10), ')')
 		}
-	case meta.DefaultCurrentDate:
+	}
+	switch d := c.Default; {
+	case d == nil:
+	case d.Kind == meta.DefaultLiteral:
+		b = quote(append(b, " DEFAULT "...), d.Text)
+	case d.Kind == meta.DefaultCurrentTimestamp:
+		b = append(b, " DEFAULT "+CurrentTimestamp(d.Scale)...)
+	case d.Kind == meta.DefaultCurrentDate:
 		b = append(b, " DEFAULT CURRENT_DATE"...)
 	}
+	if c.OnUpdate {
+		b = append(b, " ON UPDATE "+CurrentTimestamp(c.Type.Scale)...)
+	}
+	if c.Comment != "" {
+		b = quote(append(b, " COMMENT "...), c.Comment)
+	}
 	return b
 }
 
-// appendKeys appends the key clause; a DUPLICATE table without keys has none.
+// CurrentTimestamp spells the present time with so many digits of a second.
+func CurrentTimestamp(scale uint8) string {
+	if scale == 0 {
+		return "CURRENT_TIMESTAMP"
+	}
+	return "CURRENT_TIMESTAMP(" + strconv.Itoa(int(scale)) + ")"
+}
+
+func appendIndex(b []byte, x *meta.Index) []byte {
+	switch {
+	case x.Kind == meta.PrimaryKey:
+		b = append(b, x.Kind...)
+	case x.Kind.IsConstraint():
+		b = append(token.AppendName(append(b, "CONSTRAINT "...), x.Name), " "+x.Kind...)
+	default:
+		b = token.AppendName(append(b, x.Kind+" "...), x.Name)
+	}
+	if x.Kind == meta.Check {
+		return append(b, " "+x.Detail...)
+	}
+	if b = appendNames(b, x.Columns); x.Kind == meta.SearchIndex {
+		return append(b, " USING "+x.Detail...)
+	}
+	r := x.References
+	if r == nil {
+		return b
+	}
+	if b = append(b, " REFERENCES "...); r.DB != "" {
+		b = append(token.AppendName(b, r.DB), '.')
+	}
+	b = appendNames(token.AppendName(b, r.Table), r.Columns)
+	if r.OnDelete != "" {
+		b = append(b, " ON DELETE "+r.OnDelete...)
+	}
+	if r.OnUpdate != "" {
+		b = append(b, " ON UPDATE "+r.OnUpdate...)
+	}
+	return b
+}
+
+func appendNames(b []byte, names []string) []byte {
+	b = append(b, " ("...)
+	for i, name := range names {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = token.AppendName(b, name)
+	}
+	return append(b, ')')
+}
+
+func hasPrimaryKey(t *meta.Table) bool {
+	return slices.ContainsFunc(t.Indexes, func(x meta.Index) bool { return x.Kind == meta.PrimaryKey })
+}
+
+// appendKeys appends the key clause; a table without keys or with a PRIMARY KEY has none.
 func appendKeys(b []byte, t *meta.Table) []byte {
-	if t.KeyCount == 0 {
+	keys := t.KeyColumns()
+	if len(keys) == 0 || hasPrimaryKey(t) {
 		return b
 	}
 	b = append(b, strings.ToUpper(keysName(t.Keys))...)
 	b = append(b, " KEY("...)
-	for i := range t.KeyCount {
-		b = appendListed(b, i, t.Columns[i].Name)
+	for i, c := range keys {
+		b = appendListed(b, i, t.Columns[c].Name)
 	}
 	return append(b, ")\n"...)
+}
+
+var mysqlEscapes = strings.NewReplacer(`'`, `''`, `\`, `\\`, "\n", `\n`, "\r", `\r`)
+
+// appendMySQLQuoted appends s as MySQL's SHOW CREATE TABLE quotes it.
+func appendMySQLQuoted(b []byte, s string) []byte {
+	return append(b, "'"+mysqlEscapes.Replace(s)+"'"...)
 }
 
 func appendDistribution(b []byte, t *meta.Table) []byte {

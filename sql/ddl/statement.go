@@ -45,6 +45,10 @@ type CreateTable struct {
 	// Rollup says that there is a ROLLUP clause.
 	Rollup     bool
 	Properties []Property
+	// AutoStart is the option AUTO_INCREMENT, 0 if not given.
+	AutoStart int64
+	// Lost are warnings about options that have no effect.
+	Lost []string
 }
 
 // Distribution is DISTRIBUTED BY.

@@ -23,6 +23,8 @@ type Decoder struct {
 	// MaxBytes bounds the memory of one statement's rows, which defaults make
 	// many times larger than its text; 0 is 1 GiB.
 	MaxBytes int
+	// LastInsertID is the value of that function.
+	LastInsertID int64
 
 	src    []byte
 	pos    int
@@ -50,6 +52,8 @@ type Result struct {
 	// FirstError is the text of the first bad value, of a filtered row or one
 	// that became NULL.
 	FirstError string
+	// FirstID is the first automatic id that a backend gave the rows of a query, or 0.
+	FirstID int64
 	// End is the position after the statement and its semicolon.
 	End int
 }

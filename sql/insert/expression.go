@@ -208,7 +208,7 @@ func (e *evaluator) call(name string) (operand, error) {
 
 func isFunction(name string) bool {
 	switch name {
-	case "CONCAT", "NOW", "CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP", "CURRENT_DATE", "CURDATE":
+	case "CONCAT", "LAST_INSERT_ID", "NOW", "CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP", "CURRENT_DATE", "CURDATE":
 		return true
 	}
 	return false
@@ -220,6 +220,11 @@ func (e *evaluator) apply(name string, args []operand) (operand, error) {
 	switch name {
 	case "CONCAT":
 		return concat(args)
+	case "LAST_INSERT_ID":
+		if len(args) > 0 {
+			return operand{}, wrongArguments(name)
+		}
+		return integerOperand(e.d.LastInsertID), nil
 	case "CURRENT_DATE", "CURDATE":
 		if len(args) > 0 {
 			return operand{}, wrongArguments(name)

@@ -54,7 +54,7 @@ func (d *Decoder) text(c *block.Column, b []byte) error {
 
 // null appends NULL if the column may have it.
 func (d *Decoder) null(c *block.Column) error {
-	if !d.target.table.Columns[d.at].Nullable {
+	if !d.target.table.Columns[d.at].TakesNull() {
 		return errNull
 	}
 	c.AppendNull()

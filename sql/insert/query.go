@@ -1,6 +1,7 @@
 package insert
 
 import (
+	"cmp"
 	"errors"
 
 	"dorisgo/block"
@@ -25,6 +26,9 @@ func NewConverter(t *Target) *Converter { return &Converter{Decoder{target: t}} 
 
 // Result counts the rows of all blocks so far.
 func (c *Converter) Result() Result { return c.d.res }
+
+// Numbered notes the first automatic id of a block for the Result.
+func (c *Converter) Numbered(id int64) { c.d.res.FirstID = cmp.Or(c.d.res.FirstID, id) }
 
 // Append converts the rows of src and appends them to dst, which has the columns of
 // the target's table. After an error dst is as before and the statement has failed.

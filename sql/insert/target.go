@@ -113,7 +113,7 @@ func columnIndex(t *meta.Table, name string) int {
 }
 
 // hasDefault reports whether a row may leave the column out.
-func hasDefault(c *meta.Column) bool { return c.Default != nil || c.Nullable }
+func hasDefault(c *meta.Column) bool { return c.Default != nil || c.TakesNull() }
 
 func noDefault(c *meta.Column) error {
 	return doriserr.New(doriserr.Analysis, "Column has no default value, column=%s", c.Name)

@@ -34,7 +34,7 @@ var sessionFuncs = map[string]function{
 	"current_catalog": {0, 0, func(*translator, []expr) (expr, error) { return stringLiteral("internal") }},
 	"found_rows":      {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.FoundRows) }},
 	"sleep":           {1, 1, sleep},
-	"last_insert_id":  {0, 0, func(*translator, []expr) (expr, error) { return constantExpr(int64(0)) }},
+	"last_insert_id":  {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.LastInsertID) }},
 }
 
 func currentDB(t *translator, _ []expr) (expr, error) {

@@ -1,0 +1,121 @@
+package exec
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
+	"dorisgo/meta"
+	"dorisgo/sql/ddl"
+)
+
+// alterDefinition runs a light schema change. If the table changes meanwhile, the statement
+// applies to the newer one.
+func (s *Session) alterDefinition(ctx context.Context, st *ddl.AlterTable, w *mysql.ResultWriter) error {
+	if st.NewName.Table != "" {
+		if _, err := s.rename(st.Name, st.NewName); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	for {
+		_, t, err := s.tableOf(st.Name)
+		if err != nil {
+			return err
+		}
+		def, warnings, err := st.Build(t, time.Now().In(s.vars.Location()))
+		if err != nil {
+			return err
+		}
+		_, err = s.srv.Changer.Change(ctx, &meta.AlterTable{Table: def})
+		if doriserr.Is(err, doriserr.Conflict) && ctx.Err() == nil && s.catchUp(ctx) == nil {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		s.warnings = append(s.warnings, warnings...)
+		return s.answerAltered(ctx, w)
+	}
+}
+
+func (s *Session) renameTables(ctx context.Context, st *ddl.RenameTables, w *mysql.ResultWriter) error {
+	c := &meta.RenameTables{}
+	for i := range st.From {
+		r, err := s.rename(st.From[i], st.To[i])
+		if err != nil {
+			return err
+		}
+		c.Renames = append(c.Renames, r)
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	if _, err := s.srv.Changer.Change(ctx, c); err != nil {
+		return err
+	}
+	return s.answerAltered(ctx, w)
+}
+
+// rename checks a new name. Privileges go by names, so the user needs some on both.
+func (s *Session) rename(from, to ddl.TableName) (meta.Rename, error) {
+	db, err := s.dbOf(from)
+	if err != nil {
+		return meta.Rename{}, err
+	}
+	if to.DB != "" && to.DB != db {
+		return meta.Rename{}, doriserr.New(doriserr.Unsupported, "moving a table to another database is not supported: use CREATE TABLE LIKE and INSERT ... SELECT")
+	}
+	return meta.Rename{DB: db, From: from.Table, To: to.Table}, cmp.Or(
+		s.allowed("ALTER TABLE", meta.Scope{DB: db, Table: from.Table}),
+		s.allowed("CREATE TABLE", meta.Scope{DB: db, Table: to.Table}),
+		ddl.CheckTableName(to.Table))
+}
+
+// catalogWait is how long a change waits for a backend to learn of it.
+const catalogWait = 5 * time.Second
+
+// answerAltered answers once the backends know of a change. They plan Stream Loads by their
+// own copies of the catalog, and would drop a field for a column that they do not know yet
+// (docs/protocol.md, H92).
+func (s *Session) answerAltered(ctx context.Context, w *mysql.ResultWriter) error {
+	var index uint64
+	var backends []*meta.Backend
+	s.srv.Node.View(func(st *meta.State) { index, backends = st.CatalogIndex(), st.Backends() })
+	ctx, cancel := context.WithTimeout(ctx, catalogWait)
+	defer cancel()
+	errs := make([]error, len(backends))
+	var calls sync.WaitGroup
+	for i, be := range backends {
+		if be.Alive {
+			calls.Go(func() { errs[i] = s.srv.Backends.AwaitCatalog(ctx, be, index) })
+		}
+	}
+	calls.Wait()
+	for i, err := range errs {
+		if err != nil {
+			s.warn(fmt.Sprintf("backend %d has not confirmed the change, and may read Stream Loads by the old definition: %s", backends[i].ID, err))
+		}
+	}
+	return w.OK(0, uint64(len(s.warnings)), "")
+}
+
+// showAlterColumn lists light schema changes, which are finished as soon as they exist.
+func showAlterColumn(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
+	_, tables, err := s.tablesOf(st.DB)
+	r := &result{columns: []string{"JobId", "TableName", "CreateTime", "FinishTime", "IndexName", "IndexId", "OriginIndexId",
+		"SchemaVersion", "TransactionId", "State", "Msg", "Progress", "Timeout"}}
+	for _, t := range tables {
+		for _, c := range t.SchemaChanges {
+			// With milliseconds, since clients find their job by the newest time.
+			at := time.UnixMilli(c.WallMs).In(s.vars.Location()).Format(time.DateTime + ".000")
+			r.rows = append(r.rows, []string{itoa(c.ID), t.Name, at, at, t.Name, itoa(t.ID), itoa(t.ID),
+				itoa(c.SchemaVersion) + ":0", "-1", "FINISHED", "", mysql.NullText, itoa(int(changeTimeout.Seconds()))})
+		}
+	}
+	return r, err
+}

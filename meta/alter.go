@@ -1,0 +1,225 @@
+package meta
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/rpc/metapb"
+	"dorisgo/value"
+)
+
+// AlterTable is a light schema change: one that leaves all stored rows valid.
+type AlterTable struct {
+	// Table is the new definition, with the ID and ModIndex of the one it was made from.
+	// Its placement, versions and counters are ignored.
+	Table  *Table
+	WallMs int64
+}
+
+func (*AlterTable) name() string { return "alter_table" }
+
+func (*AlterTable) request() [16]byte { return [16]byte{} }
+
+func (c *AlterTable) stamp(ms int64) { setWall(&c.WallMs, ms) }
+
+// RenameTables renames tables one after the other, all or none.
+type RenameTables struct{ Renames []Rename }
+
+// Rename gives a table another name in its database.
+type Rename struct{ DB, From, To string }
+
+func (*RenameTables) name() string { return "rename_tables" }
+
+func (*RenameTables) request() [16]byte { return [16]byte{} }
+
+func (*RenameTables) stamp(int64) {}
+
+// SchemaChange is a finished change of a table's columns, for SHOW only.
+type SchemaChange struct {
+	ID, WallMs    int64
+	SchemaVersion int32
+}
+
+// keptSchemaChanges is how many changes a table remembers.
+const keptSchemaChanges = 32
+
+func (s *State) alterTable(c *AlterTable) (Result, error) {
+	def := c.Table
+	if def == nil {
+		return Result{}, doriserr.New(doriserr.Internal, "alter_table without a table")
+	}
+	t, err := s.liveTable(def.ID)
+	if err != nil {
+		return Result{}, err
+	}
+	if def.ModIndex != t.ModIndex {
+		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
+	}
+	if def.Name != t.Name && s.Relation(t.DBID, def.Name) != nil {
+		return Result{}, errNameUsed(def.Name)
+	}
+	next, err := t.Altered(def)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := s.checkColocation(next); err != nil {
+		return Result{}, err
+	}
+	if next.SchemaVersion != t.SchemaVersion {
+		kept := t.SchemaChanges[max(0, len(t.SchemaChanges)+1-keptSchemaChanges):]
+		next.SchemaChanges = append(slices.Clip(kept), SchemaChange{ID: int64(s.index), WallMs: c.WallMs, SchemaVersion: next.SchemaVersion})
+	}
+	s.putAs(next, def.Name)
+	return Result{ID: t.ID}, nil
+}
+
+// Altered is the table with the columns, indexes, comment and properties of def. It
+// refuses a change that would have to rewrite rows.
+func (t *Table) Altered(def *Table) (*Table, error) {
+	next := *t
+	next.Columns, next.NextColumnID, next.Indexes = slices.Clone(def.Columns), def.NextColumnID, def.Indexes
+	next.Comment, next.Props, next.AutoStart = def.Comment, def.Props, def.AutoStart
+	if reflect.DeepEqual(t.Columns, next.Columns) {
+		return &next, nil
+	}
+	next.SchemaVersion++
+	if !t.Props.LightSchemaChange {
+		return nil, heavy("changing columns while light_schema_change is false")
+	}
+	if !slices.EqualFunc(t.KeyColumns(), next.KeyColumns(), func(a, b int) bool { return t.Columns[a].UniqueID == next.Columns[b].UniqueID }) {
+		return nil, heavy("adding, dropping or reordering key columns")
+	}
+	next.DistCols = nil
+	for _, i := range t.DistCols {
+		at := next.ColumnByID(t.Columns[i].UniqueID)
+		if at < 0 {
+			return nil, doriserr.New(doriserr.Analysis, "Distribution column[%s] cannot be dropped", t.Columns[i].Name)
+		}
+		next.DistCols = append(next.DistCols, at)
+	}
+	for i := range next.Columns {
+		if err := t.checkLight(&next.Columns[i]); err != nil {
+			return nil, err
+		}
+	}
+	return &next, nil
+}
+
+// PlacedAs is a later state of the table with the columns of t, for rows that were decoded
+// before a light schema change.
+func (t *Table) PlacedAs(now *Table) *Table {
+	if now.SchemaVersion == t.SchemaVersion {
+		return now
+	}
+	out := *t
+	out.Partitions, out.Epoch, out.ModIndex = now.Partitions, now.Epoch, now.ModIndex
+	return &out
+}
+
+// ColumnByID is the index of the column with a unique id, or -1.
+func (t *Table) ColumnByID(id int32) int {
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.UniqueID == id })
+}
+
+func heavy(format string, args ...any) error {
+	return doriserr.New(doriserr.Unsupported, format+" would rewrite the table, which is not supported: "+
+		"fill a new table by INSERT ... SELECT, and swap the two by RENAME TABLE", args...)
+}
+
+// checkLight refuses a column that the table's stored rows cannot be read as.
+func (t *Table) checkLight(c *Column) error {
+	i := t.ColumnByID(c.UniqueID)
+	if c.AutoIncrement && (i < 0 || !t.Columns[i].AutoIncrement) {
+		return heavy("adding AUTO_INCREMENT to column %s", c.Name)
+	}
+	if i < 0 {
+		return nil
+	}
+	was := &t.Columns[i]
+	switch {
+	case was.Nullable && !c.Nullable:
+		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s", c.Name)
+	case was.Type == c.Type:
+	case !widens(was.Type, c.Type), (was.Key || was.Name == t.Sequence()) && !sameKeyBytes(was.Type, c.Type):
+		return heavy("changing column %s from %s to %s", c.Name, was.Type, c.Type)
+	case slices.Contains(t.DistCols, i) && !was.Type.IsVar() && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return len(p.Tablets) > 1 }):
+		return heavy("changing the type of distribution column %s", c.Name)
+	}
+	return nil
+}
+
+// widens reports whether every value of one type is exactly a value of the other.
+func widens(from, to value.Type) bool {
+	switch from.Kind {
+	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
+		return from.Kind < to.Kind && to.Kind <= value.LargeInt
+	case value.Decimal:
+		return to.Kind == value.Decimal && to.Scale >= from.Scale && to.Precision-to.Scale >= from.Precision-from.Scale
+	case value.Date, value.DateTime:
+		return to.Kind == value.DateTime && to.Scale >= from.Scale
+	case value.Char, value.VarChar:
+		return to.Kind == value.String || (to.Kind == from.Kind || to.Kind == value.VarChar) && to.Length >= from.Length
+	}
+	return false
+}
+
+// sameKeyBytes reports whether a widened value keeps its encoding in the index of keys
+// (docs/format/storage.md).
+func sameKeyBytes(from, to value.Type) bool {
+	return from.Kind != value.Date && (from.Kind != value.Decimal || from.Scale == to.Scale)
+}
+
+func errNameUsed(name string) error {
+	return doriserr.New(doriserr.TableExists, "Table name[%s] is already used", name)
+}
+
+// putAs puts a changed table into the State under a name that is its own or free.
+func (s *State) putAs(t *Table, name string) {
+	next := *t
+	next.Name, next.ModIndex = name, s.index
+	if len(t.Partitions) == 1 && t.Partitions[0].Name == t.Name {
+		only := *t.Partitions[0]
+		only.Name = name
+		next.Partitions = []*Partition{&only}
+	}
+	delete(s.names, tableName{t.DBID, t.Name})
+	s.names[tableName{t.DBID, name}] = t.ID
+	s.putTable(&next)
+}
+
+func (s *State) renameTables(c *RenameTables) (Result, error) {
+	names := maps.Clone(s.names)
+	ids := make([]int64, len(c.Renames))
+	for i, r := range c.Renames {
+		d, err := s.database(r.DB)
+		if err != nil {
+			return Result{}, err
+		}
+		from, to := tableName{d.ID, r.From}, tableName{d.ID, r.To}
+		if ids[i] = names[from]; s.tables[ids[i]] == nil {
+			return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", r.From)
+		}
+		if other := s.Relation(d.ID, r.To); names[to] != 0 || other != nil && other.View != nil {
+			return Result{}, errNameUsed(r.To)
+		}
+		names[from], names[to] = 0, ids[i]
+	}
+	for i, r := range c.Renames {
+		s.putAs(s.tables[ids[i]], r.To)
+	}
+	return Result{}, nil
+}
+
+func renameToPB(r Rename) *metapb.Rename { return &metapb.Rename{Db: r.DB, From: r.From, To: r.To} }
+
+func renameFromPB(p *metapb.Rename) Rename { return Rename{p.GetDb(), p.GetFrom(), p.GetTo()} }
+
+func schemaChangeToPB(c SchemaChange) *metapb.SchemaChange {
+	return &metapb.SchemaChange{Id: c.ID, WallMs: c.WallMs, SchemaVersion: c.SchemaVersion}
+}
+
+func schemaChangeFromPB(p *metapb.SchemaChange) SchemaChange {
+	return SchemaChange{ID: p.GetId(), WallMs: p.GetWallMs(), SchemaVersion: p.GetSchemaVersion()}
+}

@@ -1,0 +1,253 @@
+package ddl
+
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/sql/token"
+)
+
+// AlterTable is an ALTER TABLE of the definition, or CREATE INDEX, or DROP INDEX.
+type AlterTable struct {
+	Name TableName
+	// NewName is set if the table is renamed.
+	NewName TableName
+	changes []change
+}
+
+// change is one clause of ALTER TABLE.
+type change func(*builder) error
+
+// RenameTables is RENAME TABLE From[0] TO To[0], ...
+type RenameTables struct{ From, To []TableName }
+
+func (p *parser) renameTables() Statement {
+	if p.acceptOne("TABLE", "TABLES") == "" {
+		p.refuse("RENAME", "TABLE")
+	}
+	s := &RenameTables{}
+	for more := true; more; more = p.acceptSign(',') {
+		s.From = append(s.From, p.table())
+		p.expect("TO")
+		s.To = append(s.To, p.table())
+	}
+	return s
+}
+
+// alterDefinition reads the clauses of ALTER TABLE, in Doris' or MySQL's spelling.
+func (p *parser) alterDefinition(name TableName) Statement {
+	s := &AlterTable{Name: name}
+	// Table options need no comma between them.
+	for more := true; more; more = p.acceptSign(',') || p.isWord("COLLATE", "DEFAULT", "CHARSET", "COMMENT", "AUTO_INCREMENT") {
+		if c := p.alterClause(s); c != nil {
+			s.changes = append(s.changes, c)
+		}
+		if p.isWord("TO", "IN", "FROM") {
+			p.unsupported("ROLLUP")
+		}
+		for _, kv := range p.optionalProperties() {
+			if kv.Key != "timeout" { // bounds a job, and there is none
+				p.unsupported("property " + token.Shown([]byte(kv.Key)) + " of a schema change")
+			}
+		}
+	}
+	return s
+}
+
+// alterHint reads ALGORITHM or LOCK. Every change is instant and locks nothing.
+func (p *parser) alterHint() bool {
+	if p.acceptOne("ALGORITHM", "LOCK") == "" {
+		return false
+	}
+	p.acceptSign('=')
+	p.name()
+	return true
+}
+
+func (p *parser) alterClause(s *AlterTable) change {
+	ahead := *p
+	if verb := ahead.acceptOne("ADD", "DROP", "MODIFY", "RENAME"); verb != "" {
+		if object := ahead.acceptOne("PARTITION", "TEMPORARY", "ROLLUP", "DISTRIBUTION"); object != "" {
+			p.unsupported("ALTER TABLE " + verb + " " + object)
+		}
+	}
+	var lost []string
+	switch {
+	case p.accept("ADD"):
+		return p.alterAdd()
+	case p.accept("DROP"):
+		return p.alterDrop()
+	case p.accept("COMMENT"), p.acceptBeforeString("MODIFY", "COMMENT"):
+		p.acceptSign('=')
+		text := p.str()
+		return func(b *builder) error { b.t.Comment = text; return nil }
+	case p.isWord("MODIFY", "CHANGE"):
+		return p.alterModify()
+	case p.accept("ALTER"):
+		return p.alterDefault()
+	case p.accept("RENAME"):
+		return p.alterRename(s)
+	case p.accept("ORDER", "BY"):
+		names := p.names()
+		return func(b *builder) error { return b.reorder(names) }
+	case p.accept("AUTO_INCREMENT"):
+		p.acceptSign('=')
+		start := p.integer()
+		return func(b *builder) error { b.t.AutoStart = max(start, 1); return b.checkAutoStart() }
+	case p.accept("ENGINE"):
+		p.acceptSign('=')
+		if name := upper([]byte(p.nameOrString())); name != "OLAP" && !slices.Contains(mysqlEngines, name) {
+			p.unsupported("ENGINE=" + token.Shown([]byte(name)))
+		}
+	case p.alterHint():
+	case p.accept("CONVERT", "TO") && p.textOption(&lost), p.ignoredOption(&lost):
+		return func(b *builder) error { b.warn(lost...); return nil }
+	default:
+		p.refuse("ALTER TABLE", "{'ADD', 'DROP', 'MODIFY', 'RENAME', 'SET'}")
+	}
+	return nil
+}
+
+// acceptBeforeString reads the words if a string follows them.
+func (p *parser) acceptBeforeString(words ...string) bool {
+	ahead := *p
+	return ahead.accept(words...) && ahead.peek().Kind == token.String && p.accept(words...)
+}
+
+// position is FIRST or AFTER a column; the zero value is neither.
+type position struct {
+	first bool
+	after string
+}
+
+func (p *parser) position() position {
+	if p.accept("AFTER") {
+		return position{after: p.name()}
+	}
+	return position{first: p.accept("FIRST")}
+}
+
+func (p *parser) alterAdd() change {
+	if p.atIndex() {
+		d := p.index()
+		return func(b *builder) error { return b.addIndexes(d) }
+	}
+	p.accept("COLUMN")
+	ifNotExists, list := p.accept("IF", "NOT", "EXISTS"), p.acceptSign('(')
+	defs := []ColumnDef{p.columnDef()}
+	for list && p.acceptSign(',') {
+		defs = append(defs, p.columnDef())
+	}
+	var at position
+	if list {
+		p.expectSign(')')
+	} else {
+		at = p.position()
+	}
+	return func(b *builder) error {
+		for i := range defs {
+			if ifNotExists && b.index(defs[i].Name) >= 0 {
+				continue
+			}
+			if err := b.addColumn(&defs[i], at); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+var errPrimaryKey error = doriserr.New(doriserr.Unsupported, "changing the PRIMARY KEY would rewrite the table, which is not supported: declare it in CREATE TABLE")
+
+func (p *parser) alterDrop() change {
+	switch {
+	case p.accept("PRIMARY", "KEY"):
+		p.fail(errPrimaryKey)
+	case p.acceptOne("INDEX", "KEY") != "":
+		return p.dropIndex(false)
+	case p.accept("FOREIGN", "KEY"), p.acceptOne("CHECK", "CONSTRAINT") != "":
+		return p.dropIndex(true)
+	}
+	p.accept("COLUMN")
+	ifExists, name := p.accept("IF", "EXISTS"), p.name()
+	p.acceptOne("CASCADE", "RESTRICT")
+	return func(b *builder) error {
+		if ifExists && b.index(name) < 0 {
+			return nil
+		}
+		return b.dropColumn(name)
+	}
+}
+
+func (p *parser) dropIndex(constraint bool) change {
+	ifExists, name := p.accept("IF", "EXISTS"), p.name()
+	return func(b *builder) error {
+		i := b.findIndex(name, constraint)
+		if i < 0 { // UNIQUE is a constraint too
+			i = b.findIndex(name, false)
+		}
+		switch {
+		case i < 0 && ifExists:
+		case i < 0:
+			return analysis("index %s does not exist", name)
+		case b.t.Indexes[i].Kind == meta.PrimaryKey:
+			return errPrimaryKey
+		default:
+			b.t.Indexes = slices.Delete(b.t.Indexes, i, i+1)
+		}
+		return nil
+	}
+}
+
+// alterModify reads MODIFY, or CHANGE, which also renames.
+func (p *parser) alterModify() change {
+	renames := p.acceptOne("MODIFY", "CHANGE") == "CHANGE"
+	p.accept("COLUMN")
+	start := p.lex.Pos
+	name := p.name()
+	if p.acceptBeforeString("COMMENT") {
+		text := p.str()
+		return editColumn(name, func(c *meta.Column) { c.Comment = text })
+	}
+	if !renames {
+		p.lex.Pos = start
+	}
+	d, at := p.columnDef(), p.position()
+	return func(b *builder) error {
+		if renames {
+			if err := b.renameColumn(name, d.Name); err != nil {
+				return err
+			}
+		}
+		return b.modifyColumn(&d, at)
+	}
+}
+
+// alterDefault reads [COLUMN] name {SET DEFAULT value | DROP DEFAULT}.
+func (p *parser) alterDefault() change {
+	p.accept("COLUMN")
+	name := p.name()
+	var d *meta.Default
+	if !p.accept("DROP", "DEFAULT") {
+		p.expect("SET", "DEFAULT")
+		d = p.defaultValue()
+	}
+	return editColumn(name, func(c *meta.Column) { c.Default = d })
+}
+
+func (p *parser) alterRename(s *AlterTable) change {
+	object := p.acceptOne("COLUMN", "INDEX", "KEY")
+	if object == "" {
+		p.acceptOne("TO", "AS")
+		s.NewName = p.table()
+		return func(b *builder) error { b.t.Name = s.NewName.Table; return CheckTableName(b.t.Name) }
+	}
+	from := p.name()
+	p.accept("TO")
+	to := p.name()
+	if object == "COLUMN" {
+		return func(b *builder) error { return b.renameColumn(from, to) }
+	}
+	return func(b *builder) error { return b.renameIndex(from, to) }
+}

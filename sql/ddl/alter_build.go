@@ -1,0 +1,221 @@
+package ddl
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// Build makes the definition that the statement asks for, for meta.AlterTable, which decides
+// whether the stored rows allow it. now is the time in the session's zone.
+func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warnings []string, err error) {
+	next := *t
+	next.Columns, next.Indexes, next.Partitions = slices.Clone(t.Visible()), slices.Clone(t.Indexes), nil
+	b := &builder{t: &next, now: now}
+	for _, i := range t.DistCols {
+		b.hashed = append(b.hashed, t.Columns[i].UniqueID)
+	}
+	for _, apply := range a.changes {
+		if err := apply(b); err != nil {
+			return nil, nil, err
+		}
+	}
+	if len(next.Columns) == 0 {
+		return nil, nil, analysis("table should contain at least one column")
+	}
+	if keys := next.KeyColumns(); !hasPrimaryKey(&next) && len(keys) > 0 && keys[len(keys)-1] >= len(keys) {
+		return nil, nil, analysis("Invalid column order. value should be after key. table[%s]", t.Name)
+	}
+	next.Columns = append(next.Columns, t.Columns[len(t.Visible()):]...)
+	return &next, b.warnings(), b.model()
+}
+
+// existing is the index of a column that a clause names.
+func (b *builder) existing(name string) (int, error) {
+	if i := b.index(name); i >= 0 {
+		return i, nil
+	}
+	return 0, doriserr.New(doriserr.UnknownColumn, "Column[%s] does not exist in table %s", name, b.t.Name)
+}
+
+// place inserts the column that d defines at a position, or at index i without one.
+func (b *builder) place(c meta.Column, d *ColumnDef, at position, i int) error {
+	if err := b.role(&c, d); err != nil {
+		return err
+	}
+	if at.first {
+		i = 0
+	} else if at.after != "" {
+		before, err := b.existing(at.after)
+		if err != nil {
+			return err
+		}
+		i = before + 1
+	}
+	b.t.Columns = slices.Insert(b.t.Columns, i, c)
+	return b.addIndexes(d.Indexes...)
+}
+
+func (b *builder) addColumn(d *ColumnDef, at position) error {
+	c, err := b.column(d)
+	if err := cmp.Or(b.columnName(d.Name), err); err != nil {
+		return err
+	}
+	if c.Initial, err = b.initial(&c, d); err != nil {
+		return err
+	}
+	c.UniqueID, c.Key = b.t.NextColumnID, d.Key
+	b.t.NextColumnID++
+	if c.Key {
+		return b.place(c, d, at, len(b.t.KeyColumns()))
+	}
+	return b.place(c, d, at, len(b.t.Columns))
+}
+
+// initial is the value of a new column in the rows that are there. It is in the canonical
+// form, which Go and DuckDB read alike, and which keeps its value in a wider type.
+func (b *builder) initial(c *meta.Column, d *ColumnDef) (*string, error) {
+	var text string
+	switch def := cmp.Or(c.Default, &meta.Default{Kind: meta.DefaultNull}); {
+	case def.Kind != meta.DefaultNull:
+		text = def.At(b.now)
+	case c.Nullable:
+		return nil, nil
+	case !b.t.MySQL && !c.AutoIncrement, c.Type.Kind == value.Date, c.Type.Kind == value.DateTime:
+		return nil, analysis("Field '%s' doesn't have a default value", c.Name)
+	// The rest are MySQL's implicit defaults.
+	case strings.EqualFold(d.TypeName, "enum"):
+		text = d.Members[0]
+	case c.Type.Kind == value.JSON:
+		text = "null"
+	case !c.Type.IsVar():
+		text = "0"
+	}
+	probe := block.New([]value.Type{c.Type}).Col(0)
+	if err := probe.AppendText([]byte(text), &block.ConvertOptions{Loc: b.now.Location()}); err != nil {
+		return nil, analysis("Invalid default value '%s' for column %s: %v", text, c.Name, err)
+	}
+	text = string(value.AppendText(nil, c.Type, probe.Raw(0)))
+	return &text, nil
+}
+
+func (b *builder) modifyColumn(d *ColumnDef, at position) error {
+	i, err := b.existing(d.Name)
+	if err != nil {
+		return err
+	}
+	c, err := b.column(d)
+	if err != nil {
+		return err
+	}
+	was := b.t.Columns[i]
+	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
+	c.Nullable = c.Nullable && !(c.Key && hasPrimaryKey(b.t))
+	if c.Type.Kind == value.String && slices.Contains(b.hashed, c.UniqueID) {
+		return analysis("String Type should not be used in distribution column[%s].", c.Name)
+	}
+	b.t.Columns = slices.Delete(b.t.Columns, i, i+1)
+	return cmp.Or(checkDefault(&c), b.place(c, d, at, i))
+}
+
+// editColumn is the change that applies edit to a column.
+func editColumn(name string, edit func(*meta.Column)) change {
+	return func(b *builder) error {
+		i, err := b.existing(name)
+		if err != nil {
+			return err
+		}
+		edit(&b.t.Columns[i])
+		return checkDefault(&b.t.Columns[i])
+	}
+}
+
+func (b *builder) dropColumn(name string) error {
+	i, err := b.existing(name)
+	switch {
+	case err != nil:
+		return err
+	case b.t.Columns[i].Name == b.t.Sequence():
+		return analysis("Can not drop sequence column[%s]", name)
+	case b.t.Columns[i].Key && b.t.Keys == meta.UniqueKeys:
+		return analysis("Can not drop key column in Unique data model table")
+	}
+	b.t.Indexes = slices.DeleteFunc(b.t.Indexes, func(x meta.Index) bool {
+		return slices.Contains(x.Columns, b.t.Columns[i].Name) && (len(x.Columns) == 1 || x.Kind == meta.ForeignKey)
+	})
+	b.replaceMentions(name)
+	b.t.Columns = slices.Delete(b.t.Columns, i, i+1)
+	return nil
+}
+
+func (b *builder) renameColumn(from, to string) error {
+	i, err := b.existing(from)
+	if err == nil && b.index(to) != i {
+		err = b.columnName(to)
+	}
+	if err != nil {
+		return err
+	}
+	b.t.Columns[i].Name = to
+	b.replaceMentions(from, to)
+	return nil
+}
+
+// replaceMentions replaces a column's name in indexes and properties, by one name or none.
+func (b *builder) replaceMentions(name string, with ...string) {
+	replace := func(names []string) (out []string) {
+		for _, n := range names {
+			if strings.EqualFold(strings.TrimSpace(n), name) {
+				out = append(out, with...)
+			} else {
+				out = append(out, n)
+			}
+		}
+		return out
+	}
+	for i := range b.t.Indexes {
+		b.t.Indexes[i].Columns = replace(b.t.Indexes[i].Columns)
+	}
+	p := &b.t.Props
+	p.SequenceCol = strings.Join(replace([]string{p.SequenceCol}), "")
+	for _, list := range []*string{&p.BloomFilterColumns, &p.RowStoreColumns} {
+		*list = strings.Join(replace(strings.Split(*list, ",")), ",")
+	}
+}
+
+func (b *builder) reorder(names []string) error {
+	var ordered []meta.Column
+	for _, name := range names {
+		i := b.index(name)
+		if i < 0 {
+			return analysis("Column[%s] does not exist or is listed twice", name)
+		}
+		ordered = append(ordered, b.t.Columns[i])
+		b.t.Columns = slices.Delete(b.t.Columns, i, i+1)
+	}
+	if len(b.t.Columns) > 0 {
+		return analysis("Reorder stmt should contains all columns: %s is missing", b.t.Columns[0].Name)
+	}
+	b.t.Columns = ordered
+	return nil
+}
+
+func (b *builder) renameIndex(from, to string) error {
+	switch i, other := b.findIndex(from, false), b.findIndex(to, false); {
+	case i < 0:
+		return analysis("index %s does not exist", from)
+	case b.t.Indexes[i].Kind == meta.PrimaryKey:
+		return analysis("the PRIMARY KEY cannot be renamed")
+	case other >= 0 && other != i:
+		return analysis("Duplicate index name '%s'", to)
+	default:
+		b.t.Indexes[i].Name = to
+		return checkIndexName(to)
+	}
+}

@@ -1,0 +1,118 @@
+package ddl
+
+import (
+	"slices"
+	"strings"
+
+	"dorisgo/meta"
+)
+
+var mysqlEngines = []string{"INNODB", "MYISAM", "ARIA"}
+
+// tuningOptions are the table options that only concern MySQL's storage engines.
+var tuningOptions = []string{
+	"ROW_FORMAT", "KEY_BLOCK_SIZE", "PACK_KEYS", "MAX_ROWS", "MIN_ROWS", "AVG_ROW_LENGTH", "CHECKSUM", "DELAY_KEY_WRITE",
+	"STATS_PERSISTENT", "STATS_AUTO_RECALC", "STATS_SAMPLE_PAGES", "PAGE_CHECKSUM", "TRANSACTIONAL", "COMPRESSION", "TABLESPACE",
+}
+
+// textOption reads CHARACTER SET or COLLATE, and adds to lost what is not kept of it.
+func (p *parser) textOption(lost *[]string) bool {
+	collate := p.accept("COLLATE")
+	if !collate && !p.accept("CHARACTER", "SET") && !p.accept("CHARSET") {
+		return false
+	}
+	p.acceptSign('=')
+	switch name := strings.ToLower(p.nameOrString()); {
+	case collate && name != "binary" && !strings.HasSuffix(name, "_bin"):
+		*lost = append(*lost, "COLLATE "+name+" is ignored: texts are compared byte by byte")
+	case !collate && !strings.HasPrefix(name, "utf8"):
+		*lost = append(*lost, "CHARACTER SET "+name+" is ignored: texts are UTF-8")
+	}
+	return true
+}
+
+// ignoredOption reads a table option that has no effect, and adds a warning to lost.
+func (p *parser) ignoredOption(lost *[]string) bool {
+	if name := p.acceptOne(tuningOptions...); name != "" {
+		p.acceptSign('=')
+		*lost = append(*lost, "table option "+name+"="+p.propertyValue()+" is ignored")
+		return true
+	}
+	p.accept("DEFAULT")
+	return p.textOption(lost)
+}
+
+// primaryKey is the PRIMARY KEY clause, nil without one.
+func (c *CreateTable) primaryKey() *IndexDef {
+	if i := slices.IndexFunc(c.Indexes, func(d IndexDef) bool { return d.Kind == meta.PrimaryKey }); i >= 0 {
+		return &c.Indexes[i]
+	}
+	return nil
+}
+
+func (c *CreateTable) isMySQL() bool {
+	return c.primaryKey() != nil || slices.Contains(mysqlEngines, c.Engine)
+}
+
+// AllProperties are the properties as written, and those that MySQL's spelling implies.
+func (c *CreateTable) AllProperties() []Property {
+	layout := func(p Property) bool {
+		return slices.Contains([]string{"store_row_column", "row_store_columns", "orientation"}, strings.ToLower(p.Key))
+	}
+	if c.primaryKey() == nil || slices.ContainsFunc(c.Properties, layout) {
+		return c.Properties
+	}
+	return append(slices.Clip(c.Properties), Property{Key: "store_row_column", Value: "true"})
+}
+
+// primaryKeys makes a PRIMARY KEY the key of a UNIQUE KEY table. Its columns stay where they are.
+func (b *builder) primaryKeys(d *IndexDef) error {
+	if b.c.Keys != 0 {
+		return analysis("the table has a PRIMARY KEY and a key clause: leave one of them out")
+	}
+	b.t.Keys = meta.UniqueKeys
+	var order []int
+	for _, name := range d.Columns {
+		i := b.index(name)
+		if i < 0 {
+			return analysis("Key column[%s] doesn't exist.", name)
+		}
+		c := &b.t.Columns[i]
+		c.Key, c.Nullable, order = true, false, append(order, i)
+		if c.Type.IsVar() {
+			b.lose(c.Name, "keys that differ in case or trailing spaces are different keys")
+		}
+		if err := checkDefault(c); err != nil {
+			return err
+		}
+	}
+	if !slices.IsSorted(order) {
+		b.warn("PRIMARY KEY: rows are sorted by its columns in the table's order, not in the key's")
+	}
+	return nil
+}
+
+// autoIncrement checks that at most one column counts, and finds its first id.
+func (b *builder) autoIncrement() error {
+	for i, d := range b.c.Columns {
+		if !d.AutoIncrement {
+			continue
+		}
+		if i != b.t.AutoColumn() {
+			return analysis("there can be at most one auto increment column in OlapTable.")
+		}
+		b.t.AutoStart = max(b.c.AutoStart, 1)
+		if d.AutoStart != nil && (*d.AutoStart > 0 || !b.t.MySQL) {
+			b.t.AutoStart = *d.AutoStart
+		}
+		b.t.AutoReserved = b.t.AutoStart - 1
+	}
+	return b.checkAutoStart()
+}
+
+func (b *builder) checkAutoStart() error {
+	if limit := b.t.MaxAutoID(); limit > 0 && b.t.AutoStart > limit {
+		return analysis("AUTO_INCREMENT cannot start at %d: its column ends at %d", b.t.AutoStart, limit)
+	}
+	return nil
+}
