@@ -3,8 +3,11 @@ package be
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"iter"
+	"slices"
+	"strings"
 
 	"dorisgo/block"
 	"dorisgo/duck"
@@ -58,10 +61,11 @@ func (p parquet) SumRows(ctx context.Context, spec *storage.FileSpec) (sum uint6
 func (p parquet) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
 		in := relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}})
-		if d := &in.Files[0]; f.Inverted {
-			d.Inverted, d.Deleted, d.Except, d.ExceptBy = true, f.Deleted, f.Dead, storage.AddressColumns
+		q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)}
+		if f.Keys != nil {
+			onlyListed(q, f)
 		}
-		r, err := p.db.Query(ctx, &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)})
+		r, err := p.db.Query(ctx, q)
 		if err != nil {
 			yield(nil, err)
 			return
@@ -73,6 +77,30 @@ func (p parquet) ReadParquet(ctx context.Context, f storage.File, cols []value.C
 				return
 			}
 		}
+	}
+}
+
+// onlyListed narrows the query of a file, which reads its key columns, to the listed rows.
+// The join with their keys drops none of them, but lets DuckDB skip row groups.
+func onlyListed(q *duck.Query, f storage.File) {
+	t := &q.Tables[0]
+	d := &t.Files[0]
+	d.Inverted, d.Deleted, d.Except, d.ExceptBy = true, f.Deleted, f.Dead, storage.AddressColumns
+	keys := duck.TableInput{Name: "k", Blocks: []*block.Block{f.Keys}}
+	var using []string
+	t.Columns = slices.Clone(t.Columns)
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		if c.Name = fmt.Sprint("c", i); !c.Key {
+			continue
+		}
+		if f.Keys.Col(len(keys.Columns)).NullCount() == 0 {
+			using = append(using, c.Name)
+		}
+		keys.Columns = append(keys.Columns, *c)
+	}
+	if len(using) > 0 {
+		q.SQL, q.Tables = q.SQL+" SEMI JOIN k USING ("+strings.Join(using, ", ")+")", append(q.Tables, keys)
 	}
 }
 

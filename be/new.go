@@ -91,6 +91,7 @@ func config(c *conf.BE, roots, wals []string) Config {
 			InlineLimitBytes: c.InlineLimit.Get(), FlushRowsets: c.FlushRowsets.Int(), FlushBytes: c.FlushBytes.Get(),
 			CompactMinFiles: c.CompactFiles.Int(), CompactMaxBytes: c.CompactBytes.Get(), MaxVersions: c.MaxVersions.Int(),
 			MinFreeBytes: c.FloodLeft.Get(), FullPercent: c.FloodPercent.Int(), BallastBytes: c.Ballast.Get(), TrashExpire: c.TrashSeconds.Seconds(),
+			CacheBytes: c.PageCache.Bytes(mem),
 		},
 		Duck: duck.Options{
 			Dirs: roots, TempDir: spill, MemoryLimitBytes: c.QueryMemory.Bytes(mem), Threads: threads, MaxConcurrent: c.QueryNum.Int(),

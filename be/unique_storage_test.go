@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"dorisgo/block"
@@ -53,6 +54,7 @@ func newUpsertTablet(tb testing.TB, inlineBytes int64) *upsertTablet {
 	tb.Cleanup(func() { u.must(u.db.Close()) })
 	u.e, err = storage.Open(tb.Context(), storage.Options{
 		Roots: []storage.Root{{Path: u.root}}, Codec: parquet{u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
+		CacheBytes: 256 << 20,
 	})
 	u.must(err)
 	tb.Cleanup(func() { u.must(u.e.Close()) })
@@ -75,10 +77,14 @@ func (u *upsertTablet) commit(rows int, keys int64) {
 		b.Col(3).AppendInt64(0)
 		b.EndRow()
 	}
+	u.publish(b)
+}
+
+func (u *upsertTablet) publish(b *block.Block) {
 	u.version++
-	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation([]int{0})))
+	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation(rowset.KeyColumns(u.columns))))
 	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
-		TabletID: 1, PartitionID: 1, TxnID: u.version, Columns: u.columns, Rows: int64(rows), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
+		TabletID: 1, PartitionID: 1, TxnID: u.version, Columns: u.columns, Rows: int64(b.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 	}}
 	binary.BigEndian.PutUint64(rs.ID[:], uint64(u.version))
 	u.must(u.e.WritePending(u.Context(), u.version, 1, []storage.PendingRowset{rs}))
@@ -175,6 +181,49 @@ func TestUpsertsInParquet(t *testing.T) {
 		u.settle()
 		u.check()
 		u.lookUp(0, 3000)
+	}
+}
+
+// TestKeysInParquet finds rows in a file by the extremes of each type of key, and by NULL.
+func TestKeysInParquet(t *testing.T) {
+	u := newUpsertTablet(t, 0)
+	u.columns = []value.Column{upsertColumns[3]}
+	texts := [][2]string{{"0", "0"}}
+	add := func(typ value.Type, low, high string) {
+		id := int32(10 + len(texts))
+		u.columns = append(u.columns, value.Column{UniqueID: id, Name: fmt.Sprint(`k"`, id), Type: typ, Key: true, Nullable: true})
+		texts = append(texts, [2]string{low, high})
+	}
+	add(value.Type{Kind: value.VarChar, Length: 999}, "\x00'", strings.Repeat("가", 300))
+	add(value.Type{Kind: value.Char, Length: 9}, "", "a ")
+	add(value.Type{Kind: value.Boolean}, "0", "1")
+	add(value.Type{Kind: value.TinyInt}, "-128", "127")
+	add(value.Type{Kind: value.LargeInt}, "-170141183460469231731687303715884105728", "9")
+	add(value.Type{Kind: value.Decimal, Precision: 9, Scale: 2}, "-0.01", "9999999.99")
+	add(value.Type{Kind: value.Decimal, Precision: 38}, "-1", strings.Repeat("9", 38))
+	add(value.Type{Kind: value.Date}, "0000-01-01", "9999-12-31")
+	add(value.Type{Kind: value.DateTime, Scale: 6}, "0000-03-01 00:00:00", "1969-12-31 23:59:59.999999")
+	b := block.New(value.Types(u.columns))
+	for i, pair := range texts {
+		for _, text := range pair {
+			u.must(b.Col(i).AppendText([]byte(text), &block.ConvertOptions{}))
+		}
+		b.Col(i).AppendNull()
+	}
+	b.EndRows(3)
+	u.publish(b)
+	u.settle()
+	l := u.newest()
+	l.Columns = u.columns
+	for _, rows := range [][]int32{{0}, {1}, {1, 0}, {2, 1}} {
+		var keys [][]byte
+		for _, i := range rows {
+			keys = append(keys, pk.AppendKey(nil, b, rowset.KeyColumns(u.columns), int(i)))
+		}
+		got, _, err := u.e.RowsByKey(t.Context(), l, keys)
+		if err != nil || !slices.Equal(block.AppendEncoded(nil, got), block.AppendEncoded(nil, b.Gather(rows))) {
+			t.Errorf("rows %v: got %v, %v", rows, got, err)
+		}
 	}
 }
 

@@ -83,6 +83,7 @@ type BE struct {
 	QueryMemory   Size `key:"query_memory_limit" default:"40%" doc:"memory of all queries, in bytes or in percent of the machine's"`
 	SpoolBytes    Int  `key:"load_spool_limit" default:"10737418240" range:"1048576..1099511627776000" mutable:"true" doc:"disk space for Parquet bodies while they are loaded, in bytes; loads that exceed it are refused"`
 	LoadMemory    Size `key:"load_memory_limit" default:"10%" doc:"memory of expressions and of Parquet in loads, in bytes or in percent of the machine's"`
+	PageCache     Size `key:"storage_page_cache_limit" default:"5%" doc:"memory that caches key indexes, row stores and small rowsets, in bytes or in percent of the machine's"`
 	FlushMemory   Size `key:"flush_memory_limit" default:"15%" doc:"memory of flushes and compactions, in bytes or in percent of the machine's"`
 	QueryThreads  Int  `key:"query_threads" default:"0" range:"0..1024" doc:"threads of one query; 0 is the number of processors"`
 	QueryNum      Int  `key:"query_max_concurrency" default:"16" range:"1..1024" doc:"queries at a time; more wait"`

@@ -10,9 +10,10 @@ import (
 	"dorisgo/value"
 )
 
-// scanExcept is the SELECT over a file without the rows that f.Except names, which it
+// scanExcept is the SELECT over files without the rows that their Except names, which it
 // puts into a table with the given name.
-func (c *conn) scanExcept(ctx context.Context, table string, cols []value.Column, f File) (string, error) {
+func (c *conn) scanExcept(ctx context.Context, table string, cols []value.Column, files []File) (string, error) {
+	f := files[0]
 	if err := c.createTable(ctx, table, f.ExceptBy); err != nil {
 		return "", err
 	}
@@ -24,7 +25,7 @@ func (c *conn) scanExcept(ctx context.Context, table string, cols []value.Column
 		names = append(names, quoteIdent(col.Name))
 	}
 	return fmt.Sprintf("SELECT f.* EXCLUDE (%[1]s) FROM (%[2]s) AS f %[4]s %[3]s USING (%[1]s)",
-		strings.Join(names, ", "), scanFiles(slices.Concat(cols, f.ExceptBy), []File{f}, false), quoteIdent(table), f.join()), nil
+		strings.Join(names, ", "), scanFiles(slices.Concat(cols, f.ExceptBy), files, false), quoteIdent(table), f.join()), nil
 }
 
 // join is how a file meets its list of rows.

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"dorisgo/block"
@@ -94,6 +95,16 @@ func selectSorted(cols []value.Column, sortCols []int) string {
 	return sb.String()
 }
 
+// rowGroups makes row groups small if rows are read from the file by key, since reading one
+// row unpacks its whole group.
+func rowGroups(cols []value.Column) string {
+	unique := slices.ContainsFunc(cols, func(c value.Column) bool { return c.DeleteSign })
+	if unique && !slices.ContainsFunc(cols, func(c value.Column) bool { return c.RowStore }) {
+		return ", ROW_GROUP_SIZE 16384"
+	}
+	return ""
+}
+
 // copyTo runs COPY to a temporary name and makes the file durable under path.
 func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, query string) (size int64, err error) {
 	dir := filepath.Dir(path)
@@ -104,8 +115,8 @@ func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, que
 		}
 	}()
 	// The encodings of version 2 make smaller files, which are read faster.
-	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS %s)",
-		query, quoteString(tmp), fieldIDs(cols))
+	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS %s%s)",
+		query, quoteString(tmp), fieldIDs(cols), rowGroups(cols))
 	if err := c.exec(ctx, sql); err != nil {
 		return 0, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"dorisgo/block"
@@ -115,13 +116,19 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput) error {
 }
 
 // scans are the SELECTs over the files: one for all files without deleted
-// rows, one for each of the others.
+// rows, one for all that share an Except, one for each of the others.
 func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 	var out []string
 	var whole []File
+	joined := map[*block.Block]bool{}
 	for i, f := range in.Files {
 		if f.Except != nil {
-			scan, err := c.scanExcept(ctx, fmt.Sprintf("%s:except:%d", in.Name, i), in.Columns, f)
+			if joined[f.Except] {
+				continue
+			}
+			joined[f.Except] = true
+			sharing := slices.DeleteFunc(slices.Clone(in.Files[i:]), func(o File) bool { return o.Except != f.Except })
+			scan, err := c.scanExcept(ctx, fmt.Sprintf("%s:except:%d", in.Name, i), in.Columns, sharing)
 			if err != nil {
 				return nil, err
 			}

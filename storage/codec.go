@@ -26,7 +26,7 @@ type Codec interface {
 	// error. Calls may run at the same time.
 	WriteParquet(ctx context.Context, path string, spec *FileSpec) (FileInfo, error)
 	// ReadParquet reads some columns of all rows of a file, dead or not, in the
-	// file's order; of an Inverted one, the listed rows in any order.
+	// file's order; with File.Keys, only the listed rows in any order.
 	// It may be called while another call walks its Chunks.
 	ReadParquet(ctx context.Context, f File, cols []value.Column) iter.Seq2[*block.Block, error]
 	// SumRows adds up a hash of each of the rows (block.SumRows), which depends

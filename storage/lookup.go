@@ -187,7 +187,12 @@ func (a *answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 	}
 	f := fileOf(a.s.state, rs)
 	f.setDead(rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
-	f.Inverted = true
+	f.Keys = block.New(value.Types(slices.DeleteFunc(slices.Clone(rs.Columns), func(c value.Column) bool { return !c.Key })))
+	for key := range places {
+		if err := pk.DecodeKey(f.Keys, []byte(key)); err != nil {
+			return err
+		}
+	}
 	// The rows come in any order, and their keys tell them apart.
 	cols := slices.DeleteFunc(slices.Clone(rs.Columns), func(c value.Column) bool {
 		return !c.Key && !slices.ContainsFunc(a.decoder.Columns, func(want value.Column) bool { return want.UniqueID == c.UniqueID })

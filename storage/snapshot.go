@@ -49,11 +49,13 @@ type File struct {
 	Columns    []value.Column
 	Start, End int64
 	// Readers must leave out the dead rows, which Rows includes. Either Deleted has
-	// their row numbers, ascending, or Dead their values of AddressColumns.
+	// their row numbers, ascending, or Dead their values of AddressColumns. The files
+	// of a snapshot share one Dead, so that they can be read in one scan.
 	Deleted []uint32
 	Dead    *block.Block
-	// Inverted makes Deleted or Dead the only rows to read.
-	Inverted bool
+	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key
+	// columns, by which a reader can skip most of the file.
+	Keys *block.Block
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -124,6 +126,7 @@ func (s *Snapshot) Files() []File {
 			files = append(files, f)
 		}
 	}
+	shareDead(files)
 	return files
 }
 

@@ -50,7 +50,18 @@ func TestKeyGolden(t *testing.T) {
 			if got := hex.EncodeToString(pk.AppendKey(nil, b, []int{0}, 0)); got != want {
 				t.Errorf("%s %q: got %s, want %s", typ, text, got, want)
 			}
+			checkDecode(t, b, []int{0})
 		}
+	}
+}
+
+func checkDecode(t *testing.T, b *block.Block, all []int) {
+	key, back := pk.AppendKey(nil, b, all, 0), block.New(b.Types())
+	if err := pk.DecodeKey(back, key); err != nil || !bytes.Equal(pk.AppendKey(nil, back, all, 0), key) {
+		t.Errorf("%x is read as %v, %v", key, back, err)
+	}
+	if pk.DecodeKey(back, key[:len(key)-1]) == nil {
+		t.Errorf("%x is read without its last byte", key)
 	}
 }
 
@@ -65,6 +76,7 @@ func FuzzKeyOrder(f *testing.F) {
 		b.Col(1).AppendInt128(value.Int128{Hi: hi0, Lo: lo0})
 		b.Col(1).AppendInt128(value.Int128{Hi: hi1, Lo: lo1})
 		b.EndRows(2)
+		checkDecode(t, b, []int{0, 1})
 		for _, cols := range [][]int{{0, 1}, {1, 0}} {
 			x, y := pk.AppendKey(nil, b, cols, 0), pk.AppendKey(nil, b, cols, 1)
 			if want := b.CompareRows(cols, 0, 1); bytes.Compare(x, y) != want || want != 0 && bytes.HasPrefix(x, y) {

@@ -102,7 +102,7 @@ func (c Codec) ReadParquet(_ context.Context, f storage.File, cols []value.Colum
 			yield(nil, err)
 			return
 		}
-		if f.Inverted {
+		if f.Keys != nil {
 			b = listed(b, f)
 		}
 		for i := 0; i < b.Rows(); i += rows {
