@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"dorisgo/block"
@@ -227,6 +228,14 @@ func TestKeysInParquet(t *testing.T) {
 	}
 }
 
+func cpuTime(b *testing.B) (ns int64) {
+	var use syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {
+		b.Fatal(err)
+	}
+	return use.Utime.Nano() + use.Stime.Nano()
+}
+
 // BenchmarkLookups reads a tablet of about 100,000 rows by key.
 func BenchmarkLookups(b *testing.B) {
 	const keys = 120_000
@@ -239,9 +248,11 @@ func BenchmarkLookups(b *testing.B) {
 		u.settle()
 		run := func(name string, read func(key int64)) {
 			b.Run(fmt.Sprintf("store=%t/%s", rowStore, name), func(b *testing.B) {
+				start := cpuTime(b)
 				for u.TB = b; b.Loop(); {
 					read(u.rng.Int64N(keys))
 				}
+				b.ReportMetric(float64(cpuTime(b)-start)/1e3/float64(b.N), "cpu-µs/op")
 			})
 		}
 		run("key", func(k int64) { u.lookUp(k, 1) })

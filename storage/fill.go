@@ -2,6 +2,8 @@ package storage
 
 import (
 	"errors"
+
+	"dorisgo/storage/pk"
 )
 
 // fillWritten publishes what a write that came late brought to tablets that
@@ -21,6 +23,12 @@ func (e *Engine) fillWritten(rowsets []PendingRowset) error {
 
 func (e *Engine) fillTablet(t *tabletState) error {
 	part := e.partition(t.partitionID)
+	part.mu.Lock()
+	running := part.filling == t
+	part.mu.Unlock()
+	if running {
+		return nil // it finds what was written until now
+	}
 	part.turn.Lock()
 	defer part.turn.Unlock()
 	part.mu.Lock()
@@ -32,34 +40,72 @@ func (e *Engine) fillTablet(t *tabletState) error {
 // rowsets are here, as the partition's entries name them, and moves the hole to
 // the first version that still lacks. Like a publish it is not durable on
 // return; what a crash takes back is done again at the start. Versions whose
-// entries are not kept can only be cloned. part.turn and part.mu are held.
+// entries are not kept can only be cloned. part.turn and part.mu are held;
+// part.mu is released during lookups in a key index.
 func (e *Engine) fill(part *partition, t *tabletState) error {
-	t.mu.Lock()
-	hole, base := t.hole, t.base
-	// Rowsets at or above the hole are there if it is a damaged one's.
-	stuck := hole == 0 || t.added || t.droppedMs != 0 || t.graph.Last() >= hole
-	t.mu.Unlock()
-	h := part.homes[t.root.index]
-	if stuck || h == nil || part.dropped || hole <= max(h.floor, base) {
+	version, h := fillFrom(part, t), part.homes[t.root.index]
+	if version == 0 {
 		return nil
 	}
-	version := hole
+	part.filling = t
+	defer func() { part.filling = nil }()
 	for ; version <= h.through; version++ {
 		entry, err := h.entry(part.id, version)
 		if err != nil {
 			return err
 		}
-		if filled, err := e.fillVersion(t, version, &entry); err != nil || !filled {
+		filled, err := e.fillVersion(part, t, version, &entry)
+		if errors.Is(err, errHoleChanged) {
+			return e.fill(part, t)
+		}
+		if err != nil || !filled {
 			return errors.Join(err, e.moveHole(t, version))
 		}
 	}
 	return e.moveHole(t, 0)
 }
 
+// fillFrom is the tablet's hole if a fill can begin there, else 0. part.mu is held.
+func fillFrom(part *partition, t *tabletState) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	h := part.homes[t.root.index]
+	// Rowsets at or above the hole are there if it is a damaged one's.
+	stuck := t.added || t.droppedMs != 0 || t.graph.Last() >= t.hole
+	if stuck || h == nil || part.dropped || t.hole <= max(h.floor, t.base) {
+		return 0
+	}
+	return t.hole
+}
+
+var errHoleChanged = errors.New("the hole has changed")
+
+// decideLate is decideEarly for a fill: it releases part.mu during the lookups.
+func (e *Engine) decideLate(u upserts, part *partition, t *tabletState, version int64, entry *entryRecord) error {
+	tx := e.lockTxn(entry.txnID)
+	rowsets, ok := tx.named(t, entry.rowsets)
+	e.unlockTxn(tx)
+	if !ok || !pk.Unique(rowsets[0].Columns) {
+		return nil
+	}
+	hole := t.holeNow()
+	part.mu.Unlock()
+	_, err := e.decide(u, rowsets, version, entry)
+	part.mu.Lock()
+	if fillFrom(part, t) != hole {
+		return errHoleChanged
+	}
+	return err
+}
+
 // fillVersion publishes one version into a tablet; false if it lacks.
-func (e *Engine) fillVersion(t *tabletState, version int64, entry *entryRecord) (bool, error) {
+func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, entry *entryRecord) (bool, error) {
 	if !entry.names(t.id) {
 		return true, nil
+	}
+	u := upserts{}
+	if err := e.decideLate(u, part, t, version, entry); err != nil {
+		return false, err
 	}
 	tx := e.lockTxn(entry.txnID)
 	defer e.unlockTxn(tx)
@@ -69,7 +115,6 @@ func (e *Engine) fillVersion(t *tabletState, version int64, entry *entryRecord) 
 	if !ok || t.isDropped() {
 		return false, nil
 	}
-	u := upserts{}
 	if intact, err := e.decide(u, rowsets, version, entry); !intact {
 		return false, err
 	}

@@ -25,6 +25,8 @@ type partition struct {
 	// guarded by mu.
 	changed chan struct{}
 	dropped bool // guarded by mu
+	// filling is the tablet whose hole is being filled, if any; guarded by mu.
+	filling *tabletState
 }
 
 // home is the part of a partition that lies on one root.

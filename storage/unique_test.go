@@ -148,6 +148,11 @@ func uniqueModel(t *testing.T, seed uint64) {
 			if v == 2 || pair[1-i].hole() != 0 || rng.IntN(10) > 0 {
 				r.write(v)
 			}
+			if v%7 == 0 { // an order that overtook this one changes nothing
+				early := order(v+1, v+1, r.rowsets(v+1)...)
+				early.Visible = visible
+				r.Publish(t.Context(), early)
+			}
 			r.publish(v, visible)
 		}
 		for i, r := range pair {
@@ -302,7 +307,7 @@ func TestUniqueDamagedPending(t *testing.T) {
 func TestUniqueSpace(t *testing.T) {
 	disk := &smallDisk{FS: vfs.NewMem(), total: 1 << 30}
 	o := options(disk)
-	o.MinFreeBytes, o.BallastBytes = 1<<20, -1
+	o.MinFreeBytes, o.BallastBytes, o.InlineLimitBytes = 1<<20, -1, 4<<20
 	e := opened(t, o)
 	plain := rows(1, 1, 12, make([]int64, 100_000)...)
 	unique := plain
@@ -312,4 +317,12 @@ func TestUniqueSpace(t *testing.T) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	write(t, e, 1, plain)
+
+	unique.TxnID, unique.ID[0], unique.Columns[0].RowStore = 2, 2, true
+	disk.leave(9 << 20)
+	if err := e.WritePending(t.Context(), 2, 1, []storage.PendingRowset{unique}); !doriserr.Is(err, doriserr.ExceededLimit) {
+		t.Errorf("with a row store: got %v, want a refusal", err)
+	}
+	unique.Columns = storagetest.UniqueColumns(false)
+	write(t, e, 2, unique)
 }

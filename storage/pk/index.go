@@ -18,6 +18,7 @@ import (
 const (
 	sectionMarks   = 'b' // version, part -> the rows that died
 	sectionDeletes = 'd' // version, key -> nothing: deletes in the order they are forgotten
+	sectionForgot  = 'f' // the last of sectionDeletes that was removed
 	sectionHistory = 'h' // version, key -> the entry that the version replaced; empty or missing for none
 	sectionKeys    = 'k' // key -> entry
 	sectionOldest  = 'o' // the oldest version that can be read

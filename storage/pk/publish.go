@@ -268,11 +268,11 @@ func (p *Publish) Finish(b *pebble.Batch) error {
 	return errors.Join(errs...)
 }
 
-// forgetLimit bounds the forgotten deletes that one publish removes.
-const forgetLimit = 16 << 10
+// forgetLimit is how many more forgotten deletes a publish removes than it changes keys.
+const forgetLimit = 1024
 
 // forget frees the space of forgotten deletes. No decision depends on how far it gets.
-func (p *Publish) forget(b *pebble.Batch) error {
+func (p *Publish) forget(b *pebble.Batch) (err error) {
 	if p.v.Forget == 0 {
 		return nil
 	}
@@ -280,16 +280,25 @@ func (p *Publish) forget(b *pebble.Batch) error {
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, it.Close()) }()
 	// A read below a delete finds the row through the delete's entry.
 	oldest, err := p.x.number(it, sectionOldest)
-	if err != nil {
-		return errors.Join(err, it.Close())
+	if err != nil || oldest == 0 {
+		return err
 	}
-	end, n := p.x.versionKey(sectionDeletes, min(p.v.Forget, oldest)+1), 0
-	err = scan(p.x.DB, p.x.key(sectionDeletes, nil), end, func(k, _ []byte) error {
-		if n++; n > forgetLimit {
+	// From the start, each publish would step over all that Pebble has not compacted away.
+	done, err := get(it, p.x.key(sectionForgot, nil))
+	from, end := p.x.key(sectionDeletes, done), p.x.versionKey(sectionDeletes, min(p.v.Forget, oldest)+1)
+	if err != nil || bytes.Compare(from, end) >= 0 {
+		return err
+	}
+	var last []byte
+	left := forgetLimit + len(p.changes)
+	err = scan(p.x.DB, from, end, func(k, _ []byte) error {
+		if left--; left < 0 {
 			return errStop
 		}
+		last = append(last[:0], k[len(p.x.Prefix)+1:]...)
 		key := k[len(end):]
 		c, err := p.find(it, key)
 		if err == nil && p.forgotten(c.to) && c.to.Version <= oldest {
@@ -297,5 +306,8 @@ func (p *Publish) forget(b *pebble.Batch) error {
 		}
 		return errors.Join(err, b.Delete(k, nil))
 	})
-	return errors.Join(err, it.Close())
+	if err != nil || last == nil {
+		return err
+	}
+	return b.Set(p.x.key(sectionForgot, nil), last, nil)
 }
