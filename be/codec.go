@@ -108,7 +108,7 @@ func onlyListed(q *duck.Query, f storage.File) {
 func relation(spec *storage.FileSpec) duck.TableInput {
 	in := duck.TableInput{Name: "t", Columns: spec.Columns}
 	for _, f := range spec.Files {
-		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows})
+		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Without: f.Without})
 	}
 	return in
 }

@@ -1,7 +1,6 @@
 package be
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -74,7 +73,7 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 		in.abort(ctx, tx, err)
 		return err
 	}
-	out, err := in.commit(ctx, tx, written, int64(conv.Result().Filtered), cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, in.sink.VisibleWait))
+	out, err := in.commit(ctx, tx, written, int64(conv.Result().Filtered), in.visibleWait(item))
 	if doriserr.Decided(err) {
 		in.abort(ctx, tx, err) // before the answer, since the FE may try again under this label
 	}
@@ -114,6 +113,9 @@ func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.Analysis, err, "cannot load in time_zone %s", job.Zone)
 	}
+	if job.Load.Partial != nil {
+		return insert.NewPartialTarget(t, job.Columns, time.UnixMicro(job.NowUs), zone, job.Strict)
+	}
 	return insert.NewTarget(t, job.Columns, time.UnixMicro(job.NowUs), zone, job.Strict)
 }
 
@@ -140,7 +142,8 @@ func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 	defer stopReading()
 	next, stop := iter.Pull2(in.blocks(reading, t, job.Query, conv))
 	defer stop()
-	written, err := in.sink.WriteStream(ctx, tx, in.catalog.Placed(ctx, t, tx.TableIndex), func(ctx context.Context) (*block.Block, error) {
+	t = in.catalog.Placed(ctx, t, tx.TableIndex)
+	written, err := in.sink.WriteStream(ctx, tx, t, in.partial(tx, t, partialOf(job.Load), in.visibleWait(job.Load), func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
 		b, err, ok := next()
 		if !ok {
@@ -152,7 +155,7 @@ func (in *inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 		ids, err := in.ids.Fill(ctx, t, b, job.NumbersZero)
 		conv.Numbered(ids.First)
 		return b, err
-	})
+	}))
 	if _, read := doriserr.PlaceOf(err); !read && doriserr.Is(err, doriserr.NoBackend) {
 		// The FE would blame this backend and run the query again on another one, in vain.
 		err = doriserr.New(doriserr.FewReplicas, "%s", err)

@@ -190,7 +190,8 @@ func (l *Loader) Normal(ctx context.Context, n *behttp.NormalLoad) (behttp.Norma
 		return behttp.NormalResult{}, err
 	}
 	res := behttp.NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
-	w, err := l.sink.WriteStream(ctx, tx, l.catalog.Placed(ctx, n.Plan.Table, tx.TableIndex), l.numbered(n.Plan.Table, n.Blocks.Next))
+	t := l.catalog.Placed(ctx, n.Plan.Table, tx.TableIndex)
+	w, err := l.sink.WriteStream(ctx, tx, t, l.partial(tx, t, n.Partial, l.sink.VisibleWait, l.numbered(t, n.Blocks.Next)))
 	if err != nil {
 		l.abort(ctx, tx, err)
 		return res, err

@@ -1,7 +1,6 @@
 package be
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -43,6 +42,7 @@ type loads struct {
 	sink    *sink.Sink
 	settler *settler
 	ids     autoid.Filler
+	hasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) ([]bool, error)
 	// inflight counts the loads of FEs, which are admitted until the node stops.
 	inflight *busy
 	// publishWait is how long a Stream Load waits for VISIBLE before its answer
@@ -193,7 +193,7 @@ func (l *loads) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem) 
 	if err != nil {
 		return nil, err
 	}
-	out, err := l.finish(ctx, tx, t, rows, item.Filtered, cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, l.sink.VisibleWait))
+	out, err := l.finishItem(ctx, tx, t, rows, item)
 	if err != nil {
 		return nil, err
 	}
@@ -242,6 +242,20 @@ func (l *loads) numbered(t *meta.Table, next groupcommit.Stream) groupcommit.Str
 		}
 		return b, err
 	}
+}
+
+// finishItem is finish for whatever an FE sends.
+func (l *loads) finishItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
+	t, wait := l.catalog.Placed(ctx, t, tx.TableIndex), l.visibleWait(item)
+	if item.Delete != nil {
+		return l.deleteWhere(ctx, tx, t, item.Delete, wait)
+	}
+	rows, err := l.partial(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
+	if err != nil {
+		l.abort(ctx, tx, err)
+		return sink.Outcome{}, err
+	}
+	return l.finish(ctx, tx, t, rows, item.Filtered, wait)
 }
 
 // finish writes and commits, and waits as long as visible for VISIBLE. A write that

@@ -356,6 +356,7 @@ func (n *Node) serve() error {
 	}
 	n.loads = &loads{id: n.ID, publishWait: commitTime / 2, catalog: n.Catalog, groups: n.Groups, sink: n.sink, settler: newSettler(n.sink, n.log), inflight: &n.inflight, wait: cfg.WaitGroups}
 	n.loads.ids.Take = n.sink.TakeIDs
+	n.loads.hasKeys = peers.HasKeys
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.handle)
 	server := &berpc.Server{

@@ -26,6 +26,8 @@ type File struct {
 	ExceptBy []value.Column
 	// Inverted keeps only the rows that Deleted or Except name, of which there must be some.
 	Inverted bool
+	// Without, if it is set instead, are predicates of which such rows match one.
+	Without []block.Predicate
 }
 
 // TableInput is one relation of a query: the rows of Blocks and of Files
@@ -122,6 +124,10 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 	var whole []File
 	joined := map[*block.Block]bool{}
 	for i, f := range in.Files {
+		if len(f.Without) > 0 {
+			out = append(out, scanWithout(in.Columns, f))
+			continue
+		}
 		if f.Except != nil {
 			if joined[f.Except] {
 				continue

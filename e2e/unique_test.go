@@ -35,7 +35,7 @@ func TestUniqueLoads(t *testing.T) {
 		load("Success", "1,4,late\n6,8,late\n9,1,last\n", seq, "ver")
 		load("need to specify the sequence column", "1,a\n", "columns", "k,v")
 		load("has no hidden column v", "1,1,a\n", seq, "ver", "hidden_columns", "v")
-		load("partial updates", "1,1\n", "columns", "k,ver", "partial_columns", "true")
+		load("Success", "1,1\n9,1\n", seq, "ver", "columns", "k,ver", "partial_columns", "true")
 		eventually(t, statementTime, "the winners in "+table, func() (bool, string) {
 			got := fmt.Sprint(s.run("SELECT k, ver, ifnull(v, '-') FROM " + table + " ORDER BY k"))
 			return got == "[[1 9 d] [4 1 -] [5 5 e] [9 1 last]]", got
@@ -78,8 +78,6 @@ func TestUniqueStatements(t *testing.T) {
 		{sql: "INSERT IGNORE INTO t VALUES (1, 1, 'x')", refused: "IGNORE"},
 		{sql: "INSERT INTO t VALUES (1, 1, 'x') ON DUPLICATE KEY UPDATE v = 'y'", refused: "ON"},
 		{sql: fmt.Sprintf(uniqueTable, "r", `, "store_row_column" = "true"`)},
-		{sql: "SET enable_unique_key_partial_update = true"},
-		{sql: "INSERT INTO t (k, v) VALUES (1, 'x')", refused: "partial updates"},
 	} {
 		if step.refused != "" {
 			s.refused(step.sql, 0, step.refused)

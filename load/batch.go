@@ -139,6 +139,8 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 	switch {
 	case r.o.StopEarly && r.firstBad > 0:
 		return false // rows are counted one by one until the load stops
+	case r.m.flexible:
+		return false // each row has its own columns
 	case r.stage != nil:
 		return r.stageBatch(batch)
 	case !r.convertBatch(r.b, batch):

@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +32,9 @@ type Mapping struct {
 	strict    bool
 	// steps are the expressions, nil for a load without any.
 	steps []*step
+	// omitted are the columns that rows keep in a partial update.
+	omitted           []int
+	partial, flexible bool
 }
 
 type source struct {
@@ -76,6 +80,9 @@ type MappingOptions struct {
 	Now time.Time
 	// StringLimit is the longest STRING and JSON in bytes, 0 for the default.
 	StringLimit int
+	// Partial makes the load a partial update. With Flexible too, its fields are all of the
+	// table's columns, each row may miss others, and there are no expressions.
+	Partial, Flexible bool
 }
 
 // NewMapping binds a load's source fields to a table. It fails, before any byte
@@ -89,15 +96,23 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		o.Origin = "Header `columns`"
 	}
 	m := &Mapping{
-		table:  t,
-		types:  t.Types(),
-		strict: o.Strict,
-		opts:   block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
+		table:    t,
+		types:    t.Types(),
+		strict:   o.Strict,
+		partial:  o.Partial,
+		flexible: o.Flexible,
+		opts:     block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
 	}
 	if err := m.evaluate(o); err != nil {
 		return nil, err
 	}
 	given := make([]bool, len(m.types))
+	if o.Flexible {
+		m.types = append(slices.Clip(m.types), value.Type{Kind: value.String})
+		for i := range t.Columns {
+			o.Columns = append(o.Columns, t.Columns[i].Name)
+		}
+	}
 	m.bindSources(o.Columns)
 	computed, err := m.derive(&o, given)
 	if err != nil {
@@ -108,6 +123,12 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	}
 	for i := range t.Columns {
 		if given[i] {
+			continue
+		}
+		if o.Partial {
+			if err := m.omit(i); err != nil {
+				return nil, err
+			}
 			continue
 		}
 		if err := t.CheckOmitted(i); err != nil {

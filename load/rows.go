@@ -109,6 +109,11 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 // convert appends a row's values to b, those of derived columns excepted. If the
 // row is to be filtered it gives the reason, and leaves b with a part of the row.
 func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
+	if r.m.flexible {
+		if reason := r.appendOmitted(b, fields); reason != "" {
+			return reason
+		}
+	}
 	for _, t := range r.m.targets {
 		f := fields[t.field]
 		c := b.Col(t.col)
@@ -139,7 +144,7 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 // column does not take it.
 func (r *Rows) appendNothing(c *block.Column, col int, missing bool) bool {
 	switch {
-	case missing && r.m.hasDefault(col):
+	case missing && (r.m.flexible || r.m.hasDefault(col)):
 		c.AppendFrom(r.m.templates.Col(col), 0)
 	case r.m.table.Columns[col].TakesNull():
 		c.AppendNull()

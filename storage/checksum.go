@@ -25,7 +25,8 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	defer func() { err = errors.Join(err, s.Close()) }()
 	add := func(spec *FileSpec) error {
 		sum, rows, err := e.opts.Codec.SumRows(ctx, spec)
-		if err == nil && rows != spec.Rows {
+		filtered := len(spec.Files) > 0 && len(spec.Files[0].Without) > 0
+		if err == nil && rows != spec.Rows && !filtered {
 			err = corrupt("tablet %d has %d rows, but %d were written", tabletID, rows, spec.Rows)
 		}
 		out.Sum += sum

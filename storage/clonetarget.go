@@ -150,7 +150,7 @@ func (c *CloneTarget) addInline(ctx context.Context, rec *rowset.Record, r io.Re
 	if int64(len(data)) != rec.Bytes || rowset.Checksum(data) != rec.Checksum {
 		return corrupt("its data arrived damaged: their length or checksum differs")
 	}
-	if c.inline+rec.Bytes <= c.e.opts.InlineBatchBytes {
+	if rec.Delete != nil || c.inline+rec.Bytes <= c.e.opts.InlineBatchBytes {
 		c.inline += rec.Bytes
 		c.data[rec.ID] = data
 		return nil

@@ -18,7 +18,8 @@ type (
 	RowsetMeta = rowset.Meta
 )
 
-// Codec writes rows into Parquet files, merges such files and reads them.
+// Codec writes rows into Parquet files, merges such files and reads them. It always
+// leaves out the rows that match File.Without.
 type Codec interface {
 	// WriteParquet creates the file at path, which does not exist, and returns
 	// when all of it is written and closed. The engine makes the file durable

@@ -26,10 +26,16 @@ func (e *Engine) Compact(ctx context.Context, tabletID int64) (bool, error) {
 	policy, series := e.policyOf(t)
 	t.mu.Lock()
 	var inputs []*tablet.Rowset
+	run := e.compactRun
 	if t.droppedMs == 0 && !t.cloning {
 		upTo := e.mergeLimit(t)
 		if inputs = e.compactInputs(t, policy, series, upTo); inputs == nil {
 			inputs = t.graph.PurgeRun(upTo)
+		}
+		if rs := t.graph.Unclean(upTo); inputs == nil && rs != nil {
+			inputs, run = []*tablet.Rowset{rs}, e.clean
+		} else if rs == nil && t.graph.Deletes(upTo).Last() != 0 {
+			e.flush.want(t.id) // it drops the DELETEs
 		}
 	}
 	// Held like a reader's, the files stay whatever replaces them meanwhile.
@@ -49,7 +55,7 @@ func (e *Engine) Compact(ctx context.Context, tabletID int64) (bool, error) {
 	if inputs == nil {
 		return false, nil
 	}
-	if err := e.compactRun(ctx, t, inputs); err != nil {
+	if err := run(ctx, t, inputs); err != nil {
 		return false, fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), tabletID, err)
 	}
 	return true, nil
@@ -67,6 +73,9 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	spec := &FileSpec{Columns: out.Columns, SortKey: rowset.KeyColumns(out.Columns), Rows: out.Rows}
 	for _, in := range inputs {
 		out.Merges = max(out.Merges, in.Merges+1)
+	}
+	if len(inputs) == 1 {
+		out.Merges-- // a time series still has to merge it
 	}
 	var fileBytes int64
 	for _, in := range inputs {

@@ -22,7 +22,7 @@ var AddressColumns = []value.Column{
 	{UniqueID: 1<<30 + 1, Name: "__DORIS_ROW_NUMBER__", Type: value.Type{Kind: value.BigInt}},
 }
 
-func addressed(rs *tablet.Rowset) bool { return rs.Purged != 0 }
+func addressed(rs *tablet.Rowset) bool { return rs.Purged != 0 && pk.Unique(rs.Columns) }
 
 // deadRows are the dead rows that rowsets hold, sorted.
 type deadRows map[*tablet.Rowset][]pk.Row
@@ -94,11 +94,15 @@ func liveInline(rs *tablet.Rowset, data []byte, dead []pk.Row) (InlineRowset, er
 	if err != nil {
 		return InlineRowset{}, err
 	}
-	b = without(b, dead, func(i int) pk.Row { return pk.At(rs.End, rs.Seq, i) })
-	data = block.AppendEncoded(nil, b)
+	return inlineOf(rs, without(b, dead, func(i int) pk.Row { return pk.At(rs.End, rs.Seq, i) })), nil
+}
+
+// inlineOf is an inline rowset with only some of its rows.
+func inlineOf(rs *tablet.Rowset, b *block.Block) InlineRowset {
+	data := block.AppendEncoded(nil, b)
 	rec := &rowset.Record{Meta: rs.Meta, ColumnsID: rs.ColumnsID, Kind: rs.Kind, Start: rs.Start, End: rs.End, Seq: rs.Seq}
 	rec.Rows, rec.Bytes, rec.Checksum = int64(b.Rows()), int64(len(data)), rowset.Checksum(data)
-	return InlineRowset{rec, data}, nil
+	return InlineRowset{rec, data}
 }
 
 func without(b *block.Block, dead []pk.Row, address func(i int) pk.Row) *block.Block {
@@ -193,11 +197,14 @@ func (e *Engine) mergeLimit(t *tabletState) int64 {
 	return limit
 }
 
-// writeMerged writes the file of a flush or compaction: all of spec, or for a UNIQUE
-// tablet the inputs' rows that are alive at the visible version.
+// writeMerged writes the file of a flush or compaction: the inputs' rows that are alive
+// at the visible version. spec describes all of their rows.
 func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec) (err error) {
 	if !pk.Unique(out.Columns) {
-		return e.writeFile(ctx, t, &out.Record, spec)
+		if err := e.applyDeletes(ctx, t, inputs, out, spec); err != nil {
+			return err
+		}
+		return e.writeLeft(ctx, t, out, spec)
 	}
 	t.mu.Lock()
 	out.Purged = max(e.mergeLimit(t), out.End)
@@ -211,8 +218,14 @@ func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tabl
 	if err != nil {
 		return err
 	}
-	spec = e.liveSpec(ctx, db, t, inputs, dead)
-	out.Rows, out.Bytes = spec.Rows, int64(float64(out.Bytes)*float64(spec.Rows)/float64(max(out.Rows, 1)))
+	return e.writeLeft(ctx, t, out, e.liveSpec(ctx, db, t, inputs, dead))
+}
+
+// writeLeft writes the rows that a merge keeps.
+func (e *Engine) writeLeft(ctx context.Context, t *tabletState, out *tablet.Rowset, spec *FileSpec) error {
+	if spec.Rows < out.Rows {
+		out.Rows, out.Bytes = spec.Rows, int64(float64(out.Bytes)*float64(spec.Rows)/float64(out.Rows))
+	}
 	return e.writeFile(ctx, t, &out.Record, spec)
 }
 

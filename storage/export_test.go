@@ -68,3 +68,6 @@ func HasIndex(e *Engine) bool {
 	defer it.Close()
 	return it.SeekGE(key(keyIndex)) && it.Key()[0] == keyIndex
 }
+
+// HasDeletes reports whether predicates hide rows of a snapshot.
+func HasDeletes(s *Snapshot) bool { return s.hidden != nil }

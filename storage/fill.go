@@ -104,6 +104,7 @@ func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, ent
 		return true, nil
 	}
 	u := upserts{}
+	defer u.close()
 	if err := e.decideLate(u, part, t, version, entry); err != nil {
 		return false, err
 	}

@@ -188,12 +188,12 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		if err != nil {
 			return nil, err
 		}
-		if int64(b.Rows()) != f.Rows {
+		if int64(b.Rows()) != f.Rows && len(f.Without) == 0 {
 			return nil, fmt.Errorf("%s has %d rows, not %d", f.Path, b.Rows(), f.Rows)
 		}
 		add(liveRows(f, b))
 	}
-	if int64(len(out)) != s.Rows() {
+	if int64(len(out)) != s.Rows() && !storage.HasDeletes(s) {
 		return nil, fmt.Errorf("%d rows, not %d", len(out), s.Rows())
 	}
 	slices.Sort(out)

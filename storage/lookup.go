@@ -79,7 +79,7 @@ func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *an
 			err = cerr
 		}
 	}()
-	a := &answer{s: s, most: cmp.Or(l.MaxBytes, maxAnswerBytes), decoder: pk.RowDecoder{Columns: l.Columns}, rows: block.New(value.Types(l.Columns))}
+	a := newAnswer(s, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes))
 	if len(s.rowsets) == 0 {
 		return a.rows, nil
 	}
@@ -109,6 +109,10 @@ type answer struct {
 	// order says, for each place in the answer, which of rows belongs there.
 	order   []int32
 	missing map[*tablet.Rowset][]missingRow
+}
+
+func newAnswer(s *Snapshot, cols []value.Column, most int) *answer {
+	return &answer{s: s, decoder: pk.RowDecoder{Columns: cols}, rows: block.New(value.Types(cols)), most: most}
 }
 
 type missingRow struct {

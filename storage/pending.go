@@ -237,7 +237,7 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 		slices.SortStableFunc(order, func(a, b int) int { return int(p.add[a].Bytes - p.add[b].Bytes) })
 		for _, i := range order {
 			rs := p.add[i]
-			if rs.Bytes < w.e.opts.InlineLimitBytes && inline+rs.Bytes <= w.e.opts.InlineBatchBytes {
+			if rs.Delete != nil || rs.Bytes < w.e.opts.InlineLimitBytes && inline+rs.Bytes <= w.e.opts.InlineBatchBytes {
 				inline += rs.Bytes
 				continue
 			}

@@ -68,6 +68,7 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer u.close()
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {
@@ -290,6 +291,13 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version int64, u 
 			node.Seq = 0
 			errs = append(errs, p.Finish(b))
 		}
+		if rs.Partial() {
+			whole := u[rs.tablet].whole
+			if node = whole.parts[node.Seq]; node.Seq == 0 {
+				errs = append(errs, whole.commit(b))
+			}
+			errs = append(errs, deletePending(b, rs))
+		}
 		nodes[i] = node
 		buf = rowset.AppendRecord(buf[:0], &node.Record)
 		errs = append(errs,
@@ -303,6 +311,9 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version int64, u 
 func (e *Engine) publishedRowsets(tx *txn, rowsets []*pendingRowset, nodes []*tablet.Rowset) error {
 	for i, rs := range rowsets {
 		delete(tx.rowsets, rs.ID)
+		if r := rs.tablet.root; rs.Partial() && rs.Kind == rowset.File {
+			r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })
+		}
 		last := i+1 == len(rowsets) || rowsets[i+1].tablet != rs.tablet
 		if err := e.addLive(rs.tablet, nodes[i], last); err != nil {
 			return rs.tablet.root.fail(err.Error())

@@ -82,6 +82,7 @@ func (e *Engine) runSweep(ctx context.Context) error {
 	for sleep(ctx, sweepInterval) {
 		err := errors.Join(e.Sweep(ctx), e.Trash(ctx), e.TrimEntries())
 		e.wantAged()
+		e.wantCleaning()
 		if err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("cannot remove replaced or expired files", "err", err)
 		}

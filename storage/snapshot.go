@@ -25,10 +25,11 @@ type Snapshot struct {
 	e        *Engine
 	state    *tabletState
 	rowsets  []*tablet.Rowset
-	db       *pebble.Snapshot
+	db       pebble.Reader
 	indexGen int64
 	last     int64    // the tablet's last version with rows, which may be above Version
 	dead     deadRows // nil unless the tablet is UNIQUE
+	hidden   hidden
 }
 
 // InlineRowset is a rowset whose rows come out of Pebble.
@@ -56,6 +57,9 @@ type File struct {
 	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key
 	// columns, by which a reader can skip most of the file.
 	Keys *block.Block
+	// Without, in a DUPLICATE tablet, are the predicates of later DELETEs. Readers must
+	// leave out the rows that match one; Rows includes them.
+	Without []block.Predicate
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -107,13 +111,19 @@ func (e *Engine) pin(ctx context.Context, partitionID, tabletID, version int64) 
 	if !ok {
 		return nil, doriserr.New(doriserr.VersionGone, "version %d of tablet %d can no longer be read", version, tabletID)
 	}
+	s.hold(t, rowsets)
+	return s, nil
+}
+
+// hold pins rowsets; t.mu is held.
+func (s *Snapshot) hold(t *tabletState, rowsets []*tablet.Rowset) {
 	for _, rs := range rowsets {
 		rs.Ref()
 	}
 	t.snapshots++
 	s.last = t.graph.Last()
+	s.hidden = hiddenBy(tablet.DeletesIn(rowsets, s.Version), rowsets)
 	s.state, s.rowsets, s.db, s.indexGen = t, rowsets, t.root.db.NewSnapshot(), t.indexGen
-	return s, nil
 }
 
 // Files are the Parquet files, in version order.
@@ -121,7 +131,7 @@ func (s *Snapshot) Files() []File {
 	var files []File
 	for _, rs := range s.rowsets {
 		if rs.Kind == rowset.File {
-			f := fileOf(s.state, rs)
+			f := s.hidden.file(s.state, rs)
 			f.setDead(rs, s.dead[rs])
 			files = append(files, f)
 		}
@@ -143,7 +153,8 @@ func (s *Snapshot) CheckFile(ctx context.Context, path string) error {
 	return nil
 }
 
-// Rows is the number of live rows, inline ones and files' together.
+// Rows is the number of live rows, inline ones and files' together. Those that a
+// DELETE's predicate hides count until a merge drops them.
 func (s *Snapshot) Rows() int64 {
 	var n int64
 	for _, rs := range s.rowsets {
@@ -163,6 +174,9 @@ func (s *Snapshot) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
 		stopped := false
 		err := inlineData(ctx, s.db, s.rowsets, func(rs *tablet.Rowset, data []byte) bool {
 			live, err := liveInline(rs, data, s.dead[rs])
+			if len(s.hidden[rs]) > 0 {
+				live, err = s.hidden.inline(rs, data)
+			}
 			stopped = !yield(live, s.e.noteDamage(s.state, err)) || err != nil
 			return !stopped
 		})

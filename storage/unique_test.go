@@ -41,10 +41,16 @@ type uniqueReplica struct {
 	stored int
 }
 
+// firstPartial is the first seed whose history has partial updates.
+const firstPartial = 10
+
 func newUnique(t *testing.T, fs vfs.FS, seed uint64, versions int) *uniqueReplica {
 	r := &uniqueReplica{t: t, o: options(fs), sequence: seed%2 == 0, stored: int(seed%3) * 2}
 	r.history = storagetest.History(rand.New(rand.NewPCG(seed, 0)), versions, r.sequence)
 	r.o.InlineLimitBytes, r.o.FlushMaxBytes, r.o.CompactMinFiles, r.o.StaleSweep = 300, 600, 3, -1
+	if seed >= firstPartial {
+		r.history = storagetest.PartialHistory(rand.New(rand.NewPCG(seed, 0)), versions, r.sequence)
+	}
 	return r
 }
 
@@ -59,6 +65,9 @@ func (r *uniqueReplica) rowsets(v int64) (out []storage.PendingRowset) {
 	for i, b := range r.history[v-2].Parts {
 		rs := rows(10*v+int64(i), v, uniqueTablet)
 		rs.Columns, rs.Data = storagetest.UniqueColumns(r.sequence), block.AppendEncoded(nil, b)
+		if r.history[v-2].Partial {
+			rs.Columns = append(rs.Columns, rowset.GivenColumn)
+		}
 		for i := range r.stored {
 			rs.Columns[i].RowStore = true
 		}
@@ -125,7 +134,7 @@ func (r *uniqueReplica) state(v, visible int64) string {
 // TestUniqueModel runs two replicas that flush, compact, sweep, crash, miss writes and
 // clone at different times, and compares them with a map and with each other.
 func TestUniqueModel(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range uint64(firstPartial + 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed) })
 	}
 }
@@ -137,6 +146,9 @@ func uniqueModel(t *testing.T, seed uint64) {
 	for i := range pair {
 		r := newUnique(t, vfs.NewCrashableMem(), seed, last)
 		r.o.Now, r.o.StaleSweep, r.o.InlineLimitBytes = now.Now, 4*time.Second, int64(250+120*i)
+		if seed >= firstPartial && i == 0 {
+			r.o.FlushMaxBytes = 100 // it completes a rowset in several steps
+		}
 		pair[i] = r.start()
 		defer r.stop()
 	}
@@ -194,10 +206,10 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 	}
 }
 
-// TestUniqueCrash cuts the power at every file operation of publishes, merges and a
-// clone. Later versions show whether the index survived.
+// TestUniqueCrash cuts the power at every file operation of publishes, whole and partial,
+// merges and a clone. Later versions show whether the index survived.
 func TestUniqueCrash(t *testing.T) {
-	const seed, missed, last = 2, 5, 10
+	const seed, missed, last = firstPartial + 2, 5, 10
 	source := newUnique(t, vfs.NewMem(), seed, last).start()
 	defer source.stop()
 	source.load(2, missed)

@@ -44,7 +44,32 @@ func indexBytes(rs *rowset.Record) int64 {
 }
 
 // upserts are what one version does to the indexes of UNIQUE tablets.
-type upserts map[*tabletState]*pk.Publish
+type upserts map[*tabletState]*upsert
+
+type upsert struct {
+	*pk.Publish
+	// whole is nil unless the version is a partial update.
+	whole *completion
+}
+
+// newCompletion shares Options.InlineBatchBytes with those of other tablets.
+func (u upserts) newCompletion(e *Engine, t *tabletState) *completion {
+	c := &completion{e: e, t: t, staged: t.root.db.NewIndexedBatch(), room: e.opts.InlineBatchBytes}
+	for _, other := range u {
+		if other.whole != nil {
+			c.room = min(c.room, other.whole.room)
+		}
+	}
+	return c
+}
+
+func (u upserts) close() {
+	for _, p := range u {
+		if p.whole != nil {
+			p.whole.close()
+		}
+	}
+}
 
 // decideEarly does a publish's lookups before it takes the partition's lock, which
 // writes and reports need meanwhile. part.turn is held.
@@ -68,6 +93,7 @@ func (e *Engine) decideEarly(part *partition, p *Publish) (upserts, error) {
 	entry := p.entry(nil)
 	for _, rowsets := range work {
 		if _, err := e.decide(u, rowsets, p.Version, &entry); err != nil {
+			u.close()
 			return nil, err
 		}
 	}
@@ -90,9 +116,20 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	}
 	t := rowsets[0].tablet
 	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.countsAs, Forget: entry.forget})
+	var whole *completion
+	if rowsets[0].Partial() {
+		whole = u.newCompletion(e, t)
+	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
-		err = e.addPart(context.Background(), p, t, &tablet.Rowset{Record: rowsets[i].Record})
+		if ctx, rs := context.Background(), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
+			err = whole.addPart(ctx, p, rs, version)
+		} else {
+			err = e.addPart(ctx, p, t, rs)
+		}
+	}
+	if err != nil && whole != nil {
+		whole.close()
 	}
 	if _, ok := errors.AsType[*damageError](err); ok {
 		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
@@ -101,7 +138,7 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	if err != nil {
 		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.id, err)
 	}
-	u[t] = p
+	u[t] = &upsert{p, whole}
 	return true, nil
 }
 

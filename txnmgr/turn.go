@@ -39,19 +39,24 @@ func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time
 	}
 	for {
 		// Outside the line, so that a dead backend's WAL holds up no blind writer.
-		wait, cancel := context.WithTimeout(ctx, patience)
-		g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn { return s.TurnAwaits(c) })
-		cancel()
-		if errors.Is(err, context.DeadlineExceeded) {
-			err = doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s): try again, and start that backend if it is down", g.Owner.BackendID, g.Label)
-		}
-		if err != nil {
+		if err := m.awaitAcknowledged(ctx, ended, c, patience); err != nil {
 			return meta.Result{}, err
 		}
 		if res, err := m.proposeInLine(ctx, c, c.Uses, c.RequestID, ended); !doriserr.Is(err, doriserr.Blocked) {
 			return res, err
 		}
 	}
+}
+
+// awaitAcknowledged waits up to patience for the async groups that c must follow.
+func (m *Manager) awaitAcknowledged(ctx context.Context, ended <-chan struct{}, c *meta.BeginTxn, patience time.Duration) error {
+	wait, cancel := context.WithTimeout(ctx, patience)
+	g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn { return s.TurnAwaits(c) })
+	cancel()
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s): try again, and start that backend if it is down", g.Owner.BackendID, g.Label)
+	}
+	return err
 }
 
 // Abort ends a transaction, and wakes those who wait for it.

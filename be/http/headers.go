@@ -48,10 +48,10 @@ type head struct {
 
 	// What only tables of other kinds take (tablekind.go): merge and update are
 	// in upper case, empty for the default.
-	merge, deleteOn, update string
-	negative                bool
-	hiddenColumns           string
-	fuzzy                   bool
+	merge, deleteOn, update, newKeyBehavior string
+	negative                                bool
+	hiddenColumns                           string
+	fuzzy                                   bool
 }
 
 // headerRule checks one header that is there with a value.
@@ -110,7 +110,7 @@ var headerRules = []headerRule{
 	{"negative", "", flag(func(h *head) *bool { return &h.negative })},
 	{"partial_columns", "", setPartial},
 	{"unique_key_update_mode", "", setUpdateMode},
-	{"partial_update_new_key_behavior", "", oneOf("APPEND", "ERROR")},
+	{"partial_update_new_key_behavior", "", setNewKeyBehavior},
 	{"merge_type", "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` decides by `delete`", setMergeType},
 	{"delete", "a condition on the fields; rows that meet it delete their keys", func(h *head, _, v string, _ Limits) error { h.deleteOn = v; return nil }},
 	{"where", "a condition; other rows are left out", func(h *head, _, v string, _ Limits) error { h.where = v; return nil }},

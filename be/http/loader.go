@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -133,6 +134,8 @@ type NormalLoad struct {
 	Timeout time.Duration
 	// Blocks are the rows.
 	Blocks Blocks
+	// Partial is nil unless they are a partial update.
+	Partial *load.Partial
 	// Counts tells the loaded and filtered rows for the transaction's record;
 	// it is valid once Blocks.Next returned io.EOF.
 	Counts func() (loaded, filtered int64)

@@ -17,9 +17,10 @@ type mode struct {
 
 // modeOf decides between group commit and a normal load
 // (docs/compatibility.md). A load with a label or partitions of its own, in two phases
-// or without a body is a normal load. A body of unknown length runs as sync.
+// or without a body is a normal load, and so is a partial update.
+// A body of unknown length runs as sync.
 func modeOf(h *head, p *Plan, length int64) mode {
-	asked := p.Table.Props.CommitModeOf(h.mode, length == 0 || h.label != "" || h.twoPhase || h.partitions != nil)
+	asked := p.Table.Props.CommitModeOf(h.mode, length == 0 || h.label != "" || h.twoPhase || h.partitions != nil || h.update != "")
 	m := mode{group: asked != meta.OffMode, async: asked == meta.AsyncMode}
 	if m.async && length < 0 {
 		m.async, m.switched = false, "chunked"

@@ -241,7 +241,7 @@ func clientsAddr(advertised, came string) string {
 func (l *request) mapping(ctx context.Context, now time.Time) (*load.Mapping, error) {
 	o := load.MappingOptions{
 		Derived: l.head.computed(l.plan.Table), Where: l.head.where, Strict: l.head.strict, Location: l.head.location,
-		Now: now, StringLimit: l.limits.StringLimit,
+		Now: now, StringLimit: l.limits.StringLimit, Partial: l.head.update != "", Flexible: l.head.update == updateFlexible,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.s.o.Compile(ctx, s) },
 	}
 	if o.Location == nil {
@@ -270,7 +270,7 @@ func (l *request) normal(ctx context.Context, src *source) error {
 			c := src.rows.Counts()
 			return c.Loaded, c.Filtered
 		},
-		ClientAddr: l.r.RemoteAddr,
+		ClientAddr: l.r.RemoteAddr, Partial: src.rows.Partial(l.head.newKeys()),
 	})
 	l.out.txnID, l.out.begin, l.out.commit = res.TxnID, res.BeginTime, res.CommitTime
 	l.out.write = max(0, time.Since(writing)-l.body.spent-res.BeginTime-res.CommitTime)

@@ -41,6 +41,22 @@ func setUpdateMode(h *head, _, v string, _ Limits) error {
 	return invalid("Invalid unique_key_partial_mode %s, must be one of 'UPSERT', 'UPDATE_FIXED_COLUMNS' or 'UPDATE_FLEXIBLE_COLUMNS'", v)
 }
 
+func setNewKeyBehavior(h *head, name, v string, l Limits) error {
+	h.newKeyBehavior = strings.ToUpper(v)
+	return oneOf("APPEND", "ERROR")(h, name, v, l)
+}
+
+// newKeys: without the newer header strict_mode decides, as it did in Doris 2.
+func (h *head) newKeys() load.NewKeys {
+	switch {
+	case h.newKeyBehavior == "ERROR":
+		return load.RefuseNewKeys
+	case h.newKeyBehavior == "" && h.strict:
+		return load.FilterNewKeys
+	}
+	return load.AppendNewKeys
+}
+
 func setMergeType(h *head, _, v string, _ Limits) error {
 	switch t := strings.ToUpper(v); t {
 	case "APPEND":
@@ -102,8 +118,8 @@ func (h *head) checkKind(t *meta.Table) error {
 		return doriserr.New(doriserr.Analysis, "header hidden_columns: %s: table %s has no hidden columns, only unique tables have", h.hiddenColumns, t.Name)
 	case h.negative:
 		return doriserr.New(doriserr.Analysis, "header negative: true: table %s has no SUM columns, only aggregate tables have", t.Name)
-	case h.update != "":
-		return unsupported("partial updates (partial_columns, unique_key_update_mode) are not supported: send whole rows")
+	case h.update == updateFlexible && h.statement != nil:
+		return invalid("Don't support flexible partial update when 'sql' is specified")
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"dorisgo/be/catalog"
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
@@ -60,7 +61,7 @@ func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsets
 	}
 	size := 0
 	for _, rs := range r.Rowsets {
-		size += len(rs.Data)
+		size += len(rs.Data) + len(rs.Delete)
 	}
 	if size <= smallWrite {
 		to, err := p.node(id)
@@ -86,7 +87,7 @@ func (p *Peers) streamRowsets(ctx context.Context, id int64, r *bepb.WriteRowset
 	for first := true; first || len(rowsets) > 0; first = false {
 		n, size := 0, 0
 		for n < len(rowsets) && (n == 0 || size < writeChunk) {
-			size += len(rowsets[n].Data)
+			size += len(rowsets[n].Data) + len(rowsets[n].Delete)
 			n++
 		}
 		part := &bepb.WriteRowsetsRequest{
@@ -152,10 +153,14 @@ func write(ctx context.Context, e *storage.Engine, r *bepb.WriteRowsetsRequest) 
 		if len(rs.Id) != len(rowset.ID{}) {
 			return doriserr.New(doriserr.Corrupt, "a rowset id has %d bytes, not %d", len(rs.Id), len(rowset.ID{}))
 		}
+		predicate, err := block.DecodePredicate(rs.Delete)
+		if err != nil {
+			return err
+		}
 		pending[i] = storage.PendingRowset{
 			RowsetMeta: storage.RowsetMeta{
 				ID: rowset.ID(rs.Id), TabletID: rs.TabletId, PartitionID: rs.PartitionId, TxnID: r.TxnId, SchemaVersion: r.SchemaVersion,
-				Columns: cols, Rows: rs.Rows, Bytes: int64(len(rs.Data)), Checksum: rs.Checksum,
+				Columns: cols, Rows: rs.Rows, Bytes: int64(len(rs.Data)), Checksum: rs.Checksum, Delete: predicate,
 			},
 			Data: rs.Data, ReplicaID: replicas[rs.TabletId].GetReplicaId(), FromClone: replicas[rs.TabletId].GetFromClone(),
 		}

@@ -41,29 +41,43 @@ const manyRows = 256
 // part. Rows of a block are in the order of their ordinals. newID gives the id of
 // a tablet's rowset. Up to workers goroutines share the work.
 func build(t *meta.Table, b *block.Block, workers int, newID func(tablet int64) (rowset.ID, error)) ([]builtRowset, error) {
-	if len(t.Partitions) != 1 {
-		return nil, doriserr.New(doriserr.Unsupported, "table %s has %d partitions; partitioned tables are not supported", t.Name, len(t.Partitions))
+	tablets, err := Distribute(t, b)
+	if err != nil {
+		return nil, err
 	}
-	part := t.Partitions[0]
-	keys := t.KeyColumns()
 	var out []builtRowset
-	var rows [][]int32 // of each of out
-	for bucket, idx := range split(t, part, b, b.SortPermutation(keys)) {
-		if len(idx) == 0 {
-			continue
-		}
-		tablet := part.Tablets[bucket]
-		id, err := newID(tablet.ID)
+	for _, to := range tablets {
+		id, err := newID(to.Tablet.ID)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, builtRowset{tablet, &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID, Rows: int64(len(idx))}})
-		rows = append(rows, idx)
+		out = append(out, builtRowset{to.Tablet, &bepb.Rowset{Id: id[:], TabletId: to.Tablet.ID, PartitionId: to.PartitionID, Rows: int64(len(to.Rows))}})
 	}
 	if b.Rows() < manyRows {
 		workers = 1
 	}
-	share(len(out), workers, func(i int) { encode(out[i].rowset, b, rows[i]) })
+	share(len(out), workers, func(i int) { encode(out[i].rowset, b, tablets[i].Rows) })
+	return out, nil
+}
+
+// TabletRows are the rows of a block that belong to a tablet, by (key, ordinal).
+type TabletRows struct {
+	PartitionID int64
+	Tablet      *meta.Tablet
+	Rows        []int32
+}
+
+// Distribute finds the tablets that get rows of a block.
+func Distribute(t *meta.Table, b *block.Block) (out []TabletRows, _ error) {
+	if len(t.Partitions) != 1 {
+		return nil, doriserr.New(doriserr.Unsupported, "table %s has %d partitions; partitioned tables are not supported", t.Name, len(t.Partitions))
+	}
+	part := t.Partitions[0]
+	for bucket, rows := range split(t, part, b, b.SortPermutation(t.KeyColumns())) {
+		if len(rows) > 0 {
+			out = append(out, TabletRows{part.ID, part.Tablets[bucket], rows})
+		}
+	}
 	return out, nil
 }
 

@@ -67,8 +67,12 @@ func newWrite(s *Sink, tx Txn, t *meta.Table, replay bool) *write {
 }
 
 // add writes a block as one more rowset of each tablet that it has rows for.
-// After an error the transaction can only be aborted.
+// After an error the transaction can only be aborted. The blocks of a partial update end
+// with rowset.GivenColumn.
 func (w *write) add(ctx context.Context, rows *block.Block) error {
+	if rows.NumCols() > len(w.columns) {
+		w.columns = schema.ToPB(append(slices.Clip(w.t.Stored()), rowset.GivenColumn))
+	}
 	start := time.Now()
 	built, err := w.build(ctx, rows)
 	if err != nil {

@@ -33,6 +33,8 @@ type cachedTarget struct {
 	table  *meta.Table
 	dbObj  *meta.Database
 	target *insert.Target
+	// partial is enable_unique_key_partial_update as it was for target.
+	partial bool
 }
 
 // insert runs an INSERT of the text protocol. It returns the rows loaded.
@@ -125,10 +127,10 @@ func (s *Session) checkUpsert(c *cachedTarget) error {
 	if t.Keys != meta.UniqueKeys {
 		return nil
 	}
+	if len(c.target.Kept()) > 0 {
+		return s.checkAutocommit("an INSERT of some columns with enable_unique_key_partial_update")
+	}
 	for _, i := range c.target.Omitted() {
-		if i < len(t.Visible()) && s.vars.Bool("enable_unique_key_partial_update") {
-			return doriserr.New(doriserr.Unsupported, "partial updates are not supported: give column %s, or turn enable_unique_key_partial_update off to replace the whole row", t.Columns[i].Name)
-		}
 		if err := t.CheckOmitted(i); err != nil && s.vars.Bool("require_sequence_in_insert") {
 			return err
 		}
@@ -155,6 +157,7 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	item := s.item(st.id, rows)
 	item.TableId, item.SchemaVersion, item.Mode = c.table.ID, c.table.SchemaVersion, int32(mode)
 	item.Rows, item.Filtered, item.Label = int64(res.Loaded), int64(res.Filtered), h.Label
+	item.Partial = s.partialUpdate(c)
 	if mode == meta.OffMode && item.Label == "" {
 		item.Label = txn.InsertLabel(st.id)
 	}
@@ -182,6 +185,10 @@ func (s *Session) plan(ctx context.Context, h *insert.Header) (*cachedTarget, er
 		dbName = s.vars.DB
 	}
 	c := &s.target
+	partial := s.vars.Bool("enable_unique_key_partial_update")
+	if c.partial != partial {
+		c.header = nil
+	}
 	at := s.srv.present().index
 	if c.header == h && c.at == at && c.db == dbName && c.user == s.vars.User {
 		return c, c.target.Begin(time.Now(), s.vars.Location(), s.vars.InsertStrict())
@@ -201,11 +208,15 @@ func (s *Session) plan(ctx context.Context, h *insert.Header) (*cachedTarget, er
 		c.at, c.user, c.db, c.dbObj = at, s.vars.User, dbName, db
 		return c, c.target.Begin(now, loc, strict)
 	}
-	target, err := insert.NewTarget(t, h.Columns, now, loc, strict)
+	newTarget := insert.NewTarget
+	if partial {
+		newTarget = insert.NewPartialTarget
+	}
+	target, err := newTarget(t, h.Columns, now, loc, strict)
 	if err != nil {
 		return nil, err
 	}
-	*c = cachedTarget{header: h, at: at, user: s.vars.User, db: dbName, table: t, dbObj: db, target: target}
+	*c = cachedTarget{header: h, at: at, user: s.vars.User, db: dbName, table: t, dbObj: db, target: target, partial: partial}
 	return c, nil
 }
 

@@ -157,7 +157,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 		Query: p.Request, Columns: c.header.Columns, NumbersZero: in.turn == nil && s.numbersZero(c.table),
 		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: s.vars.InsertStrict(),
 		Load: &bepb.LoadItem{
-			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn,
+			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn, Partial: s.partialUpdate(c),
 			TimeoutMs: time.Until(deadline).Milliseconds(), VisibleMs: s.vars.Int("insert_visible_timeout_ms"),
 		},
 	}})

@@ -55,6 +55,7 @@ var table = []entry{
 	{name: "group_commit_interval_ms", mutable: true, parse: parseInterval, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitIntervalMs })},
 	{name: "group_commit_data_bytes", mutable: true, parse: parseDataBytes, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitDataBytes })},
 	{name: "group_commit_mode", mutable: true, parse: parseMode, show: showMode},
+	{name: "enable_unique_key_skip_bitmap_column", parse: oneOf("true", "false")},
 	{name: "enable_mow_light_delete", parse: oneOf("false"), show: uniqueOnly("false")},
 	{name: "enable_duplicate_without_keys_by_default", parse: parseNoKeys, show: showNoKeys},
 }

@@ -33,6 +33,10 @@ type LoadItem struct {
 	Rows int64 `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`
 	// The rows in the block codec.
 	Block []byte `protobuf:"bytes,6,opt,name=block,proto3" json:"block,omitempty"`
+	// Without group commit: the rows are a partial update.
+	Partial *PartialUpdate `protobuf:"bytes,30,opt,name=partial,proto3" json:"partial,omitempty"`
+	// Without group commit and rows: the encoded predicate of a DELETE.
+	Delete []byte `protobuf:"bytes,31,opt,name=delete,proto3" json:"delete,omitempty"`
 	// Label of a load without group commit; empty: the BE makes one.
 	Label     string `protobuf:"bytes,7,opt,name=label,proto3" json:"label,omitempty"`
 	TimeoutMs int64  `protobuf:"varint,8,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -115,6 +119,20 @@ func (x *LoadItem) GetRows() int64 {
 func (x *LoadItem) GetBlock() []byte {
 	if x != nil {
 		return x.Block
+	}
+	return nil
+}
+
+func (x *LoadItem) GetPartial() *PartialUpdate {
+	if x != nil {
+		return x.Partial
+	}
+	return nil
+}
+
+func (x *LoadItem) GetDelete() []byte {
+	if x != nil {
+		return x.Delete
 	}
 	return nil
 }
@@ -879,7 +897,9 @@ type Rowset struct {
 	Rows        int64                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
 	Checksum    uint32                 `protobuf:"varint,5,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	// The rows in the block codec, sorted by key and ordinal.
-	Data          []byte `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
+	Data []byte `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
+	// The encoded predicate of a DELETE, which has no rows.
+	Delete        []byte `protobuf:"bytes,7,opt,name=delete,proto3" json:"delete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -956,6 +976,180 @@ func (x *Rowset) GetData() []byte {
 	return nil
 }
 
+func (x *Rowset) GetDelete() []byte {
+	if x != nil {
+		return x.Delete
+	}
+	return nil
+}
+
+type PartialUpdate struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The indexes of the columns that existing rows keep.
+	Omitted       []int32 `protobuf:"varint,1,rep,packed,name=omitted,proto3" json:"omitted,omitempty"`
+	RefuseNewKeys bool    `protobuf:"varint,2,opt,name=refuse_new_keys,json=refuseNewKeys,proto3" json:"refuse_new_keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartialUpdate) Reset() {
+	*x = PartialUpdate{}
+	mi := &file_bepb_be_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartialUpdate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartialUpdate) ProtoMessage() {}
+
+func (x *PartialUpdate) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartialUpdate.ProtoReflect.Descriptor instead.
+func (*PartialUpdate) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *PartialUpdate) GetOmitted() []int32 {
+	if x != nil {
+		return x.Omitted
+	}
+	return nil
+}
+
+func (x *PartialUpdate) GetRefuseNewKeys() bool {
+	if x != nil {
+		return x.RefuseNewKeys
+	}
+	return false
+}
+
+type HasKeysRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	// The replica waits until it has published this version.
+	LeastVersion int64 `protobuf:"varint,3,opt,name=least_version,json=leastVersion,proto3" json:"least_version,omitempty"`
+	// As in the key index.
+	Keys          [][]byte `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HasKeysRequest) Reset() {
+	*x = HasKeysRequest{}
+	mi := &file_bepb_be_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HasKeysRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HasKeysRequest) ProtoMessage() {}
+
+func (x *HasKeysRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HasKeysRequest.ProtoReflect.Descriptor instead.
+func (*HasKeysRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *HasKeysRequest) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *HasKeysRequest) GetTabletId() int64 {
+	if x != nil {
+		return x.TabletId
+	}
+	return 0
+}
+
+func (x *HasKeysRequest) GetLeastVersion() int64 {
+	if x != nil {
+		return x.LeastVersion
+	}
+	return 0
+}
+
+func (x *HasKeysRequest) GetKeys() [][]byte {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+type HasKeysReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Found         []bool                 `protobuf:"varint,1,rep,packed,name=found,proto3" json:"found,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HasKeysReply) Reset() {
+	*x = HasKeysReply{}
+	mi := &file_bepb_be_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HasKeysReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HasKeysReply) ProtoMessage() {}
+
+func (x *HasKeysReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HasKeysReply.ProtoReflect.Descriptor instead.
+func (*HasKeysReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *HasKeysReply) GetFound() []bool {
+	if x != nil {
+		return x.Found
+	}
+	return nil
+}
+
 type WriteRowsetsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TxnId         int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
@@ -976,7 +1170,7 @@ type WriteRowsetsRequest struct {
 
 func (x *WriteRowsetsRequest) Reset() {
 	*x = WriteRowsetsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1182,7 @@ func (x *WriteRowsetsRequest) String() string {
 func (*WriteRowsetsRequest) ProtoMessage() {}
 
 func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1195,7 @@ func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsRequest.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{11}
+	return file_bepb_be_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WriteRowsetsRequest) GetTxnId() int64 {
@@ -1068,7 +1262,7 @@ type WriteRowsetsReply struct {
 
 func (x *WriteRowsetsReply) Reset() {
 	*x = WriteRowsetsReply{}
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1274,7 @@ func (x *WriteRowsetsReply) String() string {
 func (*WriteRowsetsReply) ProtoMessage() {}
 
 func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1287,7 @@ func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsReply.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{12}
+	return file_bepb_be_proto_rawDescGZIP(), []int{15}
 }
 
 // TabletReplica is a BE's replica of a tablet.
@@ -1112,7 +1306,7 @@ type TabletReplica struct {
 
 func (x *TabletReplica) Reset() {
 	*x = TabletReplica{}
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1124,7 +1318,7 @@ func (x *TabletReplica) String() string {
 func (*TabletReplica) ProtoMessage() {}
 
 func (x *TabletReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1137,7 +1331,7 @@ func (x *TabletReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletReplica.ProtoReflect.Descriptor instead.
 func (*TabletReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{13}
+	return file_bepb_be_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TabletReplica) GetTabletId() int64 {
@@ -1183,7 +1377,7 @@ type PublishTablet struct {
 
 func (x *PublishTablet) Reset() {
 	*x = PublishTablet{}
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1195,7 +1389,7 @@ func (x *PublishTablet) String() string {
 func (*PublishTablet) ProtoMessage() {}
 
 func (x *PublishTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1208,7 +1402,7 @@ func (x *PublishTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishTablet.ProtoReflect.Descriptor instead.
 func (*PublishTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{14}
+	return file_bepb_be_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PublishTablet) GetTabletId() int64 {
@@ -1260,7 +1454,7 @@ type PartitionsRequest struct {
 
 func (x *PartitionsRequest) Reset() {
 	*x = PartitionsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1466,7 @@ func (x *PartitionsRequest) String() string {
 func (*PartitionsRequest) ProtoMessage() {}
 
 func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1479,7 @@ func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsRequest.ProtoReflect.Descriptor instead.
 func (*PartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{15}
+	return file_bepb_be_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PartitionsRequest) GetMetaEpoch() uint64 {
@@ -1328,7 +1522,7 @@ type PartitionTxns struct {
 
 func (x *PartitionTxns) Reset() {
 	*x = PartitionTxns{}
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1534,7 @@ func (x *PartitionTxns) String() string {
 func (*PartitionTxns) ProtoMessage() {}
 
 func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1547,7 @@ func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTxns.ProtoReflect.Descriptor instead.
 func (*PartitionTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{16}
+	return file_bepb_be_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PartitionTxns) GetPartitionId() int64 {
@@ -1390,7 +1584,7 @@ type PartitionsReply struct {
 
 func (x *PartitionsReply) Reset() {
 	*x = PartitionsReply{}
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1596,7 @@ func (x *PartitionsReply) String() string {
 func (*PartitionsReply) ProtoMessage() {}
 
 func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1609,7 @@ func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReply.ProtoReflect.Descriptor instead.
 func (*PartitionsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{17}
+	return file_bepb_be_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PartitionsReply) GetReplicas() []*HeldReplica {
@@ -1455,7 +1649,7 @@ type PublishedTxns struct {
 
 func (x *PublishedTxns) Reset() {
 	*x = PublishedTxns{}
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1661,7 @@ func (x *PublishedTxns) String() string {
 func (*PublishedTxns) ProtoMessage() {}
 
 func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1674,7 @@ func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedTxns.ProtoReflect.Descriptor instead.
 func (*PublishedTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{18}
+	return file_bepb_be_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PublishedTxns) GetTxns() *PartitionTxns {
@@ -1533,7 +1727,7 @@ type WrittenRowsets struct {
 
 func (x *WrittenRowsets) Reset() {
 	*x = WrittenRowsets{}
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1739,7 @@ func (x *WrittenRowsets) String() string {
 func (*WrittenRowsets) ProtoMessage() {}
 
 func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1752,7 @@ func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WrittenRowsets.ProtoReflect.Descriptor instead.
 func (*WrittenRowsets) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{19}
+	return file_bepb_be_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WrittenRowsets) GetPartitionId() int64 {
@@ -1609,7 +1803,7 @@ type HeldReplica struct {
 
 func (x *HeldReplica) Reset() {
 	*x = HeldReplica{}
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +1815,7 @@ func (x *HeldReplica) String() string {
 func (*HeldReplica) ProtoMessage() {}
 
 func (x *HeldReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1828,7 @@ func (x *HeldReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldReplica.ProtoReflect.Descriptor instead.
 func (*HeldReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{20}
+	return file_bepb_be_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HeldReplica) GetTabletId() int64 {
@@ -1679,7 +1873,7 @@ type PartitionBase struct {
 
 func (x *PartitionBase) Reset() {
 	*x = PartitionBase{}
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1691,7 +1885,7 @@ func (x *PartitionBase) String() string {
 func (*PartitionBase) ProtoMessage() {}
 
 func (x *PartitionBase) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1898,7 @@ func (x *PartitionBase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionBase.ProtoReflect.Descriptor instead.
 func (*PartitionBase) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{21}
+	return file_bepb_be_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PartitionBase) GetPartitionId() int64 {
@@ -1742,7 +1936,7 @@ type TabletHole struct {
 
 func (x *TabletHole) Reset() {
 	*x = TabletHole{}
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1948,7 @@ func (x *TabletHole) String() string {
 func (*TabletHole) ProtoMessage() {}
 
 func (x *TabletHole) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1961,7 @@ func (x *TabletHole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletHole.ProtoReflect.Descriptor instead.
 func (*TabletHole) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{22}
+	return file_bepb_be_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TabletHole) GetPartitionId() int64 {
@@ -1815,7 +2009,7 @@ type PublishVersion struct {
 
 func (x *PublishVersion) Reset() {
 	*x = PublishVersion{}
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +2021,7 @@ func (x *PublishVersion) String() string {
 func (*PublishVersion) ProtoMessage() {}
 
 func (x *PublishVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +2034,7 @@ func (x *PublishVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishVersion.ProtoReflect.Descriptor instead.
 func (*PublishVersion) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{23}
+	return file_bepb_be_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PublishVersion) GetTxnId() int64 {
@@ -1907,7 +2101,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2113,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2126,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{24}
+	return file_bepb_be_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PublishRequest) GetMetaEpoch() uint64 {
@@ -1984,7 +2178,7 @@ type PublishReply struct {
 
 func (x *PublishReply) Reset() {
 	*x = PublishReply{}
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1996,7 +2190,7 @@ func (x *PublishReply) String() string {
 func (*PublishReply) ProtoMessage() {}
 
 func (x *PublishReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +2203,7 @@ func (x *PublishReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishReply.ProtoReflect.Descriptor instead.
 func (*PublishReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{25}
+	return file_bepb_be_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PublishReply) GetDoneTxnIds() []int64 {
@@ -2052,7 +2246,7 @@ type CloneTabletRequest struct {
 
 func (x *CloneTabletRequest) Reset() {
 	*x = CloneTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2258,7 @@ func (x *CloneTabletRequest) String() string {
 func (*CloneTabletRequest) ProtoMessage() {}
 
 func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2271,7 @@ func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletRequest.ProtoReflect.Descriptor instead.
 func (*CloneTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{26}
+	return file_bepb_be_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CloneTabletRequest) GetMetaEpoch() uint64 {
@@ -2142,7 +2336,7 @@ type CloneTabletReply struct {
 
 func (x *CloneTabletReply) Reset() {
 	*x = CloneTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2348,7 @@ func (x *CloneTabletReply) String() string {
 func (*CloneTabletReply) ProtoMessage() {}
 
 func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2361,7 @@ func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletReply.ProtoReflect.Descriptor instead.
 func (*CloneTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{27}
+	return file_bepb_be_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CloneTabletReply) GetThrough() int64 {
@@ -2206,7 +2400,7 @@ type FetchTabletRequest struct {
 
 func (x *FetchTabletRequest) Reset() {
 	*x = FetchTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2412,7 @@ func (x *FetchTabletRequest) String() string {
 func (*FetchTabletRequest) ProtoMessage() {}
 
 func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2425,7 @@ func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletRequest.ProtoReflect.Descriptor instead.
 func (*FetchTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{28}
+	return file_bepb_be_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FetchTabletRequest) GetPartitionId() int64 {
@@ -2275,7 +2469,7 @@ type FetchTabletChunk struct {
 
 func (x *FetchTabletChunk) Reset() {
 	*x = FetchTabletChunk{}
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2287,7 +2481,7 @@ func (x *FetchTabletChunk) String() string {
 func (*FetchTabletChunk) ProtoMessage() {}
 
 func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2300,7 +2494,7 @@ func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletChunk.ProtoReflect.Descriptor instead.
 func (*FetchTabletChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{29}
+	return file_bepb_be_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FetchTabletChunk) GetPlan() *FetchTabletPlan {
@@ -2328,7 +2522,7 @@ type FetchTabletPlan struct {
 
 func (x *FetchTabletPlan) Reset() {
 	*x = FetchTabletPlan{}
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2534,7 @@ func (x *FetchTabletPlan) String() string {
 func (*FetchTabletPlan) ProtoMessage() {}
 
 func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2547,7 @@ func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletPlan.ProtoReflect.Descriptor instead.
 func (*FetchTabletPlan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{30}
+	return file_bepb_be_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FetchTabletPlan) GetKeep() int64 {
@@ -2390,7 +2584,7 @@ type FetchRowset struct {
 
 func (x *FetchRowset) Reset() {
 	*x = FetchRowset{}
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2596,7 @@ func (x *FetchRowset) String() string {
 func (*FetchRowset) ProtoMessage() {}
 
 func (x *FetchRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2609,7 @@ func (x *FetchRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRowset.ProtoReflect.Descriptor instead.
 func (*FetchRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+	return file_bepb_be_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FetchRowset) GetRecord() []byte {
@@ -2454,7 +2648,7 @@ type CheckTabletRequest struct {
 
 func (x *CheckTabletRequest) Reset() {
 	*x = CheckTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2466,7 +2660,7 @@ func (x *CheckTabletRequest) String() string {
 func (*CheckTabletRequest) ProtoMessage() {}
 
 func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2479,7 +2673,7 @@ func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletRequest.ProtoReflect.Descriptor instead.
 func (*CheckTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{32}
+	return file_bepb_be_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CheckTabletRequest) GetPartitionId() int64 {
@@ -2535,7 +2729,7 @@ type CheckTabletReply struct {
 
 func (x *CheckTabletReply) Reset() {
 	*x = CheckTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2741,7 @@ func (x *CheckTabletReply) String() string {
 func (*CheckTabletReply) ProtoMessage() {}
 
 func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2754,7 @@ func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletReply.ProtoReflect.Descriptor instead.
 func (*CheckTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{33}
+	return file_bepb_be_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CheckTabletReply) GetSum() uint64 {
@@ -2591,7 +2785,7 @@ type DistrustReplicaRequest struct {
 
 func (x *DistrustReplicaRequest) Reset() {
 	*x = DistrustReplicaRequest{}
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2797,7 @@ func (x *DistrustReplicaRequest) String() string {
 func (*DistrustReplicaRequest) ProtoMessage() {}
 
 func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2810,7 @@ func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaRequest.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{34}
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DistrustReplicaRequest) GetMetaEpoch() uint64 {
@@ -2669,7 +2863,7 @@ type DistrustReplicaReply struct {
 
 func (x *DistrustReplicaReply) Reset() {
 	*x = DistrustReplicaReply{}
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2681,7 +2875,7 @@ func (x *DistrustReplicaReply) String() string {
 func (*DistrustReplicaReply) ProtoMessage() {}
 
 func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2694,7 +2888,7 @@ func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaReply.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{35}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 type ScanTablet struct {
@@ -2712,7 +2906,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2918,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2931,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{36}
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -2787,7 +2981,7 @@ type LookupRequest struct {
 
 func (x *LookupRequest) Reset() {
 	*x = LookupRequest{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2799,7 +2993,7 @@ func (x *LookupRequest) String() string {
 func (*LookupRequest) ProtoMessage() {}
 
 func (x *LookupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2812,7 +3006,7 @@ func (x *LookupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
 func (*LookupRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LookupRequest) GetReads() []*TableLookup {
@@ -2848,7 +3042,7 @@ type TableLookup struct {
 
 func (x *TableLookup) Reset() {
 	*x = TableLookup{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3054,7 @@ func (x *TableLookup) String() string {
 func (*TableLookup) ProtoMessage() {}
 
 func (x *TableLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3067,7 @@ func (x *TableLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
 func (*TableLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TableLookup) GetColumns() []*ColumnDesc {
@@ -2942,7 +3136,7 @@ type TabletLookup struct {
 
 func (x *TabletLookup) Reset() {
 	*x = TabletLookup{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2954,7 +3148,7 @@ func (x *TabletLookup) String() string {
 func (*TabletLookup) ProtoMessage() {}
 
 func (x *TabletLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2967,7 +3161,7 @@ func (x *TabletLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
 func (*TabletLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TabletLookup) GetTablet() *ScanTablet {
@@ -2993,7 +3187,7 @@ type LookupReply struct {
 
 func (x *LookupReply) Reset() {
 	*x = LookupReply{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3005,7 +3199,7 @@ func (x *LookupReply) String() string {
 func (*LookupReply) ProtoMessage() {}
 
 func (x *LookupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3018,7 +3212,7 @@ func (x *LookupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
 func (*LookupReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LookupReply) GetReads() []*LookupRows {
@@ -3039,7 +3233,7 @@ type LookupRows struct {
 
 func (x *LookupRows) Reset() {
 	*x = LookupRows{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3245,7 @@ func (x *LookupRows) String() string {
 func (*LookupRows) ProtoMessage() {}
 
 func (x *LookupRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3258,7 @@ func (x *LookupRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
 func (*LookupRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LookupRows) GetBlocks() []byte {
@@ -3102,7 +3296,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3114,7 +3308,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3127,7 +3321,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *QueryTable) GetName() string {
@@ -3191,7 +3385,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3203,7 +3397,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3216,7 +3410,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -3243,7 +3437,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3449,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3462,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -3313,7 +3507,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3325,7 +3519,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3338,7 +3532,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -3443,7 +3637,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3455,7 +3649,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3662,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -3528,7 +3722,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3734,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3747,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Outfile) GetUri() string {
@@ -3596,7 +3790,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3802,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3815,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -3665,7 +3859,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3677,7 +3871,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3690,7 +3884,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -3767,7 +3961,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3779,7 +3973,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3792,7 +3986,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -3817,7 +4011,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3829,7 +4023,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3842,7 +4036,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 type AwaitCatalogRequest struct {
@@ -3854,7 +4048,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3866,7 +4060,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3879,7 +4073,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -3897,7 +4091,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4103,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4116,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 type StatusRequest struct {
@@ -3933,7 +4127,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +4139,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +4152,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 type StatusReply struct {
@@ -3971,7 +4165,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3983,7 +4177,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3996,7 +4190,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -4016,7 +4210,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4028,7 +4222,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4041,7 +4235,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -4060,7 +4254,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4072,7 +4266,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4085,7 +4279,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{57}
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -4122,7 +4316,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4328,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4341,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{58}
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -4273,7 +4467,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xd7\x02\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xa6\x03\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -4281,7 +4475,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0eschema_version\x18\x03 \x01(\x05R\rschemaVersion\x12\x12\n" +
 	"\x04mode\x18\x04 \x01(\x05R\x04mode\x12\x12\n" +
 	"\x04rows\x18\x05 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05block\x18\x06 \x01(\fR\x05block\x12\x14\n" +
+	"\x05block\x18\x06 \x01(\fR\x05block\x125\n" +
+	"\apartial\x18\x1e \x01(\v2\x1b.dorisgo.bepb.PartialUpdateR\apartial\x12\x16\n" +
+	"\x06delete\x18\x1f \x01(\fR\x06delete\x12\x14\n" +
 	"\x05label\x18\a \x01(\tR\x05label\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\b \x01(\x03R\ttimeoutMs\x12\x1a\n" +
@@ -4353,14 +4549,25 @@ const file_bepb_be_proto_rawDesc = "" +
 	"deleteSign\x12\x1a\n" +
 	"\bsequence\x18\v \x01(\bR\bsequence\x12\x1b\n" +
 	"\trow_store\x18\f \x01(\bR\browStoreB\x10\n" +
-	"\x0e_default_value\"\x9c\x01\n" +
+	"\x0e_default_value\"\xb4\x01\n" +
 	"\x06Rowset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x1a\n" +
 	"\bchecksum\x18\x05 \x01(\rR\bchecksum\x12\x12\n" +
-	"\x04data\x18\x06 \x01(\fR\x04data\"\xc4\x02\n" +
+	"\x04data\x18\x06 \x01(\fR\x04data\x12\x16\n" +
+	"\x06delete\x18\a \x01(\fR\x06delete\"Q\n" +
+	"\rPartialUpdate\x12\x18\n" +
+	"\aomitted\x18\x01 \x03(\x05R\aomitted\x12&\n" +
+	"\x0frefuse_new_keys\x18\x02 \x01(\bR\rrefuseNewKeys\"\x89\x01\n" +
+	"\x0eHasKeysRequest\x12!\n" +
+	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
+	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12#\n" +
+	"\rleast_version\x18\x03 \x01(\x03R\fleastVersion\x12\x12\n" +
+	"\x04keys\x18\x04 \x03(\fR\x04keys\"$\n" +
+	"\fHasKeysReply\x12\x14\n" +
+	"\x05found\x18\x01 \x03(\bR\x05found\"\xc4\x02\n" +
 	"\x13WriteRowsetsRequest\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x1f\n" +
 	"\vowner_epoch\x18\x02 \x01(\x04R\n" +
@@ -4650,7 +4857,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04user\x18\x0f \x01(\tR\x04user\x12\x18\n" +
 	"\acomment\x18\x10 \x01(\tR\acomment\x12\x1f\n" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
-	"firstError2\xf7\a\n" +
+	"firstError2\xbc\b\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -4659,7 +4866,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04Seal\x12\x19.dorisgo.bepb.SealRequest\x1a\x17.dorisgo.bepb.SealReply\x12O\n" +
 	"\vCloneTablet\x12 .dorisgo.bepb.CloneTabletRequest\x1a\x1e.dorisgo.bepb.CloneTabletReply\x12Q\n" +
 	"\vFetchTablet\x12 .dorisgo.bepb.FetchTabletRequest\x1a\x1e.dorisgo.bepb.FetchTabletChunk0\x01\x12O\n" +
-	"\vCheckTablet\x12 .dorisgo.bepb.CheckTabletRequest\x1a\x1e.dorisgo.bepb.CheckTabletReply\x12[\n" +
+	"\vCheckTablet\x12 .dorisgo.bepb.CheckTabletRequest\x1a\x1e.dorisgo.bepb.CheckTabletReply\x12C\n" +
+	"\aHasKeys\x12\x1c.dorisgo.bepb.HasKeysRequest\x1a\x1a.dorisgo.bepb.HasKeysReply\x12[\n" +
 	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12L\n" +
 	"\n" +
 	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12Q\n" +
@@ -4679,7 +4887,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Turn)(nil),                   // 1: dorisgo.bepb.Turn
@@ -4692,142 +4900,148 @@ var file_bepb_be_proto_goTypes = []any{
 	(*LoadDataReply)(nil),          // 8: dorisgo.bepb.LoadDataReply
 	(*ColumnDesc)(nil),             // 9: dorisgo.bepb.ColumnDesc
 	(*Rowset)(nil),                 // 10: dorisgo.bepb.Rowset
-	(*WriteRowsetsRequest)(nil),    // 11: dorisgo.bepb.WriteRowsetsRequest
-	(*WriteRowsetsReply)(nil),      // 12: dorisgo.bepb.WriteRowsetsReply
-	(*TabletReplica)(nil),          // 13: dorisgo.bepb.TabletReplica
-	(*PublishTablet)(nil),          // 14: dorisgo.bepb.PublishTablet
-	(*PartitionsRequest)(nil),      // 15: dorisgo.bepb.PartitionsRequest
-	(*PartitionTxns)(nil),          // 16: dorisgo.bepb.PartitionTxns
-	(*PartitionsReply)(nil),        // 17: dorisgo.bepb.PartitionsReply
-	(*PublishedTxns)(nil),          // 18: dorisgo.bepb.PublishedTxns
-	(*WrittenRowsets)(nil),         // 19: dorisgo.bepb.WrittenRowsets
-	(*HeldReplica)(nil),            // 20: dorisgo.bepb.HeldReplica
-	(*PartitionBase)(nil),          // 21: dorisgo.bepb.PartitionBase
-	(*TabletHole)(nil),             // 22: dorisgo.bepb.TabletHole
-	(*PublishVersion)(nil),         // 23: dorisgo.bepb.PublishVersion
-	(*PublishRequest)(nil),         // 24: dorisgo.bepb.PublishRequest
-	(*PublishReply)(nil),           // 25: dorisgo.bepb.PublishReply
-	(*CloneTabletRequest)(nil),     // 26: dorisgo.bepb.CloneTabletRequest
-	(*CloneTabletReply)(nil),       // 27: dorisgo.bepb.CloneTabletReply
-	(*FetchTabletRequest)(nil),     // 28: dorisgo.bepb.FetchTabletRequest
-	(*FetchTabletChunk)(nil),       // 29: dorisgo.bepb.FetchTabletChunk
-	(*FetchTabletPlan)(nil),        // 30: dorisgo.bepb.FetchTabletPlan
-	(*FetchRowset)(nil),            // 31: dorisgo.bepb.FetchRowset
-	(*CheckTabletRequest)(nil),     // 32: dorisgo.bepb.CheckTabletRequest
-	(*CheckTabletReply)(nil),       // 33: dorisgo.bepb.CheckTabletReply
-	(*DistrustReplicaRequest)(nil), // 34: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 35: dorisgo.bepb.DistrustReplicaReply
-	(*ScanTablet)(nil),             // 36: dorisgo.bepb.ScanTablet
-	(*LookupRequest)(nil),          // 37: dorisgo.bepb.LookupRequest
-	(*TableLookup)(nil),            // 38: dorisgo.bepb.TableLookup
-	(*TabletLookup)(nil),           // 39: dorisgo.bepb.TabletLookup
-	(*LookupReply)(nil),            // 40: dorisgo.bepb.LookupReply
-	(*LookupRows)(nil),             // 41: dorisgo.bepb.LookupRows
-	(*QueryTable)(nil),             // 42: dorisgo.bepb.QueryTable
-	(*SharedQuery)(nil),            // 43: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 44: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 45: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 46: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 47: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 48: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 49: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 50: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 51: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 52: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 53: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 54: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 55: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 56: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 57: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 58: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 59: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 60: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 61: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 62: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 63: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 64: dorisgo.bepb.StatusReply.WalsEntry
+	(*PartialUpdate)(nil),          // 11: dorisgo.bepb.PartialUpdate
+	(*HasKeysRequest)(nil),         // 12: dorisgo.bepb.HasKeysRequest
+	(*HasKeysReply)(nil),           // 13: dorisgo.bepb.HasKeysReply
+	(*WriteRowsetsRequest)(nil),    // 14: dorisgo.bepb.WriteRowsetsRequest
+	(*WriteRowsetsReply)(nil),      // 15: dorisgo.bepb.WriteRowsetsReply
+	(*TabletReplica)(nil),          // 16: dorisgo.bepb.TabletReplica
+	(*PublishTablet)(nil),          // 17: dorisgo.bepb.PublishTablet
+	(*PartitionsRequest)(nil),      // 18: dorisgo.bepb.PartitionsRequest
+	(*PartitionTxns)(nil),          // 19: dorisgo.bepb.PartitionTxns
+	(*PartitionsReply)(nil),        // 20: dorisgo.bepb.PartitionsReply
+	(*PublishedTxns)(nil),          // 21: dorisgo.bepb.PublishedTxns
+	(*WrittenRowsets)(nil),         // 22: dorisgo.bepb.WrittenRowsets
+	(*HeldReplica)(nil),            // 23: dorisgo.bepb.HeldReplica
+	(*PartitionBase)(nil),          // 24: dorisgo.bepb.PartitionBase
+	(*TabletHole)(nil),             // 25: dorisgo.bepb.TabletHole
+	(*PublishVersion)(nil),         // 26: dorisgo.bepb.PublishVersion
+	(*PublishRequest)(nil),         // 27: dorisgo.bepb.PublishRequest
+	(*PublishReply)(nil),           // 28: dorisgo.bepb.PublishReply
+	(*CloneTabletRequest)(nil),     // 29: dorisgo.bepb.CloneTabletRequest
+	(*CloneTabletReply)(nil),       // 30: dorisgo.bepb.CloneTabletReply
+	(*FetchTabletRequest)(nil),     // 31: dorisgo.bepb.FetchTabletRequest
+	(*FetchTabletChunk)(nil),       // 32: dorisgo.bepb.FetchTabletChunk
+	(*FetchTabletPlan)(nil),        // 33: dorisgo.bepb.FetchTabletPlan
+	(*FetchRowset)(nil),            // 34: dorisgo.bepb.FetchRowset
+	(*CheckTabletRequest)(nil),     // 35: dorisgo.bepb.CheckTabletRequest
+	(*CheckTabletReply)(nil),       // 36: dorisgo.bepb.CheckTabletReply
+	(*DistrustReplicaRequest)(nil), // 37: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 38: dorisgo.bepb.DistrustReplicaReply
+	(*ScanTablet)(nil),             // 39: dorisgo.bepb.ScanTablet
+	(*LookupRequest)(nil),          // 40: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 41: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 42: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 43: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 44: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 45: dorisgo.bepb.QueryTable
+	(*SharedQuery)(nil),            // 46: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 47: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 48: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 49: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 50: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 51: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 52: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 53: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 54: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 55: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 56: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 57: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 58: dorisgo.bepb.StatusReply
+	(*StreamLoadsRequest)(nil),     // 59: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 60: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 61: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 62: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 63: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 64: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 65: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 66: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 67: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
-	1,  // 0: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
-	4,  // 1: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	45, // 2: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
-	0,  // 3: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
-	2,  // 4: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
-	7,  // 5: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	59, // 6: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
-	9,  // 7: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	10, // 8: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	13, // 9: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	60, // 10: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	16, // 11: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	20, // 12: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	18, // 13: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	19, // 14: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	16, // 15: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	13, // 16: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	14, // 17: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	23, // 18: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	21, // 19: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	61, // 20: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	22, // 21: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	13, // 22: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	21, // 23: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	30, // 24: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	31, // 25: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	9,  // 26: dorisgo.bepb.CheckTabletRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	38, // 27: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	9,  // 28: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	39, // 29: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	36, // 30: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	41, // 31: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	9,  // 32: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	36, // 33: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	44, // 34: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	45, // 35: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	45, // 36: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	43, // 37: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	42, // 38: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	9,  // 39: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	46, // 40: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	47, // 41: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	62, // 42: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	9,  // 43: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	63, // 44: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	9,  // 45: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	49, // 46: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	64, // 47: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	58, // 48: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	11, // 49: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	45, // 50: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	54, // 51: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	52, // 52: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	50, // 53: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	26, // 54: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	28, // 55: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	32, // 56: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	34, // 57: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	15, // 58: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	56, // 59: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 60: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 61: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	12, // 62: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	48, // 63: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	55, // 64: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	53, // 65: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	51, // 66: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	27, // 67: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	29, // 68: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	33, // 69: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	35, // 70: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	17, // 71: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	57, // 72: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 73: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 74: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	62, // [62:75] is the sub-list for method output_type
-	49, // [49:62] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	11, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
+	1,  // 1: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
+	4,  // 2: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
+	48, // 3: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	0,  // 4: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
+	2,  // 5: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
+	7,  // 6: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
+	62, // 7: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	9,  // 8: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	10, // 9: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	16, // 10: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	63, // 11: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	19, // 12: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	23, // 13: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	21, // 14: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	22, // 15: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	19, // 16: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	16, // 17: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	17, // 18: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	26, // 19: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	24, // 20: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	64, // 21: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	25, // 22: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	16, // 23: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	24, // 24: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	33, // 25: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	34, // 26: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	9,  // 27: dorisgo.bepb.CheckTabletRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	41, // 28: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	9,  // 29: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	42, // 30: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	39, // 31: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	44, // 32: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	9,  // 33: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	39, // 34: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	47, // 35: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	48, // 36: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	48, // 37: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	46, // 38: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	45, // 39: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	9,  // 40: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	49, // 41: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	50, // 42: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	65, // 43: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	9,  // 44: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	66, // 45: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	9,  // 46: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	52, // 47: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	67, // 48: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	61, // 49: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	14, // 50: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	48, // 51: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	57, // 52: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	55, // 53: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	53, // 54: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	29, // 55: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	31, // 56: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	35, // 57: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	12, // 58: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	37, // 59: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	18, // 60: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	59, // 61: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 62: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 63: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	15, // 64: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	51, // 65: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	58, // 66: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	56, // 67: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	54, // 68: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	30, // 69: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	32, // 70: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	36, // 71: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	13, // 72: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	38, // 73: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	20, // 74: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	60, // 75: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 76: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 77: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	64, // [64:78] is the sub-list for method output_type
+	50, // [50:64] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -4842,7 +5056,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   65,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,7 @@ const (
 	Backend_CloneTablet_FullMethodName     = "/dorisgo.bepb.Backend/CloneTablet"
 	Backend_FetchTablet_FullMethodName     = "/dorisgo.bepb.Backend/FetchTablet"
 	Backend_CheckTablet_FullMethodName     = "/dorisgo.bepb.Backend/CheckTablet"
+	Backend_HasKeys_FullMethodName         = "/dorisgo.bepb.Backend/HasKeys"
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
 	Backend_Partitions_FullMethodName      = "/dorisgo.bepb.Backend/Partitions"
 	Backend_StreamLoads_FullMethodName     = "/dorisgo.bepb.Backend/StreamLoads"
@@ -55,6 +56,8 @@ type BackendClient interface {
 	FetchTablet(ctx context.Context, in *FetchTabletRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchTabletChunk], error)
 	// CheckTablet sums up the rows of a replica at a version.
 	CheckTablet(ctx context.Context, in *CheckTabletRequest, opts ...grpc.CallOption) (*CheckTabletReply, error)
+	// HasKeys tells which keys have a row at the last version that a replica published.
+	HasKeys(ctx context.Context, in *HasKeysRequest, opts ...grpc.CallOption) (*HasKeysReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error)
@@ -180,6 +183,16 @@ func (c *backendClient) CheckTablet(ctx context.Context, in *CheckTabletRequest,
 	return out, nil
 }
 
+func (c *backendClient) HasKeys(ctx context.Context, in *HasKeysRequest, opts ...grpc.CallOption) (*HasKeysReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HasKeysReply)
+	err := c.cc.Invoke(ctx, Backend_HasKeys_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *backendClient) DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DistrustReplicaReply)
@@ -264,6 +277,8 @@ type BackendServer interface {
 	FetchTablet(*FetchTabletRequest, grpc.ServerStreamingServer[FetchTabletChunk]) error
 	// CheckTablet sums up the rows of a replica at a version.
 	CheckTablet(context.Context, *CheckTabletRequest) (*CheckTabletReply, error)
+	// HasKeys tells which keys have a row at the last version that a replica published.
+	HasKeys(context.Context, *HasKeysRequest) (*HasKeysReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error)
@@ -311,6 +326,9 @@ func (UnimplementedBackendServer) FetchTablet(*FetchTabletRequest, grpc.ServerSt
 }
 func (UnimplementedBackendServer) CheckTablet(context.Context, *CheckTabletRequest) (*CheckTabletReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckTablet not implemented")
+}
+func (UnimplementedBackendServer) HasKeys(context.Context, *HasKeysRequest) (*HasKeysReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method HasKeys not implemented")
 }
 func (UnimplementedBackendServer) DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method DistrustReplica not implemented")
@@ -467,6 +485,24 @@ func _Backend_CheckTablet_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_HasKeys_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HasKeysRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).HasKeys(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_HasKeys_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).HasKeys(ctx, req.(*HasKeysRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Backend_DistrustReplica_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DistrustReplicaRequest)
 	if err := dec(in); err != nil {
@@ -554,6 +590,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CheckTablet",
 			Handler:    _Backend_CheckTablet_Handler,
+		},
+		{
+			MethodName: "HasKeys",
+			Handler:    _Backend_HasKeys_Handler,
 		},
 		{
 			MethodName: "DistrustReplica",

@@ -1656,6 +1656,103 @@ func (x *BeginReply) GetTableIndex() uint64 {
 	return 0
 }
 
+type AwaitEarlierRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TxnId         int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
+	WaitMs        int64                  `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitEarlierRequest) Reset() {
+	*x = AwaitEarlierRequest{}
+	mi := &file_fepb_fe_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitEarlierRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitEarlierRequest) ProtoMessage() {}
+
+func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitEarlierRequest.ProtoReflect.Descriptor instead.
+func (*AwaitEarlierRequest) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *AwaitEarlierRequest) GetTxnId() int64 {
+	if x != nil {
+		return x.TxnId
+	}
+	return 0
+}
+
+func (x *AwaitEarlierRequest) GetWaitMs() int64 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+type AwaitEarlierReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The committed version of each of the table's partitions.
+	Committed     map[int64]int64 `protobuf:"bytes,1,rep,name=committed,proto3" json:"committed,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitEarlierReply) Reset() {
+	*x = AwaitEarlierReply{}
+	mi := &file_fepb_fe_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitEarlierReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitEarlierReply) ProtoMessage() {}
+
+func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitEarlierReply.ProtoReflect.Descriptor instead.
+func (*AwaitEarlierReply) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *AwaitEarlierReply) GetCommitted() map[int64]int64 {
+	if x != nil {
+		return x.Committed
+	}
+	return nil
+}
+
 type TabletWrite struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	TabletId int64                  `protobuf:"varint,1,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
@@ -1674,7 +1771,7 @@ type TabletWrite struct {
 
 func (x *TabletWrite) Reset() {
 	*x = TabletWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[19]
+	mi := &file_fepb_fe_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1783,7 @@ func (x *TabletWrite) String() string {
 func (*TabletWrite) ProtoMessage() {}
 
 func (x *TabletWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[19]
+	mi := &file_fepb_fe_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1796,7 @@ func (x *TabletWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletWrite.ProtoReflect.Descriptor instead.
 func (*TabletWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{19}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TabletWrite) GetTabletId() int64 {
@@ -1762,7 +1859,7 @@ type PartitionWrite struct {
 
 func (x *PartitionWrite) Reset() {
 	*x = PartitionWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[20]
+	mi := &file_fepb_fe_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1871,7 @@ func (x *PartitionWrite) String() string {
 func (*PartitionWrite) ProtoMessage() {}
 
 func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[20]
+	mi := &file_fepb_fe_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1884,7 @@ func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionWrite.ProtoReflect.Descriptor instead.
 func (*PartitionWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{20}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PartitionWrite) GetPartitionId() int64 {
@@ -1834,7 +1931,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[21]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +1943,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[21]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +1956,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{21}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CommitRequest) GetRequestId() []byte {
@@ -1951,7 +2048,7 @@ type CommitReply struct {
 
 func (x *CommitReply) Reset() {
 	*x = CommitReply{}
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2060,7 @@ func (x *CommitReply) String() string {
 func (*CommitReply) ProtoMessage() {}
 
 func (x *CommitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2073,7 @@ func (x *CommitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitReply.ProtoReflect.Descriptor instead.
 func (*CommitReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CommitReply) GetState() int32 {
@@ -2005,7 +2102,7 @@ type AbortRequest struct {
 
 func (x *AbortRequest) Reset() {
 	*x = AbortRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2114,7 @@ func (x *AbortRequest) String() string {
 func (*AbortRequest) ProtoMessage() {}
 
 func (x *AbortRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2127,7 @@ func (x *AbortRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRequest.ProtoReflect.Descriptor instead.
 func (*AbortRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AbortRequest) GetRequestId() []byte {
@@ -2069,7 +2166,7 @@ type AbortReply struct {
 
 func (x *AbortReply) Reset() {
 	*x = AbortReply{}
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2178,7 @@ func (x *AbortReply) String() string {
 func (*AbortReply) ProtoMessage() {}
 
 func (x *AbortReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2191,7 @@ func (x *AbortReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortReply.ProtoReflect.Descriptor instead.
 func (*AbortReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
 }
 
 type FinishTwoPhaseRequest struct {
@@ -2117,7 +2214,7 @@ type FinishTwoPhaseRequest struct {
 
 func (x *FinishTwoPhaseRequest) Reset() {
 	*x = FinishTwoPhaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2226,7 @@ func (x *FinishTwoPhaseRequest) String() string {
 func (*FinishTwoPhaseRequest) ProtoMessage() {}
 
 func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2239,7 @@ func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FinishTwoPhaseRequest) GetRequestId() []byte {
@@ -2210,7 +2307,7 @@ type FinishTwoPhaseReply struct {
 
 func (x *FinishTwoPhaseReply) Reset() {
 	*x = FinishTwoPhaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2319,7 @@ func (x *FinishTwoPhaseReply) String() string {
 func (*FinishTwoPhaseReply) ProtoMessage() {}
 
 func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2332,7 @@ func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseReply.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FinishTwoPhaseReply) GetState() int32 {
@@ -2263,7 +2360,7 @@ type TakeOverRequest struct {
 
 func (x *TakeOverRequest) Reset() {
 	*x = TakeOverRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2275,7 +2372,7 @@ func (x *TakeOverRequest) String() string {
 func (*TakeOverRequest) ProtoMessage() {}
 
 func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2288,7 +2385,7 @@ func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TakeOverRequest) GetBackendId() int64 {
@@ -2354,7 +2451,7 @@ type TakeOverReply struct {
 
 func (x *TakeOverReply) Reset() {
 	*x = TakeOverReply{}
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2463,7 @@ func (x *TakeOverReply) String() string {
 func (*TakeOverReply) ProtoMessage() {}
 
 func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2476,7 @@ func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverReply.ProtoReflect.Descriptor instead.
 func (*TakeOverReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TakeOverReply) GetState() int32 {
@@ -2428,7 +2525,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2537,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2550,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReleaseRequest) GetBackendId() int64 {
@@ -2485,7 +2582,7 @@ type ReleaseReply struct {
 
 func (x *ReleaseReply) Reset() {
 	*x = ReleaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2497,7 +2594,7 @@ func (x *ReleaseReply) String() string {
 func (*ReleaseReply) ProtoMessage() {}
 
 func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2510,7 +2607,7 @@ func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseReply.ProtoReflect.Descriptor instead.
 func (*ReleaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
 }
 
 type OutcomesRequest struct {
@@ -2522,7 +2619,7 @@ type OutcomesRequest struct {
 
 func (x *OutcomesRequest) Reset() {
 	*x = OutcomesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2534,7 +2631,7 @@ func (x *OutcomesRequest) String() string {
 func (*OutcomesRequest) ProtoMessage() {}
 
 func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2644,7 @@ func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesRequest.ProtoReflect.Descriptor instead.
 func (*OutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OutcomesRequest) GetTxnIds() []int64 {
@@ -2572,7 +2669,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2681,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2694,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Outcome) GetTxnId() int64 {
@@ -2637,7 +2734,7 @@ type OutcomesReply struct {
 
 func (x *OutcomesReply) Reset() {
 	*x = OutcomesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2746,7 @@ func (x *OutcomesReply) String() string {
 func (*OutcomesReply) ProtoMessage() {}
 
 func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2759,7 @@ func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesReply.ProtoReflect.Descriptor instead.
 func (*OutcomesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *OutcomesReply) GetOutcomes() []*Outcome {
@@ -2683,7 +2780,7 @@ type WatchCatalogRequest struct {
 
 func (x *WatchCatalogRequest) Reset() {
 	*x = WatchCatalogRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +2792,7 @@ func (x *WatchCatalogRequest) String() string {
 func (*WatchCatalogRequest) ProtoMessage() {}
 
 func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +2805,7 @@ func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchCatalogRequest.ProtoReflect.Descriptor instead.
 func (*WatchCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WatchCatalogRequest) GetBackendId() int64 {
@@ -2748,7 +2845,7 @@ type CatalogEvent struct {
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2857,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2870,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -2875,7 +2972,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +2984,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +2997,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
 }
 
 type CatalogIndexReply struct {
@@ -2912,7 +3009,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +3021,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3034,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -2957,7 +3054,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2969,7 +3066,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2982,7 +3079,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -3001,7 +3098,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3110,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3123,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -3046,7 +3143,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3155,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3168,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -3091,7 +3188,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +3200,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3213,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -3138,7 +3235,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3247,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3260,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -3190,7 +3287,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3299,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3312,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -3242,7 +3339,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3254,7 +3351,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3267,7 +3364,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -3294,7 +3391,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3403,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3416,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -3347,7 +3444,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3456,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3469,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -3406,7 +3503,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3515,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3528,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -3449,7 +3546,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3461,7 +3558,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3474,7 +3571,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
 }
 
 // Hints help to route loads, and decide nothing.
@@ -3491,7 +3588,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3503,7 +3600,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3516,7 +3613,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -3556,7 +3653,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3665,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3678,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -3629,7 +3726,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3641,7 +3738,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3654,7 +3751,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -3680,7 +3777,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3692,7 +3789,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3705,7 +3802,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Row) GetCells() []string {
@@ -3723,7 +3820,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3735,7 +3832,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3748,7 +3845,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
 }
 
 type ProcessesReply struct {
@@ -3760,7 +3857,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3869,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3882,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -3811,7 +3908,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +3920,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3836,7 +3933,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Process) GetId() uint32 {
@@ -3901,7 +3998,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3913,7 +4010,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3926,7 +4023,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -3960,7 +4057,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3972,7 +4069,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3985,7 +4082,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -4010,7 +4107,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4022,7 +4119,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4132,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -4090,7 +4187,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4102,7 +4199,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4115,7 +4212,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Header) GetName() string {
@@ -4143,7 +4240,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4155,7 +4252,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4168,7 +4265,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -4365,7 +4462,15 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"ownerEpoch\x12%\n" +
 	"\x0eexisting_state\x18\x04 \x01(\x05R\rexistingState\x12\x1f\n" +
 	"\vtable_index\x18\x05 \x01(\x04R\n" +
-	"tableIndex\"\xc5\x01\n" +
+	"tableIndex\"E\n" +
+	"\x13AwaitEarlierRequest\x12\x15\n" +
+	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x17\n" +
+	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\"\x9f\x01\n" +
+	"\x11AwaitEarlierReply\x12L\n" +
+	"\tcommitted\x18\x01 \x03(\v2..dorisgo.fepb.AwaitEarlierReply.CommittedEntryR\tcommitted\x1a<\n" +
+	"\x0eCommittedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xc5\x01\n" +
 	"\vTabletWrite\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1b\n" +
 	"\trowset_id\x18\x02 \x01(\fR\browsetId\x12\x12\n" +
@@ -4564,7 +4669,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tTableFate\x12\x0f\n" +
 	"\vTABLE_LIVES\x10\x00\x12\x12\n" +
 	"\x0eTABLE_RECYCLED\x10\x01\x12\x10\n" +
-	"\fTABLE_ERASED\x10\x022\x85\f\n" +
+	"\fTABLE_ERASED\x10\x022\xd9\f\n" +
 	"\bFrontend\x12I\n" +
 	"\tHeartbeat\x12\x1e.dorisgo.fepb.HeartbeatRequest\x1a\x1c.dorisgo.fepb.HeartbeatReply\x12=\n" +
 	"\x05Begin\x12\x1a.dorisgo.fepb.BeginRequest\x1a\x18.dorisgo.fepb.BeginReply\x12@\n" +
@@ -4578,7 +4683,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\fGoneReplicas\x12!.dorisgo.fepb.GoneReplicasRequest\x1a\x1f.dorisgo.fepb.GoneReplicasReply\x12O\n" +
 	"\fWatchCatalog\x12!.dorisgo.fepb.WatchCatalogRequest\x1a\x1a.dorisgo.fepb.CatalogEvent0\x01\x12@\n" +
 	"\x06Change\x12\x1b.dorisgo.fepb.ChangeRequest\x1a\x19.dorisgo.fepb.ChangeReply\x12R\n" +
-	"\fCatalogIndex\x12!.dorisgo.fepb.CatalogIndexRequest\x1a\x1f.dorisgo.fepb.CatalogIndexReply\x12I\n" +
+	"\fCatalogIndex\x12!.dorisgo.fepb.CatalogIndexRequest\x1a\x1f.dorisgo.fepb.CatalogIndexReply\x12R\n" +
+	"\fAwaitEarlier\x12!.dorisgo.fepb.AwaitEarlierRequest\x1a\x1f.dorisgo.fepb.AwaitEarlierReply\x12I\n" +
 	"\tReadIndex\x12\x1e.dorisgo.fepb.ReadIndexRequest\x1a\x1c.dorisgo.fepb.ReadIndexReply\x12C\n" +
 	"\aTakeIDs\x12\x1c.dorisgo.fepb.TakeIDsRequest\x1a\x1a.dorisgo.fepb.TakeIDsReply\x12I\n" +
 	"\tStateHash\x12\x1e.dorisgo.fepb.StateHashRequest\x1a\x1c.dorisgo.fepb.StateHashReply\x12D\n" +
@@ -4607,7 +4713,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_fepb_fe_proto_goTypes = []any{
 	(TableFate)(0),                // 0: dorisgo.fepb.TableFate
 	(*TakeIDsRequest)(nil),        // 1: dorisgo.fepb.TakeIDsRequest
@@ -4629,131 +4735,137 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*Use)(nil),                   // 17: dorisgo.fepb.Use
 	(*Base)(nil),                  // 18: dorisgo.fepb.Base
 	(*BeginReply)(nil),            // 19: dorisgo.fepb.BeginReply
-	(*TabletWrite)(nil),           // 20: dorisgo.fepb.TabletWrite
-	(*PartitionWrite)(nil),        // 21: dorisgo.fepb.PartitionWrite
-	(*CommitRequest)(nil),         // 22: dorisgo.fepb.CommitRequest
-	(*CommitReply)(nil),           // 23: dorisgo.fepb.CommitReply
-	(*AbortRequest)(nil),          // 24: dorisgo.fepb.AbortRequest
-	(*AbortReply)(nil),            // 25: dorisgo.fepb.AbortReply
-	(*FinishTwoPhaseRequest)(nil), // 26: dorisgo.fepb.FinishTwoPhaseRequest
-	(*FinishTwoPhaseReply)(nil),   // 27: dorisgo.fepb.FinishTwoPhaseReply
-	(*TakeOverRequest)(nil),       // 28: dorisgo.fepb.TakeOverRequest
-	(*TakeOverReply)(nil),         // 29: dorisgo.fepb.TakeOverReply
-	(*ReleaseRequest)(nil),        // 30: dorisgo.fepb.ReleaseRequest
-	(*ReleaseReply)(nil),          // 31: dorisgo.fepb.ReleaseReply
-	(*OutcomesRequest)(nil),       // 32: dorisgo.fepb.OutcomesRequest
-	(*Outcome)(nil),               // 33: dorisgo.fepb.Outcome
-	(*OutcomesReply)(nil),         // 34: dorisgo.fepb.OutcomesReply
-	(*WatchCatalogRequest)(nil),   // 35: dorisgo.fepb.WatchCatalogRequest
-	(*CatalogEvent)(nil),          // 36: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 37: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 38: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 39: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 40: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 41: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 42: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 43: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 44: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 45: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 46: dorisgo.fepb.GonePartitionsReply
-	(*GoneReplicasRequest)(nil),   // 47: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 48: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 49: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 50: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 51: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 52: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 53: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 54: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 55: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 56: dorisgo.fepb.Process
-	(*KillRequest)(nil),           // 57: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 58: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 59: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 60: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 61: dorisgo.fepb.RedirectReply
-	nil,                           // 62: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 63: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 64: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 65: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 66: dorisgo.fepb.Hints.SpreadEntry
+	(*AwaitEarlierRequest)(nil),   // 20: dorisgo.fepb.AwaitEarlierRequest
+	(*AwaitEarlierReply)(nil),     // 21: dorisgo.fepb.AwaitEarlierReply
+	(*TabletWrite)(nil),           // 22: dorisgo.fepb.TabletWrite
+	(*PartitionWrite)(nil),        // 23: dorisgo.fepb.PartitionWrite
+	(*CommitRequest)(nil),         // 24: dorisgo.fepb.CommitRequest
+	(*CommitReply)(nil),           // 25: dorisgo.fepb.CommitReply
+	(*AbortRequest)(nil),          // 26: dorisgo.fepb.AbortRequest
+	(*AbortReply)(nil),            // 27: dorisgo.fepb.AbortReply
+	(*FinishTwoPhaseRequest)(nil), // 28: dorisgo.fepb.FinishTwoPhaseRequest
+	(*FinishTwoPhaseReply)(nil),   // 29: dorisgo.fepb.FinishTwoPhaseReply
+	(*TakeOverRequest)(nil),       // 30: dorisgo.fepb.TakeOverRequest
+	(*TakeOverReply)(nil),         // 31: dorisgo.fepb.TakeOverReply
+	(*ReleaseRequest)(nil),        // 32: dorisgo.fepb.ReleaseRequest
+	(*ReleaseReply)(nil),          // 33: dorisgo.fepb.ReleaseReply
+	(*OutcomesRequest)(nil),       // 34: dorisgo.fepb.OutcomesRequest
+	(*Outcome)(nil),               // 35: dorisgo.fepb.Outcome
+	(*OutcomesReply)(nil),         // 36: dorisgo.fepb.OutcomesReply
+	(*WatchCatalogRequest)(nil),   // 37: dorisgo.fepb.WatchCatalogRequest
+	(*CatalogEvent)(nil),          // 38: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 39: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 40: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 41: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 42: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 43: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 44: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 45: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 46: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 47: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 48: dorisgo.fepb.GonePartitionsReply
+	(*GoneReplicasRequest)(nil),   // 49: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 50: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 51: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 52: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 53: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 54: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 55: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 56: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 57: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 58: dorisgo.fepb.Process
+	(*KillRequest)(nil),           // 59: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 60: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 61: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 62: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 63: dorisgo.fepb.RedirectReply
+	nil,                           // 64: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 65: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 66: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 67: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 68: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 69: dorisgo.fepb.Hints.SpreadEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	10, // 0: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	14, // 1: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	62, // 2: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
-	63, // 3: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	64, // 2: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	65, // 3: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
 	14, // 4: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	64, // 5: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	66, // 5: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	9,  // 6: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
 	17, // 7: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	20, // 8: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	9,  // 9: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	21, // 10: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	18, // 11: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	9,  // 12: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,  // 13: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	21, // 14: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	33, // 15: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	65, // 16: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	14, // 17: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	66, // 18: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	53, // 19: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	56, // 20: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	60, // 21: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	60, // 22: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	13, // 23: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	16, // 24: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	22, // 25: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	24, // 26: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	26, // 27: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	28, // 28: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	30, // 29: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	32, // 30: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	45, // 31: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	47, // 32: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	35, // 33: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	41, // 34: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	37, // 35: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	39, // 36: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	1,  // 37: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	43, // 38: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	49, // 39: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	51, // 40: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	54, // 41: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	57, // 42: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	59, // 43: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	3,  // 44: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	5,  // 45: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	7,  // 46: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	15, // 47: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	19, // 48: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	23, // 49: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	25, // 50: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	27, // 51: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	29, // 52: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	31, // 53: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	34, // 54: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	46, // 55: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	48, // 56: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	36, // 57: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	42, // 58: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	38, // 59: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	40, // 60: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	2,  // 61: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	44, // 62: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	50, // 63: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	52, // 64: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	55, // 65: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	58, // 66: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	61, // 67: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	4,  // 68: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	6,  // 69: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	8,  // 70: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	47, // [47:71] is the sub-list for method output_type
-	23, // [23:47] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	67, // 8: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	22, // 9: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	9,  // 10: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	23, // 11: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	18, // 12: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	9,  // 13: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,  // 14: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	23, // 15: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	35, // 16: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	68, // 17: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	14, // 18: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	69, // 19: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	55, // 20: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	58, // 21: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	62, // 22: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	62, // 23: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	13, // 24: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	16, // 25: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	24, // 26: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	26, // 27: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	28, // 28: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	30, // 29: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	32, // 30: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	34, // 31: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	47, // 32: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	49, // 33: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	37, // 34: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	43, // 35: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	39, // 36: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	20, // 37: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	41, // 38: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	1,  // 39: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	45, // 40: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	51, // 41: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	53, // 42: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	56, // 43: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	59, // 44: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	61, // 45: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	3,  // 46: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	5,  // 47: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	7,  // 48: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	15, // 49: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	19, // 50: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	25, // 51: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	27, // 52: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	29, // 53: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	31, // 54: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	33, // 55: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	36, // 56: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	48, // 57: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	50, // 58: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	38, // 59: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	44, // 60: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	40, // 61: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	21, // 62: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	42, // 63: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	2,  // 64: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	46, // 65: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	52, // 66: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	54, // 67: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	57, // 68: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	60, // 69: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	63, // 70: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	4,  // 71: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	6,  // 72: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	8,  // 73: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	49, // [49:74] is the sub-list for method output_type
+	24, // [24:49] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -4767,7 +4879,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   66,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

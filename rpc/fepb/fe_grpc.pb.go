@@ -35,6 +35,7 @@ const (
 	Frontend_WatchCatalog_FullMethodName   = "/dorisgo.fepb.Frontend/WatchCatalog"
 	Frontend_Change_FullMethodName         = "/dorisgo.fepb.Frontend/Change"
 	Frontend_CatalogIndex_FullMethodName   = "/dorisgo.fepb.Frontend/CatalogIndex"
+	Frontend_AwaitEarlier_FullMethodName   = "/dorisgo.fepb.Frontend/AwaitEarlier"
 	Frontend_ReadIndex_FullMethodName      = "/dorisgo.fepb.Frontend/ReadIndex"
 	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
@@ -73,6 +74,9 @@ type FrontendClient interface {
 	Change(ctx context.Context, in *ChangeRequest, opts ...grpc.CallOption) (*ChangeReply, error)
 	// CatalogIndex is the leader's index of the newest catalog change.
 	CatalogIndex(ctx context.Context, in *CatalogIndexRequest, opts ...grpc.CallOption) (*CatalogIndexReply, error)
+	// AwaitEarlier returns once the async groups of a transaction's table that began
+	// before it are decided.
+	AwaitEarlier(ctx context.Context, in *AwaitEarlierRequest, opts ...grpc.CallOption) (*AwaitEarlierReply, error)
 	// ReadIndex is the log index from which on an FE's state shows all that was
 	// acknowledged before the call. The leader answers.
 	ReadIndex(ctx context.Context, in *ReadIndexRequest, opts ...grpc.CallOption) (*ReadIndexReply, error)
@@ -240,6 +244,16 @@ func (c *frontendClient) CatalogIndex(ctx context.Context, in *CatalogIndexReque
 	return out, nil
 }
 
+func (c *frontendClient) AwaitEarlier(ctx context.Context, in *AwaitEarlierRequest, opts ...grpc.CallOption) (*AwaitEarlierReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AwaitEarlierReply)
+	err := c.cc.Invoke(ctx, Frontend_AwaitEarlier_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) ReadIndex(ctx context.Context, in *ReadIndexRequest, opts ...grpc.CallOption) (*ReadIndexReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReadIndexReply)
@@ -357,6 +371,9 @@ type FrontendServer interface {
 	Change(context.Context, *ChangeRequest) (*ChangeReply, error)
 	// CatalogIndex is the leader's index of the newest catalog change.
 	CatalogIndex(context.Context, *CatalogIndexRequest) (*CatalogIndexReply, error)
+	// AwaitEarlier returns once the async groups of a transaction's table that began
+	// before it are decided.
+	AwaitEarlier(context.Context, *AwaitEarlierRequest) (*AwaitEarlierReply, error)
 	// ReadIndex is the log index from which on an FE's state shows all that was
 	// acknowledged before the call. The leader answers.
 	ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error)
@@ -423,6 +440,9 @@ func (UnimplementedFrontendServer) Change(context.Context, *ChangeRequest) (*Cha
 }
 func (UnimplementedFrontendServer) CatalogIndex(context.Context, *CatalogIndexRequest) (*CatalogIndexReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method CatalogIndex not implemented")
+}
+func (UnimplementedFrontendServer) AwaitEarlier(context.Context, *AwaitEarlierRequest) (*AwaitEarlierReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method AwaitEarlier not implemented")
 }
 func (UnimplementedFrontendServer) ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReadIndex not implemented")
@@ -696,6 +716,24 @@ func _Frontend_CatalogIndex_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_AwaitEarlier_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AwaitEarlierRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).AwaitEarlier(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_AwaitEarlier_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).AwaitEarlier(ctx, req.(*AwaitEarlierRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_ReadIndex_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReadIndexRequest)
 	if err := dec(in); err != nil {
@@ -887,6 +925,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CatalogIndex",
 			Handler:    _Frontend_CatalogIndex_Handler,
+		},
+		{
+			MethodName: "AwaitEarlier",
+			Handler:    _Frontend_AwaitEarlier_Handler,
 		},
 		{
 			MethodName: "ReadIndex",

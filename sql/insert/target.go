@@ -26,6 +26,8 @@ type Target struct {
 	cols []int
 	// fill are the columns that no value reaches; they take their defaults.
 	fill []int
+	// kept are those of them that an existing row keeps, in a partial update.
+	kept []int
 	// defaults has one row: the default of each column, NULL for none.
 	defaults *block.Block
 	// timed says that a default depends on the time of the statement.
@@ -39,6 +41,16 @@ type Target struct {
 // that started at now in a session of zone loc. Column names match without
 // case. strict is enable_insert_strict.
 func NewTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict bool) (*Target, error) {
+	return newTarget(t, cols, now, loc, strict, false)
+}
+
+// NewPartialTarget is NewTarget for enable_unique_key_partial_update. A kept column without
+// a default gets NULL.
+func NewPartialTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict bool) (*Target, error) {
+	return newTarget(t, cols, now, loc, strict, t.Keys == meta.UniqueKeys && cols != nil)
+}
+
+func newTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict, partial bool) (*Target, error) {
 	g := &Target{table: t, all: cols == nil, defaults: block.New(t.Types())}
 	used := make([]bool, len(t.Columns))
 	if cols == nil {
@@ -64,7 +76,12 @@ func NewTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, 
 		if u {
 			continue
 		}
-		if !hasDefault(&t.Columns[i]) {
+		switch keeps, err := t.KeepsOmitted(i); {
+		case partial && err != nil:
+			return nil, err
+		case partial && keeps:
+			g.kept = append(g.kept, i)
+		case !hasDefault(&t.Columns[i]):
 			return nil, noDefault(&t.Columns[i])
 		}
 		g.fill = append(g.fill, i)
@@ -99,6 +116,9 @@ func (g *Target) Column(i int) *meta.Column { return &g.table.Columns[g.cols[i]]
 
 // Omitted are the indexes of the columns that take their defaults.
 func (g *Target) Omitted() []int { return g.fill }
+
+// Kept are the omitted columns that an existing row keeps: some only in a partial update.
+func (g *Target) Kept() []int { return g.kept }
 
 // Table is the table of the target.
 func (g *Target) Table() *meta.Table { return g.table }

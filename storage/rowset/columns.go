@@ -27,6 +27,7 @@ const (
 	flagDeleteSign
 	flagSequence
 	flagRowStore
+	flagDefault
 )
 
 // AppendColumns appends the encoding of a column list (docs/format/rowset.md).
@@ -51,12 +52,19 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		if c.Sequence {
 			flags |= flagSequence
 		}
+		// A partial update reads older rows, so it brings the defaults as any reader does.
+		if c.Default != nil && partial(cols) {
+			flags |= flagDefault
+		}
 		dst = binary.AppendUvarint(dst, uint64(uint32(c.UniqueID)))
 		dst = append(dst, byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
 		dst = binary.AppendUvarint(dst, uint64(c.Type.Length))
 		dst = append(dst, flags)
 		dst = binary.AppendUvarint(dst, uint64(len(c.Name)))
 		dst = append(dst, c.Name...)
+		if flags&flagDefault != 0 {
+			dst = append(binary.AppendUvarint(dst, uint64(len(*c.Default))), *c.Default...)
+		}
 	}
 	return dst
 }
@@ -80,13 +88,16 @@ func DecodeColumns(src []byte) ([]value.Column, error) {
 		c.Type.Precision, c.Type.Scale = r.Byte(), r.Byte()
 		c.Type.Length = uint32(r.Uvarint())
 		flags := r.Byte()
-		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence|flagRowStore) != 0 {
+		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence|flagRowStore|flagDefault) != 0 {
 			r.Fail(errors.New("unknown column flags"))
 		}
 		c.Nullable, c.Key = flags&flagNullable != 0, flags&flagKey != 0
 		c.DeleteSign, c.Sequence = flags&flagDeleteSign != 0, flags&flagSequence != 0
 		c.RowStore = flags&flagRowStore != 0
-		c.Name = string(r.Bytes(int(min(r.Uvarint(), uint64(r.Len())+1))))
+		text := func() string { return string(r.Bytes(int(min(r.Uvarint(), uint64(r.Len())+1)))) }
+		if c.Name = text(); flags&flagDefault != 0 {
+			c.Default = new(text())
+		}
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("cannot read columns: %w", err)

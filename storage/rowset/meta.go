@@ -6,6 +6,7 @@ import (
 	"hash"
 	"hash/crc32"
 
+	"dorisgo/block"
 	"dorisgo/value"
 )
 
@@ -44,6 +45,9 @@ type Meta struct {
 	// Checksum is the CRC32C of the data in the block codec, 0 for a rowset
 	// that a flush or compaction made.
 	Checksum uint32
+	// Delete, in a DUPLICATE tablet, hides the rows of earlier versions that it matches.
+	// Such a rowset has no rows and is always inline.
+	Delete block.Predicate
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"dorisgo/block"
 	"dorisgo/storage/internal/bin"
 )
 
@@ -39,8 +40,8 @@ type Record struct {
 	Start, End int64
 	// Seq orders the rowsets of one tablet that have the same End.
 	Seq uint32
-	// Purged is the version whose dead rows a flush or compaction of a UNIQUE tablet
-	// left out, 0 for any other rowset. It serves no read below that.
+	// Purged is the version whose dead or deleted rows a flush or compaction left
+	// out, 0 for any other rowset. It serves no read below that.
 	Purged int64
 	// ReplacedBy is the rowset that holds its rows now, ReplacedAtMs when that
 	// happened (wall clock, 0 = it is not replaced).
@@ -61,14 +62,17 @@ func (r *Record) DiskBytes() int64 {
 }
 
 // recordVersion starts a record. Version 1 had no FileChecksum. Version 2 has no
-// Purged, and is still written where that is 0.
-const recordVersion = 3
+// Purged, and is still written where that is 0. Version 4 is written only with a Delete.
+const recordVersion = 4
 
 // AppendRecord appends the encoding of a record (docs/format/rowset.md).
 func AppendRecord(dst []byte, r *Record) []byte {
-	version := byte(recordVersion)
-	if r.Purged == 0 {
-		version = 2
+	version := byte(2)
+	switch {
+	case r.Delete != nil:
+		version = 4
+	case r.Purged != 0:
+		version = 3
 	}
 	dst = append(dst, version, byte(r.Kind))
 	dst = append(dst, r.ID[:]...)
@@ -91,7 +95,7 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	if version > 2 {
 		dst = binary.AppendUvarint(dst, uint64(r.Purged))
 	}
-	return dst
+	return block.AppendPredicate(dst, r.Delete)
 }
 
 // DecodeRecord is the inverse of AppendRecord, but for Columns.
@@ -127,6 +131,12 @@ func DecodeRecord(src []byte) (Record, error) {
 	}
 	if version > 2 {
 		r.Purged = in.Int64()
+	}
+	if version > 3 {
+		var err error
+		if r.Delete, err = block.DecodePredicate(in.Bytes(max(in.Len(), 1))); err != nil {
+			in.Fail(err)
+		}
 	}
 	if err := in.Done(); err != nil {
 		return Record{}, fmt.Errorf("cannot read rowset record: %w", err)

@@ -116,7 +116,7 @@ func TestDecodeRefuses(t *testing.T) {
 		return b
 	}
 	for name, b := range map[string][]byte{
-		"newer version": changed(record, 0, 4), "no version": changed(record, 0, 0), "unknown kind": changed(record, 1, 9),
+		"newer version": changed(record, 0, 5), "no version": changed(record, 0, 0), "unknown kind": changed(record, 1, 9),
 		"long": append(append([]byte(nil), record...), 0),
 	} {
 		if _, err := DecodeRecord(b); err == nil {

@@ -139,7 +139,11 @@ func (c Codec) Read(f storage.File) (*block.Block, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Decode(f.Columns, data)
+	b, err := Decode(f.Columns, data)
+	if err != nil || len(f.Without) == 0 {
+		return b, err
+	}
+	return b.Without(f.Columns, f.Without)
 }
 
 // Decode makes a block of rows in the block codec; nil data are not rows.

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
 
@@ -37,6 +38,8 @@ func Key(k int64) []byte {
 type Upserts struct {
 	pk.Version
 	Parts []*block.Block
+	// Partial says that they end with rowset.GivenColumn.
+	Partial bool
 	// Live are the values of the first column at this version, sorted.
 	Live []int64
 	// ByKey has them by key.
@@ -45,7 +48,14 @@ type Upserts struct {
 
 // History makes n random versions, numbered from 2, and works out with a map what
 // the table holds after each.
-func History(rng *rand.Rand, n int, sequence bool) []Upserts {
+func History(rng *rand.Rand, n int, sequence bool) []Upserts { return history(rng, n, sequence, false) }
+
+// PartialHistory is a History in which two of three versions are partial updates.
+func PartialHistory(rng *rand.Rand, n int, sequence bool) []Upserts {
+	return history(rng, n, sequence, true)
+}
+
+func history(rng *rand.Rand, n int, sequence, partial bool) []Upserts {
 	const null = -2
 	type row struct{ v, s, sign, version, rank int64 }
 	table := map[int64]row{}
@@ -55,11 +65,14 @@ func History(rng *rand.Rand, n int, sequence bool) []Upserts {
 		forget = max(forget, version-1-rng.Int64N(20))
 		maps.DeleteFunc(table, func(_ int64, r row) bool { return r.sign == 1 && r.version <= forget })
 		u := Upserts{Version: pk.Version{Number: version, Forget: forget}, ByKey: map[int64]int64{}}
-		if rng.IntN(4) == 0 {
+		cols := UniqueColumns(sequence)
+		if u.Partial = partial && version%3 != 2; u.Partial {
+			cols = append(cols, rowset.GivenColumn)
+		} else if rng.IntN(4) == 0 {
 			u.CountsAs = max(1, version-rng.Int64N(8))
 		}
 		for range 1 + rng.IntN(3) {
-			b := block.New(value.Types(UniqueColumns(sequence)))
+			b := block.New(value.Types(cols))
 			for range 1 + rng.IntN(16) {
 				serial++
 				k, r := rng.Int64N(Keys), row{serial, null + rng.Int64N(4), rng.Int64N(4) / 3, version, cmp.Or(u.CountsAs, version)}
@@ -70,11 +83,25 @@ func History(rng *rand.Rand, n int, sequence bool) []Upserts {
 						b.Col(i).AppendInt64(v)
 					}
 				}
+				given := []byte("ggggi")
+				if u.Partial {
+					given[0], given[2], given[4] = "go"[rng.IntN(2)], "go"[rng.IntN(2)], "iiiu"[rng.IntN(4)]
+					b.Col(4).AppendBytes(given)
+				}
 				b.EndRow()
+				old, ok := table[k]
+				if live := ok && old.sign == 0; live && given[0] == rowset.Omitted {
+					r.v = old.v
+				} else if !live && given[4] == rowset.OnlyUpdate {
+					continue
+				}
+				if ok && given[2] == rowset.Omitted {
+					r.s = old.s
+				}
 				if !sequence {
 					r.s = 0
 				}
-				if old, ok := table[k]; !ok || r.s > old.s || r.s == old.s && r.rank >= old.rank {
+				if !ok || r.s > old.s || r.s == old.s && r.rank >= old.rank {
 					table[k] = r
 				}
 			}

@@ -8,10 +8,11 @@ import (
 )
 
 // Straddled reports whether a rowset, of those given in version order, begins
-// at or before a version and ends after it: then the version is not a boundary.
+// at or before a version and ends, or was purged, after it: then the version is not
+// a boundary.
 func Straddled(rowsets []*Rowset, version int64) bool {
 	for _, rs := range rowsets {
-		if rs.Start <= version && rs.End > version {
+		if rs.Start <= version && max(rs.End, rs.Purged) > version {
 			return true
 		}
 	}

@@ -15,6 +15,9 @@ type Rowset struct {
 	Damaged bool
 	// Dead counts the dead rows that it holds, as long as it is live.
 	Dead int64
+	// Clean is a version through which no DELETE was found to match any of its rows. It
+	// is not stored: a restart looks again for the DELETEs that are left.
+	Clean int64
 	// refs counts readers.
 	refs int
 	// inputs are the rowsets that this one replaced while they are kept.

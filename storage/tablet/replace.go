@@ -9,13 +9,17 @@ import (
 // InlineRun returns the first run of neighbouring inline rowsets that were
 // written with the same columns and end at or before a version; a run is cut
 // once it reached maxBytes. It is what one flush turns into a file; nil if there
-// is none.
+// is none. It takes in a DELETE only if no rowset before the run needs that.
 func (g *Graph) InlineRun(upTo, maxBytes int64) []*Rowset {
+	clean := upTo
 	for start := range g.live {
 		bytes, end := int64(0), start
 		for end < len(g.live) && bytes < maxBytes {
 			rs := g.live[end]
 			if rs.Kind != rowset.Inline || rs.Damaged || rs.End > upTo || rs.ColumnsID != g.live[start].ColumnsID {
+				break
+			}
+			if rs.Delete != nil && rs.End > clean {
 				break
 			}
 			bytes += rs.Bytes
@@ -24,6 +28,7 @@ func (g *Graph) InlineRun(upTo, maxBytes int64) []*Rowset {
 		if end > start {
 			return slices.Clone(g.live[start:end])
 		}
+		clean = min(clean, g.live[start].cleanThrough())
 	}
 	return nil
 }
@@ -68,7 +73,7 @@ func (g *Graph) Replace(inputs []*Rowset, out *Rowset, nowMs int64) {
 	for _, in := range inputs {
 		in.live, in.ReplacedBy, in.ReplacedAtMs = false, out.ID, nowMs
 	}
-	if out.Purged != 0 {
+	if g.Unique() {
 		out.Dead = out.Rows
 		for _, in := range inputs {
 			out.Dead -= in.Rows - in.Dead

@@ -1,0 +1,211 @@
+package be
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
+	"dorisgo/load"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+const (
+	// keysBytes is how much one question to a replica holds, keysWait how long it may take.
+	keysBytes = 1 << 20
+	keysWait  = 30 * time.Second
+	// maxInserted bounds the keys that a flexible update remembers as its own.
+	maxInserted = 1 << 20
+)
+
+// partialUpdate prepares the rows of one partial update for the replicas, which complete
+// them when they publish. Only here can a client still be told that a key is missing.
+type partialUpdate struct {
+	load.Partial
+	loads *loads
+	table *meta.Table
+	cols  []value.Column
+	keys  []int
+	// versions hold all that was acknowledged before the load.
+	versions map[int64]int64
+	// inserted are hashes of the keys for which the load had a row that can stand alone.
+	inserted map[uint64]bool
+	seed     maphash.Seed
+}
+
+// partialOf is the partial update that an INSERT asks for, nil for none.
+func partialOf(item *bepb.LoadItem) *load.Partial {
+	if item.Partial == nil {
+		return nil
+	}
+	p := &load.Partial{}
+	for _, i := range item.Partial.Omitted {
+		p.Omitted = append(p.Omitted, int(i))
+	}
+	if item.Partial.RefuseNewKeys {
+		p.NewKeys = load.RefuseNewKeys
+	}
+	return p
+}
+
+// visibleWait is an INSERT's insert_visible_timeout_ms.
+func (l *loads) visibleWait(item *bepb.LoadItem) time.Duration {
+	return cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, l.sink.VisibleWait)
+}
+
+// partial turns the blocks of a load into those of the partial update p, unless p is nil.
+// Before the first one it waits for earlier async rows, at most for wait.
+func (l *loads) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, next groupcommit.Stream) groupcommit.Stream {
+	if p == nil {
+		return next
+	}
+	u := &partialUpdate{Partial: *p, loads: l, table: t, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
+	u.keys = rowset.KeyColumns(u.cols)
+	return func(ctx context.Context) (b *block.Block, err error) {
+		if u.versions == nil {
+			if u.versions, err = l.sink.AwaitEarlier(ctx, tx, wait); err != nil {
+				return nil, err
+			}
+		}
+		if b, err = next(ctx); err != nil {
+			return nil, err
+		}
+		b, doubtful := u.mark(b)
+		return u.check(ctx, b, doubtful)
+	}
+}
+
+// mark adds rowset.GivenColumn, and lists the rows whose keys must be in the table.
+func (u *partialUpdate) mark(b *block.Block) (out *block.Block, doubtful []int32) {
+	n := len(u.cols)
+	out = block.New(append(value.Types(u.cols), rowset.GivenColumn.Type))
+	for i := range n {
+		out.Col(i).AppendColumn(b.Col(i))
+	}
+	sign := b.Col(slices.IndexFunc(u.cols, func(c value.Column) bool { return c.DeleteSign }))
+	given := bytes.Repeat([]byte{rowset.Given}, n+1)
+	for _, i := range u.Omitted {
+		given[i] = rowset.Omitted
+	}
+	for row := range b.Rows() {
+		var hash uint64
+		if u.Flexible {
+			for i, omitted := range b.Col(n).Raw(row) {
+				given[i] = [...]byte{rowset.Given, rowset.Omitted}[omitted]
+			}
+			hash = maphash.Bytes(u.seed, pk.AppendKey(nil, b, u.keys, row))
+		}
+		switch given[n] = rowset.MayInsert; {
+		case sign.Int64(row) != 0:
+		case u.NewKeys != load.AppendNewKeys || u.lacking(b, row) != "":
+			if given[n] = rowset.OnlyUpdate; !u.inserted[hash] {
+				doubtful = append(doubtful, int32(row))
+			}
+		case u.Flexible && len(u.inserted) < maxInserted:
+			u.inserted[hash] = true
+		}
+		out.Col(n).AppendBytes(given)
+	}
+	out.EndRows(b.Rows())
+	return out, doubtful
+}
+
+// lacking names a column without which the row cannot be inserted, "" if there is none.
+func (u *partialUpdate) lacking(b *block.Block, row int) string {
+	for i := range u.cols {
+		if !u.cols[i].Nullable && b.Col(i).IsNull(row) {
+			return u.cols[i].Name
+		}
+	}
+	return ""
+}
+
+// check filters or refuses the doubtful rows whose keys are new.
+func (u *partialUpdate) check(ctx context.Context, b *block.Block, doubtful []int32) (*block.Block, error) {
+	if len(doubtful) == 0 {
+		return b, nil
+	}
+	asked, isNew := b.Gather(doubtful), make([]bool, b.Rows())
+	tablets, err := sink.Distribute(u.table, asked)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tablets {
+		for rows := t.Rows; len(rows) > 0; {
+			r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: u.versions[t.PartitionID]}
+			for size := 0; size < keysBytes && len(r.Keys) < len(rows); size += len(r.Keys[len(r.Keys)-1]) {
+				r.Keys = append(r.Keys, pk.AppendKey(nil, asked, u.keys, int(rows[len(r.Keys)])))
+			}
+			found, err := u.ask(ctx, t.Tablet, r)
+			if err != nil {
+				return nil, err
+			}
+			for i, ok := range found {
+				isNew[doubtful[rows[i]]] = !ok
+			}
+			rows = rows[len(r.Keys):]
+		}
+	}
+	var kept []int32
+	for row := range isNew {
+		if !isNew[row] {
+			kept = append(kept, int32(row))
+		} else if err := u.refuse(b, row); err != nil {
+			return nil, err
+		}
+	}
+	return b.Gather(kept), nil
+}
+
+// ask tries a tablet's replicas, this backend's first.
+func (u *partialUpdate) ask(ctx context.Context, t *meta.Tablet, r *bepb.HasKeysRequest) (found []bool, err error) {
+	for _, local := range []bool{true, false} {
+		for _, replica := range t.Replicas {
+			if replica.Cloning || local != (replica.BackendID == u.loads.id) {
+				continue
+			}
+			call, cancel := context.WithTimeout(ctx, keysWait)
+			found, err = u.loads.hasKeys(call, replica.BackendID, r)
+			if cancel(); err == nil || ctx.Err() != nil {
+				return found, ctx.Err()
+			}
+		}
+	}
+	return nil, doriserr.New(doriserr.FewReplicas, "no replica of tablet %d can look up the keys of the partial update: %v", t.ID, err)
+}
+
+// refuse filters a row whose key is new, or returns the error that fails the load.
+func (u *partialUpdate) refuse(b *block.Block, row int) error {
+	var parts [][]byte
+	for _, i := range u.keys {
+		text := []byte("NULL")
+		if c := b.Col(i); !c.IsNull(row) {
+			text = value.AppendText(nil, c.Type(), c.Raw(row))
+		}
+		parts = append(parts, text)
+	}
+	key := fmt.Appendf(nil, "key=[%s]", bytes.Join(parts, []byte(",")))
+	reason := "Can't append new rows in partial update when partial_update_new_key_behavior is ERROR"
+	switch u.NewKeys {
+	case load.FilterNewKeys:
+		reason = "a partial update in strict mode appends no new rows unless partial_update_new_key_behavior is APPEND"
+	case load.AppendNewKeys:
+		reason = fmt.Sprintf("the unmentioned column `%s` should have default value or be nullable for newly inserted rows", u.lacking(b, row))
+	}
+	if u.Filter == nil || u.NewKeys == load.RefuseNewKeys {
+		return doriserr.New(doriserr.DataQuality, "%s. Row with %s is not in table.", reason, key)
+	}
+	u.Filter(reason, key)
+	return nil
+}

@@ -1,0 +1,50 @@
+package sink
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+)
+
+// AwaitEarlier waits until the rows that were acknowledged before tx began are committed,
+// and returns the partitions' versions then. An error is definite.
+func (s *Sink) AwaitEarlier(ctx context.Context, tx Txn, wait time.Duration) (map[int64]int64, error) {
+	const failover = 30 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, wait+failover)
+	defer cancel()
+	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.AwaitEarlier, &fepb.AwaitEarlierRequest{TxnId: tx.ID, WaitMs: wait.Milliseconds()})
+	if doriserr.Is(err, doriserr.Unknown) {
+		err = doriserr.New(doriserr.Timeout, "nothing was changed: cannot wait for the table's earlier loads: %s", err)
+	}
+	return r.GetCommitted(), err
+}
+
+// WriteDelete is Write for the encoded predicate of a DELETE, which every tablet gets.
+func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, predicate []byte) (*Written, error) {
+	w, none := newWrite(s, tx, t, false), block.New(t.Types())
+	var built []builtRowset
+	for _, part := range t.Partitions {
+		for _, tablet := range part.Tablets {
+			id, err := w.partID(tablet.ID)
+			if err != nil {
+				return nil, err
+			}
+			rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID, Delete: predicate}
+			encode(rs, none, nil)
+			built = append(built, builtRowset{tablet, rs})
+		}
+	}
+	w.send(ctx, built)
+	for i := range built {
+		if err := w.note(&built[i]); err != nil {
+			return nil, err
+		}
+	}
+	return w.written(), nil
+}

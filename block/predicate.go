@@ -1,0 +1,123 @@
+package block
+
+import (
+	"encoding/binary"
+	"slices"
+	"sort"
+
+	"dorisgo/value"
+)
+
+// Op is how a Term tests its column. The numbers are on disk: only append.
+type Op uint8
+
+// In and NotIn take at least one value, IsNull and NotNull none, the others one.
+const (
+	In Op = iota + 1
+	NotIn
+	Less
+	LessEqual
+	Greater
+	GreaterEqual
+	IsNull
+	NotNull
+)
+
+// Term is a test of one column. NULL passes only IsNull.
+type Term struct {
+	// Of Column only the unique id, the type and the default count.
+	Column value.Column
+	Op     Op
+	// Values has one column of that type, ascending and without NULL.
+	Values *Block
+}
+
+// Predicate matches the rows that pass all of its terms. It is not changed once built.
+type Predicate []Term
+
+func (t *Term) passes(c *Column, row int) bool {
+	if c.IsNull(row) {
+		return t.Op == IsNull
+	}
+	compare := func(i int) int { return value.Compare(c.typ, c.Raw(row), t.Values.Col(0).Raw(i)) }
+	switch t.Op {
+	case In, NotIn:
+		_, found := sort.Find(t.Values.Rows(), compare)
+		return found == (t.Op == In)
+	case Less:
+		return compare(0) < 0
+	case LessEqual:
+		return compare(0) <= 0
+	case Greater:
+		return compare(0) > 0
+	case GreaterEqual:
+		return compare(0) >= 0
+	}
+	return t.Op == NotNull
+}
+
+// Without returns the rows, written with the columns have, that no predicate matches.
+func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, error) {
+	matched := make([]bool, b.rows)
+	for _, p := range predicates {
+		rows := b.SortPermutation(nil)
+		for _, t := range p {
+			tested, err := b.Project(have, []value.Column{t.Column})
+			if err != nil {
+				return nil, err
+			}
+			rows = slices.DeleteFunc(rows, func(i int32) bool { return !t.passes(tested.Col(0), int(i)) })
+		}
+		for _, i := range rows {
+			matched[i] = true
+		}
+	}
+	return b.Gather(slices.DeleteFunc(b.SortPermutation(nil), func(i int32) bool { return matched[i] })), nil
+}
+
+// termHead is the length of the fixed fields of an encoded term.
+const termHead = 16
+
+// AppendPredicate appends the encoding of a predicate (docs/format/block.md).
+func AppendPredicate(dst []byte, p Predicate) []byte {
+	for _, t := range p {
+		c := &t.Column
+		dst = append(dst, byte(t.Op), byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
+		dst = binary.LittleEndian.AppendUint32(dst, c.Type.Length)
+		dst = binary.LittleEndian.AppendUint32(dst, uint32(c.UniqueID))
+		if c.Default == nil {
+			dst = binary.LittleEndian.AppendUint32(dst, 0)
+		} else {
+			dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(*c.Default)+1)), *c.Default...)
+		}
+		dst = AppendEncoded(dst, t.Values)
+	}
+	return dst
+}
+
+// DecodePredicate is the inverse of AppendPredicate. It returns nil for no bytes.
+func DecodePredicate(src []byte) (p Predicate, err error) {
+	for len(src) > 0 {
+		if len(src) < termHead {
+			return nil, corrupt("a predicate ends within a term")
+		}
+		typ := value.Type{Kind: value.Kind(src[1]), Precision: src[2], Scale: src[3], Length: binary.LittleEndian.Uint32(src[4:])}
+		t := Term{Op: Op(src[0]), Column: value.Column{UniqueID: int32(binary.LittleEndian.Uint32(src[8:])), Type: typ}}
+		n := int(binary.LittleEndian.Uint32(src[12:])) - 1
+		if src = src[termHead:]; n > len(src) || typ.Kind == value.Invalid || typ.Kind > value.JSON || max(typ.Precision, typ.Scale) > value.MaxDecimalPrecision {
+			return nil, corrupt("a predicate has an invalid column")
+		}
+		if n >= 0 {
+			t.Column.Default, src = new(string(src[:n])), src[n:]
+		}
+		t.Values = New([]value.Type{typ})
+		if src, err = DecodeAppend(t.Values, src); err != nil {
+			return nil, err
+		}
+		if t.Op < In || t.Op > NotNull || (t.Values.Rows() == 0) != (t.Op >= IsNull) {
+			return nil, corrupt("a predicate has operator %d with %d values", t.Op, t.Values.Rows())
+		}
+		p = append(p, t)
+	}
+	return p, nil
+}

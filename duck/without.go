@@ -1,0 +1,51 @@
+package duck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+var operators = map[block.Op]string{
+	block.In: "IN", block.NotIn: "NOT IN", block.Less: "<", block.LessEqual: "<=", block.Greater: ">", block.GreaterEqual: ">=",
+	block.IsNull: "IS NULL", block.NotNull: "IS NOT NULL",
+}
+
+// scanWithout is the SELECT over a file without the rows that match one of f.Without.
+func scanWithout(cols []value.Column, f File) string {
+	read := slices.Clone(cols)
+	var names, kept []string
+	for _, c := range cols {
+		names = append(names, quoteIdent(c.Name))
+	}
+	for _, p := range f.Without {
+		var terms []string
+		for _, t := range p {
+			i := slices.IndexFunc(read, func(c value.Column) bool { return c.UniqueID == t.Column.UniqueID })
+			if i < 0 {
+				i, read = len(read), append(read, t.Column)
+				read[i].Name = fmt.Sprintf("__DORIS_TESTED_%d__", i)
+			}
+			terms = append(terms, termSQL(read[i].Name, t))
+		}
+		kept = append(kept, "("+strings.Join(terms, " AND ")+") IS NOT TRUE")
+	}
+	return fmt.Sprintf("SELECT %s FROM (%s) WHERE %s", strings.Join(names, ", "), scanFiles(read, []File{f}, false), strings.Join(kept, " AND "))
+}
+
+func termSQL(column string, t block.Term) string {
+	typ := t.Column.Type
+	test := fmt.Sprintf("CAST(%s AS %s) %s", quoteIdent(column), sqlType(typ), operators[t.Op])
+	values := make([]string, t.Values.Rows())
+	for i := range values {
+		// In hexadecimal, since a NUL would end the statement.
+		values[i] = fmt.Sprintf("CAST(decode(unhex('%x')) AS %s)", value.AppendText(nil, typ, t.Values.Col(0).Raw(i)), sqlType(typ))
+	}
+	if len(values) == 0 {
+		return test
+	}
+	return test + " (" + strings.Join(values, ", ") + ")"
+}

@@ -1,0 +1,198 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// completion turns the pending rowsets of a partial update into whole ones, which are
+// published in their place (docs/protocol.md, H83). Nothing names them before that, so a
+// publish that is cut off starts over.
+type completion struct {
+	e *Engine
+	t *tabletState
+	// parts are the whole rowsets so far. staged has the data of the inline ones, of which
+	// there is room for so many more bytes, and files the paths of the others.
+	parts  []*tablet.Rowset
+	staged *pebble.Batch
+	room   int64
+	files  []string
+}
+
+// close removes what was not published.
+func (c *completion) close() {
+	for _, path := range c.files {
+		c.t.root.unlink(path)
+	}
+	_ = c.staged.Close() // it fails only if it is closed
+}
+
+// commit moves the whole rowsets' data to the batch of the publish. From then on the files
+// stay: a batch that fails may be durable.
+func (c *completion) commit(b *pebble.Batch) error {
+	c.files = nil
+	return b.Apply(c.staged, nil)
+}
+
+// addPart is Engine.addPart for a rowset of a partial update.
+func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rowset, version int64) (err error) {
+	rows, err := c.read(ctx, rs)
+	if err != nil {
+		return err
+	}
+	out, err := c.newPart(rs, version)
+	if err != nil {
+		return err
+	}
+	c.t.mu.Lock()
+	pinned := &Snapshot{e: c.e, TabletID: c.t.id}
+	pinned.hold(c.t, slices.Collect(c.t.graph.Live()))
+	c.t.mu.Unlock()
+	defer func() { err = errors.Join(err, pinned.Close()) }()
+	m := &completer{p: p, before: *pinned, cols: rs.Columns[:len(out.Columns)], rows: rows, step: rows.Rows()}
+	m.before.db, m.before.rowsets = c.staged, slices.Concat(pinned.rowsets, c.parts)
+	if err := c.write(ctx, m, out); err != nil {
+		return err
+	}
+	c.parts = append(c.parts, out)
+	p.EndPart()
+	return nil
+}
+
+// read returns all of a pending rowset, which came in one message.
+func (c *completion) read(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
+	if err := c.e.checkData(ctx, c.t.root.db, c.t, rs); err != nil {
+		return nil, err
+	}
+	rows := block.New(value.Types(rs.Columns))
+	for b, err := range c.e.blocks(ctx, c.t.root.db, c.t, rs, rs.Columns) {
+		if err != nil {
+			return nil, err
+		}
+		rows.AppendBlock(b)
+	}
+	return rows, nil
+}
+
+// newPart is the whole form of a rowset, still without rows.
+func (c *completion) newPart(rs *tablet.Rowset, version int64) (out *tablet.Rowset, err error) {
+	encoded := rowset.AppendColumns(nil, rs.Columns[:len(rs.Columns)-1])
+	out = &tablet.Rowset{Record: rowset.Record{
+		Meta:      rowset.Meta{TabletID: rs.TabletID, PartitionID: rs.PartitionID, TxnID: rs.TxnID, SchemaVersion: rs.SchemaVersion},
+		ColumnsID: rowset.HashColumns(encoded), Kind: rowset.Inline, OwnerEpoch: rs.OwnerEpoch,
+		Start: version, End: version, Seq: uint32(len(c.parts)),
+	}}
+	if _, err := io.ReadFull(c.e.opts.Rand, out.ID[:]); err != nil {
+		return nil, fmt.Errorf("cannot create a rowset id: %w", err)
+	}
+	var known bool
+	if out.Columns, known = c.t.root.columns(out.ColumnsID); known {
+		return out, nil
+	}
+	out.Columns, err = rowset.DecodeColumns(encoded)
+	return out, errors.Join(err, c.staged.Set(columnsKey(out.ColumnsID), encoded, nil))
+}
+
+// write stores the rows that m makes as the data of out.
+func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset) error {
+	data, err := m.next(ctx, out)
+	if err != nil {
+		return err
+	}
+	if m.done() && out.Bytes < min(c.e.opts.InlineLimitBytes, c.room) {
+		c.room -= out.Bytes
+		out.Checksum = rowset.Checksum(data)
+		return c.staged.Set(dataKey(out.TabletID, out.TxnID, out.ID), data, nil)
+	}
+	spec := &FileSpec{Columns: out.Columns}
+	spec.Chunks = func(yield func([]byte, error) bool) {
+		for yield(data, err) && err == nil && !m.done() {
+			data, err = m.next(ctx, out)
+		}
+		spec.Rows = out.Rows
+	}
+	if failed := c.e.writeFile(ctx, c.t, &out.Record, spec); failed != nil {
+		return cmp.Or(err, failed)
+	}
+	c.files = append(c.files, c.t.root.file(c.t.id, out.ID))
+	return nil
+}
+
+// completer completes one rowset in steps, since a few narrow rows may meet very wide ones.
+// The rows that come out do not depend on the steps.
+type completer struct {
+	p *pk.Publish
+	// before is the tablet with the version's earlier parts.
+	before Snapshot
+	cols   []value.Column
+	rows   *block.Block
+	// from is the first row of the next step, which tries to take step rows.
+	from, step int
+}
+
+func (m *completer) done() bool { return m.from == m.rows.Rows() }
+
+// next returns the next whole rows, encoded. It adds them to the publish and counts them in out.
+func (m *completer) next(ctx context.Context, out *tablet.Rowset) ([]byte, error) {
+	whole, err := m.complete(ctx)
+	for m.step > 1 && doriserr.Is(err, doriserr.ExceededLimit) {
+		m.step /= 2
+		whole, err = m.complete(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	data, position := block.AppendEncoded(nil, whole), int(out.Rows)
+	out.Rows += int64(whole.Rows())
+	out.Bytes += int64(len(data))
+	if err := m.before.e.checkSpace(m.before.state.root, out.Bytes, true); err != nil {
+		return nil, err
+	}
+	return data, m.p.Add(m.cols, whole, position)
+}
+
+// complete takes a step, which ends with the last row of a key.
+func (m *completer) complete(ctx context.Context) (*block.Block, error) {
+	keys, to := rowset.KeyColumns(m.cols), min(m.from+m.step, m.rows.Rows())
+	for to < m.rows.Rows() && m.rows.CompareRows(keys, to-1, to) == 0 {
+		to++
+	}
+	limit := int(m.before.e.opts.FlushMaxBytes)
+	if m.step == 1 {
+		limit = math.MaxInt
+	}
+	old := newAnswer(&m.before, m.cols, limit)
+	whole, err := m.p.Complete(m.cols, m.rows.Slice(m.from, to), old.add, func() (*block.Block, error) { return old.finish(ctx) })
+	if err == nil {
+		m.from = to
+	}
+	return whole, err
+}
+
+// HasKeys reports which keys have a row at the last version that is published here. It
+// reads only the index. Errors are those of Snapshot.
+func (e *Engine) HasKeys(ctx context.Context, partitionID, tabletID int64, keys [][]byte) ([]bool, error) {
+	found := make([]bool, len(keys))
+	l := Lookup{PartitionID: partitionID, TabletID: tabletID, Version: e.PublishedVersion(partitionID)}
+	_, err := e.lookup(ctx, l, func(v *pk.View, _ *answer) (err error) {
+		for i := 0; i < len(keys) && err == nil; i++ {
+			_, found[i], err = v.Find(keys[i])
+		}
+		return err
+	})
+	return found, err
+}

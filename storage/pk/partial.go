@@ -1,0 +1,144 @@
+package pk
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+func (e entry) live() bool { return e.exists() && !e.deleted }
+
+// update is the rows of a partial update that have one key, and what holds it.
+type update struct {
+	first, end int
+	holder     entry
+}
+
+// source is where a value of a row in the making comes from.
+type source struct {
+	col *block.Column
+	row int
+}
+
+// Complete applies rows of a partial update, in order, to what holds their keys so far, and
+// returns one whole row or delete for each key that changes. rows are sorted by key and
+// have cols, then rowset.GivenColumn. It changes nothing: that is for Add.
+//
+// It names each old row that it needs to want, and then gets them, in that order, from fetch.
+func (p *Publish) Complete(cols []value.Column, rows *block.Block, want func(Hit) error, fetch func() (*block.Block, error)) (*block.Block, error) {
+	updates, err := p.updates(rowset.KeyColumns(cols), rows, want)
+	if err != nil {
+		return nil, err
+	}
+	old, err := fetch()
+	if err != nil {
+		return nil, err
+	}
+	m := merger{
+		rows: rows, cells: make([]source, len(cols)),
+		sign: slices.IndexFunc(cols, isSign), sequence: slices.IndexFunc(cols, func(c value.Column) bool { return c.Sequence }),
+	}
+	out, next := block.New(value.Types(cols)), 0
+	for _, u := range updates {
+		switch {
+		case u.holder.live():
+			for i := range cols {
+				m.cells[i] = source{old.Col(i), next}
+			}
+			next++
+		case u.holder.exists() && m.sequence >= 0:
+			m.cells[m.sequence] = source{decodeSequence(cols[m.sequence].Type, u.holder.sequence), 0}
+		}
+		if m.apply(u) {
+			for i, c := range m.cells {
+				out.Col(i).AppendFrom(c.col, c.row)
+			}
+			out.EndRow()
+		}
+	}
+	return out, nil
+}
+
+func (p *Publish) updates(keys []int, rows *block.Block, want func(Hit) error) (out []update, err error) {
+	it, err := p.x.DB.NewIter(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, it.Close()) }()
+	for i := range rows.Rows() {
+		if i > 0 && rows.CompareRows(keys, i-1, i) == 0 {
+			out[len(out)-1].end++
+			continue
+		}
+		key := AppendKey(nil, rows, keys, i)
+		c, err := p.find(it, key)
+		if err == nil && c.to.live() {
+			err = want(Hit{c.to.Row, key, c.to.stored})
+		}
+		if err != nil {
+			return nil, err
+		}
+		if p.forgotten(c.to) {
+			c.to = entry{}
+		}
+		c.to.stored = nil
+		out = append(out, update{i, i + 1, c.to})
+	}
+	return out, nil
+}
+
+type merger struct {
+	rows           *block.Block
+	sign, sequence int
+	cells          []source
+}
+
+// apply changes cells, which start as the holder's, and reports whether any row took effect.
+func (m *merger) apply(u update) (changed bool) {
+	n, live, highest := len(m.cells), u.holder.live(), u.holder.sequence
+	for row := u.first; row < u.end; row++ {
+		given := m.rows.Col(n).Raw(row)
+		if !live && given[n] == rowset.OnlyUpdate {
+			continue // deleted since the load checked
+		}
+		// Even a delete passes its sequence value on, or its key could not come back.
+		inherits := len(highest) > 0 && given[m.sequence] == rowset.Omitted
+		if m.sequence >= 0 && !inherits {
+			sequence := AppendKey(nil, m.rows, []int{m.sequence}, row)
+			if bytes.Compare(sequence, highest) < 0 {
+				continue
+			}
+			highest = sequence
+		}
+		for i := range m.cells {
+			if keeps := live && given[i] == rowset.Omitted || inherits && i == m.sequence; !keeps {
+				m.cells[i] = source{m.rows.Col(i), row}
+			}
+		}
+		live, changed = m.rows.Col(m.sign).Int64(row) == 0, true
+	}
+	return changed
+}
+
+// decodeSequence is the inverse of AppendKey for one integer, date or time.
+func decodeSequence(t value.Type, key []byte) *block.Column {
+	c, all := block.New([]value.Type{t}).Col(0), make([]byte, 16)
+	if key[0] < 0x80 {
+		all = bytes.Repeat([]byte{0xff}, 16)
+	}
+	copy(all[17-len(key):], key[1:])
+	switch v := (value.Int128{Hi: int64(binary.BigEndian.Uint64(all)), Lo: binary.BigEndian.Uint64(all[8:])}); {
+	case key[0] == 0:
+		c.AppendNull()
+	case t.Width() == 16:
+		c.AppendInt128(v)
+	default:
+		c.AppendInt64(int64(v.Lo))
+	}
+	return c
+}

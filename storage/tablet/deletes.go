@@ -1,0 +1,73 @@
+package tablet
+
+import (
+	"math"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/storage/rowset"
+)
+
+// Deletes are the DELETEs of a DUPLICATE tablet, in version order.
+type Deletes struct {
+	versions   []int64
+	predicates []block.Predicate
+}
+
+// DeletesIn finds the DELETEs through a version among rowsets that are in order.
+func DeletesIn(rowsets []*Rowset, version int64) (d Deletes) {
+	for _, rs := range rowsets {
+		if rs.Delete != nil && rs.End <= version {
+			d.versions, d.predicates = append(d.versions, rs.End), append(d.predicates, rs.Delete)
+		}
+	}
+	return d
+}
+
+// Deletes are the live DELETEs through a version.
+func (g *Graph) Deletes(version int64) Deletes { return DeletesIn(g.live, version) }
+
+// Last is the version of the last one, 0 without any.
+func (d Deletes) Last() int64 {
+	if len(d.versions) == 0 {
+		return 0
+	}
+	return d.versions[len(d.versions)-1]
+}
+
+// For returns the predicates that a reader of rs has to apply.
+func (d Deletes) For(rs *Rowset) []block.Predicate {
+	i, found := slices.BinarySearch(d.versions, rs.cleanThrough())
+	if found {
+		i++
+	}
+	return d.predicates[i:]
+}
+
+// cleanThrough is the version through which no DELETE hides any of the rowset's rows.
+func (rs *Rowset) cleanThrough() int64 {
+	if rs.Rows == 0 {
+		return math.MaxInt64
+	}
+	return max(rs.End, rs.Purged, rs.Clean)
+}
+
+// Unclean returns the file that has waited longest for the DELETEs through a version,
+// nil if none waits.
+func (g *Graph) Unclean(version int64) (oldest *Rowset) {
+	least := g.Deletes(version).Last()
+	for _, rs := range g.live {
+		if rs.Kind == rowset.File && !rs.Damaged && rs.cleanThrough() < least {
+			oldest, least = rs, rs.cleanThrough()
+		}
+	}
+	return oldest
+}
+
+// Purged is the highest Purged of the live rowsets.
+func (g *Graph) Purged() (version int64) {
+	for _, rs := range g.live {
+		version = max(version, rs.Purged)
+	}
+	return version
+}
