@@ -53,9 +53,18 @@ pages: build
 ## bench: the benchmarks behind docs/benchmarks.md.
 bench: build
 	go test -run '^$$' -bench . -benchtime 1s ./value/... ./block/... ./sql/insert/... ./load/... ./groupcommit/... ./storage/... ./fe/mysql/... ./bench/
-	./bin/dorisgo bench ingest --standalone
-	./bench/compare_mariadb.sh
+	$(MAKE) bench-figures
 	$(MAKE) bench-queries
+
+.PHONY: bench-figures bench-small
+## bench-figures: ours beside published figures, as Markdown; PART=kv measures one part.
+## Needs Debian's mariadb-server, sysbench and rocksdb-tools.
+bench-figures: build
+	@go run ./bench/figures $(PART)
+
+## bench-small: every `dorisgo bench` at a small scale, as a test. Needs sysbench.
+bench-small: build
+	./bench/small.sh
 
 .PHONY: bench-queries
 ## bench-queries: traffic and CPU time of queries. BENCH=TPCHBytes runs one benchmark, SCALE=0.1 on less data.

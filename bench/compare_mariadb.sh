@@ -3,17 +3,13 @@
 # rows, in alternation, durable on both sides. MariaDB (Debian's mariadb-server)
 # is started by hand in a temporary directory on a free port, with one fsync of
 # the redo log and one of the binary log for each group of commits:
-# innodb_flush_log_at_trx_commit=1, sync_binlog=1, log_bin.
+# innodb_flush_log_at_trx_commit=1, sync_binlog=1, log_bin. Like dorisgo it reads
+# its files through the page cache.
 #
-#   bench/compare_mariadb.sh [flags of `dorisgo bench ingest`]
+#   bench/compare_mariadb.sh stream-load|insert|kv|oltp [arguments of `dorisgo bench`]
 #
-# Without flags: a standalone and one FE and one BE as two processes, 32
-# connections, 1 and 100 rows for each INSERT, 5 rounds.
+# BUFFER_POOL is the size of InnoDB's cache, 1G by default.
 set -euo pipefail
-cd "$(dirname "$0")/.."
-. bench/mariadb.sh
-
-if [ $# -eq 0 ]; then
-  set -- --standalone --cluster --connections 32 --rows-per-insert 1,100 --rounds 5
-fi
-"$bin" bench ingest "$@" --compare-mysql "127.0.0.1:$port" --compare-name MariaDB --compare-pid "$pid"
+[ $# -gt 0 ] || { echo "usage: $0 stream-load|insert|kv|oltp [arguments]" >&2; exit 2; }
+. "$(dirname "$0")/mariadb.sh"
+"$bin" bench "$@" --compare-mysql "127.0.0.1:$port" --compare-name MariaDB --compare-pid "$pid"

@@ -58,14 +58,25 @@ func each(b *testing.B, rows []int, run func(b *testing.B, t *Table, n int)) {
 	}
 }
 
+// requests builds packets of n rows ahead of time; next goes round them.
+func requests(t *Table, f Format, n int, head func() []byte) (next func() []byte) {
+	w := writer{source: NewGenerator(t, 1), format: f}
+	var packets [1024][]byte
+	for i := range packets {
+		packets[i] = w.appendRows(head(), n)
+	}
+	i := -1
+	return func() []byte {
+		i++
+		return packets[i%len(packets)]
+	}
+}
+
 // BenchmarkTextToBlock: from the packet of an INSERT with literals to columns,
 // header included.
 func BenchmarkTextToBlock(b *testing.B) {
 	each(b, []int{1, 100}, func(b *testing.B, t *Table, n int) {
-		s, err := textStock(t, NewGenerator(t, 1), "db.t", n)
-		if err != nil {
-			b.Fatal(err)
-		}
+		next := requests(t, Text, n, func() []byte { return query(nil, "INSERT INTO db.t VALUES ") })
 		m, types := metaOf(b, t)
 		target, err := insert.NewTarget(m, nil, loadtest.Now, time.UTC, true)
 		if err != nil {
@@ -74,10 +85,9 @@ func BenchmarkTextToBlock(b *testing.B) {
 		var heads insert.Headers
 		var d insert.Decoder
 		out := block.New(types)
-		c := s.start(0, 1)
 		start := cpu(b)
 		for b.Loop() {
-			sql := c.next()[5:]
+			sql := next()[5:]
 			out.Reset()
 			h, err := heads.Parse(sql)
 			if err != nil {
@@ -87,18 +97,16 @@ func BenchmarkTextToBlock(b *testing.B) {
 				b.Fatal(got, err)
 			}
 		}
-		perCore(b, cpu(b)-start, n, len(s.packets[0])-5)
+		perCore(b, cpu(b)-start, n, len(next())-5)
 	})
 }
 
 // BenchmarkParamsToBlock: from the packet of an execution to columns.
 func BenchmarkParamsToBlock(b *testing.B) {
 	each(b, []int{1, 100}, func(b *testing.B, t *Table, n int) {
-		s, err := paramStock(t, NewGenerator(t, 1), n)
-		if err != nil {
-			b.Fatal(err)
-		}
-		prep, err := insert.Prepare([]byte(prepareText(t, "db.t", n)), false)
+		st := statement{types: bytes.Repeat(t.paramTypes(), n)}
+		next := requests(t, Prepared, n, func() []byte { return st.execute(nil) })
+		prep, err := insert.Prepare([]byte("INSERT INTO db.t VALUES "+t.placeholders(n)), false)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -110,18 +118,17 @@ func BenchmarkParamsToBlock(b *testing.B) {
 		var p insert.Params
 		var d insert.Decoder
 		out := block.New(types)
-		x := &preparedExchange{cursor: s.start(0, 1), types: appendParamTypes(nil, t, n)}
 		start := cpu(b)
 		for b.Loop() {
 			out.Reset()
-			if err := p.Parse(x.request()[14:], prep.Params, nil); err != nil {
+			if err := p.Parse(next()[14:], prep.Params, nil); err != nil {
 				b.Fatal(err)
 			}
 			if got, err := d.Binary(prep.SQL, prep.Header.ValuesPos, &p, target, out); err != nil || got.Loaded != n {
 				b.Fatal(got, err)
 			}
 		}
-		perCore(b, cpu(b)-start, n, len(s.packets[0])-14)
+		perCore(b, cpu(b)-start, n, len(next())-14)
 	})
 }
 

@@ -1,16 +1,13 @@
-// Package bench measures ingestion: seeded rows sent by many connections over
-// the MySQL protocol or as Stream Loads, and the count of the rows afterwards.
+// Package bench repeats published benchmarks against dorisgo, or any server that speaks
+// the MySQL protocol, and checks afterwards that the rows are there.
 //
-// The client has to be cheap, since on a small machine it takes its share from
-// the server that it measures. So requests are built before the clock starts,
-// one thread serves all connections with epoll (two system calls for a
-// statement), and latencies go to a histogram of fixed size. Everything is
-// bounded: requests in memory, statements, time, and the wait for the last
-// answers.
+// The client has to be cheap, since on a small machine it takes CPU time from the server
+// that it measures. So one thread serves all connections with epoll (two system calls per
+// statement), rows are encoded once and reused, and latencies go to a histogram of fixed size.
 //
-// A run says what was acknowledged and what the table holds afterwards. Rows
-// whose answer never came may be there or not; they are counted apart.
+// A rate is what was acknowledged, divided by the time from the first request to the last
+// answer. Rows whose answer never came may be in the table or not.
 //
-// Start reading at Run (one measurement), then loop (the connections), wire and
-// load (the two protocols), Server (processes that a run starts itself).
+// Start reading at Run, then at a Case: Ingest, KV or OLTP. A case gives each connection a
+// script, and loop plays them. Report is what the user gets.
 package bench

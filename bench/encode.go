@@ -7,6 +7,30 @@ import (
 	"dorisgo/value"
 )
 
+// Format is how rows travel.
+type Format string
+
+// INSERTs have the first two formats, Stream Loads the others.
+const (
+	Text     Format = "text"
+	Prepared Format = "prepared"
+	CSV      Format = "csv"
+	JSON     Format = "json"
+)
+
+func (f Format) append(b []byte, t *Table, r Row) []byte {
+	switch f {
+	case Text:
+		return appendLiterals(b, t, r)
+	case Prepared:
+		return appendParams(b, t, r)
+	case CSV:
+		return appendCSV(b, t, r)
+	default:
+		return appendJSON(b, t, r)
+	}
+}
+
 // appendCSV appends a row as a line with commas. The generators make no text
 // that needs quotes or escapes, in CSV or in SQL.
 func appendCSV(b []byte, t *Table, r Row) []byte {
@@ -80,20 +104,24 @@ func appendDecimal(b []byte, n int64) []byte {
 // Type codes of parameters in the binary protocol.
 const (
 	typeLong       = 3
+	typeLongLong   = 8
 	typeDate       = 10
 	typeNewDecimal = 0xf6
 	typeVarString  = 0xfd
 )
 
-// appendParamTypes appends the types of n rows' parameters.
-func appendParamTypes(b []byte, t *Table, n int) []byte {
+// paramTypes are the types of a row's parameters.
+func (t *Table) paramTypes() (types []byte) {
 	codes := [...]byte{kindInt: typeLong, kindDecimal: typeNewDecimal, kindDate: typeDate, kindText: typeVarString}
-	for range n {
-		for _, c := range t.columns {
-			b = append(b, codes[c.kind], 0)
-		}
+	for _, c := range t.columns {
+		types = append(types, codes[c.kind])
 	}
-	return b
+	return types
+}
+
+// placeholders stand for some rows in a prepared INSERT.
+func (t *Table) placeholders(rows int) string {
+	return repeated("("+repeated("?", len(t.columns))+")", rows)
 }
 
 // appendParams appends a row's values in the binary protocol's form.

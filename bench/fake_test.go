@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,6 +29,9 @@ type fake struct {
 	// refuse makes every n-th INSERT fail.
 	refuse int64
 	n      atomic.Int64
+	// Statements that contain lose miss a row; those that contain fail are refused.
+	lose, fail string
+	commits    atomic.Int64
 
 	mu   sync.Mutex
 	seen []string
@@ -78,18 +82,30 @@ func (s *fakeSession) Query(_ context.Context, sql []byte, w *mysql.ResultWriter
 		}
 		return w.OK(uint64(n), 0, "")
 	case bytes.HasPrefix(sql, []byte("SELECT COUNT(*)")):
-		if err := w.Columns([]mysql.Column{{Name: "count(*)"}}); err != nil {
-			return err
-		}
-		return w.Row(mysql.Text(strconv.FormatInt(s.f.rows.Load()-s.f.hide.Load(), 10)))
+		return answer(w, 1, strconv.FormatInt(s.f.rows.Load()-s.f.hide.Load(), 10))
+	case bytes.HasPrefix(sql, []byte("SELECT CONCAT(COUNT(*)")):
+		return answer(w, 1, fmt.Sprint(s.f.rows.Load(), s.f.commits.Load()))
+	case bytes.HasPrefix(sql, []byte("SELECT")):
+		return answer(w, 1, "0")
+	case bytes.HasPrefix(sql, []byte("DESC")):
+		return answer(w, 1, "pk", "bigint", "NO", "PRI")
+	case bytes.HasPrefix(sql, []byte("DROP")):
+		s.f.rows.Store(0)
+	case string(sql) == "COMMIT" && s.f.lose != "COMMIT":
+		s.f.commits.Add(1)
 	}
 	s.f.note(string(sql))
 	return w.OK(0, 0, "")
 }
 
+// answer sends the same row n times.
+func answer(w *mysql.ResultWriter, n int, texts ...string) error {
+	return w.Rows(texts, slices.Repeat([][]string{texts}, n), 0)
+}
+
 func (s *fakeSession) Prepare(_ context.Context, sql []byte) (mysql.Statement, error) {
 	s.f.note(string(sql))
-	return &fakeStatement{s.f, bytes.Count(sql, []byte("?")), bytes.Count(sql, []byte("(?"))}, nil
+	return &fakeStatement{s.f, string(sql), bytes.Count(sql, []byte("?")), bytes.Count(sql, []byte("(?"))}, nil
 }
 func (s *fakeSession) FieldList(context.Context, string) ([]mysql.Column, error) {
 	return nil, nil
@@ -105,14 +121,30 @@ func (s *fakeSession) Close()                                        {}
 
 type fakeStatement struct {
 	f            *fake
+	sql          string
 	params, rows int
 }
 
 func (s *fakeStatement) Params() int             { return s.params }
 func (s *fakeStatement) Columns() []mysql.Column { return nil }
 func (s *fakeStatement) Close()                  {}
-func (s *fakeStatement) Execute(_ context.Context, a *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
-	s.f.note(fmt.Sprintf("execute %v %x", a.Types[0].Type, a.Values[:4]))
+func (s *fakeStatement) Execute(_ context.Context, _ *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
+	has := func(part string) bool { return part != "" && strings.Contains(s.sql, part) }
+	found := 1
+	if has("BETWEEN") && !has("SUM") {
+		found = RangeRows
+	}
+	if has(s.f.lose) {
+		found--
+	}
+	switch {
+	case has(s.f.fail):
+		return doriserr.New(doriserr.ExceededLimit, "try again")
+	case has("SELECT"):
+		return answer(w, found, "1")
+	case has("sbtest"):
+		return w.OK(1, 0, "")
+	}
 	if err := s.f.load(int64(s.rows)); err != nil {
 		return err
 	}

@@ -38,6 +38,8 @@ func (g *Generator) Next() Row {
 	return g.row
 }
 
+func (g *Generator) appendRow(b []byte, f Format) []byte { return f.append(b, g.t, g.Next()) }
+
 // between is a number from lo to hi, both included.
 func (g *Generator) between(lo, hi int64) int64 { return lo + g.rng.Int64N(hi-lo+1) }
 

@@ -23,20 +23,21 @@ func TestFirstRows(t *testing.T) {
 			if err := write(NewGenerator(table, 1), &b, 20); err != nil {
 				t.Fatal(err)
 			}
-			file := filepath.Join("testdata", fmt.Sprintf("rows%d.%s", table.Columns(), form))
-			if *update {
-				if err := os.WriteFile(file, b.Bytes(), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-			want, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !bytes.Equal(b.Bytes(), want) {
-				t.Errorf("%s:\n%s", file, b.Bytes())
-			}
+			golden(t, fmt.Sprintf("rows%d.%s", table.Columns(), form), b.Bytes())
 		}
+	}
+}
+
+func golden(t *testing.T, name string, got []byte) {
+	t.Helper()
+	file := filepath.Join("testdata", name)
+	if *update {
+		if err := os.WriteFile(file, got, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(file); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("%s: %v\n%s", file, err, got)
 	}
 }
 

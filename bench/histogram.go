@@ -12,6 +12,7 @@ type Histogram struct {
 	counts [64 * subBuckets]int64
 	n      int64
 	max    time.Duration
+	sum    time.Duration
 }
 
 const (
@@ -20,9 +21,12 @@ const (
 )
 
 // Add counts one duration.
-func (h *Histogram) Add(d time.Duration) {
-	h.counts[bucketOf(d)]++
-	h.n++
+func (h *Histogram) Add(d time.Duration) { h.addTimes(d, 1) }
+
+func (h *Histogram) addTimes(d time.Duration, n int64) {
+	h.counts[bucketOf(d)] += n
+	h.n += n
+	h.sum += d * time.Duration(n)
 	h.max = max(h.max, d)
 }
 
@@ -46,17 +50,8 @@ func upper(b int) time.Duration {
 	return time.Duration(low + 1<<e - 1)
 }
 
-// Merge adds o's counts.
-func (h *Histogram) Merge(o *Histogram) {
-	for i, c := range o.counts {
-		h.counts[i] += c
-	}
-	h.n += o.n
-	h.max = max(h.max, o.max)
-}
-
-// Count is the number of durations.
-func (h *Histogram) Count() int64 { return h.n }
+// Mean is the average duration.
+func (h *Histogram) Mean() time.Duration { return h.sum / time.Duration(max(1, h.n)) }
 
 // Max is the greatest duration.
 func (h *Histogram) Max() time.Duration { return h.max }

@@ -28,8 +28,8 @@ func TestHistogram(t *testing.T) {
 			t.Errorf("seed %d: quantile %v is %s, exactly %s", seed, q, got, want)
 		}
 	}
-	if h.Max() != all[len(all)-1] || h.Count() != 10_000 {
-		t.Errorf("max %s, count %d", h.Max(), h.Count())
+	if h.Max() != all[len(all)-1] || h.n != 10_000 {
+		t.Errorf("max %s, count %d", h.Max(), h.n)
 	}
 }
 
@@ -41,15 +41,5 @@ func TestBuckets(t *testing.T) {
 			t.Fatalf("bucket %d from %d to %d", b, last+1, upper(b))
 		}
 		last = upper(b)
-	}
-}
-
-func TestMerge(t *testing.T) {
-	var a, b Histogram
-	a.Add(time.Second)
-	b.Add(time.Minute)
-	a.Merge(&b)
-	if a.Count() != 2 || a.Max() != time.Minute {
-		t.Errorf("%d, %s", a.Count(), a.Max())
 	}
 }

@@ -12,69 +12,91 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// loop drives all connections from one thread: send, wait for the answer, send
-// again. It is used once.
+// script makes the requests of one connection. refused is about the previous one.
+type script func(refused bool) request
+
+type request struct {
+	// bytes stay valid until the script is asked again; nil ends it.
+	bytes []byte
+	// count is what its success adds to the rate.
+	count int64
+	// rows is how many rows the answer must return or affect, or anyRows.
+	rows int64
+	// more says that the next request belongs to the same transaction: it is sent even if
+	// the time is up, and they share one latency.
+	more bool
+}
+
+const anyRows = -1
+
+// loop drives all connections from one thread: send, wait for the answer, send again. The
+// zero value has no connections.
 type loop struct {
 	ep    int
 	lines []*line
-	// from and until bound the measured time; what is answered before from
-	// warms up. After until nothing is sent, and answers are waited for until
-	// last.
-	from, until, last time.Time
-	// limit is the most statements to send.
-	limit int64
-	sent  int64
 	busy  int // lines that wait for an answer
-	alive int // lines without a fatal error
-	t     Tally
+	pass  *pass
+
+	// Totals of all passes. The first two add up the counts of requests.
+	acknowledged, unanswered, retries int64
+	errors, mismatches                Problems
 }
 
 // line is one connection.
 type line struct {
 	i        int32 // its place in lines
 	fd       int
-	x        exchange
-	rows     int64  // of a request
-	out      []byte // not yet sent
-	in       []byte // received
+	next     script
+	reply    replyReader
+	request  request // the latest
+	out      []byte  // not yet sent
+	in       []byte  // received
 	since    time.Time
 	waits    bool // an answer is due
 	blocked  bool // EPOLLOUT is asked for
 	refusals int  // in a row
 }
 
-// Tally counts a run's answers.
-type Tally struct {
-	// Statements and Rows are what was acknowledged in the measured time.
-	Statements, Rows int64
-	// AllStatements and AllRows also count the warm-up and the last answers.
-	AllStatements, AllRows int64
-	// Unknown are rows whose answer never came.
-	Unknown int64
-	// Errors are refused statements and broken connections; Texts has the
-	// first few kinds.
-	Errors  int64
-	Texts   map[string]int64
-	Latency Histogram
+// pass is what was acknowledged between a first request and the last answer.
+type pass struct {
+	start time.Time
+	// No transaction begins after limit, unless that is 0.
+	limit, elapsed time.Duration
+	count, bytes   int64
+	// bySecond has the count at the start of each second.
+	bySecond []int64
+	latency  Histogram
+}
+
+func (p *pass) rate() float64 { return float64(p.count) / p.elapsed.Seconds() }
+
+// recentRate is the rate of the last n seconds.
+func (p *pass) recentRate(n int) float64 {
+	from := len(p.bySecond) - 1 - n
+	if from <= 0 {
+		return p.rate()
+	}
+	return float64(p.count-p.bySecond[from]) / (p.elapsed.Seconds() - float64(from))
+}
+
+func (p *pass) add(count int64, from, to time.Time) {
+	for len(p.bySecond) <= int(to.Sub(p.start)/time.Second) {
+		p.bySecond = append(p.bySecond, p.count)
+	}
+	p.count += count
+	p.latency.Add(to.Sub(from))
 }
 
 const (
-	errorKinds = 8
 	// maxRefusals in a row end a connection: it would spin.
 	maxRefusals = 1000
+	// codeDeadlock asks the client to try its transaction again.
+	codeDeadlock = 1213
 )
-
-func newLoop() (*loop, error) {
-	ep, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
-	if err != nil {
-		return nil, fmt.Errorf("epoll: %w", err)
-	}
-	return &loop{ep: ep, t: Tally{Texts: map[string]int64{}}}, nil
-}
 
 // add takes over a connection: the loop has a descriptor of its own, nc is
 // closed.
-func (l *loop) add(nc net.Conn, x exchange, rows int) error {
+func (l *loop) add(nc net.Conn, next script, reply replyReader) error {
 	defer nc.Close()
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		return err
@@ -94,68 +116,77 @@ func (l *loop) add(nc net.Conn, x exchange, rows int) error {
 	if dupErr != nil {
 		return dupErr
 	}
-	c := &line{i: int32(len(l.lines)), fd: fd, x: x, rows: int64(rows), in: make([]byte, 0, 4096)}
-	l.lines = append(l.lines, c)
-	return unix.EpollCtl(l.ep, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: c.i})
+	l.lines = append(l.lines, &line{i: int32(len(l.lines)), fd: fd, next: next, reply: reply, in: make([]byte, 0, 4096)})
+	return nil
 }
 
-// close closes every descriptor.
 func (l *loop) close() {
 	for _, c := range l.lines {
 		if c.fd >= 0 {
 			unix.Close(c.fd)
 		}
 	}
-	unix.Close(l.ep)
 }
 
-// run sends and receives until the time is over and all answers are in.
-func (l *loop) run(ctx context.Context) error {
-	l.alive = len(l.lines)
+// play sends requests for d, or until the scripts end if d is 0, and waits for the last answers.
+// It gives up on a server that is silent for timeout.
+func (l *loop) play(ctx context.Context, d, timeout time.Duration, progress func(*pass)) (p *pass, err error) {
+	if l.ep, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+		return nil, fmt.Errorf("epoll: %w", err)
+	}
+	defer unix.Close(l.ep)
+	p = &pass{start: time.Now(), limit: d}
+	l.pass = p
 	for _, c := range l.lines {
-		l.send(c, time.Now())
+		if c.fd < 0 {
+			continue
+		}
+		if err := unix.EpollCtl(l.ep, unix.EPOLL_CTL_ADD, c.fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: c.i}); err != nil {
+			return nil, fmt.Errorf("epoll: %w", err)
+		}
+		l.send(c)
 	}
 	events := make([]unix.EpollEvent, 256)
-	for l.busy > 0 && l.alive > 0 {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
+	p.elapsed = time.Since(p.start)
+	for heard, shown := p.elapsed, p.elapsed; l.busy > 0 && ctx.Err() == nil; {
 		n, err := unix.EpollWait(l.ep, events, 100)
 		if err != nil && !errors.Is(err, unix.EINTR) {
-			return fmt.Errorf("epoll: %w", err)
+			return nil, fmt.Errorf("epoll: %w", err)
 		}
-		for i := range max(n, 0) {
-			c := l.lines[events[i].Fd]
-			if c.fd < 0 {
-				continue
-			}
-			if events[i].Events&unix.EPOLLOUT != 0 {
+		for _, e := range events[:max(n, 0)] {
+			c := l.lines[e.Fd]
+			if e.Events&unix.EPOLLOUT != 0 && c.fd >= 0 {
 				l.flush(c)
 			}
-			if events[i].Events&^unix.EPOLLOUT != 0 && c.fd >= 0 {
+			if e.Events&^unix.EPOLLOUT != 0 && c.fd >= 0 {
 				l.receive(c)
 			}
 		}
-		if n <= 0 && time.Now().After(l.last) {
-			break
+		if p.elapsed = time.Since(p.start); n > 0 {
+			heard = p.elapsed
+		}
+		if p.elapsed-heard > timeout {
+			return nil, fmt.Errorf("no answer for %s on %s", timeout, connections(l.busy))
+		}
+		if p.elapsed-shown > 250*time.Millisecond {
+			shown = p.elapsed
+			progress(p)
 		}
 	}
-	for _, c := range l.lines {
-		if c.waits {
-			l.t.Unknown += c.rows
-		}
-	}
-	return nil
+	return p, ctx.Err()
 }
 
-// send starts the next statement unless the run is over.
-func (l *loop) send(c *line, now time.Time) {
-	if !now.Before(l.until) || l.sent >= l.limit {
+// send starts the script's next request, if it has one.
+func (l *loop) send(c *line) {
+	begins := !c.request.more
+	if c.request = c.next(c.refusals > 0); c.request.bytes == nil {
 		return
 	}
-	l.sent++
+	if begins {
+		c.since = time.Now()
+	}
 	l.busy++
-	c.out, c.since, c.waits = c.x.request(), now, true
+	c.out, c.waits = c.request.bytes, true
 	l.flush(c)
 }
 
@@ -208,8 +239,9 @@ func (l *loop) receive(c *line) {
 		return
 	}
 	c.in = c.in[:len(c.in)+n]
-	size, rows, err := c.x.reply(c.in)
-	if _, refused := errors.AsType[*ServerError](err); err != nil && !refused {
+	size, rows, err := c.reply(c.in)
+	refusal, refused := errors.AsType[*ServerError](err)
+	if err != nil && !refused {
 		l.fail(c, err)
 		return
 	}
@@ -223,52 +255,50 @@ func (l *loop) receive(c *line) {
 	c.in, c.waits = c.in[:0], false
 	l.busy--
 	now := time.Now()
-	l.count(c, now, rows, err)
-	if c.refusals > maxRefusals {
+	if refused {
+		l.refused(c, refusal)
+	} else {
+		l.succeeded(c, now, size, rows)
+	}
+	switch p := l.pass; {
+	case len(c.out) > 0:
+		l.fail(c, errors.New("the server answered before it had the whole request"))
+	case c.refusals > maxRefusals:
 		l.fail(c, errors.New("given up after too many refusals in a row"))
-		return
+	case c.request.more || p.limit == 0 || now.Sub(p.start) < p.limit:
+		l.send(c)
 	}
-	l.send(c, now)
 }
 
-func (l *loop) count(c *line, now time.Time, rows int64, err error) {
-	if err != nil {
-		c.refusals++
-		l.note(err)
-		return
+func (l *loop) refused(c *line, err *ServerError) {
+	c.refusals++
+	if err.Code == codeDeadlock {
+		l.retries++
+	} else {
+		l.errors.add(err.Error(), 1)
 	}
+}
+
+func (l *loop) succeeded(c *line, now time.Time, size int, rows int64) {
+	q := c.request
 	c.refusals = 0
-	l.t.AllStatements++
-	l.t.AllRows += rows
-	if now.Before(l.from) || now.After(l.until) {
-		return
+	if q.rows != anyRows && rows != q.rows {
+		l.mismatches.add(fmt.Sprintf("a statement found %d rows instead of %d", rows, q.rows), 1)
 	}
-	l.t.Statements++
-	l.t.Rows += rows
-	l.t.Latency.Add(now.Sub(c.since))
-}
-
-func (l *loop) note(err error) {
-	l.t.Errors++
-	text := err.Error()
-	if len(text) > 200 {
-		text = text[:200]
-	}
-	if _, ok := l.t.Texts[text]; ok || len(l.t.Texts) < errorKinds {
-		l.t.Texts[text]++
+	l.pass.bytes += int64(len(q.bytes) + size)
+	if q.count > 0 {
+		l.acknowledged += q.count
+		l.pass.add(q.count, c.since, now)
 	}
 }
 
-// fail ends a connection. The answer to what it sent stays unknown.
+// fail ends a connection. The outcome of what it sent stays unknown.
 func (l *loop) fail(c *line, err error) {
-	if c.fd < 0 {
-		return
-	}
-	l.note(err)
+	l.errors.add(err.Error(), 1)
 	unix.Close(c.fd)
 	c.fd = -1
-	l.alive--
 	if c.waits {
 		l.busy--
+		l.unanswered += c.request.count
 	}
 }

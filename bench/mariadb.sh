@@ -1,11 +1,11 @@
 # Sourced by the comparisons with MariaDB. Starts it in the temporary directory $dir, as
 # process $pid on $port; function stop, which runs at exit, removes both. $bin is dorisgo.
-bin=${DORISGO:-$PWD/bin/dorisgo}
+bin=${DORISGO:-$(dirname "${BASH_SOURCE[0]}")/../bin/dorisgo}
 [ -x "$bin" ] || { echo "$bin is missing: run make build" >&2; exit 1; }
 server=$(PATH=$PATH:/usr/sbin:/usr/local/sbin command -v mariadbd || true)
 if [ -z "$server" ] || ! command -v mariadb-install-db >/dev/null; then
-  echo "mariadbd is not installed (Debian: apt-get install mariadb-server): no comparison" >&2
-  exit 0
+  echo "mariadbd is not installed (Debian: apt-get install mariadb-server)" >&2
+  exit 1
 fi
 
 dir=$(mktemp -d)
@@ -37,7 +37,8 @@ for _ in 1 2 3; do
   "$server" --no-defaults "${account[@]}" --datadir="$dir/data" --socket="$dir/s" --pid-file="$dir/pid" \
     --bind-address=127.0.0.1 --port="$port" --skip-name-resolve --max-connections=1000 --back-log=1000 \
     --innodb-flush-log-at-trx-commit=1 --log-bin="$dir/data/binlog" --sync-binlog=1 --server-id=1 \
-    --innodb-buffer-pool-size=1G --innodb-log-file-size=1G >"$dir/server.log" 2>&1 &
+    --innodb-buffer-pool-size="${BUFFER_POOL:-1G}" --innodb-log-file-size=1G --innodb-fast-shutdown=2 \
+    --innodb-flush-method=fsync --max-prepared-stmt-count=1000000 >"$dir/server.log" 2>&1 &
   pid=$!
   for _ in $(seq 300); do
     if [ -S "$dir/s" ] && (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then ready=1; break 2; fi
@@ -49,4 +50,4 @@ for _ in 1 2 3; do
   pid=
 done
 [ -n "$ready" ] || { echo "MariaDB did not get ready" >&2; tail -20 "$dir/server.log" >&2; exit 1; }
-"$server" --version
+"$server" --version >&2

@@ -1,205 +1,108 @@
 package bench
 
 import (
-	"encoding/json"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
 
-// Result is one measurement.
+// Result is one measurement. Its fields are the columns of result.csv; the first ten are those
+// of Hologres' tool. Times are in milliseconds. A latency is that of a request or a whole transaction.
 type Result struct {
-	Target string
-	// Doris: the mode and the interval of the case apply.
-	Doris   bool
-	Case    Case
-	Round   int
-	Seconds float64
-	Tally   Tally
-	// Limited says that the bound of statements ended the run early.
-	Limited bool
-	// Counted is COUNT(*) afterwards, VisibleAfter how long after the last
-	// answer it was so. Verified: no acknowledged row is missing and none is
-	// there twice.
-	Counted      int64
-	VisibleAfter time.Duration
-	Verified     bool
-	usage        *usage
+	Start int64 `json:"start"`
+	End   int64 `json:"end"`
+	// Count is in the report's unit, and so are all rates.
+	Count int64 `json:"count"`
+	// QPS1, QPS5 and QPS15 are the rates of the last so many minutes.
+	QPS1    float64 `json:"qps1"`
+	QPS5    float64 `json:"qps5"`
+	QPS15   float64 `json:"qps15"`
+	Mean    float64 `json:"latencyMean"`
+	P99     float64 `json:"latencyP99"`
+	P999    float64 `json:"latencyP999"`
+	Version string  `json:"version"`
+
+	Server      string  `json:"server"`
+	Test        string  `json:"test"`
+	Variant     string  `json:"variant"`
+	Connections int     `json:"connections"`
+	Round       int     `json:"round"`
+	Rate        float64 `json:"rate"`
+	// MBPerSecond counts both directions.
+	MBPerSecond float64 `json:"mbPerSecond"`
+	P50         float64 `json:"latencyP50"`
+	Max         float64 `json:"latencyMax"`
+	// PerCore is Count per second of the server's CPU time. Like ServerCores and OtherCores
+	// it is 0 if the server's processes are unknown.
+	PerCore float64 `json:"ratePerCore"`
+	// These say how many cores were busy, on average, and for whom.
+	ServerCores float64 `json:"serverCores"`
+	ClientCores float64 `json:"clientCores"`
+	OtherCores  float64 `json:"otherCores"`
+	// Retries are transactions that lost a conflict.
+	Retries int64 `json:"retries"`
+	// Errors are other refusals and broken connections.
+	Errors Problems `json:"errors,omitempty"`
+	// Mismatches are answers and tables that lack rows or have too many.
+	Mismatches Problems `json:"mismatches,omitempty"`
 }
 
-// RowsPerSecond is the rate of acknowledged rows in the measured time.
-func (r *Result) RowsPerSecond() float64 { return float64(r.Tally.Rows) / r.Seconds }
+func (r *Result) name() string { return r.Server + ", " + r.Test + ", " + r.Variant }
 
-// StatementsPerSecond is the rate of acknowledged statements.
-func (r *Result) StatementsPerSecond() float64 { return float64(r.Tally.Statements) / r.Seconds }
-
-// ServerCPU is the server's CPU time for a statement; 0 if it is not known.
-func (r *Result) ServerCPU() time.Duration {
-	if r.usage == nil || !r.usage.known {
-		return 0
+func (r *Result) record(p *pass, u usage) {
+	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
+	h, seconds := &p.latency, p.elapsed.Seconds()
+	r.Start, r.End, r.Count = p.start.UnixMilli(), p.start.Add(p.elapsed).UnixMilli(), p.count
+	r.Rate, r.QPS1, r.QPS5, r.QPS15 = p.rate(), p.recentRate(60), p.recentRate(300), p.recentRate(900)
+	r.MBPerSecond = float64(p.bytes) / 1e6 / seconds
+	r.Mean, r.P50, r.P99, r.P999, r.Max = ms(h.Mean()), ms(h.Quantile(0.5)), ms(h.Quantile(0.99)), ms(h.Quantile(0.999)), ms(h.Max())
+	r.ClientCores = u.client.Seconds() / seconds
+	if u.server > 0 {
+		r.PerCore = float64(p.count) / u.server.Seconds()
+		r.ServerCores, r.OtherCores = u.server.Seconds()/seconds, max(0, u.busy-u.client-u.server).Seconds()/seconds
 	}
-	return perStatement(r.usage.server, r.Tally.Statements)
 }
 
-// ClientCPU is this process's CPU time for a statement.
-func (r *Result) ClientCPU() time.Duration {
-	if r.usage == nil {
-		return 0
+func (r *Result) expect(what string, got, lo, hi int64) {
+	switch {
+	case got < lo:
+		r.Mismatches.add(fmt.Sprintf("%s is %d, expected at least %d", what, got, lo), 1)
+	case got > hi:
+		r.Mismatches.add(fmt.Sprintf("%s is %d, expected at most %d", what, got, hi), 1)
 	}
-	return perStatement(r.usage.client, r.Tally.Statements)
 }
 
-// Others is the share of the machine, 0 to 1, that other processes took
-// meanwhile: how much the clock is to be believed. 0 if it is not known.
-func (r *Result) Others() float64 {
-	if r.usage == nil {
-		return 0
+// Failed says whether there were errors or mismatches.
+func (r *Result) Failed() bool { return len(r.Errors)+len(r.Mismatches) > 0 }
+
+// Problems counts what went wrong, by text.
+type Problems map[string]int64
+
+func (p *Problems) add(text string, n int64) {
+	const kinds = 8
+	if *p == nil {
+		*p = Problems{}
 	}
-	return r.usage.others()
-}
-
-func perStatement(d time.Duration, n int64) time.Duration {
-	if n == 0 {
-		return 0
+	if text = fmt.Sprintf("%.300s", text); (*p)[text] == 0 && len(*p) >= kinds {
+		text = "others"
 	}
-	return d / time.Duration(n)
+	(*p)[text] += n
 }
 
-// record is the form of a result in JSON: one line, durations in microseconds.
-type record struct {
-	Server       string           `json:"server"`
-	Table        string           `json:"table"`
-	Mode         string           `json:"mode"`
-	Protocol     string           `json:"protocol"`
-	Connections  int              `json:"connections"`
-	Rows         int              `json:"rows_per_insert"`
-	IntervalMs   int64            `json:"interval_ms"`
-	Round        int              `json:"round"`
-	Seconds      float64          `json:"seconds"`
-	RowsPerS     float64          `json:"rows_per_s"`
-	StatementsS  float64          `json:"statements_per_s"`
-	P50          int64            `json:"p50_us"`
-	P95          int64            `json:"p95_us"`
-	P99          int64            `json:"p99_us"`
-	Max          int64            `json:"max_us"`
-	Errors       int64            `json:"errors"`
-	ErrorTexts   map[string]int64 `json:"error_texts,omitempty"`
-	Acknowledged int64            `json:"acknowledged_rows"`
-	Unknown      int64            `json:"unknown_rows"`
-	Counted      int64            `json:"counted_rows"`
-	Verified     bool             `json:"verified"`
-	VisibleMs    int64            `json:"visible_after_ms"`
-	ServerCPU    float64          `json:"server_cpu_us_per_statement,omitempty"`
-	ClientCPU    float64          `json:"client_cpu_us_per_statement"`
-	Others       float64          `json:"others_cpu_share"`
-}
-
-// shownMode is the mode where there is one.
-func (r *Result) shownMode() string {
-	if !r.Doris {
-		return "-"
+func (p Problems) total() (n int64) {
+	for _, times := range p {
+		n += times
 	}
-	return r.Case.Mode
+	return n
 }
 
-// MarshalJSON implements json.Marshaler.
-func (r *Result) MarshalJSON() ([]byte, error) {
-	h := &r.Tally.Latency
-	return json.Marshal(record{
-		Server: r.Target, Table: r.Case.Table.Name, Mode: r.shownMode(), Protocol: r.Case.Protocol, Connections: r.Case.Connections,
-		Rows: r.Case.Rows, IntervalMs: r.Case.Interval.Milliseconds(), Round: r.Round, Seconds: r.Seconds,
-		RowsPerS: r.RowsPerSecond(), StatementsS: r.StatementsPerSecond(),
-		P50: h.Quantile(0.5).Microseconds(), P95: h.Quantile(0.95).Microseconds(), P99: h.Quantile(0.99).Microseconds(), Max: h.Max().Microseconds(),
-		Errors: r.Tally.Errors, ErrorTexts: r.Tally.Texts, Acknowledged: r.Tally.AllRows, Unknown: r.Tally.Unknown,
-		Counted: r.Counted, Verified: r.Verified, VisibleMs: r.VisibleAfter.Milliseconds(),
-		ServerCPU: float64(r.ServerCPU()) / 1e3, ClientCPU: float64(r.ClientCPU()) / 1e3, Others: r.Others(),
-	})
-}
-
-// Medians returns for each server and case the round with the median rate.
-func Medians(all []*Result) []*Result {
-	type key struct {
-		target string
-		c      Case
-	}
-	groups := map[key][]*Result{}
-	var order []key
-	for _, r := range all {
-		k := key{r.Target, r.Case}
-		if groups[k] == nil {
-			order = append(order, k)
-		}
-		groups[k] = append(groups[k], r)
-	}
-	var medians []*Result
-	for _, k := range order {
-		g := groups[k]
-		slices.SortFunc(g, func(a, b *Result) int { return int(a.Tally.Rows - b.Tally.Rows) })
-		medians = append(medians, g[(len(g)-1)/2])
-	}
-	return medians
-}
-
-// Ratio compares two servers on one case: the rates of each round divided,
-// then the median of these.
-type Ratio struct {
-	Case   Case
-	Target string
-	Other  string
-	Rounds []float64
-	Median float64
-}
-
-// Ratios pairs the results of target with those of the others, round by round.
-func Ratios(all []*Result, other string) []Ratio {
-	var ratios []Ratio
-	at := map[[2]any]int{}
-	for _, r := range all {
-		if r.Target == other {
-			continue
-		}
-		for _, o := range all {
-			if o.Target != other || o.Round != r.Round || o.Case != r.Case || o.Tally.Rows == 0 {
-				continue
-			}
-			k := [2]any{r.Target, r.Case}
-			i, ok := at[k]
-			if !ok {
-				i = len(ratios)
-				at[k] = i
-				ratios = append(ratios, Ratio{Case: r.Case, Target: r.Target, Other: other})
-			}
-			ratios[i].Rounds = append(ratios[i].Rounds, r.RowsPerSecond()/o.RowsPerSecond())
-			break
+func (p Problems) lines() []string {
+	lines := slices.Sorted(maps.Keys(p))
+	for i, text := range lines {
+		if p[text] > 1 {
+			lines[i] += fmt.Sprintf(" (%d times)", p[text])
 		}
 	}
-	for i := range ratios {
-		ratios[i].Median = median(ratios[i].Rounds)
-	}
-	return ratios
-}
-
-func median(v []float64) float64 {
-	s := slices.Sorted(slices.Values(v))
-	if len(s)%2 == 1 {
-		return s[len(s)/2]
-	}
-	return (s[len(s)/2-1] + s[len(s)/2]) / 2
-}
-
-// Share is the rate of a sync case against what waiting alone allows:
-// connections / (latency of one connection alone, which is interval + one
-// commit). ok is false without a result for one connection.
-func Share(r *Result, all []*Result) (share float64, ok bool) {
-	if r.Case.Mode != Sync || !r.Doris || r.Case.Connections == 1 {
-		return 0, false
-	}
-	for _, one := range all {
-		c := one.Case
-		c.Connections = r.Case.Connections
-		if one.Target == r.Target && one.Case.Connections == 1 && c == r.Case && one.Tally.Statements > 0 {
-			alone := one.Tally.Latency.Quantile(0.5).Seconds()
-			return r.StatementsPerSecond() * alone / float64(r.Case.Connections), true
-		}
-	}
-	return 0, false
+	return lines
 }

@@ -2,264 +2,258 @@ package bench
 
 import (
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"net"
+	"math/rand/v2"
+	"slices"
+	"strconv"
 	"time"
 )
 
-// Modes of group commit.
-const (
-	Async = "async"
-	Sync  = "sync"
-	Off   = "off"
-)
-
-// Protocols.
-const (
-	Text       = "text"        // COM_QUERY
-	Prepared   = "prepared"    // COM_STMT_EXECUTE
-	StreamLoad = "stream-load" // HTTP, CSV
-)
-
-// Target is a server under measurement.
+// Target is a server to measure.
 type Target struct {
 	Name string
-	// Doris says that group commit and Stream Load are known there.
+	// Doris says that it knows Doris' tables, group commit and Stream Load.
 	Doris bool
 	Login Login
 	// HTTP is host:port for Stream Loads: a BE, or an FE that redirects to one.
 	HTTP string
-	// PIDs are the server's processes, whose CPU time is read, if known.
+	// PIDs are the server's processes, if they run on this machine.
 	PIDs []int
 }
 
-// Case is what is sent.
-type Case struct {
-	Table       *Table
-	Mode        string
-	Protocol    string
-	Connections int
-	// Rows of each statement.
-	Rows int
-	// Interval is the table's group_commit_interval_ms; 0 leaves the default.
-	Interval time.Duration
+// Case is one measurement.
+type Case interface {
+	// names are what reports call it. Cases of one test are shown together.
+	names() (test, variant string)
+	// run prepares the tables, measures and verifies.
+	run(context.Context, *session, *Result) error
 }
 
-// Options are the bounds of a measurement.
+// Options apply to all cases of a run.
 type Options struct {
-	// Warmup goes before Duration, the measured time.
+	// Database holds the tables; it is created if need be.
+	Database          string
+	Buckets, Replicas int
+	// Warmup precedes Duration, the time in which requests are sent. KV has bounds of its own.
 	Warmup, Duration time.Duration
-	// MaxStatements is the most statements of a measurement.
-	MaxStatements int64
-	Buckets       int
-	// Replicas is the replication_num of the tables.
-	Replicas int
-	Seed     uint64
-	// VisibleWait is how long the rows may take to be all visible afterwards,
-	// beyond the interval.
-	VisibleWait time.Duration
-	// Profile, if set, is called when the measured time begins, in a goroutine
-	// of the run's; it has to end by itself soon after the measured time.
-	Profile func(context.Context, Target, Case)
+	// Timeout is how long the server may stay silent, and rows invisible.
+	Timeout time.Duration
+	Rounds  int
+	Seed    uint64
+	// Progress is told what is going on a few times a second, and of each result as done.
+	Progress func(line string, done bool)
+	// Profile, if set, runs beside each measurement of duration d and ends by itself.
+	Profile func(ctx context.Context, t Target, d time.Duration)
 }
 
-// database holds the tables of all runs.
-const database = "dorisgo_bench"
-
-// defaultInterval is a table's group_commit_interval_ms unless it is set.
-const defaultInterval = 10 * time.Second
-
-// Run makes a table, measures one case on it, counts its rows and drops it.
-func Run(ctx context.Context, t Target, c Case, o Options) (*Result, error) {
-	if err := c.check(t); err != nil {
-		return nil, err
+// Run measures each case on each target, in alternation: what disturbs the machine then
+// disturbs them all. An error comes with the results so far.
+func Run(ctx context.Context, targets []Target, cases []Case, o Options) (results []*Result, err error) {
+	var sessions []*session
+	for _, t := range targets {
+		s := &session{Target: t, Options: o}
+		defer func() { err = errors.Join(err, s.cleanUp(context.WithoutCancel(ctx))) }()
+		sessions = append(sessions, s)
 	}
-	admin, err := Dial(ctx, t.Login)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", t.Name, err)
+	for round := range o.Rounds {
+		for _, c := range cases {
+			for _, s := range sessions {
+				r := &Result{Server: s.Name, Round: round + 1}
+				r.Test, r.Variant = c.names()
+				s.heading = fmt.Sprintf("[%d/%d] %s", len(results)+1, o.Rounds*len(cases)*len(sessions), r.name())
+				if err := s.run(ctx, c, r); err != nil {
+					return results, fmt.Errorf("%s: %w", r.name(), err)
+				}
+				results = append(results, r)
+				o.Progress(fmt.Sprintf("%s: %s/s", s.heading, commas(r.Rate)), true)
+			}
+		}
+		slices.Reverse(sessions) // nobody is always first
 	}
+	return results, nil
+}
+
+// session is a run's work on one target.
+type session struct {
+	Target
+	Options
+	// admin is open while a case runs.
+	admin   *Conn
+	heading string
+	// scratch are the tables to drop when the run ends, however it ends.
+	scratch []string
+	streams uint64 // of random numbers
+}
+
+func (s *session) run(ctx context.Context, c Case, r *Result) (err error) {
+	if s.admin, err = Dial(ctx, s.Login); err != nil {
+		return err
+	}
+	admin := s.admin
 	defer admin.Close()
-	table := fmt.Sprintf("t%d", time.Now().UnixNano())
-	create := c.Table.createMySQL(database, table)
-	if t.Doris {
-		create = c.Table.createDoris(database, table, max(1, o.Buckets), o.Replicas, c.Interval)
+	defer context.AfterFunc(ctx, func() { admin.Close() })()
+	admin.timeout = s.Timeout
+	s.say("preparing")
+	if r.Version, err = s.value("SELECT CONCAT(@@version, ' ', @@version_comment)"); err != nil {
+		return err
 	}
-	for _, sql := range []string{"CREATE DATABASE IF NOT EXISTS " + database, create} {
-		if err := admin.Exec(sql); err != nil {
-			return nil, fmt.Errorf("%s: cannot make the table: %w", t.Name, err)
+	if err = c.run(ctx, s, r); ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
+}
+
+func (s *session) say(what string) { s.Progress(s.heading+": "+what, false) }
+
+// random returns a new sequence, so that no case finds its keys cached by the one before.
+func (s *session) random() *rand.Rand {
+	s.streams++
+	return rand.New(rand.NewPCG(s.Seed, s.streams))
+}
+
+// path is a table's name in statements.
+func (s *session) path(table string) string { return quote(s.Database) + "." + quote(table) }
+
+// value runs a query whose result is one value.
+func (s *session) value(sql string) (string, error) {
+	rows, err := s.admin.Query(sql)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", sql, err)
+	}
+	if len(rows) != 1 || len(rows[0]) != 1 {
+		return "", fmt.Errorf("%s: the result is not one value", sql)
+	}
+	return rows[0][0], nil
+}
+
+func (s *session) number(sql string) (int64, error) {
+	v, err := s.value(sql)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseInt(v, 10, 64)
+}
+
+// verify records a mismatch unless a query gives a number from lo to hi. While the number is
+// too low it asks again, for at most wait.
+func (s *session) verify(ctx context.Context, r *Result, sql string, lo, hi int64, wait time.Duration) error {
+	s.say("verifying")
+	for end := time.Now().Add(wait); ; {
+		n, err := s.number(sql)
+		if err != nil {
+			return err
+		}
+		if n >= lo || !time.Now().Before(end) {
+			r.expect(sql, n, lo, hi)
+			return nil
+		}
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+			return ctx.Err()
 		}
 	}
-	r, err := measure(ctx, t, c, o, table)
-	if err == nil {
-		err = r.verify(ctx, admin, database+"."+table, o.VisibleWait+c.wait())
-	}
-	if dropErr := admin.Exec("DROP TABLE " + database + "." + table); dropErr != nil && err == nil {
-		err = fmt.Errorf("%s: cannot drop the table: %w", t.Name, dropErr)
-	}
-	return r, err
 }
 
-func (c Case) check(t Target) error {
-	switch {
-	case c.Connections < 1 || c.Rows < 1:
-		return errors.New("connections and rows have to be at least 1")
-	case c.Protocol == StreamLoad && t.HTTP == "":
-		return fmt.Errorf("%s: no HTTP address for Stream Loads", t.Name)
-	case c.Protocol == Prepared && c.Rows*c.Table.Columns() > 65535:
-		return fmt.Errorf("%d rows of %d columns are more than 65535 parameters", c.Rows, c.Table.Columns())
+// measure plays the scripts for warmup, then for d, and puts the second pass into r. If d is 0
+// they play to their end.
+func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d time.Duration) error {
+	if warmup > 0 {
+		if _, err := s.play(ctx, l, "warming up", warmup); err != nil {
+			return err
+		}
 	}
-	return nil
-}
-
-// wait is how long a group may collect.
-func (c Case) wait() time.Duration {
-	if c.Interval > 0 {
-		return c.Interval
-	}
-	return defaultInterval
-}
-
-// measure connects, runs the loop and reads what it used.
-func measure(ctx context.Context, t Target, c Case, o Options, table string) (*Result, error) {
-	l, err := newLoop()
-	if err != nil {
-		return nil, err
-	}
-	defer l.close()
-	if err := connect(ctx, l, t, c, o, table); err != nil {
-		return nil, fmt.Errorf("%s: %w", t.Name, err)
-	}
-	l.limit = o.MaxStatements
-	l.from = time.Now().Add(o.Warmup)
-	l.until = l.from.Add(o.Duration)
-	l.last = l.until.Add(30*time.Second + c.wait())
-	u := usageOf(t.PIDs)
-	done := make(chan *usage, 1)
-	go func() { done <- u.during(ctx, l.from, l.until) }()
-	if o.Profile != nil {
+	if s.Profile != nil && s.Doris {
 		profiled := make(chan struct{})
 		go func() {
 			defer close(profiled)
-			if sleep(ctx, time.Until(l.from)) == nil {
-				o.Profile(ctx, t, c)
-			}
+			s.Profile(ctx, s.Target, d)
 		}()
 		defer func() { <-profiled }()
 	}
-	if err := l.run(ctx); err != nil {
-		return nil, err
-	}
-	r := &Result{Target: t.Name, Doris: t.Doris, Case: c, Seconds: o.Duration.Seconds(), Tally: l.t}
-	if l.sent >= l.limit {
-		r.Limited = true
-	}
-	r.usage = <-done
-	return r, nil
-}
-
-// connect fills the loop with signed-in connections.
-func connect(ctx context.Context, l *loop, t Target, c Case, o Options, table string) error {
-	g := NewGenerator(c.Table, o.Seed)
-	into := database + "." + table
-	if c.Protocol == StreamLoad {
-		return connectHTTP(ctx, l, t, c, g, table)
-	}
-	var s *stock
-	var err error
-	if c.Protocol == Prepared {
-		s, err = paramStock(c.Table, g, c.Rows)
-	} else {
-		s, err = textStock(c.Table, g, into, c.Rows)
-	}
+	before := readUsage(s.PIDs)
+	p, err := s.play(ctx, l, "measuring", d)
 	if err != nil {
 		return err
 	}
-	for i := range c.Connections {
-		conn, err := Dial(ctx, t.Login)
-		if err != nil {
-			return fmt.Errorf("connection %d: %w", i+1, err)
-		}
-		var x exchange = &textExchange{s.start(i, c.Connections)}
-		if t.Doris {
-			err = conn.Exec("SET group_commit = " + c.Mode + "_mode")
-		}
-		if c.Protocol == Prepared && err == nil {
-			p := &preparedExchange{cursor: s.start(i, c.Connections), types: appendParamTypes(nil, c.Table, c.Rows)}
-			var params int
-			if p.id, params, err = conn.Prepare(prepareText(c.Table, into, c.Rows)); err == nil && params != c.Rows*c.Table.Columns() {
-				err = fmt.Errorf("the server sees %d parameters", params)
-			}
-			x = p
-		}
-		if err != nil {
-			conn.Close()
-			return fmt.Errorf("connection %d: %w", i+1, err)
-		}
-		if err := l.add(conn.nc, x, c.Rows); err != nil {
-			return err
-		}
+	r.record(p, readUsage(s.PIDs).since(before))
+	r.Connections, r.Retries, r.Errors = len(l.lines), l.retries, l.errors
+	for text, n := range l.mismatches {
+		r.Mismatches.add(text, n)
 	}
 	return nil
 }
 
-func connectHTTP(ctx context.Context, l *loop, t Target, c Case, g *Generator, table string) error {
-	path := "/api/" + database + "/" + table + "/_stream_load"
-	login := base64.StdEncoding.EncodeToString([]byte(t.Login.User + ":" + t.Login.Password))
-	host, err := backendOf(ctx, t.HTTP, path, login)
-	if err != nil {
+func (s *session) play(ctx context.Context, l *loop, what string, d time.Duration) (*pass, error) {
+	return l.play(ctx, d, s.Timeout, func(p *pass) {
+		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
+	})
+}
+
+// create makes a table. Unless it is to be kept, it does not outlive the run.
+func (s *session) create(name string, t *Table, m model, keep bool) error {
+	create := t.createMySQL(s.path(name), m)
+	if s.Doris {
+		create = t.createDoris(s.path(name), m, s.Buckets, s.Replicas)
+	}
+	if err := s.createDatabase(); err != nil {
 		return err
 	}
-	s, err := loadStock(c.Table, g, host, path, login, c.Mode, c.Rows)
-	if err != nil {
-		return err
+	if err := s.admin.Exec(create); err != nil {
+		return fmt.Errorf("cannot create %s: %w", s.path(name), err)
 	}
-	for i := range c.Connections {
-		nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, "tcp", host)
-		if err != nil {
-			return fmt.Errorf("connection %d: %w", i+1, err)
-		}
-		if err := l.add(nc, &loadExchange{s.start(i, c.Connections)}, c.Rows); err != nil {
-			return err
-		}
+	if !keep {
+		s.scratch = append(s.scratch, name)
 	}
 	return nil
 }
 
-// verify waits until the table has every acknowledged row.
-func (r *Result) verify(ctx context.Context, admin *Conn, table string, wait time.Duration) error {
-	start := time.Now()
-	for {
-		rows, err := admin.Query("SELECT COUNT(*) FROM " + table)
-		if err != nil {
-			return fmt.Errorf("%s: cannot count the rows: %w", r.Target, err)
-		}
-		if len(rows) != 1 || len(rows[0]) != 1 {
-			return fmt.Errorf("%s: COUNT(*) has no one row", r.Target)
-		}
-		if _, err := fmt.Sscan(rows[0][0], &r.Counted); err != nil {
-			return fmt.Errorf("%s: COUNT(*) is %q", r.Target, rows[0][0])
-		}
-		r.VisibleAfter = time.Since(start)
-		r.Verified = r.Counted >= r.Tally.AllRows && r.Counted <= r.Tally.AllRows+r.Tally.Unknown
-		if r.Verified || r.Counted > r.Tally.AllRows || r.VisibleAfter > wait {
-			return nil
-		}
-		if err := sleep(ctx, 50*time.Millisecond); err != nil {
-			return err
-		}
-	}
+func (s *session) createDatabase() error {
+	return s.admin.Exec("CREATE DATABASE IF NOT EXISTS " + quote(s.Database))
 }
 
-// sleep waits unless ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
+func (s *session) drop(name string) error {
+	sql := "DROP TABLE IF EXISTS " + s.path(name)
+	if s.Doris {
+		sql += " FORCE" // past the recycle bin
+	}
+	if err := s.admin.Exec(sql); err != nil {
+		return fmt.Errorf("cannot drop %s: %w", s.path(name), err)
+	}
+	s.scratch = slices.DeleteFunc(s.scratch, func(n string) bool { return n == name })
+	return nil
+}
+
+func (s *session) cleanUp(ctx context.Context) (err error) {
+	if len(s.scratch) == 0 {
 		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
+	if s.admin, err = Dial(ctx, s.Login); err != nil {
+		return fmt.Errorf("cannot drop the tables in %s: %w", s.Database, err)
+	}
+	defer s.admin.Close()
+	for len(s.scratch) > 0 && err == nil {
+		err = s.drop(s.scratch[0])
+	}
+	return err
+}
+
+// connect adds n MySQL connections to a loop. open sets each one up and gives it its script.
+func (s *session) connect(ctx context.Context, l *loop, n int, open func(*Conn) (script, error)) error {
+	for i := range n {
+		c, err := Dial(ctx, s.Login)
+		if err != nil {
+			return fmt.Errorf("connection %d: %w", i+1, err)
+		}
+		next, err := open(c)
+		if err != nil {
+			c.Close()
+			return fmt.Errorf("connection %d: %w", i+1, err)
+		}
+		if err := l.add(c.nc, next, mysqlReply); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -2,195 +2,150 @@ package bench
 
 import (
 	"bytes"
-	"encoding/binary"
-	"encoding/json"
+	"context"
+	"errors"
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/goccy/go-yaml"
 )
 
-var brief = Options{Warmup: 20 * time.Millisecond, Duration: 100 * time.Millisecond, MaxStatements: 1e6, Seed: 1, VisibleWait: time.Second}
+// once has each connection send one request, or one transaction, to warm up and one to be measured.
+var once = Options{Database: "db", Buckets: 1, Replicas: 1, Rounds: 1, Warmup: 1, Duration: 1, Timeout: time.Minute, Progress: func(string, bool) {}}
 
-func TestRun(t *testing.T) {
-	for _, c := range []Case{
-		{Protocol: Text, Mode: Async, Connections: 1, Rows: 1},
-		{Protocol: Text, Mode: Sync, Connections: 7, Rows: 100},
-		{Protocol: Prepared, Mode: Async, Connections: 5, Rows: 1},
-		{Protocol: Prepared, Mode: Async, Connections: 5, Rows: 100},
-		{Protocol: StreamLoad, Mode: Async, Connections: 5, Rows: 10},
-		{Protocol: StreamLoad, Mode: Off, Connections: 2, Rows: 1},
-	} {
-		for _, table := range Tables {
-			c.Table, c.Interval = table, 10*time.Millisecond
-			t.Run(c.Protocol+" "+c.Mode+" "+table.Name, func(t *testing.T) {
-				f := &fake{}
-				fe, _ := f.serveHTTP(t)
-				target := Target{Name: "fake", Doris: true, Login: Login{Addr: f.serve(t), User: "root"}, HTTP: fe}
-				var r *Result
-				measured(func(d time.Duration) bool {
-					f.rows.Store(0)
-					o, err := brief, error(nil)
-					o.Duration = d
-					if r, err = Run(t.Context(), target, c, o); err != nil {
-						t.Fatal(err)
-					}
-					return r.Tally.Statements > 0
-				})
-				if !r.Verified || r.Tally.Errors > 0 || r.Tally.Unknown > 0 || r.Counted != f.rows.Load() {
-					t.Errorf("%s, counted %d, there are %d", r, r.Counted, f.rows.Load())
-				}
-				if r.Tally.Statements == 0 || r.Tally.Rows != r.Tally.Statements*int64(c.Rows) || r.Tally.Latency.Count() != r.Tally.Statements {
-					t.Errorf("%d statements, %d rows, %d latencies", r.Tally.Statements, r.Tally.Rows, r.Tally.Latency.Count())
-				}
-				if c.Protocol != StreamLoad && !f.saw("SET group_commit = "+c.Mode+"_mode") {
-					t.Error("the mode was not set")
-				}
-				if c.Protocol == StreamLoad && f.saw(" "+c.Mode+"_mode") != (c.Mode != Off) {
-					t.Error("wrong header group_commit")
-				}
-				first := binary.LittleEndian.AppendUint32(nil, uint32(NewGenerator(table, brief.Seed).Next()[0].num))
-				if c.Protocol == Prepared && !f.saw(fmt.Sprintf("execute 3 %x", first)) {
-					t.Errorf("the first row's first parameter did not come: %q", f.seen[:min(9, len(f.seen))])
-				}
-				if !f.saw(`"group_commit_interval_ms" = "10"`) || !f.saw("DROP TABLE dorisgo_bench.t") {
-					t.Errorf("table not made or not dropped: %q", f.seen[:3])
-				}
-			})
-		}
+func (f *fake) target(t *testing.T) Target {
+	fe, _ := f.serveHTTP(t)
+	return Target{Name: "fake", Doris: true, Login: Login{Addr: f.serve(t), User: "root"}, HTTP: fe}
+}
+
+func (f *fake) run(t *testing.T, c Case) (*Result, error) {
+	t.Helper()
+	results, err := Run(t.Context(), []Target{f.target(t)}, []Case{c}, once)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return results[0], (&Report{Results: results}).Err()
+}
+
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
 	}
 }
 
-// measured runs a measurement of a short time, and of more while it saw no
-// answer: on a busy machine a moment may pass without any.
-func measured(run func(time.Duration) bool) {
-	for d := 100 * time.Millisecond; !run(d) && d < 10*time.Second; {
-		d *= 4
-	}
-}
-
-func TestRunCountsRefusals(t *testing.T) {
-	f := &fake{refuse: 3}
-	_, be := f.serveHTTP(t)
-	// Long enough for a statement on a machine that is busy with other tests.
-	o := brief
-	o.Duration = 500 * time.Millisecond
-	for _, p := range []string{Text, Prepared, StreamLoad} {
-		f.rows.Store(0)
-		c := Case{Table: Tables[0], Mode: Async, Protocol: p, Connections: 4, Rows: 2}
-		r, err := Run(t.Context(), Target{Name: "fake", Doris: true, Login: Login{Addr: f.serve(t), User: "root"}, HTTP: be}, c, o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !r.Verified || r.Tally.Errors == 0 || len(r.Tally.Texts) != 1 {
-			t.Errorf("%s: %s %v", p, r, r.Tally.Texts)
-		}
-		for text := range r.Tally.Texts {
-			if !strings.Contains(text, "too many") {
-				t.Errorf("%s: %q", p, text)
+func TestIngest(t *testing.T) {
+	for _, format := range []Format{Text, Prepared, CSV, JSON} {
+		for _, c := range []struct {
+			hide, refuse, count int64
+			want                string
+		}{
+			{count: 30},
+			{hide: 1, count: 30, want: "is 59, expected at least 60"},
+			{hide: -1, count: 30, want: "is 61, expected at most 60"},
+			{refuse: 3, count: 20, want: "too many (2 times)"},
+		} {
+			f := &fake{refuse: c.refuse}
+			f.hide.Store(c.hide)
+			r, err := f.run(t, Ingest{Table: Tables[1], Format: format, Mode: Sync, Interval: 10 * time.Millisecond, Connections: 3, Rows: 10})
+			wantError(t, err, c.want)
+			if r.Count != c.count || (len(r.Mismatches) > 0) != (c.hide != 0) {
+				t.Errorf("%s, %+v: %+v", format, c, r)
+			}
+			if !f.saw(" sync_mode") || !f.saw(`"group_commit_interval_ms" = "10"`) || !f.saw("DROP TABLE") {
+				t.Errorf("%s: the server saw %q", format, f.seen)
 			}
 		}
 	}
 }
 
-// A table that lacks acknowledged rows, or has more, is told.
-func TestRunSeesWrongCounts(t *testing.T) {
-	for _, hide := range []int64{1, -1} {
-		f := &fake{}
-		f.hide.Store(hide)
-		o := brief
-		o.VisibleWait = 60 * time.Millisecond
-		c := Case{Table: Tables[0], Mode: Async, Protocol: Text, Connections: 2, Rows: 1, Interval: time.Millisecond}
-		r, err := Run(t.Context(), Target{Name: "fake", Doris: true, Login: Login{Addr: f.serve(t), User: "root"}}, c, o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		rep := Report{Results: []*Result{r}}
-		if r.Verified || rep.Verified() || !strings.HasPrefix(r.checked(), "WRONG") {
-			t.Errorf("hide %d: %s", hide, r)
+func TestRunAlternates(t *testing.T) {
+	ours, theirs := &fake{}, &fake{}
+	targets := []Target{ours.target(t), {Name: "other", Login: Login{Addr: theirs.serve(t), User: "root"}}}
+	o := once
+	o.Rounds = 2
+	results, err := Run(t.Context(), targets, []Case{Ingest{Table: Tables[2], Format: JSON, Mode: Async, Connections: 2, Bytes: 10_000}}, o)
+	wantError(t, errors.Join(err, (&Report{Results: results}).Err()), "")
+	var got []string
+	for _, r := range results {
+		got = append(got, fmt.Sprint(r.Server, " ", r.Count))
+	}
+	if fmt.Sprint(got) != "[fake 158 other 158 other 158 fake 158]" {
+		t.Error(got)
+	}
+	if !theirs.saw("ENGINE=InnoDB") || theirs.saw("group_commit") {
+		t.Errorf("the other server saw %q", theirs.seen)
+	}
+}
+
+func TestInterruptDropsTables(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	f, o := &fake{}, once
+	o.Duration, o.Profile = time.Hour, func(context.Context, Target, time.Duration) { cancel() }
+	_, err := Run(ctx, []Target{f.target(t)}, []Case{Ingest{Table: Tables[0], Format: Text, Mode: Off, Connections: 1, Rows: 1}}, o)
+	if !errors.Is(err, context.Canceled) || !f.saw("DROP TABLE") {
+		t.Errorf("%v after %q", err, f.seen)
+	}
+}
+
+func TestOLTP(t *testing.T) {
+	for _, c := range []struct {
+		shape          int
+		f              *fake
+		count, retries int64
+		want           string
+	}{
+		// Per transaction, these are sysbench's numbers of queries.
+		{0, &fake{}, 14, 0, ""}, {1, &fake{}, 10, 0, ""}, {2, &fake{}, 20, 0, ""}, {3, &fake{}, 16, 0, ""}, {4, &fake{}, 6, 0, ""},
+		{0, &fake{lose: "BETWEEN"}, 14, 0, "found 99 rows instead of 100"},
+		{4, &fake{lose: "COMMIT"}, 6, 0, "the increase of SUM(k) is 0, expected at least 2"},
+		{4, &fake{fail: "DELETE"}, 0, 0, "try again (2 times)"},
+	} {
+		r, err := c.f.run(t, OLTP{Shape: Shapes[c.shape], Connections: 1, Tables: 1, TableSize: 200})
+		wantError(t, err, c.want)
+		if r.Count != c.count || r.Retries != c.retries || c.f.saw("ROLLBACK") != (c.f.fail != "") {
+			t.Errorf("%+v", r)
 		}
 	}
 }
 
-func TestRunIsBounded(t *testing.T) {
-	f := &fake{}
-	o := brief
-	o.MaxStatements, o.Duration = 50, time.Second
-	c := Case{Table: Tables[0], Mode: Async, Protocol: Text, Connections: 4, Rows: 1}
-	r, err := Run(t.Context(), Target{Name: "fake", Doris: true, Login: Login{Addr: f.serve(t), User: "root"}}, c, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.Tally.AllStatements != 50 || !r.Limited || !r.Verified {
-		t.Errorf("%d statements, %s", r.Tally.AllStatements, r)
+func TestPool(t *testing.T) {
+	for _, f := range []Format{Text, Prepared, CSV, JSON} {
+		for _, table := range Tables {
+			p, g := &pool{g: NewGenerator(table, 1), size: 50}, NewGenerator(table, 1)
+			for range p.size {
+				if got, want := p.appendRow(nil, f), g.appendRow(nil, f); !bytes.Equal(got, want) {
+					t.Fatalf("%q, want %q", got, want)
+				}
+			}
+		}
+		for again, want := range map[*rand.Rand]int{nil: 1000, rand.New(rand.NewPCG(1, 1)): 500} {
+			p, seen := &pool{g: NewGenerator(Tables[1], 1), size: 50, again: again}, map[string]bool{}
+			for range 1000 {
+				seen[string(p.appendRow(nil, f))] = true
+			}
+			if len(seen) != want || p.distinct != int64(want) {
+				t.Errorf("%s: %d distinct rows, counted %d, want %d", f, len(seen), p.distinct, want)
+			}
+		}
 	}
 }
 
-func TestSuiteAlternatesAndReports(t *testing.T) {
-	a, b := &fake{}, &fake{}
-	aAddr, bAddr := a.serve(t), b.serve(t)
-	_, http := a.serveHTTP(t)
-	var order []string
-	s := Suite{
-		Targets: []Target{
-			{Name: "ours", Doris: true, Login: Login{Addr: aAddr, User: "root"}, HTTP: http},
-			{Name: "theirs", Login: Login{Addr: bAddr, User: "root"}},
-		},
-		Cases:  Cases(Tables[:1], []string{Sync}, []string{Text, StreamLoad}, []int{1}, []int{1, 4}, 10*time.Millisecond),
-		Rounds: 2, Options: brief,
-		Progress: func(r *Result) {
-			order = append(order, r.Target)
-			// The fakes' rows are not dropped with their tables.
-			a.rows.Store(0)
-			b.rows.Store(0)
-		},
+func TestRecentRate(t *testing.T) {
+	p := pass{elapsed: 120 * time.Second}
+	for s := range 120 {
+		p.add(map[bool]int64{true: 100, false: 10}[s < 40], p.start, p.start.Add(time.Duration(s)*time.Second))
 	}
-	var results []*Result
-	measured(func(d time.Duration) bool {
-		var err error
-		order, s.Options.Duration = nil, d
-		if results, err = s.Run(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		return !slices.ContainsFunc(results, func(r *Result) bool { return r.Tally.Statements == 0 })
-	})
-	if got := strings.Join(order, " "); got != "ours theirs theirs ours ours theirs theirs ours ours ours ours ours" {
-		t.Errorf("order %s", got)
+	if p.recentRate(60) != 10 || p.recentRate(300) != 40 {
+		t.Error(p.recentRate(60), p.recentRate(300))
 	}
-	if !b.saw("ENGINE=InnoDB") || b.saw("group_commit") {
-		t.Error("the other server was asked for the wrong things")
-	}
-	rep := Report{Results: results, Other: "theirs"}
-	var text, md, lines, list bytes.Buffer
-	for name, w := range map[string]*bytes.Buffer{"table": &text, "markdown": &md, "json": &lines, "yaml": &list} {
-		if err := Formats[name](&rep, w); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, want := range []string{"ours sync text, int, varchar, int, 4 connections, 1 rows:", "times theirs's rows/s (rounds ", "sync 10ms", "= acked", " %"} {
-		if !strings.Contains(text.String(), want) || !strings.Contains(md.String(), want) {
-			t.Errorf("no %q in\n%s", want, text.String())
-		}
-	}
-	var all []map[string]any
-	if err := yaml.Unmarshal(list.Bytes(), &all); err != nil || len(all) != 12+2 {
-		t.Fatalf("%d records in YAML, %v:\n%s", len(all), err, list.Bytes())
-	}
-	n := 0
-	for line := range bytes.Lines(lines.Bytes()) {
-		var m map[string]any
-		if err := json.Unmarshal(line, &m); err != nil {
-			t.Fatal(err)
-		}
-		if n >= len(all) || m["server"] != all[n]["server"] || len(m) != len(all[n]) {
-			t.Errorf("record %d is in JSON %v", n, m)
-		}
-		n++
-	}
-	if n != len(all) {
-		t.Errorf("%d lines of JSON", n)
+}
+
+func TestSealSplits(t *testing.T) {
+	b := seal(make([]byte, 4+maxPacket))
+	if got := string(b[:4]) + string(b[4+maxPacket:]); got != "\xff\xff\xff\x00\x00\x00\x00\x01" {
+		t.Errorf("headers %q", got)
 	}
 }

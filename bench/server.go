@@ -28,12 +28,12 @@ const (
 	endTimeout   = 45 * time.Second
 )
 
-// StartStandalone starts FE and BE in one process. sets are key=value.
+// StartStandalone starts FE and BE in one process. sets are those of StartCluster.
 func StartStandalone(ctx context.Context, binary string, sets []string) (*Server, error) {
 	return startServer(binary, "standalone", func(s *Server) error {
 		p, err := s.start(ctx, binary, "standalone", append([]string{
 			"standalone", "--data-dir", filepath.Join(s.dir, "data"), "--mysql-port", "0", "--fe-http-port", "0", "--be-http-port", "0",
-		}, setFlags(sets)...))
+		}, setFlags(append(of("fe:", sets), of("be:", sets)...))...))
 		if err != nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func startServer(binary, name string, start func(*Server) error) (*Server, error
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{dir: dir, Target: Target{Name: name, Doris: true, Login: Login{User: "root"}}}
+	s := &Server{dir: dir, Target: Target{Name: "dorisgo", Doris: true, Login: Login{User: "root"}}}
 	if err := start(s); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot start %s as %s: %w", binary, name, err), s.Stop())
 	}

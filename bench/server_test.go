@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// script writes an executable that stands in for the binary.
-func script(t *testing.T, body string) string {
+// standIn writes an executable that stands in for the binary.
+func standIn(t *testing.T, body string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "server")
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+body), 0o755); err != nil {
@@ -27,8 +27,8 @@ fe) echo ready mysql=4 http=5 rpc=6 raft=7 gossip=8;;
 be) echo ready backend_id=9 http=10 rpc=11;;
 esac
 while :; do sleep 0.02; done`
-	bin := script(t, waits)
-	s, err := StartStandalone(t.Context(), bin, []string{"a=b"})
+	bin := standIn(t, waits)
+	s, err := StartStandalone(t.Context(), bin, []string{"be:a=b"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ while :; do sleep 0.02; done`
 
 func TestStartTellsWhy(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	_, err := StartStandalone(t.Context(), script(t, "echo no disk >&2; exit 3"), nil)
+	_, err := StartStandalone(t.Context(), standIn(t, "echo no disk >&2; exit 3"), nil)
 	if err == nil || !strings.Contains(err.Error(), "no disk") || !strings.Contains(err.Error(), "exit status 3") {
 		t.Errorf("%v", err)
 	}

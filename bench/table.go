@@ -38,7 +38,7 @@ var Tables = []*Table{
 	{"int, varchar, int", 1, []column{
 		{"id", "INT NOT NULL", kindInt}, {"name", "VARCHAR(50) NULL", kindText}, {"score", "INT NULL", kindInt},
 	}, (*Generator).small},
-	{"16 columns", 4, []column{
+	{"lineitem", 4, []column{
 		{"l_orderkey", "INT NOT NULL", kindInt}, {"l_partkey", "INT NOT NULL", kindInt},
 		{"l_suppkey", "INT NOT NULL", kindInt}, {"l_linenumber", "INT NOT NULL", kindInt},
 		{"l_quantity", "DECIMAL(15,2) NOT NULL", kindDecimal}, {"l_extendedprice", "DECIMAL(15,2) NOT NULL", kindDecimal},
@@ -69,20 +69,35 @@ func TableByColumns(n int) (*Table, error) {
 // Columns is the number of columns.
 func (t *Table) Columns() int { return len(t.columns) }
 
-// createDoris is the CREATE TABLE for dorisgo. interval 0 leaves the default.
-func (t *Table) createDoris(db, name string, buckets, replicas int, interval time.Duration) string {
-	props := fmt.Sprintf(`"replication_num" = "%d"`, max(replicas, 1))
-	if interval > 0 {
-		props += fmt.Sprintf(`, "group_commit_interval_ms" = "%d"`, interval.Milliseconds())
-	}
-	return fmt.Sprintf("CREATE TABLE %s.%s (%s) ENGINE=OLAP DUPLICATE KEY(%s) DISTRIBUTED BY HASH(%s) BUCKETS %d PROPERTIES (%s)",
-		db, name, t.Definitions(), t.names(t.keys), t.names(1), buckets, props)
+// model is how a server keeps a table.
+type model struct {
+	unique, rowStore bool
+	// interval is group_commit_interval_ms; 0 leaves the default.
+	interval time.Duration
 }
 
-// createMySQL is the CREATE TABLE for the server to compare with: InnoDB
-// without an index, which is the cheapest to insert into.
-func (t *Table) createMySQL(db, name string) string {
-	return fmt.Sprintf("CREATE TABLE %s.%s (%s) ENGINE=InnoDB", db, name, t.Definitions())
+func (t *Table) createDoris(path string, m model, buckets, replicas int) string {
+	key, props := "DUPLICATE", fmt.Sprintf(`"replication_num" = "%d"`, replicas)
+	if m.unique {
+		key = "UNIQUE"
+	}
+	if m.rowStore {
+		props += `, "store_row_column" = "true"`
+	}
+	if m.interval > 0 {
+		props += fmt.Sprintf(`, "group_commit_interval_ms" = "%d"`, m.interval.Milliseconds())
+	}
+	return fmt.Sprintf("CREATE TABLE %s (%s) ENGINE=OLAP %s KEY(%s) DISTRIBUTED BY HASH(%s) BUCKETS %d PROPERTIES (%s)",
+		path, t.Definitions(), key, t.names(t.keys), t.names(1), buckets, props)
+}
+
+// createMySQL gives InnoDB no index that the model does not need, since each makes writes dearer.
+func (t *Table) createMySQL(path string, m model) string {
+	key := ""
+	if m.unique {
+		key = ", PRIMARY KEY (" + t.names(t.keys) + ")"
+	}
+	return fmt.Sprintf("CREATE TABLE %s (%s%s) ENGINE=InnoDB", path, t.Definitions(), key)
 }
 
 // Definitions are the columns as CREATE TABLE lists them, separated by a comma and a

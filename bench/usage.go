@@ -1,10 +1,8 @@
 package bench
 
 import (
-	"context"
 	"fmt"
 	"os"
-	"runtime"
 	"strconv"
 	"strings"
 	"time"
@@ -15,40 +13,34 @@ import (
 // usage is CPU time: on a shared machine it tells more of a server's work than
 // the clock does.
 type usage struct {
-	pids []int
-	// client and server are this process's and the server's.
+	at time.Time
+	// client includes this process's children that have ended; server is 0 if it is unknown.
 	client, server time.Duration
 	// busy is what all processes used, and what the host took away.
-	busy  time.Duration
-	clock time.Duration
-	known bool // all of the server's processes could be read
+	busy time.Duration
 }
 
-func usageOf(pids []int) *usage { return &usage{pids: pids} }
-
-// during returns what was used between two times.
-func (u *usage) during(ctx context.Context, from, until time.Time) *usage {
-	if sleep(ctx, time.Until(from)) != nil {
-		return u
+func readUsage(pids []int) usage {
+	u := usage{at: time.Now(), busy: busy()}
+	for _, who := range []int{unix.RUSAGE_SELF, unix.RUSAGE_CHILDREN} {
+		var r unix.Rusage
+		if err := unix.Getrusage(who, &r); err == nil {
+			u.client += time.Duration(r.Utime.Nano() + r.Stime.Nano())
+		}
 	}
-	start := time.Now()
-	c0, s0, ok0 := u.read()
-	b0 := busy()
-	if sleep(ctx, time.Until(until)) != nil {
-		return u
+	for _, pid := range pids {
+		d, err := cpuOf(pid)
+		if err != nil {
+			u.server = 0
+			break
+		}
+		u.server += d
 	}
-	c1, s1, ok1 := u.read()
-	return &usage{
-		pids: u.pids, client: c1 - c0, server: s1 - s0, known: ok0 && ok1, busy: busy() - b0, clock: time.Since(start),
-	}
+	return u
 }
 
-// others is the share of the machine that neither client nor server used.
-func (u *usage) others() float64 {
-	if !u.known || u.clock == 0 {
-		return 0
-	}
-	return max(0, float64(u.busy-u.client-u.server)/float64(u.clock)/float64(runtime.NumCPU()))
+func (u usage) since(before usage) usage {
+	return usage{client: u.client - before.client, server: u.server - before.server, busy: u.busy - before.busy}
 }
 
 // tick is the unit of CPU times in /proc.
@@ -71,20 +63,6 @@ func busy() time.Duration {
 		}
 	}
 	return sum
-}
-
-func (u *usage) read() (client, server time.Duration, known bool) {
-	var r unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &r); err == nil {
-		client = time.Duration(r.Utime.Nano() + r.Stime.Nano())
-	}
-	known = len(u.pids) > 0
-	for _, pid := range u.pids {
-		d, err := cpuOf(pid)
-		server += d
-		known = known && err == nil
-	}
-	return client, server, known
 }
 
 // cpuOf reads a process's CPU time from /proc.

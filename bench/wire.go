@@ -39,6 +39,8 @@ type Conn struct {
 	nc  net.Conn
 	r   *bufio.Reader
 	seq byte
+	// timeout bounds each statement.
+	timeout time.Duration
 }
 
 const (
@@ -65,7 +67,7 @@ func Dial(ctx context.Context, l Login) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{nc: nc, r: bufio.NewReader(nc)}
+	c := &Conn{nc: nc, r: bufio.NewReader(nc), timeout: setupTimeout}
 	if err := c.signIn(l); err != nil {
 		nc.Close()
 		return nil, fmt.Errorf("cannot sign in at %s: %w", l.Addr, err)
@@ -250,7 +252,7 @@ func (c *Conn) Prepare(sql string) (id uint32, params int, err error) {
 func (c *Conn) Close() error { return c.nc.Close() }
 
 func (c *Conn) command(cmd byte, body string) error {
-	if err := c.nc.SetDeadline(time.Now().Add(setupTimeout)); err != nil {
+	if err := c.nc.SetDeadline(time.Now().Add(c.timeout)); err != nil {
 		return err
 	}
 	c.seq = 0

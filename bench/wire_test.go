@@ -78,9 +78,10 @@ func FuzzReply(f *testing.F) {
 	f.Add([]byte("\x0b\x00\x00\x01\xff\x48\x04#HY000no"))
 	f.Add([]byte("HTTP/1.1 200 OK\r\nContent-Length: 44\r\n\r\n{\n \"Status\": \"Success\",\n \"NumberLoadedRows\": 1\n}"))
 	f.Add([]byte("HTTP/1.1 200 OK\r\ncontent-length: 20\r\n\r\n{\"Status\": \"Failed\"}"))
+	f.Add([]byte("\x01\x00\x00\x01\x01\x01\x00\x00\x02c\x01\x00\x00\x03\xfe\x02\x00\x00\x04\x00\x00\x01\x00\x00\x05\xfe"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, x := range []exchange{&textExchange{}, &loadExchange{}} {
-			size, rows, err := x.reply(b)
+		for _, reply := range []replyReader{mysqlReply, loadReply} {
+			size, rows, err := reply(b)
 			if size > len(b) || size < 0 || rows != 0 && size == 0 {
 				t.Fatalf("size %d, %d rows of %q", size, rows, b)
 			}
@@ -88,11 +89,11 @@ func FuzzReply(f *testing.F) {
 				continue
 			}
 			for cut := range size {
-				if s, _, err := x.reply(b[:cut]); s != 0 || err != nil {
+				if s, _, err := reply(b[:cut]); s != 0 || err != nil {
 					t.Fatalf("%q: size %d, error %v", b[:cut], s, err)
 				}
 			}
-			if s, r, err := x.reply(append(bytes.Clone(b[:size]), 'x')); s != size || r != rows || err != nil {
+			if s, r, err := reply(append(bytes.Clone(b[:size]), 'x')); s != size || r != rows || err != nil {
 				t.Fatalf("%q: more bytes change the reply", b)
 			}
 		}

@@ -2,228 +2,175 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"dorisgo/bench"
 	"dorisgo/cmd/dorisgo/output"
 )
 
-type benchFlags struct {
-	addr, http, user        string
-	connections, rows       []int
-	columns                 []int
-	modes, protocols        []string
-	duration, warmup, pause time.Duration
-	visibleWait             time.Duration
-	rounds, intervalMs      int
-	maxStatements           int64
-	buckets                 int
-	replicas, backends      int
-	seed                    uint64
-	standalone, cluster     bool
-	sets                    []string
-	compare, compareUser    string
-	compareName             string
-	pids, comparePIDs       []int
-	profile                 string
-	format                  *output.Format
-	quiet                   bool
-}
-
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
-	c := &cobra.Command{Use: "bench", Short: "Measure ingestion"}
-	c.AddCommand(benchIngestCommand(), benchRowsCommand())
+	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
+	c.AddCommand(benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchRowsCommand())
 	return c
 }
 
-func benchIngestCommand() *cobra.Command {
-	var f benchFlags
-	c := &cobra.Command{
-		Use: "ingest", Short: "Send seeded rows by many connections; print rates, latencies and whether count(*) agrees", Args: cobra.NoArgs,
-		Example: `  dorisgo bench ingest --standalone
-  dorisgo bench ingest --addr 127.0.0.1:9030 --mode sync --interval-ms 10 --connections 1,100
-  dorisgo bench ingest --standalone --cluster --connections 32 --rows-per-insert 1,100 --rounds 5 --compare-mysql 127.0.0.1:3306`,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runBenchIngest(cmd, &f) },
-	}
+// benchFlags are what all benchmarks have in common.
+type benchFlags struct {
+	bench.Options
+	ours, theirs bench.Target
+	backends     int
+	sets         []string
+	dir, profile string
+	quiet        bool
+}
+
+// benchPlan is what a benchmark makes of its own flags.
+type benchPlan struct {
+	title, unit string
+	cases       []bench.Case
+	// sets configure a server that is started, as --set does.
+	sets []string
+}
+
+// benchmark gives a command the common flags, and has it run what plan returns.
+func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*cobra.Command, *benchFlags) {
+	f := &benchFlags{ours: bench.Target{Name: "dorisgo", Doris: true}}
 	p := c.Flags()
-	p.StringVar(&f.addr, "addr", "", "host:port of the MySQL protocol of a server that runs already")
-	p.StringVar(&f.http, "http", "", "host:port for Stream Loads and profiles: a backend, or a frontend, whose redirect is followed once")
-	p.StringVar(&f.user, "user", "root", "user; the password comes from the environment variable DORISGO_PASSWORD")
-	p.IntSliceVar(&f.connections, "connections", []int{1, 30, 100, 500}, "connections, a list")
-	p.IntSliceVar(&f.rows, "rows-per-insert", []int{1}, "rows of each INSERT or load, a list")
-	p.IntSliceVar(&f.columns, "table-columns", []int{3}, "3: (int, varchar, int); 5: web log; 16: lineitem-like; a list")
-	p.StringSliceVar(&f.modes, "mode", []string{bench.Async}, "async, sync, off; a list")
-	p.StringSliceVar(&f.protocols, "protocol", []string{bench.Text}, "text, prepared, stream-load; a list")
-	p.DurationVar(&f.duration, "duration", 5*time.Second, "measured time of each case")
-	p.DurationVar(&f.warmup, "warmup", time.Second, "time before it that is not measured")
-	p.DurationVar(&f.pause, "pause", 0, "time between measurements")
-	p.DurationVar(&f.visibleWait, "visible-wait", 60*time.Second, "how long, beyond the interval, all rows may take to be visible")
-	p.IntVar(&f.rounds, "rounds", 1, "rounds of each case; the median is shown")
-	p.IntVar(&f.intervalMs, "interval-ms", 0, "group_commit_interval_ms of the tables; 0 leaves the default")
-	p.Int64Var(&f.maxStatements, "max-statements", 100_000_000, "most statements of one measurement")
-	p.IntVar(&f.buckets, "buckets", 1, "buckets of the tables")
-	p.IntVar(&f.replicas, "replicas", 1, "replication_num of the tables")
-	p.IntVar(&f.backends, "backends", 1, "backends that --cluster starts")
-	p.Uint64Var(&f.seed, "seed", 1, "seed of the rows")
-	p.BoolVar(&f.standalone, "standalone", false, "start a standalone in a temporary directory, and stop it at the end")
-	p.BoolVar(&f.cluster, "cluster", false, "the same with one FE and --backends BEs, each as a process")
-	p.StringArrayVar(&f.sets, "set", nil, "key=value for the started standalone, fe:key=value and be:key=value for the started cluster; may be repeated")
-	p.StringVar(&f.compare, "compare-mysql", "", "host:port or Unix socket of another MySQL server: the same load goes there in alternation, into InnoDB tables")
-	p.StringVar(&f.compareUser, "compare-user", "root", "its user; the password comes from the environment variable COMPARE_PASSWORD")
-	p.StringVar(&f.compareName, "compare-name", "MySQL", "its name in the report")
-	p.IntSliceVar(&f.pids, "server-pid", nil, "processes of the server at --addr, for their CPU time; a list")
-	p.IntSliceVar(&f.comparePIDs, "compare-pid", nil, "processes of the other server, for their CPU time; a list")
-	p.StringVar(&f.profile, "profile", "", "file for a CPU profile of the server during the last measurement, if it offers one at --http")
-	f.format = output.Flag(c, "markdown")
-	p.BoolVarP(&f.quiet, "quiet", "q", false, "no line for each measurement on stderr")
+	p.SortFlags = false
+	p.StringVar(&f.ours.Login.Addr, "addr", "", "MySQL host:port of a running cluster; without it a server is started in a temporary directory")
+	p.StringVar(&f.ours.HTTP, "http", "", "its HTTP host:port, of a frontend or backend (default: port 8030 at --addr)")
+	p.StringVar(&f.ours.Login.User, "user", "root", "its user; the password is the environment variable DORISGO_PASSWORD")
+	p.IntSliceVar(&f.ours.PIDs, "server-pid", nil, "its processes, if they run here, for the rate per core")
+	p.IntVar(&f.backends, "backends", 0, "start a frontend and so many backends instead of a standalone")
+	p.StringArrayVar(&f.sets, "set", nil, "fe:key=value or be:key=value for the started server; may be repeated")
+	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
+	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
+	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
+	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
+	p.StringVar(&f.Database, "database", "dorisgo_bench", "database for the tables")
+	p.IntVar(&f.Buckets, "buckets", 1, "buckets of the tables")
+	p.IntVar(&f.Replicas, "replicas", 1, "replication_num of the tables")
+	p.IntVar(&f.Rounds, "rounds", 1, "how often to measure everything; table and chart show the median")
+	p.Uint64Var(&f.Seed, "seed", 1, "seed of rows and keys")
+	p.DurationVar(&f.Timeout, "timeout", 5*time.Minute, "how long to wait for an answer, and for rows to become visible")
+	p.StringVar(&f.dir, "result-dir", ".", "where to write result.csv and result.svg")
+	p.StringVar(&f.profile, "profile", "", "file for a CPU profile of the node at --http during the last measurement; needs enable_pprof")
+	p.BoolVarP(&f.quiet, "quiet", "q", false, "show no progress")
+	return output.Result(c, func(cmd *cobra.Command, args []string) (any, error) {
+		plan, err := plan(args)
+		if err = errors.Join(err, f.check(cmd)); err != nil {
+			return nil, usageError{err}
+		}
+		if err := os.MkdirAll(f.dir, 0o755); err != nil {
+			return nil, err
+		}
+		results, err := f.run(cmd.Context(), plan, cmd.ErrOrStderr())
+		if len(results) == 0 {
+			return nil, err
+		}
+		rep := &bench.Report{Title: plan.title, Unit: plan.unit, Results: results}
+		return rep, errors.Join(err, rep.Err(), rep.Save(f.dir))
+	}), f
+}
+
+// timed adds the flags of a benchmark whose cases run for a fixed time.
+func timed(c *cobra.Command, f *benchFlags) *cobra.Command {
+	c.Flags().DurationVar(&f.Duration, "duration", 5*time.Second, "how long each case sends requests")
+	c.Flags().DurationVar(&f.Warmup, "warmup", time.Second, "unmeasured time before that")
 	return c
 }
 
-// cases checks the lists and multiplies them.
-func (f *benchFlags) cases() ([]bench.Case, error) {
-	if f.addr == "" && !f.standalone && !f.cluster {
-		return nil, errors.New("nothing to measure: give --addr, --standalone or --cluster")
-	}
-	if f.duration <= 0 || f.warmup < 0 || f.rounds < 1 || f.backends < 1 || f.replicas < 1 || f.intervalMs < 0 || f.maxStatements < 1 {
-		return nil, errors.New("--duration, --rounds, --backends, --replicas and --max-statements have to be positive, --warmup and --interval-ms not negative")
-	}
-	for _, m := range f.modes {
-		if !slices.Contains([]string{bench.Async, bench.Sync, bench.Off}, m) {
-			return nil, fmt.Errorf("--mode %s: choose async, sync or off", m)
+func (f *benchFlags) check(cmd *cobra.Command) error {
+	given, running := cmd.Flags().Changed, f.ours.Login.Addr != ""
+	for _, s := range f.sets {
+		if !strings.HasPrefix(s, "fe:") && !strings.HasPrefix(s, "be:") {
+			return fmt.Errorf("--set %s: put fe: or be: before the key", s)
 		}
 	}
-	for _, p := range f.protocols {
-		if !slices.Contains([]string{bench.Text, bench.Prepared, bench.StreamLoad}, p) {
-			return nil, fmt.Errorf("--protocol %s: choose text, prepared or stream-load", p)
-		}
-		if p == bench.StreamLoad && f.addr != "" && f.http == "" {
-			return nil, errors.New("--protocol stream-load needs --http")
-		}
+	switch {
+	case running && (given("backends") || given("set")):
+		return errors.New("--backends and --set are for a server that is started here, not for one at --addr")
+	case !running && (given("http") || given("user") || given("server-pid")):
+		return errors.New("--http, --user and --server-pid need --addr")
+	case given("duration") && f.Duration <= 0 || f.Timeout <= 0 || f.Warmup < 0 || f.backends < 0:
+		return errors.New("--duration and --timeout must be positive, --warmup and --backends not negative")
+	case f.theirs.Name == f.ours.Name:
+		return errors.New("--compare-name must differ from " + f.ours.Name)
 	}
-	for _, n := range slices.Concat(f.connections, f.rows) {
-		if n < 1 {
-			return nil, fmt.Errorf("%d connections or rows are too few", n)
-		}
-	}
-	var tables []*bench.Table
-	for _, n := range f.columns {
-		t, err := bench.TableByColumns(n)
-		if err != nil {
-			return nil, fmt.Errorf("--table-columns: %w", err)
-		}
-		tables = append(tables, t)
-	}
-	return bench.Cases(tables, f.modes, f.protocols, f.rows, f.connections, time.Duration(f.intervalMs)*time.Millisecond), nil
+	return errors.Join(atLeast(1, "rounds", f.Rounds), atLeast(1, "buckets", f.Buckets), atLeast(1, "replicas", f.Replicas))
 }
 
-func runBenchIngest(cmd *cobra.Command, f *benchFlags) (err error) {
-	cases, err := f.cases()
+func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ []*bench.Result, err error) {
+	ours, theirs, o := f.ours, f.theirs, f.Options
+	ours.Login.Password, theirs.Login.Password = os.Getenv("DORISGO_PASSWORD"), os.Getenv("COMPARE_PASSWORD")
+	if ours.Login.Addr == "" {
+		var s *bench.Server
+		if s, err = f.start(ctx, append(plan.sets, f.sets...)); err != nil {
+			return nil, err
+		}
+		defer func() { err = errors.Join(err, s.Stop()) }()
+		ours = s.Target
+	}
+	host, _, err := net.SplitHostPort(ours.Login.Addr)
 	if err != nil {
-		return usageError{err}
+		return nil, usageError{fmt.Errorf("--addr: %w", err)}
 	}
-	s := bench.Suite{
-		Cases: cases, Rounds: f.rounds, Pause: f.pause,
-		Options: bench.Options{
-			Warmup: f.warmup, Duration: f.duration, MaxStatements: f.maxStatements, Buckets: f.buckets, Replicas: f.replicas, Seed: f.seed, VisibleWait: f.visibleWait,
-		},
+	ours.HTTP = cmp.Or(ours.HTTP, net.JoinHostPort(host, "8030"))
+	targets := []bench.Target{ours}
+	if theirs.Login.Addr != "" {
+		targets = append(targets, theirs)
 	}
-	ctx := cmd.Context()
-	targets, stop, err := f.targets(ctx)
-	defer func() { err = errors.Join(err, stop()) }()
-	if err != nil {
-		return err
-	}
-	s.Targets = targets
-	log := cmd.ErrOrStderr()
 	if f.profile != "" {
-		s.Options.Profile = func(ctx context.Context, t bench.Target, _ bench.Case) {
-			if !t.Doris || t.HTTP == "" {
-				return
-			}
-			if err := bench.FetchProfile(ctx, bench.Login{Addr: t.HTTP, User: t.Login.User, Password: t.Login.Password}, f.profile, f.duration); err != nil {
-				fmt.Fprintf(log, "no profile of %s: %v\n", t.Name, err)
+		o.Profile = func(ctx context.Context, t bench.Target, d time.Duration) {
+			t.Login.Addr = t.HTTP
+			if err := bench.FetchProfile(ctx, t.Login, f.profile, d); err != nil {
+				fmt.Fprintln(log, "no profile:", err)
 			}
 		}
 	}
-	if !f.quiet {
-		s.Progress = func(r *bench.Result) { fmt.Fprintln(log, r) }
+	if o.Progress = progressLine(log); f.quiet {
+		o.Progress = progressLine(io.Discard)
 	}
-	results, err := s.Run(ctx)
-	rep := bench.Report{Results: results}
-	if f.compare != "" {
-		rep.Other = f.compareName
-	}
-	if len(results) > 0 {
-		err = errors.Join(err, bench.Formats[f.format.String()](&rep, cmd.OutOrStdout()))
-	}
-	if err == nil && !rep.Verified() {
-		err = errors.New("count(*) disagrees with the acknowledged rows")
-	}
-	return err
+	defer o.Progress("", false)
+	return bench.Run(ctx, targets, plan.cases, o)
 }
 
-// targets starts what is to be started. stop is never nil.
-func (f *benchFlags) targets(ctx context.Context) (targets []bench.Target, stop func() error, err error) {
-	var started []*bench.Server
-	stop = func() error {
-		var errs []error
-		for _, s := range started {
-			errs = append(errs, s.Stop())
-		}
-		return errors.Join(errs...)
-	}
-	if f.addr != "" {
-		targets = append(targets, bench.Target{
-			Name: "dorisgo", Doris: true, HTTP: f.http, PIDs: f.pids,
-			Login: bench.Login{Addr: f.addr, User: f.user, Password: os.Getenv("DORISGO_PASSWORD")},
-		})
-	}
+func (f *benchFlags) start(ctx context.Context, sets []string) (*bench.Server, error) {
 	binary, err := os.Executable()
 	if err != nil {
-		return nil, stop, err
+		return nil, err
 	}
-	var roles, plain []string
-	for _, s := range f.sets {
-		if strings.HasPrefix(s, "fe:") || strings.HasPrefix(s, "be:") {
-			roles = append(roles, s)
-		} else {
-			plain = append(plain, s)
-		}
-	}
-	cluster := func(ctx context.Context, binary string, sets []string) (*bench.Server, error) {
+	// A temporary directory needs no reserve.
+	sets = append([]string{"be:storage_ballast_bytes=-1"}, sets...)
+	if f.backends > 0 {
 		return bench.StartCluster(ctx, binary, f.backends, sets)
 	}
-	for _, way := range []struct {
-		wanted bool
-		start  func(context.Context, string, []string) (*bench.Server, error)
-		sets   []string
-	}{{f.standalone, bench.StartStandalone, plain}, {f.cluster, cluster, roles}} {
-		if !way.wanted {
-			continue
-		}
-		s, err := way.start(ctx, binary, way.sets)
-		if err != nil {
-			return nil, stop, err
-		}
-		started = append(started, s)
-		targets = append(targets, s.Target)
+	return bench.StartStandalone(ctx, binary, sets)
+}
+
+// progressLine keeps one line of a terminal up to date. A log gets only what is done.
+func progressLine(w io.Writer) func(line string, done bool) {
+	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
+		// Wrapping is off meanwhile: a wrapped line could not be erased.
+		return func(line string, _ bool) { fmt.Fprint(w, "\r\x1b[K\x1b[?7l", line, "\x1b[?7h") }
 	}
-	if f.compare != "" {
-		targets = append(targets, bench.Target{
-			Name: f.compareName, PIDs: f.comparePIDs,
-			Login: bench.Login{Addr: f.compare, User: f.compareUser, Password: os.Getenv("COMPARE_PASSWORD")},
-		})
+	return func(line string, done bool) {
+		if done {
+			fmt.Fprintln(w, line)
+		}
 	}
-	return targets, stop, nil
 }
 
 func benchRowsCommand() *cobra.Command {

@@ -20,6 +20,13 @@ func TestUsage(t *testing.T) {
 		"sql -e 1 -f 2":               "[execute file]",
 		"sql -p -e statement":         "a password follows -p",
 		"sql -H http://db1:8030 -e 1": "give host or host:port",
+		"bench insert --mode later":   "choose from async, sync, off",
+		"bench insert --rows 5000":    "65535 parameters",
+		"bench stream-load --size x":  "--size x",
+		"bench kv SCAN":               "neither a test",
+		"bench kv --key put.x=1":      "not supported",
+		"bench oltp --table-size 5":   "at least 100",
+		"bench oltp --user ann":       "need --addr",
 		"cluster":                     "",
 		"":                            "",
 	} {

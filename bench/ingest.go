@@ -1,0 +1,87 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
+)
+
+// Ingest fills a new table by INSERT or Stream Load, as the benchmarks in Doris' manual on
+// Group Commit do.
+type Ingest struct {
+	Table *Table
+	// Unique takes a UNIQUE KEY table, and has every second row replace an earlier one.
+	Unique bool
+	Format Format
+	Mode   string
+	// Interval is the table's group_commit_interval_ms.
+	Interval    time.Duration
+	Connections int
+	// Either Rows or Bytes is the size of a request.
+	Rows, Bytes int
+}
+
+func (c Ingest) names() (test, variant string) {
+	test = c.Mode
+	if c.Mode != Off {
+		test += fmt.Sprintf(" %d ms", c.Interval.Milliseconds())
+	}
+	test += ", " + string(c.Format)
+	if c.Unique {
+		test += ", unique"
+	}
+	size := english.Plural(c.Rows, "row", "")
+	if c.Bytes > 0 {
+		size = humanize.SI(float64(c.Bytes), "B")
+	}
+	return test, size + ", " + connections(c.Connections)
+}
+
+func connections(n int) string { return english.Plural(n, "connection", "") }
+
+// batch is the number of rows in a request.
+func (c Ingest) batch() int {
+	if c.Bytes == 0 {
+		return c.Rows
+	}
+	const sample = 1000
+	w := writer{source: NewGenerator(c.Table, 1), format: c.Format}
+	return max(1, c.Bytes*sample/len(w.appendRows(nil, sample)))
+}
+
+func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
+	name := fmt.Sprint("t", time.Now().UnixNano())
+	if err := s.create(name, c.Table, model{unique: c.Unique, interval: c.Interval}, false); err != nil {
+		return err
+	}
+	rows := &pool{g: NewGenerator(c.Table, s.Seed), size: poolRows}
+	if c.Unique {
+		rows.again = s.random()
+	}
+	var l loop
+	defer l.close()
+	w := writer{name: name, table: c.Table, unique: c.Unique, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
+	if err := w.connect(ctx, s, &l, c.Connections); err != nil {
+		return err
+	}
+	// Before the clock starts. Beside a small request, encoding its rows costs next to nothing.
+	rows.fill(w.format, 500*int64(w.batch))
+	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
+		return err
+	}
+	lo, hi := l.acknowledged, l.acknowledged+l.unanswered
+	if c.Unique {
+		lo, hi = rows.distinct-(rows.sent-l.acknowledged), rows.distinct
+	}
+	var wait time.Duration // only async rows may be invisible after their answer
+	if c.Mode == Async && s.Doris {
+		wait = c.Interval + s.Timeout
+	}
+	if err := s.verify(ctx, r, "SELECT COUNT(*) FROM "+s.path(name), lo, hi, wait); err != nil {
+		return err
+	}
+	return s.drop(name)
+}

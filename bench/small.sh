@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Runs every benchmark at a small scale. The figures mean nothing, but each command fails
+# on an error or a missing row.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+bench() { "${DORISGO:-bin/dorisgo}" bench "$@" --quiet --timeout 1m --result-dir "bin/bench-small/$1"; echo; }
+brief=(--warmup 0 --duration 100ms)
+
+bench stream-load "${brief[@]}" --size 10KB,1MB --connections 10 --interval-ms 20 --format json,csv
+bench insert "${brief[@]}" --rows 1,1000 --connections 10 --interval-ms 20 --format prepared,text \
+  --mode async,sync,off --model duplicate,unique --backends 3 --replicas 3 --buckets 4
+small=(--key put.rowNumber=3000 --key get.testTime=100 --key holoClient.readThreadSize=4)
+bench kv "${small[@]}" bench/testdata/kv.conf PREPARE_GET_DATA GET INSERT
+bench kv "${small[@]}" --columns 20,100
+bench oltp "${brief[@]}" --tables 2 --table-size 5000 --connections 8 --sysbench
