@@ -81,6 +81,10 @@ const (
 	WrongObject
 	// InvalidView: a view's query no longer fits the tables that it reads.
 	InvalidView
+	// DuplicateEntry: a table that refuses duplicates has the key already.
+	DuplicateEntry
+	// Deadlock: a client's transaction lost to another one and was rolled back.
+	Deadlock
 )
 
 type row struct {
@@ -152,6 +156,8 @@ var table = map[Kind]row{
 	NoGlobalPrivilege:   {"no_global_privilege", 1227, "42000", "NOT_AUTHORIZED", false},
 	WrongObject:         {"wrong_object", 1347, "HY000", "ANALYSIS_ERROR", false},
 	InvalidView:         {"invalid_view", 1356, "HY000", "ANALYSIS_ERROR", false},
+	DuplicateEntry:      {"duplicate_entry", 1062, "23000", "ALREADY_EXIST", false},
+	Deadlock:            {"deadlock", 1213, "40001", "INTERNAL_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

@@ -73,10 +73,6 @@ func TestUniqueStatements(t *testing.T) {
 		{sql: "CREATE VIEW w AS SELECT * FROM t"},
 		{sql: "SELECT * FROM w ORDER BY k", rows: "[[1 10 c] [2 12 e]]"},
 		{sql: "CREATE TABLE n (k INT, File_Row_Number INT) UNIQUE KEY(k) DISTRIBUTED BY HASH(k)", refused: "reserved"},
-		{sql: "UPDATE t SET v = 'x'", refused: "UPDATE"},
-		{sql: "DELETE FROM t WHERE k = 1", refused: "DELETE"},
-		{sql: "INSERT IGNORE INTO t VALUES (1, 1, 'x')", refused: "IGNORE"},
-		{sql: "INSERT INTO t VALUES (1, 1, 'x') ON DUPLICATE KEY UPDATE v = 'y'", refused: "ON"},
 		{sql: fmt.Sprintf(uniqueTable, "r", `, "store_row_column" = "true"`)},
 	} {
 		if step.refused != "" {

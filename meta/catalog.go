@@ -170,6 +170,7 @@ type Properties struct {
 	GroupCommitMode          string // off_mode, sync_mode or async_mode
 	LightSchemaChange        bool
 	MergeOnWrite             bool
+	RefuseDuplicates         bool
 	SequenceCol              string
 	SequenceType             string
 	StoreRowColumn           bool

@@ -165,7 +165,7 @@ func tabletFromPB(p *metapb.Tablet) *Tablet {
 
 func propertiesToPB(p *Properties) *metapb.Properties {
 	return &metapb.Properties{
-		ReplicationNum: p.ReplicationNum, GroupCommitIntervalMs: p.GroupCommitIntervalMs, GroupCommitDataBytes: p.GroupCommitDataBytes,
+		RefuseDuplicates: p.RefuseDuplicates, ReplicationNum: p.ReplicationNum, GroupCommitIntervalMs: p.GroupCommitIntervalMs, GroupCommitDataBytes: p.GroupCommitDataBytes,
 		GroupCommitMode: p.GroupCommitMode, LightSchemaChange: p.LightSchemaChange, MergeOnWrite: p.MergeOnWrite,
 		SequenceCol: p.SequenceCol, SequenceType: p.SequenceType, StoreRowColumn: p.StoreRowColumn, DisableAutoCompaction: p.DisableAutoCompaction,
 		Compression: p.Compression, EnableDuplicateNoKeys: p.EnableDuplicateNoKeys, BloomFilterColumns: p.BloomFilterColumns, RowStoreColumns: p.RowStoreColumns,
@@ -177,7 +177,7 @@ func propertiesToPB(p *Properties) *metapb.Properties {
 
 func propertiesFromPB(p *metapb.Properties) Properties {
 	return Properties{
-		ReplicationNum: p.GetReplicationNum(), GroupCommitIntervalMs: p.GetGroupCommitIntervalMs(), GroupCommitDataBytes: p.GetGroupCommitDataBytes(),
+		RefuseDuplicates: p.GetRefuseDuplicates(), ReplicationNum: p.GetReplicationNum(), GroupCommitIntervalMs: p.GetGroupCommitIntervalMs(), GroupCommitDataBytes: p.GetGroupCommitDataBytes(),
 		GroupCommitMode: p.GetGroupCommitMode(), LightSchemaChange: p.GetLightSchemaChange(), MergeOnWrite: p.GetMergeOnWrite(),
 		SequenceCol: p.GetSequenceCol(), SequenceType: p.GetSequenceType(), StoreRowColumn: p.GetStoreRowColumn(), DisableAutoCompaction: p.GetDisableAutoCompaction(),
 		Compression: p.GetCompression(), EnableDuplicateNoKeys: p.GetEnableDuplicateNoKeys(), BloomFilterColumns: p.GetBloomFilterColumns(), RowStoreColumns: p.GetRowStoreColumns(),

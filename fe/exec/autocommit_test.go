@@ -25,7 +25,7 @@ func TestAutocommitOff(t *testing.T) {
 		{"a new password", []string{one + ":", "SET PASSWORD = PASSWORD(''):1"}},
 		{"lock tables", []string{one + ":", "LOCK TABLES t3 WRITE:1", two + ":1", "UNLOCK TABLES:1", "COMMIT:1 2"}},
 		{"begin", []string{one + ":", "BEGIN:1", two + ":1", "START TRANSACTION:1 2", "COMMIT:1 2"}},
-		{"another table", []string{one + ":", "!INSERT INTO t4 VALUES (1,'a',1):", "COMMIT:1", "INSERT INTO t4 VALUES (1,'a',1):1", "COMMIT:1 1"}},
+		{"another table", []string{one + ":", "COMMIT:1", "INSERT INTO t4 VALUES (1,'a',1):1", "COMMIT:1 1"}},
 		{"a bad INSERT", []string{one + ":", "!INSERT INTO t3 VALUES (1):", "COMMIT:1"}},
 		{"a savepoint", []string{one + ":", "SAVEPOINT a:", two + ":", "ROLLBACK TO A:", "COMMIT:1", "!ROLLBACK TO a:1"}},
 		{"an empty one", []string{"SAVEPOINT a:", one + ":", "ROLLBACK TO SAVEPOINT a:", "INSERT INTO t4 VALUES (1,'a',1):", two[:12] + "t4(id) VALUES (2):", "COMMIT:2"}},

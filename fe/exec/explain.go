@@ -10,11 +10,12 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/dml"
 	"dorisgo/sql/token"
 	"dorisgo/sql/translate"
 )
 
-// explain shows the plan of a query or an INSERT. With ANALYZE it runs the query, drops the
+// explain shows the plan of a statement. With ANALYZE it runs the query, drops the
 // rows and adds what each fragment did.
 func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *mysql.ResultWriter) (err error) {
 	ctx, finish := s.queryContext(ctx)
@@ -27,8 +28,10 @@ func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *
 		lines, err = s.explainSelect(ctx, id, sql, analyze)
 	case token.Classify(sql) == token.Insert && !analyze:
 		lines, err = s.explainInsert(ctx, id, sql)
+	case (token.Classify(sql) == token.Update || token.Classify(sql) == token.Delete) && !analyze:
+		lines, err = s.explainUpdate(ctx, id, sql)
 	default:
-		err = doriserr.New(doriserr.Unsupported, "EXPLAIN takes a query or an INSERT, and EXPLAIN ANALYZE a query")
+		err = doriserr.New(doriserr.Unsupported, "EXPLAIN takes a query, INSERT, UPDATE or DELETE, and EXPLAIN ANALYZE a query")
 	}
 	if err != nil {
 		return err
@@ -58,11 +61,12 @@ func (s *Session) explainInsert(ctx context.Context, id [16]byte, sql []byte) ([
 	if !h.Select {
 		return sink, nil
 	}
-	lines, err := s.explainQuery(ctx, id, sql[h.ValuesPos:], false)
+	lines, err := s.explainQuery(ctx, id, sql[h.ValuesPos:dml.FindUpsert(sql, h.ValuesPos)], false)
 	return append(sink, lines...), err
 }
 
 func (s *Session) explainQuery(ctx context.Context, id [16]byte, sql []byte, analyze bool) (lines []string, err error) {
+	sql, _ = dml.CutLock(sql)
 	sql, _, err = translate.CutOutfile(sql)
 	if err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/dml"
 	"dorisgo/sql/insert"
 )
 
@@ -61,6 +62,8 @@ type statement struct {
 	params   *insert.Params
 	// reused says that a prepared statement's plan was there already.
 	reused bool
+	// assign is ON DUPLICATE KEY UPDATE.
+	assign []dml.Assignment
 
 	// ctx bounds all tries to hand the rows over; end gives it back.
 	ctx context.Context
@@ -115,6 +118,9 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 	}
 	rows := s.block(c.table)
 	res, expressions, err := s.decode(h, st, c, rows)
+	if err == nil && res.Upsert > 0 {
+		err = s.parseUpsert(c, st, res.Upsert)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -147,6 +153,9 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 		return 0, err
 	}
 	h := c.header
+	if on, looks := onDuplicate(c, st); looks {
+		return s.upsert(ctx, c, st, on, rows, &res, w)
+	}
 	if s.gathers() {
 		return int64(res.Loaded), s.addToTransaction(c, h.Label, mode, rows, &res, w)
 	}

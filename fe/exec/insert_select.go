@@ -10,28 +10,35 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/change"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/dml"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/translate"
 )
 
 // insertSelect runs INSERT INTO … SELECT and returns the rows loaded. The rows come to
-// this FE only if they are constants, which may join a group, or part of a transaction.
+// this FE only if they are constants, which may join a group, part of a transaction, or
+// depend on the rows that their keys have.
 func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *statement, w *mysql.ResultWriter) (int64, error) {
 	ctx = s.bound(ctx, st, meta.OffMode)
 	env := s.env()
-	tr, err := s.translate(ctx, st.text[c.header.ValuesPos:], env)
+	end := dml.FindUpsert(st.text, c.header.ValuesPos)
+	if err := s.parseUpsert(c, st, end); err != nil {
+		return 0, err
+	}
+	tr, err := s.translate(ctx, st.text[c.header.ValuesPos:end], env)
 	if err != nil {
 		return 0, err
 	}
 	if err := c.target.CheckWidth(len(tr.Columns)); err != nil {
 		return 0, err
 	}
-	if !tr.NoTable && s.txn == nil && s.vars.Autocommit() {
+	if _, looks := onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && s.vars.Autocommit() {
 		in := &backendInsert{session: s, target: c, now: env.Now}
 		if err := in.run(ctx, st.id, tr); err != nil {
 			return 0, err
@@ -88,9 +95,9 @@ func (c *collector) block(b *block.Block) error {
 		return err
 	}
 	size := max(c.rows.Bytes(), c.taken)
-	if size > maxTransactionBytes {
+	if size > change.MaxBytes {
 		return doriserr.New(doriserr.ExceededLimit, "the rows of the query take more than the %d MB that a transaction can hold: "+
-			"run INSERT ... SELECT outside BEGIN and with autocommit = 1", maxTransactionBytes>>20)
+			"run INSERT ... SELECT outside BEGIN and with autocommit = 1, and let it replace existing keys", change.MaxBytes>>20)
 	}
 	if err := c.budget.Take(size - c.taken); err != nil {
 		return err
@@ -155,7 +162,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 	deadline, _ := ctx.Deadline()
 	reply, err := in.exchange(&bepb.InsertRequest{Job: &bepb.InsertJob{
 		Query: p.Request, Columns: c.header.Columns, NumbersZero: in.turn == nil && s.numbersZero(c.table),
-		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: s.vars.InsertStrict(),
+		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: c.target.Strict(),
 		Load: &bepb.LoadItem{
 			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn, Partial: s.partialUpdate(c),
 			TimeoutMs: time.Until(deadline).Milliseconds(), VisibleMs: s.vars.Int("insert_visible_timeout_ms"),

@@ -50,13 +50,18 @@ type pointQuery struct {
 }
 
 // shortCircuit answers a SELECT by key. Unless it is done, nothing has happened.
-func (s *Session) shortCircuit(ctx context.Context, sql []byte, w *mysql.ResultWriter) (rows int64, done bool, err error) {
+func (s *Session) shortCircuit(ctx context.Context, sql []byte, lock bool, w *mysql.ResultWriter) (rows int64, done bool, err error) {
 	q, ok := s.points.takeAhead(w.Position(), sql)
 	if !ok {
 		if q, ok = s.pointQuery(ctx, sql); !ok {
 			return 0, false, nil
 		}
-		if ok, err = s.readPoints(ctx, q, s.followingPoints(ctx, w)); !ok {
+		if lock || s.hasWritten(q.plan.Table) {
+			ok, err = s.readOwnPoints(ctx, q, lock)
+		} else {
+			ok, err = s.readPoints(ctx, q, s.followingPoints(ctx, w))
+		}
+		if !ok {
 			return 0, err != nil, err
 		}
 	}
@@ -94,7 +99,7 @@ func (s *Session) followingPoints(ctx context.Context, w *mysql.ResultWriter) (f
 	}
 	for at, sql := range w.Following {
 		q, ok := s.pointQuery(ctx, sql)
-		if !ok || len(following) == maxAhead {
+		if !ok || s.hasWritten(q.plan.Table) || len(following) == maxAhead {
 			break
 		}
 		q.at, q.sql, q.Read.MostBytes = at, bytes.Clone(sql), aheadBytes
@@ -182,7 +187,9 @@ func (s *Session) planPoint(ctx context.Context, sql []byte, st *point.Statement
 	if q.Query = q.plan.Bind(st, where, s.vars.Int("sql_select_limit")); q.Query == nil {
 		return q, false
 	}
-	tr, err := s.translate(ctx, sql, s.clientEnv())
+	env := s.clientEnv()
+	env.Changed = nil // the plan serves with and without a transaction
+	tr, err := s.translate(ctx, sql, env)
 	if err != nil || !q.plan.Agrees(tr) {
 		return q, false
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/fe/mysql"
+	"dorisgo/sql/dml"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
 )
@@ -22,7 +23,7 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 		if err != nil {
 			return nil, err
 		}
-		if p.Header.Select {
+		if p.Header.Select || p.Upsert {
 			return &preparedText{session: s, sql: p.SQL, params: p.Params}, nil
 		}
 		if err := p.Check(c.target); err != nil {
@@ -45,6 +46,7 @@ func (s *Session) resultOf(ctx context.Context, sql []byte) []mysql.Column {
 	}
 	env := s.clientEnv()
 	env.Params = true
+	sql, _ = dml.CutLock(sql)
 	tr, err := s.translate(ctx, sql, env)
 	if err != nil {
 		return nil
@@ -78,6 +80,7 @@ func (p *preparedInsert) Columns() []mysql.Column { return nil }
 func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
 	s, start := p.session, time.Now()
 	p.bind(args)
+	s.earlier, s.warnings = s.warnings, nil
 	st := &statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params}
 	s.target, p.target = p.target, s.target
 	st.reused = p.ran && s.target.target != nil

@@ -18,15 +18,18 @@ import (
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/dml"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
 // query runs a SELECT. It returns the rows sent.
 func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (_ int64, err error) {
+	sql, lock := dml.CutLock(sql)
+	lock = lock && s.gathers()
 	ctx, finish := s.queryContext(ctx)
 	defer finish(&err)
-	if rows, done, err := s.shortCircuit(ctx, sql, w); done {
+	if rows, done, err := s.shortCircuit(ctx, sql, lock, w); done {
 		return rows, err
 	}
 	sql, into, err := translate.CutOutfile(sql)
@@ -34,6 +37,9 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 		return 0, err
 	}
 	env := s.clientEnv()
+	if into != nil && lock {
+		return 0, doriserr.New(doriserr.Unsupported, "FOR UPDATE is not supported with INTO OUTFILE")
+	}
 	if into != nil {
 		env.Client = nil
 	}
@@ -58,7 +64,12 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 		err = s.querySchema(ctx, tr, out)
 		return out.rows, err
 	}
-	err = s.withReading(ctx, id, tr, func(r *reading) error { return s.readProfiled(ctx, r, sql, out) })
+	err = s.withReading(ctx, id, tr, func(r *reading) error {
+		if lock && !tr.NoTable {
+			return s.readLocking(ctx, r, out)
+		}
+		return s.readProfiled(ctx, r, sql, out)
+	})
 	return out.rows, err
 }
 
@@ -87,6 +98,9 @@ func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Tr
 	if r.Blocks, err = s.schemaBlocks(ctx, tr, &size); err != nil {
 		return err
 	}
+	if err := s.addUncommitted(ctx, r, &size); err != nil {
+		return err
+	}
 	return use(r)
 }
 
@@ -94,21 +108,29 @@ func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Tr
 // takes up to a hundred times the memory of the text.
 const longQuery = 16 << 10
 
-func (s *Session) translate(ctx context.Context, sql []byte, env *translate.Env) (*translate.Translated, error) {
+// translating calls f when there is room to translate sql.
+func (s *Session) translating(ctx context.Context, sql []byte, f func() error) error {
 	if len(sql) >= longQuery {
 		select {
 		case s.srv.long <- struct{}{}:
 			defer func() { <-s.srv.long }()
 		case <-ctx.Done():
-			return nil, fmt.Errorf("the query waited for long ones to be translated: %w", ctx.Err())
+			return fmt.Errorf("the query waited for long ones to be translated: %w", ctx.Err())
 		}
 	}
+	return f()
+}
+
+func (s *Session) translate(ctx context.Context, sql []byte, env *translate.Env) (tr *translate.Translated, err error) {
 	tables := &readable{session: s, catchUp: sync.OnceValue(func() error { return s.catchUp(ctx) })}
 	env.Catalog = tables
 	if env.Files == nil {
 		env.Files = func(call *translate.FileCall) error { return s.bindFiles(ctx, call) }
 	}
-	tr, err := translate.Select(string(sql), env)
+	err = s.translating(ctx, sql, func() (err error) {
+		tr, err = translate.Select(string(sql), env)
+		return err
+	})
 	if tables.refused != nil {
 		return nil, tables.refused
 	}
@@ -165,6 +187,7 @@ func (s *Session) env() *translate.Env {
 		},
 		UserVariable: func(name string) any { return plainValue(s.vars.UserVar(name)) },
 		ViewCatalog:  unrestricted{s.srv},
+		Changed:      s.hasWritten,
 		ShowHidden:   s.vars.Bool("show_hidden_columns"),
 	}
 }

@@ -25,14 +25,14 @@ import (
 // keeps no place of the engine while he reads.
 const maxSchemaResult = 64 << 20
 
-// schemaEngine is opened by the first query over information_schema.
-type schemaEngine struct {
+// localEngine is a small engine that its first query opens.
+type localEngine struct {
 	mu     sync.Mutex
 	db     *duck.DB
 	closed bool
 }
 
-func (e *schemaEngine) open(s *Server) (*duck.DB, error) {
+func (e *localEngine) open(s *Server) (*duck.DB, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -41,22 +41,21 @@ func (e *schemaEngine) open(s *Server) (*duck.DB, error) {
 	if e.db == nil {
 		db, err := duck.Open(duck.Options{MemoryLimitBytes: 256 << 20, Threads: 1, MaxConcurrent: 4, Logger: s.Logger})
 		if err != nil {
-			return nil, fmt.Errorf("cannot open the engine for information_schema: %w", err)
+			return nil, fmt.Errorf("cannot open the frontend's engine: %w", err)
 		}
 		e.db = db
 	}
 	return e.db, nil
 }
 
-// Close ends the queries over information_schema.
-func (s *Server) Close() error {
-	s.schema.mu.Lock()
-	defer s.schema.mu.Unlock()
-	s.schema.closed = true
-	if s.schema.db == nil {
+func (e *localEngine) close() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.closed = true
+	if e.db == nil {
 		return nil
 	}
-	return s.schema.db.Close()
+	return e.db.Close()
 }
 
 // overSchema counts the tables of information_schema in a query.

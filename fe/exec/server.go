@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"dorisgo/autoid"
 	"dorisgo/doriserr"
+	"dorisgo/fe/change"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
@@ -160,9 +162,12 @@ type Server struct {
 	shortCircuits atomic.Uint64
 	// long has room for the long queries that are translated at the same time.
 	long      chan struct{}
-	schema    schemaEngine
+	schema    localEngine
 	estimates estimates
 	profiles  profiles
+	changes   *change.Batcher
+	// formulas computes changes by key. Their table waits, so they do not queue behind queries.
+	formulas localEngine
 }
 
 type globals struct {
@@ -171,7 +176,17 @@ type globals struct {
 }
 
 // New returns a Server.
-func New(cfg Config) *Server { return &Server{Config: cfg, long: make(chan struct{}, 2)} }
+func New(cfg Config) *Server {
+	s := &Server{Config: cfg, long: make(chan struct{}, 2)}
+	s.changes = change.NewBatcher(changeStore{s})
+	return s
+}
+
+// Close ends the changes and queries that run on this frontend.
+func (s *Server) Close() error {
+	s.changes.Close()
+	return errors.Join(s.schema.close(), s.formulas.close())
+}
 
 // PlannedAgain is how many plans of queries were made because a replica could
 // not be read.

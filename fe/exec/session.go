@@ -149,10 +149,8 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 	case token.Query:
 		rows, err = s.query(ctx, id, sql, w)
 		s.foundRows = rows
-	case token.Update:
-		err = doriserr.New(doriserr.Unsupported, "UPDATE is not supported: INSERT the whole row into a UNIQUE KEY table instead")
-	case token.Delete:
-		err = doriserr.New(doriserr.Unsupported, "DELETE is not supported yet")
+	case token.Update, token.Delete:
+		rows, err = s.update(ctx, id, sql, w)
 	default:
 		err = s.command(ctx, id, sql, w)
 		sql = token.WithoutSecrets(sql)

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/change"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -16,119 +18,137 @@ import (
 	"dorisgo/sql/insert"
 )
 
-// transaction gathers the INSERTs between BEGIN and COMMIT, or since the last COMMIT
-// with autocommit off. Its rows leave the FE at COMMIT, as one load of one table;
-// ROLLBACK forgets them. A SELECT does not see them before.
+// transaction holds the changes between BEGIN and COMMIT, or since the last COMMIT with
+// autocommit off. Nothing of it leaves the FE before COMMIT.
 type transaction struct {
-	// id is the load's request id, of which its label is made.
-	id    [16]byte
-	label string
-	// named says that the client chose the label.
-	named bool
-	// mode is that of the load: without BEGIN the one of a single INSERT.
-	mode meta.CommitMode
-	plan cachedTarget
-	rows *block.Block
-	// taken is the rows' share of the budget for statements.
-	taken int
+	change.Txn
+	terms
+	// id is the request id, of which the label is made unless the client names one.
+	id [16]byte
+	// settled are the ids of the tables that settle has waited for.
+	settled []int64
 	// savepoints are in the order in which they were set.
 	savepoints []savepoint
 }
 
-// savepoint is what a transaction was when it was set.
-type savepoint struct {
-	name   string
-	before transaction
-	rows   int
+// terms say how a transaction is committed.
+type terms struct {
+	// named is the label that the client chose, if any.
+	named string
+	// mode and plan serve a transaction that only inserts into one table, and so is a load.
+	// Without BEGIN its mode is that of a single INSERT.
+	mode meta.CommitMode
+	plan cachedTarget
 }
 
-// maxTransactionBytes bounds what one transaction may gather.
-const maxTransactionBytes = 256 << 20
+// savepoint is what a transaction was when it was set.
+type savepoint struct {
+	name  string
+	terms terms
+	mark  change.Mark
+}
+
+// savepointBytes is about the memory of a savepoint.
+const savepointBytes = 256
+
+func (s *Session) openTransaction(id [16]byte, how terms) {
+	s.txn = &transaction{Txn: change.Txn{Reader: changeStore{s.srv}, Budget: s.info.Budget}, terms: how, id: id}
+}
+
+func (t *transaction) label() string { return cmp.Or(t.named, txn.InsertLabel(t.id)) }
+
+func (t *transaction) info() string {
+	return "{'label':'" + t.label() + "', 'status':'PREPARE', 'txnId':''}"
+}
+
+// labeled runs a statement that may bring a label for the transaction.
+func (t *transaction) labeled(label string, run func() error) error {
+	if label != "" && t.named != "" {
+		return doriserr.New(doriserr.Analysis, "the transaction already has label [%s]", t.named)
+	}
+	if err := run(); err != nil {
+		return err
+	}
+	t.named = cmp.Or(t.named, label)
+	return nil
+}
 
 func (s *Session) begin(ctx context.Context, id [16]byte, st *ddl.Begin, w *mysql.ResultWriter) error {
 	if err := s.commitOpen(ctx, w); err != nil {
 		return err
 	}
-	s.txn = &transaction{id: id, label: txn.InsertLabel(id)}
-	if st.Label != "" {
-		s.txn.label, s.txn.named = st.Label, true
-	}
-	return w.OK(0, 0, "{'label':'"+s.txn.label+"', 'status':'PREPARE', 'txnId':''}")
+	s.openTransaction(id, terms{named: st.Label})
+	return w.OK(0, 0, s.txn.info())
 }
 
-// gathers reports whether an INSERT becomes part of a transaction, which it opens
+// gathers reports whether a statement becomes part of a transaction, which it opens
 // if autocommit is off.
 func (s *Session) gathers() bool {
 	if s.txn == nil && !s.vars.Autocommit() {
-		id := s.newID()
-		s.txn = &transaction{id: id, label: txn.InsertLabel(id), mode: meta.AsyncMode}
+		s.openTransaction(s.newID(), terms{mode: meta.AsyncMode})
 	}
 	return s.txn != nil
 }
 
 func (s *Session) addToTransaction(c *cachedTarget, label string, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *mysql.ResultWriter) error {
 	t := s.txn
-	if t.rows == nil {
-		t.plan, t.rows = *c, block.New(rows.Types())
-	}
-	switch {
-	case t.plan.table.ID != c.table.ID:
-		return doriserr.New(doriserr.Analysis, "Transaction insert must be in the same table, expect table_id=%d: commit before you insert into another one", t.plan.table.ID)
-	case t.plan.table.SchemaVersion != c.table.SchemaVersion:
-		return doriserr.New(doriserr.Analysis, "table %s changed within the transaction: roll back and begin again", c.table.Name)
-	case t.rows.Bytes()+rows.Bytes() > maxTransactionBytes:
-		return doriserr.New(doriserr.ExceededLimit, "the transaction has more than %d bytes: commit earlier, or use Stream Load", maxTransactionBytes)
-	case label != "" && t.named:
-		return doriserr.New(doriserr.Analysis, "the transaction already has label [%s]", t.label)
-	}
-	if err := s.info.Budget.Take(rows.Bytes()); err != nil {
+	if err := t.labeled(label, func() error { return t.Insert(c.table, rows) }); err != nil {
 		return err
 	}
-	t.taken += rows.Bytes()
-	if label != "" {
-		t.label, t.named = label, true
+	if t.mode = min(t.mode, mode); rows.Rows() > 0 {
+		t.plan = *c
 	}
-	t.rows.AppendBlock(rows)
-	t.mode = min(t.mode, mode)
-	return w.OK(uint64(res.Loaded), uint64(res.Filtered), "{'label':'"+t.label+"', 'status':'PREPARE', 'txnId':''}")
+	return w.OK(uint64(res.Loaded), uint64(res.Filtered), t.info())
 }
 
-// sendTransaction ends the open transaction by handing its rows over. Without rows
-// there is no reply.
-func (s *Session) sendTransaction(ctx context.Context, w *mysql.ResultWriter) (*transaction, *bepb.LoadReply, error) {
+// sendTransaction ends the open transaction by committing it. An empty one has no reply;
+// loaded is the rows of one that was a load.
+func (s *Session) sendTransaction(ctx context.Context) (reply *bepb.LoadReply, loaded int, err error) {
 	t := s.txn
 	defer s.endTransaction()
-	if t == nil || t.rows == nil || t.rows.Rows() == 0 {
-		return t, nil, nil
+	if t == nil || t.Empty() {
+		return nil, 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
 	defer cancel()
+	table, rows := t.Load()
+	if table == nil {
+		r := t.Request()
+		r.Label, r.Visible = t.named, s.visibleWait()
+		if _, reply, err = s.srv.changes.Commit(ctx, r); doriserr.Is(err, doriserr.SchemaChanged) {
+			err = change.Lost("%s", err)
+		}
+		return reply, 0, err
+	}
 	item := &bepb.LoadItem{
-		RequestId: t.id[:], TableId: t.plan.table.ID, SchemaVersion: t.plan.table.SchemaVersion, Mode: int32(t.mode),
-		Rows: int64(t.rows.Rows()), Bytes: int64(t.rows.Bytes()), Block: block.AppendEncoded(nil, t.rows),
+		RequestId: t.id[:], TableId: table.ID, SchemaVersion: table.SchemaVersion, Mode: int32(t.mode),
+		Rows: int64(rows.Rows()), Bytes: int64(rows.Bytes()), Block: block.AppendEncoded(nil, rows),
 	}
 	if t.mode == meta.OffMode {
-		item.Label = t.label
+		item.Label = t.label()
 	}
-	reply, err := s.send(ctx, t.plan.table, item)
-	return t, reply, err
+	reply, err = s.send(ctx, table, item)
+	return reply, rows.Rows(), err
 }
 
 func (s *Session) commit(ctx context.Context, id [16]byte, w *mysql.ResultWriter) error {
-	t, reply, err := s.sendTransaction(ctx, w)
+	t := s.txn
+	reply, loaded, err := s.sendTransaction(ctx)
 	switch {
 	case err != nil:
 		return err
 	case reply == nil:
 		return w.OK(0, 0, "")
+	case loaded == 0:
+		return w.OK(0, 0, fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txnStateName(reply.State), reply.TxnId))
 	}
-	return s.answer(ctx, &t.plan, &statement{id: id}, &insert.Result{Loaded: t.rows.Rows()}, reply, w)
+	return s.answer(ctx, &t.plan, &statement{id: id}, &insert.Result{Loaded: loaded}, reply, w)
 }
 
 // commitOpen commits the open transaction before a statement that ends it, as in
 // MySQL: BEGIN, SET autocommit=1, and whatever changes the catalog.
 func (s *Session) commitOpen(ctx context.Context, w *mysql.ResultWriter) error {
-	_, reply, err := s.sendTransaction(ctx, w)
+	reply, _, err := s.sendTransaction(ctx)
 	if err != nil {
 		return fmt.Errorf("this statement commits the open transaction first, which failed: %w", err)
 	}
@@ -143,7 +163,7 @@ func (s *Session) rollback(w *mysql.ResultWriter) error {
 	return w.OK(0, 0, "")
 }
 
-// savepoint sets a savepoint, forgets it, or drops the rows that came after it. Without a
+// savepoint sets a savepoint, forgets it, or drops the changes that came after it. Without a
 // transaction there is nothing to keep, as in MySQL.
 func (s *Session) savepoint(st *ddl.Savepoint, w *mysql.ResultWriter) error {
 	set := !st.Back && !st.Forget
@@ -155,10 +175,10 @@ func (s *Session) savepoint(st *ddl.Savepoint, w *mysql.ResultWriter) error {
 	switch {
 	case t == nil && set:
 	case set:
-		p := savepoint{name: st.Name, before: *t}
-		if t.rows != nil {
-			p.rows = t.rows.Rows()
+		if err := t.Take(savepointBytes + len(st.Name)); err != nil {
+			return err
 		}
+		p := savepoint{st.Name, t.terms, t.Mark()}
 		if at >= 0 {
 			t.savepoints = slices.Delete(t.savepoints, at, at+1)
 		}
@@ -168,13 +188,8 @@ func (s *Session) savepoint(st *ddl.Savepoint, w *mysql.ResultWriter) error {
 	case st.Forget:
 		t.savepoints = t.savepoints[:at]
 	default:
-		p, kept := t.savepoints[at], t.savepoints[:at+1]
-		s.info.Budget.Give(t.taken - p.before.taken)
-		*t = p.before
-		t.savepoints = kept
-		if t.rows != nil {
-			t.rows.Truncate(p.rows)
-		}
+		t.Rewind(t.savepoints[at].mark)
+		t.terms, t.savepoints = t.savepoints[at].terms, t.savepoints[:at+1]
 	}
 	return w.OK(0, 0, "")
 }
@@ -182,7 +197,7 @@ func (s *Session) savepoint(st *ddl.Savepoint, w *mysql.ResultWriter) error {
 // endTransaction forgets the open transaction.
 func (s *Session) endTransaction() {
 	if s.txn != nil {
-		s.info.Budget.Give(s.txn.taken)
+		s.txn.Rewind(change.Mark{})
 		s.txn = nil
 	}
 }

@@ -210,3 +210,7 @@ func (r *login) tail(cur *cursor) {
 	}
 	cur.bad = cur.bad || all.bad
 }
+
+// FoundRows reports whether the client counts the rows that an UPDATE matches as affected,
+// and not those that it changes.
+func (c *ConnInfo) FoundRows() bool { return c.Capabilities&proto.CLIENT_FOUND_ROWS != 0 }

@@ -38,6 +38,8 @@ const (
 var rules = []Rule{
 	{"SELECT", table, []Privilege{Select}}, // of each table and view that it names
 	{"INSERT", table, []Privilege{Load}},
+	{"UPDATE", table, []Privilege{Load}}, // and SELECT, as for DELETE and ON DUPLICATE KEY UPDATE
+	{"DELETE", table, []Privilege{Load}},
 	{"CREATE DATABASE", database, []Privilege{Create}},
 	{"DROP DATABASE", database, []Privilege{Drop}},
 	{"CREATE TABLE", table, []Privilege{Create}},

@@ -180,6 +180,14 @@ func parseTimeThreshold(c *context, name, v string) (err error) {
 	return err
 }
 
+func parseOnDuplicate(c *context, name, v string) error {
+	if c.Keys != meta.UniqueKeys {
+		return bad("%s property only support unique key table", name)
+	}
+	c.p.RefuseDuplicates = strings.EqualFold(v, "error")
+	return oneOf("replace", "error")(c, name, v)
+}
+
 func parseDisableCompaction(c *context, name, v string) (err error) {
 	c.p.DisableAutoCompaction, err = parseBool(name, v)
 	return err

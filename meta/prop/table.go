@@ -56,6 +56,7 @@ var table = []entry{
 	{name: "group_commit_data_bytes", mutable: true, parse: parseDataBytes, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitDataBytes })},
 	{name: "group_commit_mode", mutable: true, parse: parseMode, show: showMode},
 	{name: "enable_unique_key_skip_bitmap_column", parse: oneOf("true", "false")},
+	{name: "on_duplicate_key", mutable: true, parse: parseOnDuplicate, show: func(t *meta.Table) (string, bool) { return "error", t.Props.RefuseDuplicates }},
 	{name: "enable_mow_light_delete", parse: oneOf("false"), show: uniqueOnly("false")},
 	{name: "enable_duplicate_without_keys_by_default", parse: parseNoKeys, show: showNoKeys},
 }

@@ -142,11 +142,7 @@ func (r *reader) parts(f *translate.Fragment, places map[int64]share) (out []*be
 // relation is some tablets of table i, read on one backend.
 func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	ref := &r.Statement.Tables[i]
-	cols := make([]value.Column, len(ref.Columns))
-	for n, c := range ref.Columns {
-		cols[n] = ref.Table.Columns[c].Stored()
-	}
-	t := &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(cols), Blocks: r.Blocks[i]}
+	t := &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(ref.Stored()), Blocks: r.Blocks[i]}
 	for _, tb := range tablets {
 		t.Tablets = append(t.Tablets, tb.on(at))
 	}

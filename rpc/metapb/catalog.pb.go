@@ -548,6 +548,7 @@ type Properties struct {
 	GroupCommitMode          string                 `protobuf:"bytes,4,opt,name=group_commit_mode,json=groupCommitMode,proto3" json:"group_commit_mode,omitempty"`
 	LightSchemaChange        bool                   `protobuf:"varint,5,opt,name=light_schema_change,json=lightSchemaChange,proto3" json:"light_schema_change,omitempty"`
 	MergeOnWrite             bool                   `protobuf:"varint,6,opt,name=merge_on_write,json=mergeOnWrite,proto3" json:"merge_on_write,omitempty"`
+	RefuseDuplicates         bool                   `protobuf:"varint,30,opt,name=refuse_duplicates,json=refuseDuplicates,proto3" json:"refuse_duplicates,omitempty"`
 	SequenceCol              string                 `protobuf:"bytes,7,opt,name=sequence_col,json=sequenceCol,proto3" json:"sequence_col,omitempty"`
 	StoreRowColumn           bool                   `protobuf:"varint,8,opt,name=store_row_column,json=storeRowColumn,proto3" json:"store_row_column,omitempty"`
 	RowStoreColumns          string                 `protobuf:"bytes,28,opt,name=row_store_columns,json=rowStoreColumns,proto3" json:"row_store_columns,omitempty"`
@@ -637,6 +638,13 @@ func (x *Properties) GetLightSchemaChange() bool {
 func (x *Properties) GetMergeOnWrite() bool {
 	if x != nil {
 		return x.MergeOnWrite
+	}
+	return false
+}
+
+func (x *Properties) GetRefuseDuplicates() bool {
+	if x != nil {
+		return x.RefuseDuplicates
 	}
 	return false
 }
@@ -1975,7 +1983,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xbd\b\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xea\b\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -1983,7 +1991,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x17group_commit_data_bytes\x18\x03 \x01(\x05R\x14groupCommitDataBytes\x12*\n" +
 	"\x11group_commit_mode\x18\x04 \x01(\tR\x0fgroupCommitMode\x12.\n" +
 	"\x13light_schema_change\x18\x05 \x01(\bR\x11lightSchemaChange\x12$\n" +
-	"\x0emerge_on_write\x18\x06 \x01(\bR\fmergeOnWrite\x12!\n" +
+	"\x0emerge_on_write\x18\x06 \x01(\bR\fmergeOnWrite\x12+\n" +
+	"\x11refuse_duplicates\x18\x1e \x01(\bR\x10refuseDuplicates\x12!\n" +
 	"\fsequence_col\x18\a \x01(\tR\vsequenceCol\x12(\n" +
 	"\x10store_row_column\x18\b \x01(\bR\x0estoreRowColumn\x12*\n" +
 	"\x11row_store_columns\x18\x1c \x01(\tR\x0frowStoreColumns\x126\n" +

@@ -56,6 +56,9 @@ type Result struct {
 	FirstID int64
 	// End is the position after the statement and its semicolon.
 	End int
+	// Upsert is the position of a row alias or ON DUPLICATE KEY UPDATE after the rows,
+	// which the caller has to read; 0 for none.
+	Upsert int
 }
 
 // Text reads the rows that start at pos (Header.ValuesPos) of sql into b, which
@@ -116,11 +119,16 @@ func (d *Decoder) rows(b *block.Block) error {
 			return d.end()
 		case d.pos == len(d.src):
 			return d.end()
+		case startsUpsert(d.src, (&token.Lexer{Src: d.src, Pos: d.pos}).Next()):
+			d.res.Upsert = d.pos
+			return nil
 		default:
 			return d.syntax("{<EOF>, ';', ','}")
 		}
 	}
 }
+
+func startsUpsert(sql []byte, t token.Token) bool { return t.IsWord(sql, "ON") || t.IsWord(sql, "AS") }
 
 // end checks what follows the statement.
 func (d *Decoder) end() error {

@@ -25,6 +25,8 @@ type Header struct {
 	Overwrite bool
 	// Set marks INSERT ... SET, whose SET starts at ValuesPos: see SetAsValues.
 	Set bool
+	// Replace marks REPLACE, Ignore INSERT IGNORE.
+	Replace, Ignore bool
 }
 
 // Headers remembers the last header of a session, as clients send the same
@@ -83,16 +85,19 @@ func (p *headerParser) wrong(t token.Token, expecting string) error {
 	return token.SyntaxError(p.lex.Src, t, expecting)
 }
 
-// start reads INSERT INTO [TABLE] or INSERT OVERWRITE [TABLE], and the name.
+// start reads INSERT [IGNORE] or REPLACE, INTO or OVERWRITE, [TABLE], and the name.
 func (p *headerParser) start() error {
 	t := p.next()
 	for t.Is(p.lex.Src, ';') {
 		t = p.next()
 	}
-	if !p.is(t, "INSERT") {
+	if p.h.Replace = p.is(t, "REPLACE"); !p.h.Replace && !p.is(t, "INSERT") {
 		return p.wrong(t, "INSERT")
 	}
 	t = p.next()
+	if p.h.Ignore = !p.h.Replace && p.is(t, "IGNORE"); p.h.Ignore {
+		t = p.next()
+	}
 	switch {
 	case p.is(t, "OVERWRITE"):
 		p.h.Overwrite = true

@@ -23,6 +23,9 @@ type Prepared struct {
 	// Expression says that some value is neither a literal nor a lone
 	// parameter: the statement cannot join a group.
 	Expression bool
+	// Upsert says that a row alias or ON DUPLICATE KEY UPDATE follows the rows. Params
+	// counts the parameters there too.
+	Upsert bool
 	// positions is the value position of each parameter, nil if every value
 	// is a parameter.
 	positions []uint16
@@ -80,9 +83,9 @@ func (p *Prepared) Check(t *Target) error {
 }
 
 // Position is the value position (see Target.Column) that parameter i, from 0,
-// fills or takes part in; -1 for INSERT ... SELECT.
+// fills or takes part in; -1 for INSERT ... SELECT and with Upsert.
 func (p *Prepared) Position(i int) int {
-	if p.Header.Select {
+	if p.Header.Select || p.Upsert {
 		return -1
 	}
 	if p.positions != nil {
@@ -124,6 +127,10 @@ func (r *rowReader) rows() error {
 			return nil
 		case t.Is(src, ';') && token.OnlyBlank(src[t.End:]):
 			return nil
+		case startsUpsert(src, t):
+			r.p.Upsert = true
+			r.p.Params, err = CountParams(src, r.lex.NoBackslash)
+			return err
 		default:
 			return r.wrong(t, "{<EOF>, ','}")
 		}

@@ -3,9 +3,11 @@ package insert
 import (
 	"cmp"
 	"errors"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/value"
 )
 
@@ -23,6 +25,28 @@ type Converter struct{ d Decoder }
 
 // NewConverter returns the converter for one statement.
 func NewConverter(t *Target) *Converter { return &Converter{Decoder{target: t}} }
+
+// NewAssigner returns a strict converter for Assign and Now. now is in the session's zone.
+func NewAssigner(t *meta.Table, now time.Time) *Converter {
+	g := &Target{table: t}
+	g.set(now, now.Location(), true)
+	return NewConverter(g)
+}
+
+// Assign appends a value of src to dst, as one of the table's column at.
+func (c *Converter) Assign(dst *block.Column, at int, src *block.Column, row int) error {
+	c.d.at, c.d.row = at, dst.Len()+1
+	if src.IsNull(row) && !c.d.target.table.Columns[at].Nullable {
+		return c.d.valueError(nil)
+	}
+	if err := c.value(dst, src, row); err != nil {
+		return c.d.rejected(dst, err, new(bool))
+	}
+	return nil
+}
+
+// Now appends the time of the statement.
+func (c *Converter) Now(dst *block.Column) error { return c.d.target.appendNow(dst, dst.Type().Scale) }
 
 // Result counts the rows of all blocks so far.
 func (c *Converter) Result() Result { return c.d.res }

@@ -3,7 +3,6 @@ package insert
 import (
 	"fmt"
 
-	"dorisgo/doriserr"
 	"dorisgo/sql/token"
 )
 
@@ -20,7 +19,7 @@ func SetAsValues(sql []byte, h *Header, noBackslash bool) ([]byte, error) {
 		if t := p.next(); !t.Is(sql, '=') {
 			return nil, p.wrong(t, "'='")
 		}
-		expr := p.lex.Expression("ON")
+		expr := p.lex.Expression("ON", "AS")
 		if len(expr) == 0 {
 			return nil, p.wrong(p.next(), "expression")
 		}
@@ -30,8 +29,8 @@ func SetAsValues(sql []byte, h *Header, noBackslash bool) ([]byte, error) {
 			names, values = append(names, ", "...), append(values, ", "...)
 		case t.Kind == token.EOF, t.Is(sql, ';') && token.OnlyBlank(sql[t.End:]):
 			return fmt.Appendf(nil, "%s(%s) VALUES (%s)", sql[:h.ValuesPos], names, values), nil
-		case p.is(t, "ON"):
-			return nil, doriserr.New(doriserr.Unsupported, "ON DUPLICATE KEY UPDATE is not supported")
+		case startsUpsert(sql, t):
+			return fmt.Appendf(nil, "%s(%s) VALUES (%s) %s", sql[:h.ValuesPos], names, values, sql[t.Pos:]), nil
 		default:
 			return nil, p.wrong(t, "{<EOF>, ','}")
 		}

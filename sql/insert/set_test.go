@@ -15,7 +15,7 @@ func TestSetAsValues(t *testing.T) {
 		{sql: "set a=(1", err: "expression"},
 		{sql: "set a=1),(2", err: "mismatched input ')'"},
 		{sql: "set a=1; select 1", err: "mismatched input ';'"},
-		{sql: "set a=1 on duplicate key update a=2", err: "ON DUPLICATE KEY UPDATE is not supported"},
+		{sql: "set a=1 on duplicate key update a=2", want: "(`a`) VALUES (1) on duplicate key update a=2"},
 	} {
 		const head = "insert into t "
 		switch p, err := Prepare([]byte(head+tc.sql), false); {

@@ -108,6 +108,9 @@ func (g *Target) set(now time.Time, loc *time.Location, strict bool) {
 	g.opts = block.ConvertOptions{Loc: loc, StringLimit: value.MaxStringLength}
 }
 
+// Strict reports whether a bad value fails the statement.
+func (g *Target) Strict() bool { return g.strict }
+
 // Width is the number of values that a row must have.
 func (g *Target) Width() int { return len(g.cols) }
 

@@ -118,7 +118,7 @@ func TestErrors(t *testing.T) {
 		{nil, "", doriserr.Parse, "mismatched input '<EOF>' expecting '('(line 1, pos 0)"},
 		{nil, "(1,'a',1", doriserr.Parse, "mismatched input '<EOF>' expecting {')', ','}"},
 		{nil, "(1,'a',1) x", doriserr.Parse, "mismatched input 'x' expecting {<EOF>, ';', ','}(line 1, pos 10)"},
-		{nil, "(1,'a',1) on duplicate key update n=1", doriserr.Parse, "mismatched input 'on'"},
+		{nil, "(1,'a',1) returning n", doriserr.Parse, "mismatched input 'returning'"},
 		{nil, "(1,'a',1),", doriserr.Parse, "mismatched input '<EOF>' expecting '('"},
 		{nil, "(1,'a',1);select 1", doriserr.Parse, "mismatched input 'select' expecting <EOF>"},
 		{nil, "(1,,1)", doriserr.Parse, "mismatched input ',' expecting expression"},

@@ -9,7 +9,7 @@ const (
 	Empty Class = iota
 	// Query returns rows from tables: SELECT, WITH, VALUES, a parenthesis.
 	Query
-	// Insert is INSERT in all its forms.
+	// Insert is INSERT in all its forms, and REPLACE.
 	Insert
 	// Update and Delete change rows.
 	Update
@@ -28,8 +28,8 @@ var classWords = []struct {
 	class Class
 }{
 	{"INSERT", Insert},
+	{"REPLACE", Insert},
 	{"SELECT", Query},
-	{"WITH", Query},
 	{"VALUES", Query},
 	{"UPDATE", Update},
 	{"DELETE", Delete},
@@ -49,6 +49,8 @@ func Classify(sql []byte) Class {
 		return Query
 	case t.Kind != Word:
 		return Command
+	case t.IsWord(sql, "WITH"):
+		return afterWith(l)
 	}
 	for _, w := range classWords {
 		if EqualFold(sql[t.Pos:t.End], w.word) {
@@ -56,4 +58,22 @@ func Classify(sql []byte) Class {
 		}
 	}
 	return Command
+}
+
+// afterWith is the class of the statement that follows the subqueries of WITH.
+func afterWith(l Lexer) Class {
+	for depth := 0; ; {
+		switch t := l.Next(); {
+		case t.Kind == EOF, depth == 0 && (t.IsWord(l.Src, "SELECT") || t.IsWord(l.Src, "FOR")):
+			return Query
+		case t.Is(l.Src, '('):
+			depth++
+		case t.Is(l.Src, ')'):
+			depth--
+		case depth == 0 && t.IsWord(l.Src, "UPDATE"):
+			return Update
+		case depth == 0 && t.IsWord(l.Src, "DELETE"):
+			return Delete
+		}
+	}
 }

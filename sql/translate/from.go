@@ -133,6 +133,8 @@ func (t *translator) table(n sqlparser.TableName, a *sqlparser.AliasedTableExpr,
 			return "", err
 		}
 		return t.derivedTable(q, &source{db: db, alias: alias, cols: cols}, sc)
+	case t.env.Changed != nil && t.env.Changed(tbl):
+		return t.withUncommitted(tbl, a.Partitions, &source{db: db, alias: alias}, sc)
 	}
 	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), DB: db, Table: tbl}, used: map[int]bool{}}
 	if err := ref.restrict(a.Partitions); err != nil {

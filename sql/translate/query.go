@@ -236,7 +236,7 @@ func refuseClauses(s *sqlparser.Select) error {
 	case s.Into != nil:
 		return unsupported("SELECT ... INTO")
 	case s.Lock != sqlparser.NoLock:
-		return unsupported("a locking SELECT")
+		return unsupported("a locking clause inside a statement, or with SKIP LOCKED,")
 	case s.SQLCalcFoundRows:
 		return unsupported("SQL_CALC_FOUND_ROWS")
 	}

@@ -29,6 +29,8 @@ type Env struct {
 	ViewCatalog Catalog
 	// Files completes a call of a table function; nil allows none.
 	Files func(*FileCall) error
+	// Changed reports whether the session's open transaction has written to a table; nil for no.
+	Changed func(*meta.Table) bool
 	// DB is the session's database, empty for none.
 	DB string
 	// User is the answer of user(), for example "root@%".
@@ -91,6 +93,9 @@ type TableRef struct {
 	Table *meta.Table
 	// Files is set if the rows are those of a table function.
 	Files *FileCall
+	// Uncommitted is set if the rows are those that the open transaction has written to the
+	// table: of a UNIQUE KEY table one for each key, deletes included.
+	Uncommitted bool
 	// Columns are the indexes in Table.Columns that SQL uses, ascending; at
 	// least one, so that the relation has rows.
 	Columns []int
@@ -114,6 +119,15 @@ type TableRef struct {
 // Quoted is what SQL calls a column of the relation, by its index in Table.Columns.
 func (r *TableRef) Quoted(column int) string {
 	return quoteName(r.Name) + "." + quoteName(r.Table.Columns[column].Name)
+}
+
+// Stored are the columns of the relation.
+func (r *TableRef) Stored() []value.Column {
+	cols := make([]value.Column, len(r.Columns))
+	for n, c := range r.Columns {
+		cols[n] = r.Table.Columns[c].Stored()
+	}
+	return cols
 }
 
 // Column is a column of the result.

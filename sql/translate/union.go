@@ -15,7 +15,7 @@ func (t *translator) union(u *sqlparser.Union, parent *scope) (*query, error) {
 	case u.Into != nil:
 		return nil, unsupported("SELECT ... INTO")
 	case u.Lock != sqlparser.NoLock:
-		return nil, unsupported("a locking SELECT")
+		return nil, unsupported("a locking clause inside a statement, or with SKIP LOCKED,")
 	}
 	sc := parent.inner()
 	q := &query{}

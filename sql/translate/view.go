@@ -64,14 +64,19 @@ func (t *translator) view(db string, v *meta.Table) (*query, []*sourceColumn, er
 // viewQuery translates a view's text in the view's database. Its scope has no parent, so
 // that neither a WITH nor a column of the statement around it can capture a name.
 func (t *translator) viewQuery(db, text string) (*query, error) {
-	outer, casts, room := t.env, t.casts, t.room
-	defer func() { t.env, t.casts = outer, casts }()
-	env := *outer
+	env := *t.env
 	env.DB, env.AnyGrouped, env.ShowHidden, env.Files = db, false, false, nil
 	if env.ViewCatalog != nil {
 		env.Catalog = env.ViewCatalog
 	}
-	t.env = &env
+	return t.queryIn(&env, text)
+}
+
+// queryIn translates a text that is not part of the statement's own.
+func (t *translator) queryIn(env *Env, text string) (*query, error) {
+	outer, casts, room := t.env, t.casts, t.room
+	defer func() { t.env, t.casts = outer, casts }()
+	t.env = env
 	stmt, err := t.parse(text)
 	if err != nil {
 		return nil, err

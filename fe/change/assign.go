@@ -1,0 +1,162 @@
+package change
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/duck"
+	"dorisgo/meta"
+	"dorisgo/sql/dml"
+	"dorisgo/sql/insert"
+	"dorisgo/sql/token"
+	"dorisgo/sql/translate"
+)
+
+// Env is what a statement depends on besides its text.
+type Env struct {
+	// SQL is the session's; it is used only while steps are made.
+	SQL *translate.Env
+	// Engine is called, by any goroutine, for expressions that need it.
+	Engine func() (*duck.DB, error)
+	// FoundRows counts rows as affected that keep their values (CLIENT_FOUND_ROWS).
+	FoundRows bool
+}
+
+// target is the table of a statement. It converts values as a strict INSERT does.
+type target struct {
+	*table
+	Env
+	db, alias string
+	conv      *insert.Converter
+	// stamped are the columns with ON UPDATE CURRENT_TIMESTAMP that are not assigned.
+	stamped []int
+}
+
+type assignment struct {
+	column int
+	expr   string
+}
+
+func newTarget(env Env, db, alias string, t *meta.Table, set []dml.Assignment) (*target, []assignment, error) {
+	g := &target{table: newTable(t), Env: env, db: db, alias: alias, conv: insert.NewAssigner(t, env.SQL.Now)}
+	list := make([]assignment, len(set))
+	for i, a := range set {
+		at := columnIndex(t, a.Column)
+		if at < 0 {
+			return nil, nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'field list'", a.Column)
+		}
+		if list[i] = (assignment{at, a.Expr}); strings.EqualFold(a.Expr, "DEFAULT") {
+			var err error
+			if list[i].expr, err = defaultOf(&t.Columns[at]); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	for i := range t.Columns {
+		if t.Columns[i].OnUpdate && assigned(list, i) < 0 {
+			g.stamped = append(g.stamped, i)
+		}
+	}
+	return g, list, nil
+}
+
+func columnIndex(t *meta.Table, name string) int {
+	return slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
+}
+
+func assigned(set []assignment, column int) int {
+	return slices.IndexFunc(set, func(a assignment) bool { return a.column == column })
+}
+
+// defaultOf is a column's default as an expression.
+func defaultOf(c *meta.Column) (string, error) {
+	switch d := c.Default; {
+	case d == nil && !c.Nullable:
+		return "", doriserr.New(doriserr.Analysis, "Column has no default value, column=%s", c.Name)
+	case d == nil:
+	case d.Kind == meta.DefaultLiteral:
+		return string(token.AppendString(nil, []byte(d.Text), false)), nil
+	case d.Kind == meta.DefaultCurrentTimestamp:
+		return fmt.Sprintf("now(%d)", min(d.Scale, c.Type.Scale)), nil
+	case d.Kind == meta.DefaultCurrentDate:
+		return "curdate()", nil
+	}
+	return "NULL", nil
+}
+
+func quote(name string) string { return string(token.AppendName(nil, name)) }
+
+// column and from name a column and the table in a query.
+func (g *target) column(i int) string { return quote(g.alias) + "." + quote(g.Columns[i].Name) }
+func (g *target) from() string        { return " FROM " + quote(g.db) + "." + quote(g.Name) }
+
+// selectList has some columns and then the values of set, under names that ORDER BY cannot mean.
+func (g *target) selectList(columns []int, set []assignment) string {
+	var items []string
+	for _, i := range columns {
+		items = append(items, g.column(i))
+	}
+	for i, a := range set {
+		items = append(items, fmt.Sprintf("(%s) AS __new%d", a.expr, i))
+	}
+	return "SELECT " + strings.Join(items, ", ")
+}
+
+// appendAssigned appends old with other values, which value yields by their place in set.
+func (g *target) appendAssigned(dst *block.Block, old row, set []assignment, value func(int) (cell, error)) (row, error) {
+	for i := range g.Columns {
+		n := assigned(set, i)
+		if n < 0 {
+			dst.Col(i).AppendFrom(old.b.Col(i), old.i)
+			continue
+		}
+		v, err := value(n)
+		if err == nil {
+			err = g.conv.Assign(dst.Col(i), i, v.col, v.i)
+		}
+		if err != nil {
+			return row{}, err
+		}
+	}
+	if dst.EndRow(); dst.Bytes() > MaxBytes {
+		return row{}, ErrTooLarge
+	}
+	if slices.ContainsFunc(g.keyCols, func(c int) bool { return !old.same(lastRow(dst), c) }) {
+		return row{}, errKeyChanged
+	}
+	return lastRow(dst), nil
+}
+
+// write appends what a matched row has become, unless that changes nothing. A change counts
+// as weight affected rows. It returns the row of the key from now on.
+func (g *target) write(dst *block.Block, old, next row, weight int) (row, Counts, error) {
+	if !next.equal(old) {
+		for i := range g.Columns {
+			if !slices.Contains(g.stamped, i) {
+				dst.Col(i).AppendFrom(next.b.Col(i), next.i)
+			} else if err := g.conv.Now(dst.Col(i)); err != nil {
+				return row{}, Counts{}, err
+			}
+		}
+		if dst.EndRow(); dst.Bytes() > MaxBytes {
+			return row{}, Counts{}, ErrTooLarge
+		}
+		if g.replaces(lastRow(dst), old) {
+			return lastRow(dst), Counts{Matched: 1, Changed: 1, Affected: weight}, nil
+		}
+		dst.Truncate(dst.Rows() - 1)
+	}
+	if g.FoundRows {
+		return old, Counts{Matched: 1, Affected: 1}, nil
+	}
+	return old, Counts{Matched: 1}, nil
+}
+
+var errKeyChanged = doriserr.New(doriserr.Analysis, "Only value columns of unique table could be updated: to change a key, DELETE the row and INSERT it in one transaction")
+
+// ErrTooLarge refuses a statement whose rows do not fit into a frontend.
+var ErrTooLarge = doriserr.New(doriserr.ExceededLimit, "the rows of the statement take more than %d MB: change fewer at a time; "+
+	"UPDATE and DELETE have no limit outside a transaction", MaxBytes>>20)

@@ -1,0 +1,185 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// member is a request on its way through a batch.
+type member struct {
+	Request
+	ctx    context.Context
+	tables map[int64]*table
+	// state settles the race between a client that gives up and the batch that takes its rows.
+	state atomic.Int32
+	// batch is set under Batcher.mu. counts and err are the batch's until it closes done.
+	batch  *batch
+	counts Counts
+	err    error
+	done   chan struct{}
+}
+
+const (
+	undecided = iota
+	included
+	withdrawn
+)
+
+func newMember(ctx context.Context, r Request) *member {
+	m := &member{Request: r, ctx: ctx, tables: map[int64]*table{}, done: make(chan struct{})}
+	for _, s := range r.Steps {
+		m.tables[s.table.ID] = s.table
+	}
+	return m
+}
+
+// result prefers the error of the batch: the member's own may be about a row that was never stored.
+func (m *member) result() (Counts, *bepb.LoadReply, error) {
+	if m.batch.err != nil {
+		return Counts{}, nil, m.batch.err
+	}
+	return m.counts, m.batch.reply, m.err
+}
+
+// batch is requests that become one transaction.
+type batch struct {
+	members     []*member
+	tables      map[int64]*table
+	keys, bytes int
+	// deadline is the latest of any member.
+	deadline time.Time
+	// left counts the members that gave up, under Batcher.mu. The last one calls cancel.
+	left   int
+	cancel context.CancelFunc
+
+	reply *bepb.LoadReply
+	err   error
+}
+
+func newBatch(first *member) *batch {
+	b := &batch{tables: map[int64]*table{}}
+	b.add(first)
+	return b
+}
+
+func (b *batch) add(m *member) {
+	m.batch, b.members = b, append(b.members, m)
+	maps.Copy(b.tables, m.tables)
+	if end, _ := m.ctx.Deadline(); end.After(b.deadline) {
+		b.deadline = end
+	}
+	for _, s := range m.Steps {
+		if b.bytes += s.size; s.first != nil {
+			b.bytes += s.first.wrote.Bytes()
+		}
+		if s.keys != nil {
+			b.keys += len(s.keys.ids)
+		}
+	}
+}
+
+// fill adds the members that share a table with the batch and need none that is taken.
+func (b *batch) fill(waiting []*member, taken map[int64]bool) {
+	for known := 0; known < len(b.tables); {
+		known = len(b.tables)
+		for _, m := range waiting {
+			if m.batch == nil && uses(m, b.tables) && !uses(m, taken) && b.fits(m) {
+				b.add(m)
+			}
+		}
+	}
+}
+
+func (b *batch) fits(m *member) bool {
+	for id, t := range m.tables {
+		if own := b.tables[id]; own != nil && own.SchemaVersion != t.SchemaVersion {
+			return false
+		}
+	}
+	return b.keys < batchKeys && b.bytes < batchBytes && m.Visible == b.members[0].Visible
+}
+
+func (b *batch) run(ctx context.Context, store Store) {
+	turn, keys := b.plan()
+	b.reply, b.err = store.InTurn(ctx, turn, func(ctx context.Context, write func(*meta.Table, *block.Block)) error {
+		rows, err := readView(ctx, store, keys)
+		if err != nil {
+			return err
+		}
+		for _, m := range b.members {
+			m.err = m.run(ctx, rows, write)
+		}
+		if len(b.members) == 1 {
+			return b.members[0].err // a failure must not use up its label
+		}
+		return ctx.Err()
+	})
+}
+
+// plan collects the tables, and the keys that are read of each.
+func (b *batch) plan() (Turn, map[int64]*keySet) {
+	turn, keys := Turn{Label: b.members[0].Label, Visible: b.members[0].Visible}, map[int64]*keySet{}
+	for _, m := range b.members {
+		for _, c := range m.Checks {
+			turn.Read = append(turn.Read, c.Tables...)
+		}
+		for _, s := range m.Steps {
+			if s.keys == nil {
+				continue
+			}
+			if keys[s.table.ID] == nil {
+				keys[s.table.ID], turn.Read = s.table.newKeys(), append(turn.Read, s.table.Table)
+			}
+			keys[s.table.ID].addAll(s.keys.values)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(b.tables)) {
+		if keys[id] == nil {
+			turn.Blind = append(turn.Blind, b.tables[id].Table)
+		}
+	}
+	return turn, keys
+}
+
+// run applies all of a member's steps to the view and writes their rows, or does neither.
+func (m *member) run(turn context.Context, v *view, write func(*meta.Table, *block.Block)) (err error) {
+	defer func() {
+		if p := recover(); p != nil { // no connection is above this goroutine to catch it
+			err = fmt.Errorf("BUG: a statement panicked: %v", p)
+		}
+		v.settle(err == nil)
+	}()
+	ctx, cancel := context.WithCancel(m.ctx)
+	defer cancel()
+	defer context.AfterFunc(turn, cancel)()
+	for _, c := range m.Checks {
+		if err := c.Verify(ctx); err != nil {
+			return err
+		}
+	}
+	outcomes := make([]*outcome, len(m.Steps))
+	for i, s := range m.Steps {
+		if outcomes[i], err = s.run(ctx, v.get(s.keys)); err != nil {
+			return err
+		}
+		v.put(s.table, outcomes[i].wrote)
+	}
+	if m.state.CompareAndSwap(undecided, included); m.state.Load() == withdrawn {
+		return m.ctx.Err()
+	}
+	m.counts = Counts{}
+	for i, o := range outcomes {
+		if m.counts.add(o.total()); o.wrote.Rows() > 0 {
+			write(m.Steps[i].table.Table, o.wrote)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// Store is the cluster.
+type Store interface {
+	Reader
+	// InTurn calls compute while the tables in turn.Read stand still and show all that was
+	// acknowledged before, and commits what it writes. It may call compute again after a
+	// failure. After any error but doriserr.Unknown nothing is stored.
+	InTurn(ctx context.Context, turn Turn, compute func(ctx context.Context, write func(*meta.Table, *block.Block)) error) (*bepb.LoadReply, error)
+}
+
+// Turn describes a transaction of the Store.
+type Turn struct {
+	// Read are the tables that are read, Blind those that are only written.
+	Read, Blind []*meta.Table
+	Label       string
+	// Visible bounds the waits for earlier rows, and these, to become visible.
+	Visible time.Duration
+}
+
+// Request is steps that take effect together or not at all.
+type Request struct {
+	Steps  []*Step
+	Checks []Check
+	// Label, which may be empty, and Visible are those of Turn.
+	Label   string
+	Visible time.Duration
+}
+
+// A batch takes no further request once it has this many keys or bytes.
+const (
+	batchKeys  = 16 << 10
+	batchBytes = 16 << 20
+)
+
+// Batcher commits the requests that wait for the same tables together. A request waits for
+// nothing but the batch before it. It is safe for concurrent use.
+type Batcher struct {
+	store Store
+	wg    sync.WaitGroup
+	// ctx is the parent of all batches.
+	ctx  context.Context
+	stop context.CancelFunc
+
+	mu      sync.Mutex
+	waiting []*member
+	// running has the ids of the tables that a batch is working on.
+	running map[int64]bool
+}
+
+// NewBatcher returns a Batcher, which must be closed.
+func NewBatcher(store Store) *Batcher {
+	ctx, stop := context.WithCancel(context.Background())
+	return &Batcher{store: store, ctx: ctx, stop: stop, running: map[int64]bool{}}
+}
+
+// Close ends the running batches and waits for them.
+func (b *Batcher) Close() {
+	b.mu.Lock()
+	b.stop()
+	b.mu.Unlock()
+	b.wg.Wait()
+}
+
+// Commit runs a request and returns when its rows are stored. ctx must have a deadline.
+// After any error but doriserr.Unknown nothing is stored.
+func (b *Batcher) Commit(ctx context.Context, r Request) (Counts, *bepb.LoadReply, error) {
+	if r.Label == "" && len(r.Checks) == 0 {
+		m := newMember(ctx, r)
+		if !b.enter(m) {
+			return Counts{}, nil, doriserr.New(doriserr.Stopping, "the frontend is stopping")
+		}
+		select {
+		case <-m.done:
+		case <-ctx.Done():
+			return Counts{}, nil, b.leave(m)
+		}
+		// Whatever failed a whole batch may be the fault of another member.
+		if err := m.batch.err; err == nil || len(m.batch.members) == 1 || doriserr.Is(err, doriserr.Unknown) {
+			return m.result()
+		}
+	}
+	m := newMember(ctx, r)
+	newBatch(m).run(ctx, b.store)
+	return m.result()
+}
+
+func (b *Batcher) enter(m *member) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.ctx.Err() != nil {
+		return false
+	}
+	if b.waiting = append(b.waiting, m); !uses(m, b.running) {
+		b.schedule()
+	}
+	return true
+}
+
+// leave takes out a member whose context has ended, and says what became of it.
+func (b *Batcher) leave(m *member) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if m.batch == nil {
+		b.waiting = slices.DeleteFunc(b.waiting, func(o *member) bool { return o == m })
+		b.schedule()
+	} else if m.batch.left++; m.batch.left == len(m.batch.members) {
+		m.batch.cancel()
+	}
+	if m.state.CompareAndSwap(undecided, withdrawn) {
+		return fmt.Errorf("nothing was changed: %w", m.ctx.Err())
+	}
+	return doriserr.New(doriserr.Unknown, "the outcome is unknown: the statement ended while its rows were being committed (%s); read them to find out", m.ctx.Err())
+}
+
+// schedule starts a batch for each member that can have its tables. None overtakes a member
+// that waits for one of them, or a request for several tables could wait for ever.
+func (b *Batcher) schedule() {
+	taken := maps.Clone(b.running)
+	for i, m := range b.waiting {
+		if m.batch != nil {
+			continue
+		}
+		tables := m.tables
+		if !uses(m, taken) {
+			next := newBatch(m)
+			next.fill(b.waiting[i+1:], taken)
+			b.start(next)
+			tables = next.tables
+		}
+		for id := range tables {
+			taken[id] = true
+		}
+	}
+	b.waiting = slices.DeleteFunc(b.waiting, func(m *member) bool { return m.batch != nil })
+}
+
+func (b *Batcher) start(next *batch) {
+	ctx, cancel := context.WithDeadline(b.ctx, next.deadline)
+	next.cancel = cancel
+	for id := range next.tables {
+		b.running[id] = true
+	}
+	b.wg.Go(func() {
+		defer cancel()
+		next.run(ctx, b.store)
+		for _, m := range next.members {
+			close(m.done)
+		}
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for id := range next.tables {
+			delete(b.running, id)
+		}
+		b.schedule()
+	})
+}
+
+// uses reports whether m needs one of the tables.
+func uses[T any](m *member, tables map[int64]T) bool {
+	for id := range m.tables {
+		if _, ok := tables[id]; ok {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,135 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/dml"
+)
+
+func inWorld(t *testing.T, f func(*testing.T, *world)) {
+	synctest.Test(t, func(t *testing.T) { f(t, newWorld(t, "n INT")) })
+}
+
+// count adds 1 to row 1 of a table.
+func (w *world) count(table string) *Step {
+	return w.insert(table, "(1, 1)", Assign, dml.Assignment{Column: "n", Expr: "n + 1"})
+}
+
+func (w *world) computing(f func(context.Context, *outcome) error) *Step {
+	s := w.count("t")
+	s.compute = f
+	return s
+}
+
+func untilEnd[T any](ctx context.Context, _ T) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestFailuresStayApart(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release := w.occupy("t")
+		w.after = func(_ context.Context, turn Turn) error {
+			if slices.Contains(turn.Read, w.tables["u"]) {
+				return errors.New("table u has no replicas")
+			}
+			return nil
+		}
+		bad := []*call{
+			w.commit(w.count("t"), w.computing(untilEnd)),
+			w.commit(w.count("t"), w.count("u")),
+			w.commit(w.count("t"), w.computing(func(context.Context, *outcome) error { panic("oops") })),
+		}
+		good := w.commit(w.count("t"))
+		release()
+		bad[0].cancel()
+		w.want("[1:1]", "[]")
+		if good.err != nil || good.Affected != 1 || slices.ContainsFunc(bad, func(c *call) bool { return c.err == nil }) {
+			t.Errorf("errors %v, %v, %v and %v", bad[0].err, bad[1].err, bad[2].err, good.err)
+		}
+	})
+}
+
+// TestGivingUp: a client is told that nothing changed only if that stays true.
+func TestGivingUp(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release, gate := w.occupy("t"), make(chan struct{})
+		w.before = func(context.Context, Turn) error { <-gate; return nil }
+		queued, early, late := w.commit(w.count("t")), w.commit(w.count("t")), w.commit(w.count("t"))
+		w.commit(w.count("t"))
+		leave := func(c *call, want doriserr.Kind) {
+			c.cancel()
+			if synctest.Wait(); doriserr.KindOf(c.err) != want {
+				t.Errorf("error %v, want %s", c.err, want)
+			}
+		}
+		leave(queued, doriserr.Canceled)
+		release()
+		leave(early, doriserr.Canceled)
+		w.after = w.before
+		gate <- struct{}{}
+		synctest.Wait()
+		leave(late, doriserr.Unknown)
+		close(gate)
+		w.want("[1:2]", "[]")
+
+		w.before = untilEnd
+		leave(w.commit(w.count("t")), doriserr.Canceled)
+		w.before = nil
+		w.commit(w.count("t")) // the deserted batch has ended
+		w.want("[1:3]", "[]")
+	})
+}
+
+func TestAnUnknownOutcomeIsNotRepeated(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release, turns := w.occupy("t"), make(chan bool, 9)
+		w.before = func(context.Context, Turn) error {
+			turns <- true
+			return doriserr.New(doriserr.Unknown, "no answer")
+		}
+		w.commit(w.count("t"))
+		w.commit(w.count("t"))
+		if release(); len(turns) != 1 {
+			t.Errorf("%d turns", len(turns))
+		}
+	})
+}
+
+func TestTablesWaitApart(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release := w.occupy("t")
+		w.commit(w.count("u"))
+		w.commit(w.count("t"), w.count("u"))
+		w.commit(w.count("u")) // must not overtake
+		w.want("[]", "[1:1]")
+		release()
+		w.want("[1:1]", "[1:3]")
+	})
+}
+
+func TestLimitOfATransaction(t *testing.T) {
+	w := newWorld(t, "n INT")
+	x := &Txn{Reader: w, Budget: w}
+	must(0, x.Take(MaxBytes-100))
+	if _, err := x.Do(t.Context(), w.count("t")); !doriserr.Is(err, doriserr.ExceededLimit) || !x.Empty() {
+		t.Errorf("error %v, empty: %v", err, x.Empty())
+	}
+}
+
+func TestFoundRows(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.env.FoundRows = true
+		w.commit(w.count("t"))
+		for _, s := range []*Step{w.update("UPDATE t SET n = 1 WHERE k = 1").ByKey(), w.insert("t", "(1, 2)", Assign, dml.Assignment{Column: "n", Expr: "n"})} {
+			if c := w.commit(s); c.Counts != (Counts{Matched: 1, Affected: 1}) {
+				t.Errorf("%+v, %v", c.Counts, c.err)
+			}
+		}
+	})
+}

@@ -1,0 +1,153 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/duck"
+	"dorisgo/meta"
+	"dorisgo/query/point"
+	"dorisgo/sql/translate"
+	"dorisgo/value"
+)
+
+// formula is a condition and assignments that depend on one row alone.
+type formula struct {
+	*target
+	set []assignment
+	// The engine runs query if that is set. Else cond, nil for all rows, and quick do the same.
+	query *translate.Translated
+	cond  *point.Condition
+	quick []quick
+	size  int
+}
+
+// TranslationFactor is about how much more memory a translated query takes than its text.
+const TranslationFactor = 100
+
+// newFormula compiles for rows of input, whose first columns are the table's. cond is what
+// package point made of where.
+func (g *target) newFormula(input *meta.Table, set []assignment, where string, cond *point.Condition) (*formula, error) {
+	f := &formula{target: g, set: set, cond: cond, size: 2 * len(where)}
+	for _, a := range set {
+		if q, ok := parseQuick(a.expr, input, g.alias, g.SQL.Now); ok {
+			f.quick, f.size = append(f.quick, q), f.size+columnBytes+2*len(a.expr)
+		}
+	}
+	if len(f.quick) == len(set) && (cond == nil || cond.Exact) {
+		return f, nil
+	}
+	sql := g.selectList(g.keyCols, set) + g.from() + " AS " + quote(g.alias)
+	if where != "" {
+		sql += " WHERE " + where
+	}
+	env := *g.SQL
+	env.Catalog, env.Changed, env.AnyGrouped = translate.Tables{g.Name: input}, nil, false
+	var err error
+	f.query, err = translate.Select(sql, &env)
+	f.size = TranslationFactor * len(sql)
+	return f, err
+}
+
+// apply computes what rows with distinct keys become: none, if they fail the condition.
+func (f *formula) apply(ctx context.Context, rows []row) (next []row, err error) {
+	if f.query != nil {
+		return f.ask(ctx, rows)
+	}
+	next, dst := make([]row, len(rows)), block.New(f.types)
+	for i, r := range rows {
+		if !r.exists() || f.cond != nil && !f.cond.Matches(r.b, nil, r.i) {
+			continue
+		}
+		if next[i], err = f.appendAssigned(dst, r, f.set, func(n int) (cell, error) { return f.quick[n].eval(r) }); err != nil {
+			return nil, err
+		}
+	}
+	return next, nil
+}
+
+// ask is apply by the engine.
+func (f *formula) ask(ctx context.Context, rows []row) ([]row, error) {
+	next := make([]row, len(rows))
+	if !slices.ContainsFunc(rows, row.exists) {
+		return next, nil
+	}
+	input, places := block.New(f.query.Tables[0].Table.Types()), map[string]int{}
+	for i, r := range rows {
+		if r.exists() {
+			places[f.keyOf(r.appendTo(input))] = i
+		}
+	}
+	result, err := f.evaluate(ctx, input)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := f.leading(result, f.keyCols)
+	if err != nil {
+		return nil, err
+	}
+	dst := block.New(f.types)
+	for n, id := range f.newKeys().addAll(keys).ids {
+		i := places[id]
+		if next[i], err = f.appendAssigned(dst, rows[i], f.set, cellsFrom(row{result, n}, len(f.keyCols))); err != nil {
+			return nil, err
+		}
+	}
+	return next, nil
+}
+
+func (f *formula) evaluate(ctx context.Context, input *block.Block) (*block.Block, error) {
+	engine, err := f.Engine()
+	if err != nil {
+		return nil, err
+	}
+	ref := &f.query.Tables[0]
+	if input, err = input.Project(ref.Table.Stored(), ref.Stored()); err != nil {
+		return nil, err
+	}
+	q := &duck.Query{SQL: f.query.SQL, Tables: []duck.TableInput{{Name: ref.Name, Columns: ref.Stored(), Blocks: []*block.Block{input}}}}
+	for _, c := range f.query.Columns {
+		q.Types = append(q.Types, c.Type)
+	}
+	rows, err := engine.Query(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for result := block.New(value.Types(rows.Columns())); result.Bytes() <= MaxBytes; {
+		b, err := rows.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return result, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		result.AppendBlock(b)
+	}
+	return nil, ErrTooLarge
+}
+
+// leading converts the first columns of a result, which are these of the table, to their own types.
+func (g *target) leading(result *block.Block, columns []int) (*block.Block, error) {
+	types := make([]value.Type, len(columns))
+	for n, c := range columns {
+		types[n] = g.types[c]
+	}
+	out := block.New(types)
+	for n, c := range columns {
+		for i := range result.Rows() {
+			if err := g.conv.Assign(out.Col(n), c, result.Col(n), i); err != nil {
+				return nil, err
+			}
+		}
+	}
+	out.EndRows(result.Rows())
+	return out, nil
+}
+
+func cellsFrom(r row, first int) func(int) (cell, error) {
+	return func(n int) (cell, error) { return cell{r.b.Col(first + n), r.i}, nil }
+}

@@ -1,0 +1,213 @@
+package exec
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/duck"
+	"dorisgo/fe/change"
+	"dorisgo/fe/mysql"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/dml"
+	"dorisgo/sql/insert"
+	"dorisgo/sql/translate"
+)
+
+// An UPDATE or DELETE that matches this many rows or bytes is left to a backend.
+const (
+	bulkRows  = 10_000
+	bulkBytes = 16 << 20
+)
+
+// boundUpdate is an UPDATE or DELETE that the user may run.
+type boundUpdate struct {
+	// Update is nil for a DELETE from a DUPLICATE KEY table.
+	*change.Update
+	stmt  *dml.Statement
+	db    string
+	table *meta.Table
+	env   *translate.Env
+}
+
+func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, error) {
+	stmt, err := dml.Parse(sql, s.vars.NoBackslashEscapes())
+	if err != nil {
+		return nil, err
+	}
+	if err := s.catchUp(ctx); err != nil {
+		return nil, err
+	}
+	env := s.changeEnv()
+	u := &boundUpdate{stmt: stmt, db: cmp.Or(stmt.DB, s.vars.DB), env: env.SQL}
+	scope := meta.Scope{DB: u.db, Table: stmt.Table}
+	if err := cmp.Or(s.allowed(stmt.Verb(), scope), s.allowed("SELECT", scope)); err != nil {
+		return nil, err
+	}
+	switch _, u.table, err = s.srv.table(u.db, stmt.Table); {
+	case err != nil:
+	case u.table.Keys == meta.UniqueKeys:
+		err = s.translating(ctx, sql, func() (err error) {
+			u.Update, err = change.NewUpdate(env, u.db, u.table, stmt)
+			return err
+		})
+	case !stmt.Delete:
+		err = doriserr.New(doriserr.Analysis, "Only unique table could be updated.")
+	case stmt.With+stmt.Joins+stmt.Order+stmt.Limit != "" || stmt.Partitions != nil:
+		err = doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table takes a WHERE clause and no other")
+	}
+	return u, err
+}
+
+func (s *Session) changeEnv() change.Env {
+	env := s.env()
+	env.AnyGrouped = false
+	return change.Env{SQL: env, Engine: func() (*duck.DB, error) { return s.srv.formulas.open(s.srv) }, FoundRows: s.info.FoundRows()}
+}
+
+// update runs an UPDATE or a DELETE, and returns the affected rows.
+func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
+	defer cancel()
+	for try := 1; ; try++ {
+		u, err := s.bindUpdate(ctx, sql)
+		if err != nil {
+			return 0, err
+		}
+		if u.Update == nil {
+			return 0, doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table is not supported")
+		}
+		n, err := s.runUpdate(ctx, id, u, w)
+		if doriserr.Is(err, doriserr.SchemaChanged) && try < planTries {
+			continue
+		}
+		if err != nil {
+			return 0, err
+		}
+		info := ""
+		if !u.stmt.Delete {
+			info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", n.Matched, n.Changed, len(s.warnings))
+		}
+		return int64(n.Affected), w.OK(uint64(n.Affected), uint64(len(s.warnings)), info)
+	}
+}
+
+func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate, w *mysql.ResultWriter) (n change.Counts, err error) {
+	if step := u.ByKey(); step != nil {
+		return s.runStep(ctx, u.table, step, "")
+	}
+	ctx, end := w.UntilGone(ctx)
+	defer end()
+	if !s.gathers() {
+		return s.updateInTurn(ctx, id, u)
+	}
+	tr, err := s.translate(ctx, []byte(u.Query(0)), u.env)
+	if err == nil {
+		err = s.settle(ctx, u.table)
+	}
+	if err != nil {
+		return n, err
+	}
+	step, err := s.findRows(ctx, id, u, tr, &keeper{maxRows: change.MaxRows, maxBytes: change.MaxBytes / 2})
+	if err != nil {
+		return n, err
+	}
+	return s.txn.Do(ctx, step)
+}
+
+// runStep adds a step to the open transaction, or commits it.
+func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (n change.Counts, err error) {
+	if !s.gathers() {
+		n, reply, err := s.srv.changes.Commit(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: s.visibleWait()})
+		s.warnInvisible(reply)
+		return n, err
+	}
+	if err := s.settle(ctx, t); err != nil {
+		return n, err
+	}
+	err = s.txn.labeled(label, func() (err error) {
+		n, err = s.txn.Do(ctx, step)
+		return err
+	})
+	return n, err
+}
+
+// updateInTurn finds and changes rows while their table stands still.
+func (s *Session) updateInTurn(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
+	tr, err := s.translate(ctx, []byte(u.Query(bulkRows)), u.env)
+	if err != nil {
+		return n, err
+	}
+	reply, err := s.srv.inTurn(ctx, turnRequest{read: []*meta.Table{u.table}, visible: s.visibleWait()}, func(ctx context.Context, t *turn) error {
+		step, err := s.findRows(ctx, id, u, tr, &keeper{maxRows: bulkRows - 1, maxBytes: bulkBytes})
+		if errors.Is(err, change.ErrTooLarge) {
+			n, err = s.updateInBulk(ctx, t, u)
+		} else if err == nil {
+			rows, counts := step.Found()
+			t.write(u.table, rows)
+			n = counts
+		}
+		return err
+	})
+	s.warnInvisible(reply)
+	return n, err
+}
+
+// findRows runs the translation of u.Query.
+func (s *Session) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out *keeper) (*change.Step, error) {
+	out.budget = s.info.Budget
+	defer func() { out.budget.Give(out.taken) }()
+	if err := s.withReading(ctx, id, tr, func(r *reading) error { return s.srv.read(ctx, r, out) }); err != nil {
+		return nil, err
+	}
+	return u.Found(out.rows)
+}
+
+// updateInBulk writes every row that matches, and so counts all as changed.
+func (s *Session) updateInBulk(ctx context.Context, t *turn, u *boundUpdate) (n change.Counts, err error) {
+	columns, query, err := u.Bulk()
+	if err != nil {
+		return n, err
+	}
+	tr, err := s.translate(ctx, []byte(query), u.env)
+	if err != nil {
+		return n, err
+	}
+	c := &cachedTarget{header: &insert.Header{Columns: columns}, db: u.db, table: u.table}
+	if c.target, err = insert.NewTarget(u.table, columns, u.env.Now, s.vars.Location(), true); err != nil {
+		return n, err
+	}
+	res, err := t.insert(ctx, s, c, s.newID(), u.env.Now, tr)
+	return change.Counts{Matched: res.Loaded, Changed: res.Loaded, Affected: res.Loaded}, err
+}
+
+func (s *Session) visibleWait() time.Duration {
+	return time.Duration(s.vars.Int("insert_visible_timeout_ms")) * time.Millisecond
+}
+
+func (s *Session) warnInvisible(reply *bepb.LoadReply) {
+	if reply != nil && txn.State(reply.State) != txn.Visible {
+		s.warn(fmt.Sprintf("transaction %d is committed, and its rows will be visible later", reply.TxnId))
+	}
+}
+
+func (s *Session) explainUpdate(ctx context.Context, id [16]byte, sql []byte) ([]string, error) {
+	u, err := s.bindUpdate(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	head := u.stmt.Verb() + " " + u.db + "." + u.table.Name
+	switch {
+	case u.Update == nil:
+		return []string{head + " BY STORED PREDICATE", "  " + u.stmt.Where}, nil
+	case u.ByKey() != nil:
+		return []string{head + " BY KEY"}, nil
+	}
+	lines, err := s.explainQuery(ctx, id, []byte(u.Query(0)), false)
+	return append([]string{head + " BY QUERY"}, lines...), err
+}

@@ -1,0 +1,75 @@
+package exec
+
+import (
+	"context"
+	"fmt"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/fe/change"
+	"dorisgo/fe/mysql"
+	"dorisgo/meta"
+	"dorisgo/sql/dml"
+	"dorisgo/sql/insert"
+)
+
+// parseUpsert reads what follows the rows of an INSERT, from pos on.
+func (s *Session) parseUpsert(c *cachedTarget, st *statement, pos int) (err error) {
+	columns := make([]string, c.target.Width())
+	for i := range columns {
+		columns[i] = c.target.Column(i).Name
+	}
+	st.assign, err = dml.ParseUpsert(st.text, pos, s.vars.NoBackslashEscapes(), c.table.Name, columns)
+	return err
+}
+
+// onDuplicate is what an INSERT does with keys that exist, if it has to look for them.
+func onDuplicate(c *cachedTarget, st *statement) (_ change.OnDuplicate, looks bool) {
+	switch {
+	case st.assign != nil:
+		return change.Assign, true
+	case c.header.Replace:
+		return change.Replace, true
+	case c.header.Ignore:
+		return change.Ignore, c.table.Keys == meta.UniqueKeys
+	}
+	return change.Refuse, c.table.Props.RefuseDuplicates && len(c.target.Kept()) == 0
+}
+
+// upsert stores the rows of an INSERT that looks for their keys, and returns the affected rows.
+func (s *Session) upsert(ctx context.Context, c *cachedTarget, st *statement, on change.OnDuplicate, rows *block.Block, res *insert.Result, w *mysql.ResultWriter) (int64, error) {
+	switch {
+	case c.table.Keys != meta.UniqueKeys:
+		return 0, doriserr.New(doriserr.Analysis, "REPLACE and ON DUPLICATE KEY UPDATE need a UNIQUE KEY table, and %s keeps duplicates: use a plain INSERT", c.table.Name)
+	case len(c.target.Kept()) > 0:
+		return 0, doriserr.New(doriserr.Unsupported, "REPLACE, IGNORE and ON DUPLICATE KEY UPDATE are not supported in a partial update: turn enable_unique_key_partial_update off")
+	case on == change.Assign && c.header.Replace:
+		return 0, doriserr.New(doriserr.Parse, "REPLACE takes no ON DUPLICATE KEY UPDATE")
+	case on == change.Assign:
+		if err := s.allowed("SELECT", meta.Scope{DB: c.db, Table: c.table.Name}); err != nil {
+			return 0, err
+		}
+	}
+	ctx = s.bound(ctx, st, meta.OffMode)
+	var step *change.Step
+	err := s.translating(ctx, st.text, func() (err error) {
+		step, err = change.NewInsert(s.changeEnv(), c.db, c.table, rows, on, st.assign)
+		return err
+	})
+	if err != nil {
+		return 0, err
+	}
+	n, err := s.runStep(ctx, c.table, step, c.header.Label)
+	if err != nil {
+		return 0, err
+	}
+	duplicates := n.Matched
+	if on == change.Assign && !s.info.FoundRows() {
+		duplicates = n.Changed
+	}
+	info, records, warnings := "", res.Loaded+res.Filtered, res.Filtered+len(s.warnings)
+	if records > 1 || c.header.Select {
+		info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", records, duplicates, warnings)
+	}
+	return int64(n.Affected), w.OK(uint64(n.Affected), uint64(warnings), info)
+}

@@ -1,0 +1,15 @@
+package lint
+
+// changeMutations break the rules of statements that read before they write (docs/changes.md).
+var changeMutations = []mutation{
+	{"change: a statement sees those before it in its batch", "fe/change/batch.go", `v.put(s.table, outcomes[i].wrote)`, ``, "fe/change", "TestHistories"},
+	{"change: nothing is built on a failed request", "fe/change/batch.go", `v.settle(err == nil)`, `v.settle(true)`, "fe/change", "TestHistories"},
+	{"change: members share the fate of their batch", "fe/change/batch.go", `if m.batch.err != nil {`, `if m.batch.err != nil && m.err == nil {`, "fe/change", "TestHistories"},
+	{"change: COMMIT computes again", "fe/change/step.go", ` && slices.EqualFunc(rows, s.first.saw, row.equal)`, ``, "fe/change", "TestHistories"},
+	{"change: counts that were reported hold", "fe/change/step.go", `a.Matched == b.Matched && a.Affected == b.Affected`, `true`, "fe/change", "TestHistories"},
+	{"change: so do rows read FOR UPDATE", "fe/change/txn.go", `lock || w.rows[id].loose`, `w.rows[id].loose`, "fe/change", "TestHistories"},
+	{"change: and own rows that were shown", "fe/change/txn.go", `lock || w.rows[id].loose`, `lock`, "fe/change", "TestHistories"},
+	{"change: a withdrawn request writes nothing", "fe/change/batch.go", `m.state.Load() == withdrawn`, `false`, "fe/change", "TestGivingUp"},
+	{"change: an unknown outcome is final", "fe/change/batcher.go", ` || doriserr.Is(err, doriserr.Unknown)`, ``, "fe/change", "TestAnUnknownOutcomeIsNotRepeated"},
+	{"change: a failed batch is taken apart", "fe/change/batcher.go", `len(m.batch.members) == 1`, `true`, "fe/change", "TestFailuresStayApart"},
+}
