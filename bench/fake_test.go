@@ -29,7 +29,7 @@ type fake struct {
 	// refuse makes every n-th INSERT fail.
 	refuse int64
 	n      atomic.Int64
-	// Statements that contain lose miss a row; those that contain fail are refused.
+	// Statements that contain lose miss a row; those that contain fail lose a conflict.
 	lose, fail string
 	commits    atomic.Int64
 
@@ -139,7 +139,7 @@ func (s *fakeStatement) Execute(_ context.Context, _ *mysql.ExecuteArgs, w *mysq
 	}
 	switch {
 	case has(s.f.fail):
-		return doriserr.New(doriserr.ExceededLimit, "try again")
+		return doriserr.New(doriserr.Deadlock, "try again")
 	case has("SELECT"):
 		return answer(w, found, "1")
 	case has("sbtest"):

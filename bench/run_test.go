@@ -101,7 +101,7 @@ func TestOLTP(t *testing.T) {
 		{0, &fake{}, 14, 0, ""}, {1, &fake{}, 10, 0, ""}, {2, &fake{}, 20, 0, ""}, {3, &fake{}, 16, 0, ""}, {4, &fake{}, 6, 0, ""},
 		{0, &fake{lose: "BETWEEN"}, 14, 0, "found 99 rows instead of 100"},
 		{4, &fake{lose: "COMMIT"}, 6, 0, "the increase of SUM(k) is 0, expected at least 2"},
-		{4, &fake{fail: "DELETE"}, 0, 0, "try again (2 times)"},
+		{4, &fake{fail: "DELETE"}, 0, 2, ""},
 	} {
 		r, err := c.f.run(t, OLTP{Shape: Shapes[c.shape], Connections: 1, Tables: 1, TableSize: 200})
 		wantError(t, err, c.want)

@@ -104,8 +104,9 @@ func pointReads(p *page) {
 }
 
 // oltp compares with TDSQL-C for MySQL's results for large data sets, on 2 cores and 4 GB.
+// To save minutes of loading, the data are twice each server's cache, not twice its whole memory.
 func oltp(p *page) {
-	all := p.bench("BUFFER_POOL=256M " + beside + "oltp --memory 256MiB --sysbench" + short)
+	all := p.bench("BUFFER_POOL=256M " + beside + "oltp --tables 4 --table-size 722000 --set be:storage_page_cache_limit=256M --sysbench" + short)
 	published := []float64{24318.73, 42429.03, 24053.5, 30303.09, 28911.06}
 	head("queries/s (per busy core)", "connections", "TDSQL-C", ours, "with sysbench", mariadb, "with sysbench", coresHead)
 	for i, s := range bench.Shapes {
