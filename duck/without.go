@@ -37,8 +37,7 @@ func scanWithout(cols []value.Column, f File) string {
 }
 
 func termSQL(column string, t block.Term) string {
-	typ := t.Column.Type
-	test := fmt.Sprintf("CAST(%s AS %s) %s", quoteIdent(column), sqlType(typ), operators[t.Op])
+	typ, test := t.Values.Col(0).Type(), quoteIdent(column)+" "+operators[t.Op]
 	values := make([]string, t.Values.Rows())
 	for i := range values {
 		// In hexadecimal, since a NUL would end the statement.

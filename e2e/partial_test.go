@@ -39,12 +39,14 @@ func TestPartialLoads(t *testing.T) {
 		}
 	}
 
-	// A load in two phases meets the rows of its commit, not those of its first phase.
-	s.run("INSERT INTO p (id, b) VALUES (2, 'doomed')")
-	mustLoad(t, a.feHTTP, "db", "p", strings.NewReader("1\t9\n2\t9"), "columns", "id,a", "partial_columns", "true", "two_phase_commit", "true", "label", "slow")
-	s.run("INSERT INTO p (id, b, __DORIS_DELETE_SIGN__) VALUES (1, 'newer', 0), (2, '', 1)")
+	// A load in two phases meets the rows and columns of its commit, not those of its first phase.
+	s.run("INSERT INTO p (id, b) VALUES (2, 'doomed'), (3, 'old')")
+	mustLoad(t, a.feHTTP, "db", "p", strings.NewReader("1\t9\n2\t9\n3\t9"), "columns", "id,a", "partial_columns", "true", "two_phase_commit", "true", "label", "slow")
+	s.run("ALTER TABLE p MODIFY COLUMN b VARCHAR(20) NOT NULL")
+	s.run("ALTER TABLE p ADD COLUMN d INT DEFAULT '4' AFTER id")
+	s.run("INSERT INTO p (id, d, b, __DORIS_DELETE_SIGN__) VALUES (1, 6, 'newer and longer', 0), (2, 6, '', 1)")
 	second(t, a.feHTTP, "/api/db/_stream_load_2pc", "Success", "", "label", "slow", "txn_operation", "commit")
-	if got := fmt.Sprint(s.run("SELECT id, a, b FROM p")); got != "[[1 9 newer]]" {
+	if got := fmt.Sprint(s.run("SELECT id, a, b, d FROM p ORDER BY id")); got != "[[1 9 newer and longer 6] [3 9 old 4]]" {
 		t.Errorf("after the second phase: %s", got)
 	}
 }

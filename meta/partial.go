@@ -9,5 +9,6 @@ func (t *Table) KeepsOmitted(i int) (bool, error) {
 	if c.Key {
 		return false, doriserr.New(doriserr.Analysis, "Partial update should include all key columns, missing: %s", c.Name)
 	}
-	return c.Name != DeleteSignColumn && !c.OnUpdate, nil
+	stamped := c.OnUpdate && c.Default != nil && c.Default.Kind == DefaultCurrentTimestamp
+	return c.Name != DeleteSignColumn && !stamped, nil
 }

@@ -44,7 +44,9 @@ func (h hidden) inline(rs *tablet.Rowset, data []byte) (InlineRowset, error) {
 
 func (h hidden) file(t *tabletState, rs *tablet.Rowset) File {
 	f := fileOf(t, rs)
-	f.Without = h[rs]
+	for _, p := range h[rs] {
+		f.Without = append(f.Without, p.Over(rs.Columns))
+	}
 	return f
 }
 

@@ -89,12 +89,13 @@ func (e *Engine) mergeOutput(inputs []*tablet.Rowset) (*tablet.Rowset, error) {
 	out := &tablet.Rowset{Record: rowset.Record{
 		Meta: rowset.Meta{
 			TabletID: first.TabletID, PartitionID: first.PartitionID,
-			SchemaVersion: last.SchemaVersion, Columns: last.Columns,
+			Columns: last.Columns,
 		},
 		ColumnsID: last.ColumnsID, Kind: rowset.File,
 		Start: first.Start, End: last.End, Seq: last.Seq,
 	}}
 	for _, in := range inputs {
+		out.SchemaVersion = max(out.SchemaVersion, in.SchemaVersion)
 		out.Rows += in.Rows
 		out.Bytes += in.Bytes
 	}

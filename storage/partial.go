@@ -50,20 +50,23 @@ func (c *completion) commit(b *pebble.Batch) error {
 
 // addPart is Engine.addPart for a rowset of a partial update.
 func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rowset, version int64) (err error) {
-	rows, err := c.read(ctx, rs)
-	if err != nil {
-		return err
-	}
-	out, err := c.newPart(rs, version)
-	if err != nil {
-		return err
-	}
 	c.t.mu.Lock()
 	pinned := &Snapshot{e: c.e, TabletID: c.t.id}
 	pinned.hold(c.t, slices.Collect(c.t.graph.Live()))
 	c.t.mu.Unlock()
 	defer func() { err = errors.Join(err, pinned.Close()) }()
-	m := &completer{p: p, before: *pinned, cols: rs.Columns[:len(out.Columns)], rows: rows, step: rows.Rows()}
+	out, err := c.newPart(rs, version, pinned.rowsets)
+	if err != nil {
+		return err
+	}
+	rows, err := c.read(ctx, rs)
+	if err == nil {
+		rows, err = projectPartial(rows, rs.Columns, out.Columns)
+	}
+	if err != nil {
+		return err
+	}
+	m := &completer{p: p, before: *pinned, cols: out.Columns, rows: rows, step: rows.Rows()}
 	m.before.db, m.before.rowsets = c.staged, slices.Concat(pinned.rowsets, c.parts)
 	if err := c.write(ctx, m, out); err != nil {
 		return err
@@ -88,11 +91,42 @@ func (c *completion) read(ctx context.Context, rs *tablet.Rowset) (*block.Block,
 	return rows, nil
 }
 
-// newPart is the whole form of a rowset, still without rows.
-func (c *completion) newPart(rs *tablet.Rowset, version int64) (out *tablet.Rowset, err error) {
-	encoded := rowset.AppendColumns(nil, rs.Columns[:len(rs.Columns)-1])
+// projectPartial gives rows of a partial update the table's columns want. They omit the new ones.
+func projectPartial(rows *block.Block, have, want []value.Column) (*block.Block, error) {
+	want = append(slices.Clip(want), rowset.GivenColumn)
+	out, err := rows.Project(have, want)
+	if err != nil || out == rows {
+		return out, err
+	}
+	from, letters := make([]int, len(want)), make([]byte, len(want))
+	for i := range want {
+		from[i] = slices.IndexFunc(have, func(c value.Column) bool { return c.UniqueID == want[i].UniqueID })
+	}
+	given := block.New([]value.Type{rowset.GivenColumn.Type}).Col(0)
+	for row := range rows.Rows() {
+		for i, at := range from {
+			if letters[i] = rowset.Omitted; at >= 0 {
+				letters[i] = rows.Col(len(have) - 1).Raw(row)[at]
+			}
+		}
+		given.AppendBytes(letters)
+	}
+	*out.Col(len(want) - 1) = *given
+	return out, nil
+}
+
+// newPart is the whole form of a rowset, still without rows. It has the newest columns in
+// the tablet: an ALTER and other loads may have overtaken this one.
+func (c *completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Rowset) (out *tablet.Rowset, err error) {
+	schema, cols := rs.SchemaVersion, rs.Columns[:len(rs.Columns)-1]
+	for _, other := range live {
+		if other.SchemaVersion > schema {
+			schema, cols = other.SchemaVersion, other.Columns
+		}
+	}
+	encoded := rowset.AppendColumns(nil, cols)
 	out = &tablet.Rowset{Record: rowset.Record{
-		Meta:      rowset.Meta{TabletID: rs.TabletID, PartitionID: rs.PartitionID, TxnID: rs.TxnID, SchemaVersion: rs.SchemaVersion},
+		Meta:      rowset.Meta{TabletID: rs.TabletID, PartitionID: rs.PartitionID, TxnID: rs.TxnID, SchemaVersion: schema},
 		ColumnsID: rowset.HashColumns(encoded), Kind: rowset.Inline, OwnerEpoch: rs.OwnerEpoch,
 		Start: version, End: version, Seq: uint32(len(c.parts)),
 	}}

@@ -185,7 +185,7 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 	} else if cols, ok := p.decoded[rec.ColumnsID]; ok {
 		rec.Columns = cols
 	} else {
-		// As a restart reads them: without defaults, which are the reader's.
+		// As a restart reads them, and not the caller's slice.
 		cols, err := rowset.DecodeColumns(encoded)
 		if err != nil {
 			return err

@@ -3,7 +3,7 @@ package storage_test
 import (
 	"context"
 	"errors"
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -123,9 +123,9 @@ func TestFlushSchemaChange(t *testing.T) {
 	wantRows(t, fs, e, 11, 7, 2, 3, 4, 5, 6, 7)
 }
 
-// TestColumnsWithoutDefaults: what a rowset is described by is the same before
+// TestColumnsAfterRestart: what a rowset is described by is the same before
 // and after a restart.
-func TestColumnsWithoutDefaults(t *testing.T) {
+func TestColumnsAfterRestart(t *testing.T) {
 	o := options(vfs.NewMem())
 	e := open(t, o)
 	rs := rows(2, 2, 11, 5)
@@ -140,9 +140,9 @@ func TestColumnsWithoutDefaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		for rs, err := range s.Inline(t.Context()) {
-			if err != nil || !slices.Equal(rs.Columns, cols) {
-				t.Errorf("columns %+v, %v", rs.Columns, err)
+		for got, err := range s.Inline(t.Context()) {
+			if err != nil || !reflect.DeepEqual(got.Columns, rs.Columns) {
+				t.Errorf("columns %+v, %v", got.Columns, err)
 			}
 		}
 	}

@@ -23,7 +23,7 @@ type Column struct {
 	// RowStore marks the columns of a UNIQUE KEY table that are also stored row by row.
 	RowStore bool
 	// Default is the text of the value that rows written before the column existed
-	// have; nil means NULL. Readers bring it: it is never stored with rows.
+	// have; nil means NULL.
 	Default *string
 }
 

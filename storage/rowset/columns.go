@@ -52,8 +52,7 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		if c.Sequence {
 			flags |= flagSequence
 		}
-		// A partial update reads older rows, so it brings the defaults as any reader does.
-		if c.Default != nil && partial(cols) {
+		if c.Default != nil {
 			flags |= flagDefault
 		}
 		dst = binary.AppendUvarint(dst, uint64(uint32(c.UniqueID)))

@@ -16,8 +16,6 @@ const (
 )
 
 // Partial reports whether the rowset is of a partial update.
-func (m *Meta) Partial() bool { return partial(m.Columns) }
-
-func partial(cols []value.Column) bool {
-	return len(cols) > 0 && cols[len(cols)-1].UniqueID == GivenColumn.UniqueID
+func (m *Meta) Partial() bool {
+	return len(m.Columns) > 0 && m.Columns[len(m.Columns)-1].UniqueID == GivenColumn.UniqueID
 }
