@@ -13,6 +13,9 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
+// memberTime is how long a batch computes for one member before it goes on without it.
+const memberTime = time.Second
+
 // member is a request on its way through a batch.
 type member struct {
 	Request
@@ -20,10 +23,11 @@ type member struct {
 	tables map[int64]*table
 	// state settles the race between a client that gives up and the batch that takes its rows.
 	state atomic.Int32
-	// batch is set under Batcher.mu. counts and err are the batch's until it closes done.
+	// batch is set under Batcher.mu. counts, err and slow are the batch's until it closes done.
 	batch  *batch
 	counts Counts
 	err    error
+	slow   bool
 	done   chan struct{}
 }
 
@@ -114,11 +118,14 @@ func (b *batch) run(ctx context.Context, store Store) {
 		if err != nil {
 			return err
 		}
-		for _, m := range b.members {
-			m.err = m.run(ctx, rows, write)
-		}
 		if len(b.members) == 1 {
-			return b.members[0].err // a failure must not use up its label
+			return b.members[0].run(ctx, rows, write) // a failure must not use up its label
+		}
+		for _, m := range b.members {
+			share, cancel := context.WithTimeout(ctx, memberTime)
+			m.err = m.run(share, rows, write)
+			m.slow = m.err != nil && share.Err() != nil
+			cancel()
 		}
 		return ctx.Err()
 	})

@@ -89,8 +89,9 @@ func (b *Batcher) Commit(ctx context.Context, r Request) (Counts, *bepb.LoadRepl
 		case <-ctx.Done():
 			return Counts{}, nil, b.leave(m)
 		}
-		// Whatever failed a whole batch may be the fault of another member.
-		if err := m.batch.err; err == nil || len(m.batch.members) == 1 || doriserr.Is(err, doriserr.Unknown) {
+		// Whatever failed a whole batch may be the fault of another member. Then, or
+		// if it was too slow for company, the request runs again alone.
+		if err := m.batch.err; err == nil && !m.slow || len(m.batch.members) == 1 || doriserr.Is(err, doriserr.Unknown) {
 			return m.result()
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/dml"
@@ -52,6 +53,25 @@ func TestFailuresStayApart(t *testing.T) {
 		if good.err != nil || good.Affected != 1 || slices.ContainsFunc(bad, func(c *call) bool { return c.err == nil }) {
 			t.Errorf("errors %v, %v, %v and %v", bad[0].err, bad[1].err, bad[2].err, good.err)
 		}
+	})
+}
+
+func TestASlowRequestGoesLast(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release := w.occupy("t")
+		w.commit(w.count("t"), w.computing(func(ctx context.Context, _ *outcome) error {
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Minute):
+			}
+			return ctx.Err()
+		}))
+		w.commit(w.count("t"))
+		release()
+		time.Sleep(memberTime)
+		w.want("[1:1]", "[]")
+		time.Sleep(time.Minute)
+		w.want("[1:2]", "[]")
 	})
 }
 
