@@ -64,6 +64,7 @@ examples() { # mysql_port http_port buckets
   $NODE $here/node/rows.js 127.0.0.1 "$1"
   /usr/bin/perl $here/perl/dbi.pl 127.0.0.1 "$1"
   MYSQL_PORT=$1 BUCKETS=$3 $here/jmeter/run.sh
+  MYSQL_PORT=$1 $here/sysbench.sh
   MYSQL_PORT=$1 $here/browse/run.sh
   "$dir/prepared" 127.0.0.1 "$1"
   DORISGO=$bin MYSQL_PORT=$1 HTTP_PORT=$2 BUCKETS=$3 examples/streamload/run.sh

@@ -57,7 +57,7 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 			return err
 		})
 	case !stmt.Delete:
-		err = doriserr.New(doriserr.Analysis, "Only unique table could be updated.")
+		err = doriserr.New(doriserr.Analysis, "Only unique table could be updated. UPDATE needs a UNIQUE KEY, which %s lacks", u.table.Name)
 	case stmt.With+stmt.Joins+stmt.Order+stmt.Limit != "" || stmt.Partitions != nil:
 		err = doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table takes a WHERE clause and no other")
 	}

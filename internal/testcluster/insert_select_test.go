@@ -70,7 +70,7 @@ var writeScripts = map[string]string{
 		INSERT INTO t SELECT * FROM src.t
 		ROLLBACK TO p
 		INSERT INTO t (id) VALUES (4)
-		SELECT count(*) FROM t => 0
+		SELECT count(*) FROM t => 4
 		COMMIT
 		SELECT id FROM t ORDER BY id => 1 2 3 4`,
 	"views": `

@@ -83,6 +83,9 @@ func TestAReplayLosesToLaterWrites(t *testing.T) {
 	other.exec("SET group_commit = off_mode")
 	other.exec("INSERT INTO d.t (k, __DORIS_DELETE_SIGN__) VALUES (3, 1)")
 	other.exec("INSERT INTO d.t VALUES (5, 'later')")
+	// It would find nothing, and the replay would bring the row back.
+	other.exec("SET insert_visible_timeout_ms = 1000")
+	other.refused("DELETE FROM d.t WHERE k = 4", "must follow acknowledged rows")
 	if err := c.StartBackend(t.Context(), orderer); err != nil {
 		t.Fatal(err)
 	}
