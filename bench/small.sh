@@ -11,5 +11,5 @@ bench insert "${brief[@]}" --rows 1,1000 --connections 10 --interval-ms 20 --for
   --mode async,sync,off --model duplicate,unique --backends 3 --replicas 3 --buckets 4
 small=(--key put.rowNumber=3000 --key get.testTime=100 --key holoClient.readThreadSize=4)
 bench kv "${small[@]}" bench/testdata/kv.conf PREPARE_GET_DATA GET INSERT
-bench kv "${small[@]}" --columns 20,100
+bench kv "${small[@]}" --columns 20
 bench oltp "${brief[@]}" --tables 2 --table-size 5000 --connections 8 --sysbench

@@ -63,7 +63,9 @@ func upserts(p *page) {
 
 // kv leaves out the layout "both", which is the same table as "row".
 func kv(p *page) {
-	all := p.bench(alone + "kv --layout row,column --key put.rowNumber=48000 --key get.testTime=1000")
+	const series = alone + "kv --key put.rowNumber=32000 --key get.testTime=1000"
+	// Without a row store a read takes so long that more connections would only queue.
+	all := p.bench(series+" --layout row --key holoClient.readThreadSize=8", series+" --layout column --key holoClient.readThreadSize=2")
 	const bulk, whole, part, one, many = "FIXED_COPY", "FIXED_COPY, whole update", "FIXED_COPY, partial update", "GET sync", "GET async"
 	of := func(layout string, columns int, variant string) *bench.Result {
 		return all.of(ours, fmt.Sprintf("%s, %d columns", layout, columns), variant)
