@@ -47,6 +47,8 @@ type Engine struct {
 	// flush and compact are the tablets that are due for it.
 	flush, compact *wanted
 	stats          stats
+	// fileLookups has room for the lookups that read files.
+	fileLookups chan struct{}
 
 	// open is set once Open is done; healthy counts the roots in service.
 	open     atomic.Bool
@@ -118,7 +120,7 @@ func Open(ctx context.Context, opts Options) (e *Engine, err error) {
 		opts: opts, fs: opts.FS, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
-		flush: newWanted(), compact: newWanted(),
+		flush: newWanted(), compact: newWanted(), fileLookups: make(chan struct{}, maxFileLookups),
 	}
 	defer func() {
 		if err != nil {

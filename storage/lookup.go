@@ -36,6 +36,7 @@ func (e *Engine) RowsByKey(ctx context.Context, l Lookup, keys [][]byte) (rows *
 // rowsByKey leaves damage to its caller, who may hold the partition's lock.
 func (e *Engine) rowsByKey(ctx context.Context, l Lookup, keys [][]byte) (rows *block.Block, found []int32, err error) {
 	rows, err = e.lookup(ctx, l, func(v *pk.View, a *answer) error {
+		found = nil
 		for i := 0; i < len(keys) && ctx.Err() == nil; i++ {
 			hit, live, err := v.Find(keys[i])
 			if live {
@@ -68,8 +69,12 @@ func (e *Engine) noteLookupDamage(l Lookup, err error) error {
 	return err
 }
 
-// lookup returns the rows that search adds to an answer. It may stop early once ctx ends.
+// lookup returns the rows that search adds to an answer. It may stop early once ctx ends,
+// and may be called again with a new answer.
 func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *answer) error) (_ *block.Block, err error) {
+	if rows, err := e.lookupStored(ctx, l, search); !errors.Is(err, errNeedsPin) {
+		return rows, err
+	}
 	s, err := e.pin(ctx, l.PartitionID, l.TabletID, l.Version)
 	if err != nil {
 		return nil, err
@@ -93,7 +98,56 @@ func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *an
 	if err := errors.Join(search(v, a), v.Close(), ctx.Err()); err != nil {
 		return nil, err
 	}
+	if a.needsFile() {
+		select {
+		case e.fileLookups <- struct{}{}:
+			defer func() { <-e.fileLookups }()
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 	return a.finish(ctx)
+}
+
+// maxFileLookups is how many lookups read files at a time. They share the codec with
+// flushes and commits, which must not queue behind them.
+const maxFileLookups = 2
+
+func (a *answer) needsFile() bool {
+	for rs := range a.missing {
+		if rs.Kind == rowset.File {
+			return true
+		}
+	}
+	return false
+}
+
+var errNeedsPin = errors.New("the row store alone cannot answer")
+
+// lookupStored is lookup for the newest rows of a row store. An iterator is a moment of its
+// own; to pin every rowset and a snapshot would cost as much as the search.
+func (e *Engine) lookupStored(ctx context.Context, l Lookup, search func(*pk.View, *answer) error) (*block.Block, error) {
+	v, err := e.newestView(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	a := newAnswer(nil, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes))
+	if err := errors.Join(search(v, a), v.Close(), ctx.Err()); err != nil {
+		return nil, err
+	}
+	return a.rows, nil
+}
+
+func (e *Engine) newestView(ctx context.Context, l Lookup) (*pk.View, error) {
+	t, err := e.lockForRead(ctx, l.PartitionID, l.TabletID, l.Version)
+	if t == nil {
+		return nil, cmp.Or(err, errNeedsPin)
+	}
+	defer t.mu.Unlock()
+	if !t.graph.Unique() || l.Version < t.graph.Last() {
+		return nil, errNeedsPin
+	}
+	return t.index(t.indexGen).View(t.root.db, t.graph.Last())
 }
 
 // maxAnswerBytes bounds the rows of one lookup.
@@ -125,6 +179,9 @@ func (a *answer) add(hit pk.Hit) error {
 	a.order = append(a.order, int32(a.rows.Rows()))
 	if done, err := a.decoder.Append(a.rows, hit.Stored); done || err != nil {
 		return errors.Join(err, a.checkSize())
+	}
+	if a.s == nil {
+		return errNeedsPin
 	}
 	rs := tablet.Holder(a.s.rowsets, hit.Row, math.MaxInt64)
 	if rs == nil {

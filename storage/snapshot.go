@@ -77,27 +77,31 @@ func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version in
 	return s, nil
 }
 
-func (e *Engine) pin(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
+// lockForRead returns a tablet with its lock held if it has a version, or nil if it is empty.
+func (e *Engine) lockForRead(ctx context.Context, partitionID, tabletID, version int64) (_ *tabletState, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	if have := e.PublishedVersion(partitionID); version > have {
 		return nil, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
 	}
-	s := &Snapshot{e: e, TabletID: tabletID, PartitionID: partitionID, Version: version}
 	t := e.tablet(tabletID)
 	if t == nil && e.wasRemoved(tabletID, 0) {
 		l, _ := e.lostOf(tabletID)
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: l.root}
 	}
 	if t == nil {
-		return s, nil // no version brought it rows
+		return nil, nil // no version brought it rows
 	}
 	if t.root.err() != nil {
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.root.path}
 	}
 	t.mu.Lock()
-	defer t.mu.Unlock()
+	defer func() {
+		if err != nil {
+			t.mu.Unlock()
+		}
+	}()
 	switch {
 	case t.droppedMs != 0:
 		return nil, errDropped("tablet", tabletID)
@@ -107,6 +111,19 @@ func (e *Engine) pin(ctx context.Context, partitionID, tabletID, version int64) 
 	if t.hole != 0 && version >= t.hole {
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: t.hole}
 	}
+	return t, nil
+}
+
+func (e *Engine) pin(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
+	t, err := e.lockForRead(ctx, partitionID, tabletID, version)
+	if err != nil {
+		return nil, err
+	}
+	s := &Snapshot{e: e, TabletID: tabletID, PartitionID: partitionID, Version: version}
+	if t == nil {
+		return s, nil
+	}
+	defer t.mu.Unlock()
 	rowsets, ok := t.graph.Capture(version)
 	if !ok {
 		return nil, doriserr.New(doriserr.VersionGone, "version %d of tablet %d can no longer be read", version, tabletID)
