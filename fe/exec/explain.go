@@ -23,7 +23,7 @@ func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *
 	ctx, end := w.UntilGone(ctx)
 	defer end()
 	var lines []string
-	switch sql, analyze := []byte(st.SQL), st.Level == "ANALYZE"; {
+	switch sql, analyze := s.withEscapes([]byte(st.SQL)), st.Level == "ANALYZE"; {
 	case token.Classify(sql) == token.Query:
 		lines, err = s.explainSelect(ctx, id, sql, analyze)
 	case token.Classify(sql) == token.Insert && !analyze:
@@ -61,7 +61,7 @@ func (s *Session) explainInsert(ctx context.Context, id [16]byte, sql []byte) ([
 	if !h.Select {
 		return sink, nil
 	}
-	lines, err := s.explainQuery(ctx, id, sql[h.ValuesPos:dml.FindUpsert(sql, h.ValuesPos)], false)
+	lines, err := s.explainQuery(ctx, id, sql[h.ValuesPos:dml.FindUpsert(sql, h.ValuesPos, false)], false)
 	return append(sink, lines...), err
 }
 

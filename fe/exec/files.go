@@ -144,7 +144,7 @@ func (s *Server) fileColumns(ctx context.Context, id string, call *translate.Fil
 
 // describeFunction runs DESC FUNCTION.
 func (s *Session) describeFunction(ctx context.Context, st *ddl.DescribeFunction, w *mysql.ResultWriter) error {
-	tr, err := s.translate(ctx, []byte("SELECT * FROM "+st.Call), s.env())
+	tr, err := s.translate(ctx, s.withEscapes([]byte("SELECT * FROM "+st.Call)), s.env())
 	if err != nil {
 		return err
 	}

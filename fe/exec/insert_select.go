@@ -27,11 +27,11 @@ import (
 func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *statement, w *mysql.ResultWriter) (int64, error) {
 	ctx = s.bound(ctx, st, meta.OffMode)
 	env := s.env()
-	end := dml.FindUpsert(st.text, c.header.ValuesPos)
+	end := dml.FindUpsert(st.text, c.header.ValuesPos, s.vars.NoBackslashEscapes())
 	if err := s.parseUpsert(c, st, end); err != nil {
 		return 0, err
 	}
-	tr, err := s.translate(ctx, st.text[c.header.ValuesPos:end], env)
+	tr, err := s.translate(ctx, s.withEscapes(st.text[c.header.ValuesPos:end]), env)
 	if err != nil {
 		return 0, err
 	}

@@ -98,6 +98,7 @@ func (s *Session) followingPoints(ctx context.Context, w *mysql.ResultWriter) (f
 		return nil
 	}
 	for at, sql := range w.Following {
+		sql = s.withEscapes(sql)
 		q, ok := s.pointQuery(ctx, sql)
 		if !ok || s.hasWritten(q.plan.Table) || len(following) == maxAhead {
 			break

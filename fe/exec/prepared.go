@@ -46,7 +46,7 @@ func (s *Session) resultOf(ctx context.Context, sql []byte) []mysql.Column {
 	}
 	env := s.clientEnv()
 	env.Params = true
-	sql, _ = dml.CutLock(sql)
+	sql, _ = dml.CutLock(s.withEscapes(sql))
 	tr, err := s.translate(ctx, sql, env)
 	if err != nil {
 		return nil

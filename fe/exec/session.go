@@ -147,7 +147,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 	case token.Insert:
 		rows, err = s.insert(ctx, id, sql, w)
 	case token.Query:
-		rows, err = s.query(ctx, id, sql, w)
+		rows, err = s.query(ctx, id, s.withEscapes(sql), w)
 		s.foundRows = rows
 	case token.Update, token.Delete:
 		rows, err = s.update(ctx, id, sql, w)

@@ -220,6 +220,15 @@ func TestShortCircuit(t *testing.T) {
 	byKey(0, one, "1,a")
 	s.exec("SET enable_short_circuit_query = true")
 
+	t.Log("a parameter stays one without backslash escapes")
+	s.exec("SET sql_mode = 'NO_BACKSLASH_ESCAPES'")
+	s.want(`SELECT 'a\nb\', "'\"`, `a\nb\,'\`)
+	const byValue = one + " AND v = ?"
+	if got, want := s.answer(byValue, `\' OR 1 -- `), s.answer(byValue, "none"); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	s.exec("SET sql_mode = DEFAULT")
+
 	t.Log("versions can be held")
 	at, table := point.Versions{}, c.table(t, "d", "t")
 	for range 2 {

@@ -12,8 +12,8 @@ import (
 func Proposed(column string) string { return "VALUES(" + column + ")" }
 
 // FindUpsert is the position of ON DUPLICATE KEY after the query at pos, or len(sql).
-func FindUpsert(sql []byte, pos int) int {
-	l := token.Lexer{Src: sql, Pos: pos}
+func FindUpsert(sql []byte, pos int, noBackslash bool) int {
+	l := token.Lexer{Src: sql, Pos: pos, NoBackslash: noBackslash}
 	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
 		if ahead := l; t.IsWord(sql, "ON") && ahead.Next().IsWord(sql, "DUPLICATE") && ahead.Next().IsWord(sql, "KEY") {
 			return t.Pos
