@@ -372,6 +372,9 @@ func (g *generator) window(s *scope) *node {
 	if f == "sum($1)" || f == "count($1)" || !strings.Contains(f, "$") {
 		a, k = g.operand(s, integer), integer
 	}
+	if !strings.Contains(f, "$") {
+		a = nothing() // an aggregate that is never printed must not count as one
+	}
 	if !strings.HasSuffix(f, "($1)") {
 		frame = ""
 	}
