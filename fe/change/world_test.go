@@ -132,6 +132,8 @@ func (w *world) update(format string, args ...any) *Update {
 
 // contents maps k to the second column.
 func (w *world) contents(table string) map[int]int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	t, out := newTable(w.tables[table]), map[int]int{}
 	for _, r := range w.rows[t.ID] {
 		if t.live(r).exists() {

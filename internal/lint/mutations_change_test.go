@@ -8,7 +8,7 @@ var changeMutations = []mutation{
 	{"change: COMMIT computes again", "fe/change/step.go", ` && slices.EqualFunc(rows, s.first.saw, row.equal)`, ``, "fe/change", "TestHistories"},
 	{"change: counts that were reported hold", "fe/change/step.go", `a.Matched == b.Matched && a.Affected == b.Affected`, `true`, "fe/change", "TestHistories"},
 	{"change: so do rows read FOR UPDATE", "fe/change/txn.go", `lock || w.rows[id].loose`, `w.rows[id].loose`, "fe/change", "TestHistories"},
-	{"change: and own rows that were shown", "fe/change/txn.go", `lock || w.rows[id].loose`, `lock`, "fe/change", "TestHistories"},
+	{"change: and own rows that were shown", "fe/change/txn.go", `lock || w.rows[id].loose`, `lock || id == ""`, "fe/change", "TestHistories"},
 	{"change: a withdrawn request writes nothing", "fe/change/batch.go", `m.state.Load() == withdrawn`, `false`, "fe/change", "TestGivingUp"},
 	{"change: an unknown outcome is final", "fe/change/batcher.go", ` || doriserr.Is(err, doriserr.Unknown)`, ``, "fe/change", "TestAnUnknownOutcomeIsNotRepeated"},
 	{"change: a failed batch is taken apart", "fe/change/batcher.go", `len(m.batch.members) == 1`, `true`, "fe/change", "TestFailuresStayApart"},
