@@ -29,7 +29,7 @@ func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *
 	case token.Classify(sql) == token.Insert && !analyze:
 		lines, err = s.explainInsert(ctx, id, sql)
 	case (token.Classify(sql) == token.Update || token.Classify(sql) == token.Delete) && !analyze:
-		lines, err = s.explainUpdate(ctx, id, sql)
+		lines, err = s.explainUpdate(ctx, id, []byte(st.SQL))
 	default:
 		err = doriserr.New(doriserr.Unsupported, "EXPLAIN takes a query, INSERT, UPDATE or DELETE, and EXPLAIN ANALYZE a query")
 	}
