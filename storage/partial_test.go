@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -11,6 +12,13 @@ import (
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
+
+// TestPartialModel is TestUniqueModel with partial updates.
+func TestPartialModel(t *testing.T) {
+	for seed := uint64(firstPartial); seed < firstPartial+4; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed) })
+	}
+}
 
 // TestPartialFiles: whole rowsets leave no file of the pending ones, and old rows that
 // cannot be read leave a hole, not a stuck partition.

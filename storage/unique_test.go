@@ -134,7 +134,7 @@ func (r *uniqueReplica) state(v, visible int64) string {
 // TestUniqueModel runs two replicas that flush, compact, sweep, crash, miss writes and
 // clone at different times, and compares them with a map and with each other.
 func TestUniqueModel(t *testing.T) {
-	for seed := range uint64(firstPartial + 4) {
+	for seed := range uint64(firstPartial) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed) })
 	}
 }

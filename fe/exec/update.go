@@ -80,7 +80,10 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.
 			return 0, err
 		}
 		if u.Update == nil {
-			return 0, doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table is not supported")
+			if err := s.deleteWhere(ctx, u, w); !doriserr.Is(err, doriserr.SchemaChanged) || try == planTries {
+				return 0, err
+			}
+			continue
 		}
 		n, err := s.runUpdate(ctx, id, u, w)
 		if doriserr.Is(err, doriserr.SchemaChanged) && try < planTries {

@@ -12,11 +12,11 @@ var partialMutations = []mutation{
 
 	{"H78: acknowledged rows come first", "txnmgr/earlier.go", `Read: true`, `Read: false`, "internal/testcluster", "TestPartialInserts"},
 
-	{"H83: a deleted row is not revived", "storage/pk/partial.go", `!live && given[n] == rowset.OnlyUpdate`, `false`, "storage", "TestUniqueModel/1."},
-	{"H83: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestUniqueModel/1."},
-	{"H83: but for its sequence value", "storage/pk/partial.go", ` || inherits && i == m.sequence`, ``, "storage", "TestUniqueModel/1."},
-	{"H83: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestUniqueModel/1."},
-	{"H83: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestUniqueModel/1."},
-	{"H83: a step ends with its key", "storage/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestUniqueModel/1."},
+	{"H83: a deleted row is not revived", "storage/pk/partial.go", `!live && given[n] == rowset.OnlyUpdate`, `false`, "storage", "TestPartialModel"},
+	{"H83: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestPartialModel"},
+	{"H83: but for its sequence value", "storage/pk/partial.go", ` || inherits && i == m.sequence`, ``, "storage", "TestPartialModel"},
+	{"H83: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
+	{"H83: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
+	{"H83: a step ends with its key", "storage/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
 	{"H83: pending files outlast the publish", "storage/publish.go", `r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })`, `r.unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestUniqueCrash"},
 }

@@ -182,6 +182,8 @@ func (p *whereParser) comparison() bool {
 		return p.sign("(") && p.values(cols, equal, MaxRows) && p.sign(")")
 	case len(cols) > 1:
 		return p.sign("=") && p.values(cols, equal, 1)
+	case p.word("NOT"):
+		return p.word("IN") && p.sign("(") && p.values(cols, unequal, MaxRows) && p.sign(")")
 	case p.word("BETWEEN"):
 		return p.values(cols, atLeast, 1) && p.word("AND") && p.values(cols, atMost, 1)
 	case p.word("IS"):

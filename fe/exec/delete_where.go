@@ -1,0 +1,46 @@
+package exec
+
+import (
+	"context"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
+	"dorisgo/meta/txn"
+	"dorisgo/query/point"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/insert"
+)
+
+// maxPredicateBytes bounds a DELETE's condition, which each tablet keeps in memory and each
+// scan applies until the rows are gone.
+const maxPredicateBytes = 64 << 10
+
+// deleteWhere runs a DELETE in a DUPLICATE KEY table. It stores the condition and reads no
+// row, so it reports none as affected, like Doris.
+func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.ResultWriter) error {
+	id, t := s.newID(), u.table
+	if err := s.checkAutocommit("a DELETE from a DUPLICATE KEY table"); err != nil {
+		return err
+	}
+	if u.stmt.Where == "" {
+		return doriserr.New(doriserr.Analysis, "Where clause is not set: use TRUNCATE TABLE to delete all rows of %s", t.Name)
+	}
+	predicate := point.Predicate(point.From{DB: u.db, Alias: u.stmt.Alias, Table: t}, []byte(u.stmt.Where), s.vars.Location())
+	if predicate == nil {
+		return doriserr.New(doriserr.Unsupported, "a DELETE from DUPLICATE KEY table %s takes only tests of its columns, joined by AND: "+
+			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE or JSON), and IS [NOT] NULL", t.Name)
+	}
+	item := &bepb.LoadItem{
+		RequestId: id[:], TableId: t.ID, SchemaVersion: t.SchemaVersion, Label: txn.InsertLabel(id),
+		Block: block.AppendEncoded(nil, block.New(t.Types())), Delete: block.AppendPredicate(nil, predicate),
+	}
+	if len(item.Delete) > maxPredicateBytes {
+		return doriserr.New(doriserr.ExceededLimit, "the values of the condition take more than %d KiB: split the DELETE", maxPredicateBytes>>10)
+	}
+	reply, err := s.send(ctx, t, item)
+	if err != nil {
+		return commitError(err, u.db, item.Label)
+	}
+	return s.answer(ctx, &cachedTarget{db: u.db, table: t}, &statement{id: id}, &insert.Result{}, reply, w)
+}

@@ -1,0 +1,38 @@
+package testcluster
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestDeleteWhere(t *testing.T) {
+	c := start(t, 1, 3)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT, v VARCHAR(9), day DATE", `DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2
+		PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "3600000")`)
+	s.exec("DELETE FROM t WHERE k > 0")
+	s.exec("INSERT INTO t VALUES (1, 'a', '2024-01-01'), (2, 'b', '2024-01-02'), (3, NULL, '2024-01-03'), (4, 'c', NULL)")
+	s.exec("SET group_commit = async_mode")
+	s.exec("INSERT INTO t VALUES (5, 'wal', '2024-01-01'), (6, 'wal', '2025-01-01')")
+	s.exec("DELETE FROM t WHERE day < ? AND t.v NOT IN ('z', 'b')", "2025-01-01")
+	s.exec("INSERT INTO t VALUES (7, 'later', '2024-01-01')")
+	s.exec("ALTER TABLE t ADD COLUMN n INT DEFAULT '1'")
+	s.exec("DELETE FROM t WHERE n = 1 AND day IS NULL")
+	// A new column of the same name is not the one that was tested.
+	s.exec("ALTER TABLE t DROP COLUMN day")
+	s.exec("ALTER TABLE t ADD COLUMN day DATE")
+	for _, where := range []string{"k = 2 OR k = 3", "k = 2.4", "k > 0 AND length(v) = 9", "(k, n) IN ((2, 2))", "k NOT IN (1, NULL)", "other = 1"} {
+		s.refused("DELETE FROM t WHERE "+where, "takes only tests of its columns")
+	}
+	s.refused("DELETE FROM t", "TRUNCATE")
+	s.exec("BEGIN")
+	s.refused("DELETE FROM t WHERE k = 2", "cannot be part of a transaction")
+	s.exec("ROLLBACK")
+	s.want("SELECT k FROM t ORDER BY k", "2", "3", "6", "7")
+
+	c.whole(t, "t", 3)
+	holder := c.holder(t, "d", s.insert("INSERT INTO t (k) VALUES (8)").label)
+	c.KillBackend(slices.IndexFunc(c.BEs, func(be *Backend) bool { return be.Node.ID == holder }))
+	s.exec("SET insert_visible_timeout_ms = 1000")
+	s.refused("DELETE FROM t WHERE k > 0", "has not committed yet")
+}
