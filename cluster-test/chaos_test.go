@@ -105,11 +105,11 @@ func createTable(tb testing.TB, c *cluster) {
 	tb.Helper()
 	db := c.open(anyFE, "", nil)
 	defer db.Close()
-	for _, stmt := range []string{
+	for _, stmt := range append([]string{
 		"CREATE DATABASE " + database,
 		"CREATE TABLE " + database + "." + table + ` (id BIGINT NOT NULL, note VARCHAR(64) NULL) DUPLICATE KEY(id)
 			DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "300")`,
-	} {
+	}, createKeyTables()...) {
 		if _, err := db.ExecContext(c.ctx, stmt); err != nil {
 			tb.Fatalf("%s: %s", stmt, err)
 		}
@@ -170,7 +170,7 @@ func (c *cluster) settle(w *workload) {
 		if _, missing := w.check(ids); len(missing) > 0 {
 			return fmt.Errorf("%d acknowledged loads are missing:\n%s", len(missing), firstOf(missing))
 		}
-		return nil
+		return c.checkKeys(ctx, w)
 	})
 	wrong, missing := w.check(ids)
 	wrong = append(append(wrong, missing...), w.problems...)

@@ -59,13 +59,14 @@ type workload struct {
 	wg   sync.WaitGroup
 	// checked is the number of registers whose history was checked.
 	checked atomic.Int64
+	cells   cells
 }
 
 func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	tb.Cleanup(cancel)
-	w := &workload{ledger: newLedger(), stop: cancel}
+	w := &workload{ledger: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
 	number := 0
 	next := func() (r *rand.Rand, first int64) {
 		number++
@@ -85,6 +86,13 @@ func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 	}
 	r, _ := next()
 	w.wg.Go(func() { w.registers(ctx, c, r) })
+	for _, step := range []func(*keyClient, context.Context){(*keyClient).upsert, (*keyClient).count, (*keyClient).transfer} {
+		for range 2 {
+			r, first := next()
+			k := &keyClient{workload: w, db: c.open(anyFE, database, nil), r: r, next: first}
+			w.wg.Go(func() { k.run(ctx, step) })
+		}
+	}
 	newest := &atomic.Int64{}
 	for _, fe := range c.fes {
 		w.wg.Go(func() { w.watch(ctx, c, fe.name, newest) })

@@ -7,6 +7,6 @@
 // client. Start at chaos_test.go: plan_test.go chooses the faults, faults_test.go
 // inflicts them, upgrade_test.go changes the nodes' build, cluster_test.go has the nodes,
 // docker_test.go what it takes to make and remove them, clients_test.go and stream_test.go
-// the load, ledger_test.go the bookkeeping.
+// the load, keys_test.go that of UNIQUE KEY tables, ledger_test.go the bookkeeping.
 // docs/chaos.md says how to run it.
 package clustertest

@@ -82,7 +82,7 @@ func (t *tables) statement(ctx context.Context, name string) bool {
 		_ = t.insert(ctx, name, []string{"async_mode", "sync_mode", "off_mode"}[t.r.IntN(3)])
 		return true
 	}
-	if err := t.once(ctx, "TRUNCATE TABLE "+name); err != nil {
+	if err := once(ctx, t.db, "TRUNCATE TABLE "+name); err != nil {
 		// It may happen later. What was there may be gone.
 		for i := range t.rows {
 			if t.rows[i].fate == there {
@@ -106,7 +106,7 @@ func (t *tables) insert(ctx context.Context, into, mode string) error {
 	for id := s.first; id < s.first+s.count; id++ {
 		rows = append(rows, fmt.Sprintf("(%d, '%s')", id, note(id)))
 	}
-	err := t.once(ctx, "SET group_commit = "+mode, "INSERT INTO "+into+" VALUES "+strings.Join(rows, ", "))
+	err := once(ctx, t.db, "SET group_commit = "+mode, "INSERT INTO "+into+" VALUES "+strings.Join(rows, ", "))
 	if _, refused := errors.AsType[refusal](err); err == nil {
 		s.fate = there
 	} else if refused {
@@ -165,10 +165,10 @@ func (t *tables) look(ctx context.Context, name string) error {
 }
 
 // once executes statements at any FE, each once.
-func (t *tables) once(ctx context.Context, statements ...string) error {
+func once(ctx context.Context, db *sql.DB, statements ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, statementTime)
 	defer cancel()
-	conn, err := t.db.Conn(ctx)
+	conn, err := db.Conn(ctx)
 	if err != nil {
 		return refusal{fmt.Errorf("connect: %w", err)}
 	}
@@ -191,7 +191,7 @@ func (t *tables) once(ctx context.Context, statements ...string) error {
 
 // insist repeats a statement until it is done.
 func (t *tables) insist(ctx context.Context, statement string) error {
-	if err := until(ctx, 2*recoverTime, func(ctx context.Context) error { return t.once(ctx, statement) }); err != nil {
+	if err := until(ctx, 2*recoverTime, func(ctx context.Context) error { return once(ctx, t.db, statement) }); err != nil {
 		return fmt.Errorf("%s: %w", statement, err)
 	}
 	return nil
