@@ -159,6 +159,9 @@ func (c *cluster) recovered(w *workload) time.Duration {
 // compares all rows with what was sent.
 func (c *cluster) settle(w *workload) {
 	c.tb.Helper()
+	if len(w.problems) > 0 { // before a time-out can hide them
+		c.tb.Errorf("the clients found %d problems:\n%s", len(w.problems), firstOf(w.problems))
+	}
 	var ids []int64
 	took := c.await(settleTime, "settled", func(ctx context.Context) (err error) {
 		if err := errors.Join(c.healthy(ctx), c.noWALs(ctx), c.whole(ctx)); err != nil {
@@ -173,7 +176,7 @@ func (c *cluster) settle(w *workload) {
 		return c.checkKeys(ctx, w)
 	})
 	wrong, missing := w.check(ids)
-	wrong = append(append(wrong, missing...), w.problems...)
+	wrong = append(wrong, missing...)
 	for _, e := range w.entries {
 		if strings.Contains(e.err, errUndecided.Error()) {
 			wrong = append(wrong, fmt.Sprintf("%s, label chaos_%d: %s", e.mode, e.first, e.err))

@@ -183,7 +183,7 @@ func (c *cluster) checkKeys(ctx context.Context, w *workload) error {
 				return err
 			}
 			if _, twice := found[at]; twice {
-				w.report(fmt.Sprintf("%v is there twice", at))
+				c.tb.Errorf("%v is there twice", at)
 			}
 			found[at] = n
 		}
