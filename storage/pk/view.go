@@ -3,6 +3,7 @@ package pk
 import (
 	"bytes"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -61,11 +62,15 @@ func (v *View) Find(key []byte) (Hit, bool, error) {
 
 // rewind goes back from an encoded entry to the one that held the key at the version.
 func (v *View) rewind(key, encoded []byte) (Hit, bool, error) {
-	for len(encoded) > 0 {
+	for later := int64(math.MaxInt64); len(encoded) > 0; {
 		e, err := decodeEntry(encoded)
 		if err != nil || e.Version <= v.version {
 			return Hit{e.Row, key, e.stored}, err == nil && !e.deleted, err
 		}
+		if e.Version >= later {
+			return Hit{}, false, doriserr.New(doriserr.Corrupt, "the history of key %.32x does not go back from version %d", key, later)
+		}
+		later = e.Version
 		if encoded, err = get(v.it, v.x.historyKey(e.Version, key)); err != nil {
 			return Hit{}, false, err
 		}
