@@ -45,6 +45,11 @@ race: compiler
 clients: build
 	./examples/clients/run.sh
 
+.PHONY: browser
+## browser: the web page in a headless Chromium; pictures go to browser-test/screenshots.
+browser: build
+	cd browser-test && CGO_ENABLED=0 GOFLAGS=-trimpath go test -count=1 .
+
 .PHONY: pages
 ## pages: what docs/compose.md and docs/three-machines.md have a reader type; needs root and Docker.
 pages: build

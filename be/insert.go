@@ -43,7 +43,7 @@ func newInserter(l *loads, query queryFunc) *inserter {
 
 // serve runs one statement as one transaction, which it commits only when the FE
 // orders it.
-func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
+func (in *inserter) serve(stream bepb.Backend_InsertServer) (err error) {
 	if !in.inflight.admit() {
 		return doriserr.New(doriserr.Stopping, "backend %d is stopping", in.id)
 	}
@@ -64,7 +64,8 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) error {
 	if err != nil {
 		return err
 	}
-	conv := insert.NewConverter(target)
+	conv, start := insert.NewConverter(target), time.Now()
+	defer func() { in.pulse.Add(item.TableId, start, int64(conv.Result().Loaded), err == nil) }()
 	written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
 	if err == nil {
 		err = awaitCommitOrder(stream, conv.Result())

@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
+	"dorisgo/internal/pulse"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -50,6 +51,8 @@ type loads struct {
 	publishWait time.Duration
 	// wait is wait_internal_group_commit_finish: async loads run as sync.
 	wait func() bool
+	// pulse counts the loads that were answered.
+	pulse pulse.Tables
 }
 
 // handle takes the loads that came together from an FE. Those that have their place
@@ -57,6 +60,7 @@ type loads struct {
 // the message with their answers; every other one has a goroutine of its own.
 func (l *loads) handle(requests []*peer.Request[*bepb.LoadItem]) {
 	var same [][]joinedLoad
+	start := time.Now()
 	for _, r := range requests {
 		if !l.inflight.admit() {
 			r.Answer(nil, errStopping)
@@ -75,11 +79,12 @@ func (l *loads) handle(requests []*peer.Request[*bepb.LoadItem]) {
 				defer cancel()
 			}
 			reply, err := l.load(ctx, r.Message)
+			l.pulse.Add(r.Message.TableId, start, r.Message.Rows, err == nil)
 			r.Answer(reply, err)
 		}()
 	}
 	for _, joined := range same {
-		go l.acknowledge(joined)
+		go l.acknowledge(joined, start)
 	}
 }
 
@@ -102,7 +107,7 @@ func gather(same [][]joinedLoad, j joinedLoad) [][]joinedLoad {
 }
 
 // acknowledge answers loads of one group once their rows are safe.
-func (l *loads) acknowledge(joined []joinedLoad) {
+func (l *loads) acknowledge(joined []joinedLoad, start time.Time) {
 	requests := make([]*peer.Request[*bepb.LoadItem], len(joined))
 	for i := range joined {
 		requests[i] = joined[i].request
@@ -110,6 +115,7 @@ func (l *loads) acknowledge(joined []joinedLoad) {
 	peer.AnswerAll(requests, func(i int) (proto.Message, error) {
 		defer l.inflight.leave()
 		ack, err := joined[i].Wait(requests[i].Connection())
+		l.pulse.Add(requests[i].Message.TableId, start, requests[i].Message.Rows, err == nil)
 		return groupReply(&ack), err
 	})
 }

@@ -121,6 +121,11 @@ func newHTTP(c *conf.BE, log *slog.Logger) func(*Node) (http.Handler, error) {
 			return nil, err
 		}
 		loader := n.Loader()
+		remember := n.RecordLoads(c.RecordNum.Int(), c.RecordLoads.Get)
+		finished := func(f *behttp.Finished) {
+			n.countStreamLoad(f)
+			remember(f)
+		}
 		h, err := behttp.New(behttp.Options{
 			Loader: loader, Compile: n.Expressions.Compile, Spool: spool, OpenParquet: n.Expressions.OpenParquet, Errors: store, Advertise: n.HTTPAddr(), HTTPS: c.HTTPS.Get(), MemoryBytes: c.BodyMem.Get(),
 			Limits: func() behttp.Limits {
@@ -133,7 +138,7 @@ func newHTTP(c *conf.BE, log *slog.Logger) func(*Node) (http.Handler, error) {
 				return l
 			},
 			Settings: settings{c, func() { n.Groups.SetLimits(c.QueueMem.Get(), walLimit(c)) }},
-			Health:   n.Health, Finished: n.RecordLoads(c.RecordNum.Int(), c.RecordLoads.Get), Metrics: n.Metrics.Handler(), Profiles: profiles.Handler(c.Profiles.Get()), Registerer: n.Metrics.Registry(), Logger: log,
+			Health:   n.Health, Finished: finished, Metrics: n.Metrics.Handler(), Profiles: profiles.Handler(c.Profiles.Get()), Registerer: n.Metrics.Registry(), Logger: log,
 		})
 		if err != nil {
 			return nil, err

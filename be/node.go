@@ -92,6 +92,8 @@ type Node struct {
 	// term is that of the leader that registered this life.
 	term    uint64
 	records records
+	// flawed are the loads that failed or filtered rows: good ones do not push them out.
+	flawed records
 	// streamLoads runs LOAD DATA; it is nil until the node serves HTTP.
 	streamLoads atomic.Pointer[behttp.Server]
 	// counted is to where the directories have counted the boot epoch on.
@@ -360,7 +362,7 @@ func (n *Node) serve() error {
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.handle)
 	server := &berpc.Server{
-		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, StreamLoadRecords: n.records.list, Fetch: peers.Fetch, Files: n.files,
+		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, Activity: n.activity, StreamLoadRecords: n.recorded, Fetch: peers.Fetch, Files: n.files,
 		SealThrough: n.Groups.SealThrough, CatalogReached: n.Catalog.Wait,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,

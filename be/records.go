@@ -1,9 +1,13 @@
 package be
 
 import (
+	"errors"
+	"io/fs"
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
 
 	behttp "dorisgo/be/http"
 	"dorisgo/rpc/bepb"
@@ -23,6 +27,15 @@ type records struct {
 	next int
 }
 
+// flawedRecords is how many loads with errors are remembered apart from the others.
+const flawedRecords = 100
+
+func (r *records) keep(most int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.max = most
+}
+
 func (r *records) add(rec *bepb.StreamLoadRecord) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -38,11 +51,15 @@ func (r *records) add(rec *bepb.StreamLoadRecord) {
 
 // list are the records of a database, oldest first.
 func (r *records) list(db string) []*bepb.StreamLoadRecord {
+	return r.where(func(rec *bepb.StreamLoadRecord) bool { return rec.Db == db })
+}
+
+func (r *records) where(match func(*bepb.StreamLoadRecord) bool) []*bepb.StreamLoadRecord {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var out []*bepb.StreamLoadRecord
 	for i := range r.ring {
-		if rec := r.ring[(r.next+i)%len(r.ring)]; rec.Db == db {
+		if rec := r.ring[(r.next+i)%len(r.ring)]; match(rec) {
 			out = append(out, rec)
 		}
 	}
@@ -52,14 +69,40 @@ func (r *records) list(db string) []*bepb.StreamLoadRecord {
 // RecordLoads returns what remembers the newest finished Stream Loads, at most
 // max of them, while on says so. It is called once, before the first load.
 func (n *Node) RecordLoads(most int, on func() bool) func(*behttp.Finished) {
-	n.records.mu.Lock()
-	n.records.max = most
-	n.records.mu.Unlock()
+	n.records.keep(most)
+	n.flawed.keep(min(most, flawedRecords))
 	return func(f *behttp.Finished) {
-		if on() {
-			n.records.add(record(f))
+		if !on() {
+			return
+		}
+		rec := record(f)
+		n.records.add(rec)
+		if !f.Stored() || f.ErrorURL != "" {
+			n.flawed.add(rec)
 		}
 	}
+}
+
+// recorded answers a frontend's question for finished loads.
+func (n *Node) recorded(q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
+	if q.Flawed {
+		return n.flawed.where(func(*bepb.StreamLoadRecord) bool { return true }), nil
+	}
+	if q.ErrorUrl == "" {
+		return n.records.list(q.Db), nil
+	}
+	match := func(rec *bepb.StreamLoadRecord) bool { return rec.ErrorUrl == q.ErrorUrl }
+	found := append(n.flawed.where(match), n.records.where(match)...)
+	if len(found) == 0 {
+		return nil, nil
+	}
+	rows, err := n.streamLoads.Load().ErrorRows(q.ErrorUrl)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	rec := proto.CloneOf(found[0])
+	rec.ErrorRows = strings.ToValidUTF8(rows, "�")
+	return []*bepb.StreamLoadRecord{rec}, err
 }
 
 func record(f *behttp.Finished) *bepb.StreamLoadRecord {

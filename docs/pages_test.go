@@ -94,7 +94,7 @@ Both also answer probes, from their first moment on and without a login:
 				continue
 			}
 			rule := priv.For(server.role + " " + r.Pattern)
-			fmt.Fprintf(&b, "\n### `%s`\n\n%s\n\nNeeds %s.\n", r.Pattern, r.Does, rule.Needs())
+			fmt.Fprintf(&b, "\n### `%s`\n\n%s\n\nNeeds %s.\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, rule.Needs())
 			if r.Example != "" {
 				answer := r.Answer
 				if strings.HasPrefix(answer, "http://") {

@@ -40,12 +40,21 @@ var (
 )
 
 // steps are the times that the steps of commits take.
-type steps struct{ *prometheus.HistogramVec }
+type steps struct {
+	*prometheus.HistogramVec
+	// logWrites has step log once more, in milliseconds.
+	logWrites prometheus.Observer
+}
 
-func newSteps() steps { return steps{commitSteps.HistogramVec(0.00025, 2, 16)} }
+func newSteps(logWrites prometheus.Observer) steps {
+	return steps{commitSteps.HistogramVec(0.00025, 2, 16), logWrites}
+}
 
 func (s steps) observe(step string, took time.Duration) {
 	s.WithLabelValues(step).Observe(took.Seconds())
+	if step == "log" {
+		s.logWrites.Observe(took.Seconds() * 1000)
+	}
 }
 
 // collector reads the node's state when metrics are asked for.
@@ -104,6 +113,6 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 // Metrics serves /metrics.
 func (n *Node) Metrics() http.Handler {
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{n}, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(collector{n}, n.doris, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

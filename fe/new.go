@@ -153,7 +153,12 @@ func protocol(c *conf.FE, log *slog.Logger) (mysql.Options, error) {
 // newHTTP makes the HTTP server by its keys.
 func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
-		h := fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Host: n.cfg.Host, HTTPSPort: port(n.cfg.HTTPS), Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Limits: func() fehttp.Limits {
+		var page http.Handler
+		// Where every MySQL client needs a certificate, the page would be a way around it.
+		if c.WebPage.Get() && !(c.RequireTLS.Get() && c.ForceCert.Get()) {
+			page = n.Page()
+		}
+		h := fehttp.New(fehttp.Options{Page: page, Frontend: n.HTTPFrontend(), Host: n.cfg.Host, HTTPSPort: port(n.cfg.HTTPS), Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Limits: func() fehttp.Limits {
 			l := fehttp.DefaultLimits()
 			l.ToFollowers, l.BEForward = c.ToFollowers.Get(), c.BEForward.Get()
 			l.RedirectPolicy, l.DrainBytes, l.DrainIdle = c.RedirectPolicy.Get(), c.DrainBytes.Get(), c.DrainIdle.Millis()

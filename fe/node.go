@@ -82,6 +82,7 @@ type Node struct {
 	txns     *txnmgr.Manager
 	sched    *tabletsched.Scheduler
 	steps    steps
+	doris    *dorisMetrics
 	checker  *tabletsched.Checker
 	rpc      *ferpc.Server
 	grpc     *peer.Server
@@ -217,7 +218,8 @@ func (n *Node) askLeader(ctx context.Context, strong bool) (uint64, error) {
 func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
-	n.steps = newSteps()
+	n.doris = newDorisMetrics(n)
+	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Logger: n.log, Observe: n.steps.observe})
 	n.rpc = ferpc.New(n.Raft, members.LeaderAddr, n.txns, &n.router, n.log)
 	n.rpc.Full = func(b ferpc.Beat) bool { return usage(b).Full(cfg.Scheduler().HighWatermark) }
@@ -238,7 +240,7 @@ func (n *Node) wire(members *member.Members) {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
 	n.Exec = exec.New(exec.Config{
-		Variables: variables, IDs: &autoid.Filler{Take: n.takeIDs},
+		Variables: variables, IDs: &autoid.Filler{Take: n.takeIDs}, Queried: n.doris.queried,
 		Node: n.Raft, Changer: n.changer, Backends: n.Backends, Router: &n.router, Settings: cfg.Settings, Audit: cfg.Audit, Logger: n.log,
 		Limits: cfg.Limits, Self: exec.Self{ID: n.Raft.ID(), Host: cfg.Host, Version: cfg.Version},
 		Beats: n.newestBeats, Checks: checks{n}, Repairs: n.sched.Running, Members: members, Colleagues: colleagues{n}, Replica: n.replica,

@@ -21,6 +21,8 @@ type queue struct {
 	maxBytes int64
 	// next is when the group after this one should begin.
 	next time.Time
+	// first is when it got a load, due when its interval ends.
+	first, due time.Time
 	// timer seals it: at the end of its life or, once it has a load, of its interval.
 	timer   *time.Timer
 	hurried bool
@@ -90,6 +92,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	if q.loads++; q.loads == 1 {
 		interval := min(q.interval, q.closes.Sub(now))
 		q.timer.Reset(interval)
+		q.first, q.due = now, now.Add(interval)
 		q.next = now.Add(interval - max(interval/2, leadTime))
 	}
 	// A group that takes half of the memory of all queues is committed while the

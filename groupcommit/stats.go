@@ -1,6 +1,9 @@
 package groupcommit
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // SealReason says why a group was sealed.
 type SealReason string
@@ -44,6 +47,16 @@ type TableStats struct {
 	// group_commit_max_wal_num_per_table, LastError is why.
 	Waiting   int
 	LastError error
+	Open      []OpenGroup
+}
+
+// OpenGroup is a group that has loads and takes more.
+type OpenGroup struct {
+	Async                 bool
+	Loads                 int
+	Rows, Bytes, MaxBytes int64
+	// First is when its first load came. It is sealed at Due, or earlier if it fills.
+	First, Due time.Time
 }
 
 // Counters are the manager's totals; the pointer may be kept.
@@ -60,7 +73,13 @@ func (m *Manager) Stats() map[int64]TableStats {
 		groups := t.groups()
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		out[t.id] = TableStats{DBID: t.dbID, Groups: groups, Waiting: t.waiting(), LastError: t.lastErr}
+		s := TableStats{DBID: t.dbID, Groups: groups, Waiting: t.waiting(), LastError: t.lastErr}
+		for _, q := range t.open {
+			if q.loads > 0 {
+				s.Open = append(s.Open, OpenGroup{q.async, q.loads, q.rows, q.bytes, q.maxBytes, q.first, q.due})
+			}
+		}
+		out[t.id] = s
 	})
 	return out
 }

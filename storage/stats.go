@@ -13,6 +13,8 @@ type Stats struct {
 	Tablets int
 	// Files and Inline are the live rowsets of all tablets.
 	Files, Inline int
+	// Bytes are theirs, by the path of the storage root.
+	Bytes map[string]int64
 	// MostFiles and MostRowsets are those of the tablet that has most.
 	MostFiles, MostRowsets int
 	// Flushes and Compactions count those that were done since the start,
@@ -23,11 +25,15 @@ type Stats struct {
 // Stats walks all tablets.
 func (e *Engine) Stats() Stats {
 	s := Stats{
+		Bytes:   map[string]int64{},
 		Flushes: e.stats.flushes.Load(), Compactions: e.stats.compactions.Load(), CompactedBytes: e.stats.compactedBytes.Load(),
 	}
 	for _, t := range e.tabletsSorted() {
 		t.mu.Lock()
 		all, files := t.graph.Count()
+		for rs := range t.graph.Live() {
+			s.Bytes[t.root.path] += rs.Bytes
+		}
 		dropped := t.droppedMs != 0
 		t.mu.Unlock()
 		if dropped {

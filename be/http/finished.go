@@ -21,6 +21,11 @@ type Finished struct {
 	Start, End time.Time
 }
 
+// Stored reports whether the client was told that its rows are stored.
+func (f *Finished) Stored() bool {
+	return f.Status == statusSuccess || f.Status == statusPublishTimeout
+}
+
 // finished tells Options.Finished of a load.
 func (l *request) finished(start time.Time) {
 	if l.s.o.Finished == nil || !l.admitted {

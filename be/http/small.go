@@ -50,6 +50,24 @@ func (s *Server) errorLog(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// errorRowsBytes bounds what ErrorRows returns.
+const errorRowsBytes = 512 << 10
+
+// ErrorRows reads the beginning of what an ErrorURL of this server names.
+func (s *Server) ErrorRows(url string) (string, error) {
+	_, name, _ := strings.Cut(url, "?file=")
+	f, size, err := s.o.Errors.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	rows, err := io.ReadAll(io.LimitReader(f, errorRowsBytes))
+	if size > errorRowsBytes {
+		rows = append(rows, "\nthe rest is at "+url...)
+	}
+	return string(rows), err
+}
+
 // health answers GET /api/health, always with status 200, as Doris does.
 func (s *Server) health(w http.ResponseWriter, _ *http.Request) {
 	body := `{"status": "OK","msg": "OK"}`

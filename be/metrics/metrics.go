@@ -67,6 +67,7 @@ var (
 	diskState   = List.Gauge("doris_be_disks_state", "0 or 1", "1 while a storage root is in service, 0 after its disk failed: its replicas are copied to other disks.", "path")
 	diskTotal   = List.Gauge("doris_be_disks_total_capacity", "bytes", "Size of a storage root's disk.", "path")
 	diskAvail   = List.Gauge("doris_be_disks_avail_capacity", "bytes", "Free space of a storage root's disk. Loads are refused below `storage_flood_stage_left_capacity_bytes`.", "path")
+	diskUsed    = List.Gauge("doris_be_disks_local_used_capacity", "bytes", "Size of the rowsets in a storage root.", "path")
 	diskRefused = List.Counter("dorisgo_be_disk_refused_total", "writes", "Writes that a storage root refused because its disk is full.", "path")
 	diskBallast = List.Gauge("dorisgo_be_disk_ballast_bytes", "bytes", "Size of the reserve file BALLAST; 0 while it is given up because the disk is full.", "path")
 	diskDrops   = List.Counter("dorisgo_be_disk_ballast_drops_total", "times", "How often the reserve file was given up.", "path")
@@ -94,7 +95,8 @@ var (
 	mostFiles    = List.Gauge("dorisgo_be_tablet_max_files", "files", "Files of the tablet that has most. Queries get slower with it; compaction keeps it small.")
 	flushes      = List.Counter("dorisgo_be_flushes_total", "flushes", "Flushes: each turns a tablet's inline rowsets into one file.")
 	compactions  = List.Counter("dorisgo_be_compactions_total", "compactions", "Compactions: each merges files of a tablet.")
-	compactBytes = List.Counter("doris_be_compaction_bytes_total", "bytes", "Bytes of the files that compactions merged.")
+	compactBytes = List.Counter("doris_be_compaction_bytes_total", "bytes", "Bytes of the files that compactions merged. There is one type: cumulative.", "type")
+	engineTasks  = List.Counter("doris_be_engine_requests_total", "compactions", "Compactions by Doris' name: type cumulative_compaction, status total.", "type", "status")
 )
 
 // Describe implements prometheus.Collector: the metrics depend on the tables.
@@ -138,7 +140,12 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	mostFiles.Send(ch, float64(s.MostFiles))
 	flushes.Send(ch, float64(s.Flushes))
 	compactions.Send(ch, float64(s.Compactions))
-	compactBytes.Send(ch, float64(s.CompactedBytes))
+	compactBytes.Send(ch, float64(s.CompactedBytes), "cumulative")
+	engineTasks.Send(ch, float64(s.Compactions), "cumulative_compaction", "total")
+	for _, d := range m.engine.Disks() {
+		diskUsed.Send(ch, float64(s.Bytes[d.Path]), d.Path)
+	}
+	system(ch)
 	if m.groups == nil {
 		return
 	}

@@ -34,8 +34,10 @@ type Server struct {
 	CatalogReached func(ctx context.Context, index uint64) error
 	// WALs counts the WAL files of each table.
 	WALs func() map[int64]int
-	// StreamLoadRecords lists the finished Stream Loads of a database.
-	StreamLoadRecords func(db string) []*bepb.StreamLoadRecord
+	// Activity is what happens in some tables.
+	Activity func(tableIDs []int64) ([]*bepb.TableActivity, []*bepb.LoadSecond)
+	// StreamLoadRecords lists finished Stream Loads.
+	StreamLoadRecords func(*bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 	// Fetch reads a tablet of another BE.
 	Fetch  func(ctx context.Context, backendID int64, r *bepb.FetchTabletRequest) (bepb.Backend_FetchTabletClient, error)
 	Logger *slog.Logger
@@ -178,10 +180,13 @@ func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) er
 }
 
 // Status implements bepb.BackendServer.
-func (s *Server) Status(context.Context, *bepb.StatusRequest) (*bepb.StatusReply, error) {
+func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusReply, error) {
 	reply := &bepb.StatusReply{Wals: map[int64]int64{}}
 	for table, n := range s.WALs() {
 		reply.Wals[table] = int64(n)
+	}
+	if len(r.TableIds) > 0 {
+		reply.Tables, reply.Seconds = s.Activity(r.TableIds)
 	}
 	return reply, nil
 }
@@ -212,7 +217,11 @@ const recordsAtOnce = 256
 
 // StreamLoads implements bepb.BackendServer.
 func (s *Server) StreamLoads(r *bepb.StreamLoadsRequest, stream bepb.Backend_StreamLoadsServer) error {
-	for part := range slices.Chunk(s.StreamLoadRecords(r.Db), recordsAtOnce) {
+	records, err := s.StreamLoadRecords(r)
+	if err != nil {
+		return doriserr.ToStatus(err)
+	}
+	for part := range slices.Chunk(records, recordsAtOnce) {
 		if err := stream.Send(&bepb.StreamLoadsReply{Records: part}); err != nil {
 			return err
 		}

@@ -31,7 +31,7 @@ type Frontend struct {
 }
 
 // Frontends lists the frontends.
-func Frontends(ctx context.Context, c *client.Conn) ([]Frontend, error) {
+func Frontends(ctx context.Context, c Runner) ([]Frontend, error) {
 	rows, err := ask(ctx, c, "SHOW FRONTENDS")
 	var out []Frontend
 	for _, r := range rows {
@@ -134,7 +134,7 @@ type Backend struct {
 }
 
 // Backends lists the backends.
-func Backends(ctx context.Context, c *client.Conn) ([]Backend, error) {
+func Backends(ctx context.Context, c Runner) ([]Backend, error) {
 	rows, err := ask(ctx, c, "SHOW BACKENDS")
 	var out []Backend
 	for _, r := range rows {

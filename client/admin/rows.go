@@ -11,10 +11,15 @@ import (
 	"dorisgo/client"
 )
 
+// Runner runs statements: a client.Conn, or a frontend for its web page.
+type Runner interface {
+	Run(ctx context.Context, stmt string) (*client.Result, error)
+}
+
 // row is a row of a statement's result by column. What SHOW does not know is empty.
 type row map[string]string
 
-func ask(ctx context.Context, c *client.Conn, stmt string, args ...any) ([]row, error) {
+func ask(ctx context.Context, c Runner, stmt string, args ...any) ([]row, error) {
 	r, err := c.Run(ctx, fmt.Sprintf(stmt, args...))
 	if err != nil {
 		return nil, err

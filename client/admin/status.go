@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
-
-	"dorisgo/client"
 )
 
 // Status is the state of a cluster.
@@ -52,7 +50,7 @@ type Problem struct {
 }
 
 // Look asks for all that is known of a cluster.
-func Look(ctx context.Context, c *client.Conn) (*Status, error) {
+func Look(ctx context.Context, c Runner) (*Status, error) {
 	s := &Status{}
 	var err error
 	if s.Frontends, err = Frontends(ctx, c); err != nil {

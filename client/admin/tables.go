@@ -21,7 +21,7 @@ type Table struct {
 }
 
 // Tables lists the tables of a database, or of all.
-func Tables(ctx context.Context, c *client.Conn, db string) ([]Table, error) {
+func Tables(ctx context.Context, c Runner, db string) ([]Table, error) {
 	dbs, err := oneOrAll(ctx, c, db)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func Tables(ctx context.Context, c *client.Conn, db string) ([]Table, error) {
 }
 
 // Databases are the names of all databases with tables of users.
-func Databases(ctx context.Context, c *client.Conn) ([]string, error) {
+func Databases(ctx context.Context, c Runner) ([]string, error) {
 	rows, err := ask(ctx, c, "SHOW DATABASES")
 	var out []string
 	for _, r := range rows {
@@ -59,7 +59,7 @@ func Databases(ctx context.Context, c *client.Conn) ([]string, error) {
 }
 
 // oneOrAll is a database, or all of them if db is empty.
-func oneOrAll(ctx context.Context, c *client.Conn, db string) ([]string, error) {
+func oneOrAll(ctx context.Context, c Runner, db string) ([]string, error) {
 	if db != "" {
 		return []string{db}, nil
 	}

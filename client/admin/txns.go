@@ -27,7 +27,7 @@ type Txn struct {
 var Undecided = []string{"PREPARE", "PRECOMMITTED", "COMMITTED", "LOST"}
 
 // Txns lists the transactions of a database, or of all, that are in one of some states.
-func Txns(ctx context.Context, c *client.Conn, db string, states []string) ([]Txn, error) {
+func Txns(ctx context.Context, c Runner, db string, states []string) ([]Txn, error) {
 	var list []string
 	for _, s := range states {
 		list = append(list, quote(s))
@@ -47,7 +47,7 @@ func Txns(ctx context.Context, c *client.Conn, db string, states []string) ([]Tx
 	return out, nil
 }
 
-func txns(ctx context.Context, c *client.Conn, db, where string) ([]Txn, error) {
+func txns(ctx context.Context, c Runner, db, where string) ([]Txn, error) {
 	rows, err := ask(ctx, c, "SHOW TRANSACTION FROM %s WHERE %s", name(db), where)
 	var out []Txn
 	for _, r := range rows {

@@ -183,6 +183,8 @@ Load a file by HTTP:
     curl --location-trusted -u root: -T data.csv -H "group_commit:async_mode" -H "column_separator:," \
          http://%[1]s:%[3]d/api/db/dt/_stream_load
 
+Watch it in a browser, as root without a password: http://%[1]s:%[3]d/
+
 All documented examples: MYSQL_PORT=%[2]d HTTP_PORT=%[3]d examples/walkthrough.sh
 Stop with Ctrl-C.
 `, host, p.MySQL, p.FEHTTP)

@@ -125,12 +125,12 @@ func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend
 }
 
 // Status asks a BE for its WAL counts.
-func (b *Backends) Status(ctx context.Context, be *meta.Backend) (*bepb.StatusReply, error) {
+func (b *Backends) Status(ctx context.Context, be *meta.Backend, tableIDs ...int64) (*bepb.StatusReply, error) {
 	c, err := b.client(be)
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.Status(ctx, &bepb.StatusRequest{})
+	r, err := c.Status(ctx, &bepb.StatusRequest{TableIds: tableIDs})
 	return r, doriserr.FromStatus(err)
 }
 
@@ -164,14 +164,13 @@ func (b *Backends) Partitions(ctx context.Context, be *meta.Backend, r *bepb.Par
 	return reply, doriserr.FromStatus(err)
 }
 
-// StreamLoads asks a BE for the finished Stream Loads of a database that it
-// remembers.
-func (b *Backends) StreamLoads(ctx context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error) {
+// StreamLoads asks a BE for finished Stream Loads that it remembers.
+func (b *Backends) StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	c, err := b.client(be)
 	if err != nil {
 		return nil, err
 	}
-	stream, err := c.StreamLoads(ctx, &bepb.StreamLoadsRequest{Db: db})
+	stream, err := c.StreamLoads(ctx, q)
 	if err != nil {
 		return nil, doriserr.FromStatus(err)
 	}

@@ -82,13 +82,14 @@ func (w *world) Query(_ context.Context, be *meta.Backend, r *bepb.QueryRequest)
 	}
 	return nil, w.query
 }
-func (w *world) Status(context.Context, *meta.Backend) (*bepb.StatusReply, error) {
+func (w *world) Status(context.Context, *meta.Backend, ...int64) (*bepb.StatusReply, error) {
 	return &bepb.StatusReply{}, nil
 }
 
 func (w *world) AwaitCatalog(context.Context, *meta.Backend, uint64) error { return nil }
 
-func (w *world) StreamLoads(_ context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error) {
+func (w *world) StreamLoads(_ context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
+	db := q.Db
 	if be.ID == w.silent {
 		return nil, doriserr.New(doriserr.Unknown, "connection refused")
 	}

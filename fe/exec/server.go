@@ -51,9 +51,9 @@ type Backends interface {
 	LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error)
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
-	Status(ctx context.Context, be *meta.Backend) (*bepb.StatusReply, error)
+	Status(ctx context.Context, be *meta.Backend, tableIDs ...int64) (*bepb.StatusReply, error)
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
-	StreamLoads(ctx context.Context, be *meta.Backend, db string) ([]*bepb.StreamLoadRecord, error)
+	StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 }
 
 // Auditor hears of finished statements.
@@ -96,6 +96,8 @@ type Config struct {
 	// Limits are the configuration keys that statements depend on, as they are
 	// at that moment.
 	Limits func() Limits
+	// Queried hears of each finished query; it may be nil.
+	Queried func(took time.Duration, err error)
 	// Self describes this FE.
 	Self Self
 	// Variables are the values of read-only variables that the configuration decides.

@@ -160,6 +160,9 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 }
 
 func (s *Session) audit(start time.Time, id [16]byte, sql []byte, rows int64, prepared bool, err error) {
+	if s.srv.Queried != nil && token.Classify(sql) == token.Query {
+		s.srv.Queried(time.Since(start), err)
+	}
 	if s.srv.Audit == nil || prepared && !s.vars.Bool("enable_prepared_stmt_audit_log") {
 		return
 	}

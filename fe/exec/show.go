@@ -70,6 +70,7 @@ func init() {
 		ddl.ShowProc:            {showProc, (*Session).tryCatchUp, true},
 		ddl.ShowTransaction:     {show: showTransaction, catchUp: (*Session).prove},
 		ddl.ShowStreamLoad:      {show: showStreamLoad, catchUp: (*Session).prove},
+		ddl.ShowLoadWarnings:    {show: showLoadWarnings, catchUp: (*Session).catchUp},
 		ddl.ShowQueryProfile:    {show: showQueryProfile},
 		ddl.ShowLastInsert:      {show: showLastInsert},
 		ddl.ShowGrants:          {show: showGrants, catchUp: (*Session).catchUp},
@@ -103,23 +104,24 @@ func fixed(columns []string, rows ...[]string) showForm {
 // withoutLeader is the warning of an answer from the catalog alone.
 const withoutLeader = "no frontend leads now: what backends report to it is missing"
 
-// show runs SHOW, on the leader if it knows more.
 func (s *Session) show(ctx context.Context, st *ddl.Show, sql []byte, w *mysql.ResultWriter) error {
-	if showForms[st.Kind].leaders && s.srv.Colleagues != nil && !s.srv.Node.IsLeader() {
-		r, err := s.onLeader(ctx, sql, askLeader)
-		if err == nil {
-			return w.Rows(r.columns, r.rows, 0)
-		}
-		if !doriserr.Is(err, doriserr.NotLeader) {
-			return err
-		}
-		s.warn(withoutLeader)
-	}
-	r, err := s.shown(ctx, st)
+	r, err := s.showAnywhere(ctx, st, sql)
 	if err != nil {
 		return err
 	}
 	return w.Rows(r.columns, r.rows, uint64(len(s.warnings)))
+}
+
+// showAnywhere runs SHOW, on the leader if it knows more.
+func (s *Session) showAnywhere(ctx context.Context, st *ddl.Show, sql []byte) (*result, error) {
+	if showForms[st.Kind].leaders && s.srv.Colleagues != nil && !s.srv.Node.IsLeader() {
+		r, err := s.onLeader(ctx, sql, askLeader)
+		if !doriserr.Is(err, doriserr.NotLeader) {
+			return r, err
+		}
+		s.warn(withoutLeader)
+	}
+	return s.shown(ctx, st)
 }
 
 // shown is the form's rows, less what the statement does not ask for.

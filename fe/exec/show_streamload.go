@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
@@ -30,17 +31,13 @@ func showStreamLoad(ctx context.Context, s *Session, st *ddl.Show) (*result, err
 	if _, err := s.srv.database(db); err != nil {
 		return nil, err
 	}
-	all, err := s.srv.streamLoads(ctx, db)
+	all, err := s.ownLoads(ctx, &bepb.StreamLoadsRequest{Db: db})
 	if err != nil {
 		return nil, err
 	}
 	r := &result{columns: []string{"Label", "Db", "Table", "ClientIp", "Status", "Message", "Url", "TotalRows", "LoadedRows", "FilteredRows",
 		"UnselectedRows", "LoadBytes", "StartTime", "FinishTime", "User", "Comment", "FirstErrorMsg"}}
-	mine := s.rights()
 	for _, l := range all {
-		if !mine.Allow(priv.Load, meta.Scope{DB: l.Db, Table: l.Table}) {
-			continue
-		}
 		r.rows = append(r.rows, []string{l.Label, l.Db, l.Table, l.ClientIp, l.Status, l.Message, orNone(l.ErrorUrl), itoa(l.TotalRows), itoa(l.LoadedRows),
 			itoa(l.FilteredRows), itoa(l.UnselectedRows), itoa(l.LoadBytes), milliText(l.StartMs), milliText(l.FinishMs), l.User, l.Comment, orNone(l.FirstError)})
 	}
@@ -50,8 +47,34 @@ func showStreamLoad(ctx context.Context, s *Session, st *ddl.Show) (*result, err
 	return r, nil
 }
 
+// showLoadWarnings shows the rows that a Stream Load filtered. Backends look the ErrorURL
+// up among their loads: nobody connects to an address that a client names.
+func showLoadWarnings(ctx context.Context, s *Session, st *ddl.Show) (*result, error) {
+	found, err := s.ownLoads(ctx, &bepb.StreamLoadsRequest{ErrorUrl: st.Name})
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 || found[0].ErrorRows == "" {
+		return nil, doriserr.New(doriserr.Analysis, "no backend remembers a load with this ErrorURL into a table that you may load")
+	}
+	r := &result{columns: []string{"JobId", "Label", "ErrorMsgDetail"}}
+	for line := range strings.Lines(found[0].ErrorRows) {
+		r.rows = append(r.rows, []string{"-1", found[0].Label, strings.TrimSpace(line)})
+	}
+	return r, nil
+}
+
+// ownLoads are finished loads into the tables that the user may load.
+func (s *Session) ownLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
+	all, err := s.srv.streamLoads(ctx, q)
+	mine := s.rights()
+	return slices.DeleteFunc(all, func(l *bepb.StreamLoadRecord) bool {
+		return !mine.Allow(priv.Load, meta.Scope{DB: l.Db, Table: l.Table})
+	}), err
+}
+
 // streamLoads asks every BE that is alive, at the same time.
-func (s *Server) streamLoads(ctx context.Context, db string) ([]*bepb.StreamLoadRecord, error) {
+func (s *Server) streamLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, streamLoadTime)
 	defer cancel()
 	var backends []*meta.Backend
@@ -61,7 +84,7 @@ func (s *Server) streamLoads(ctx context.Context, db string) ([]*bepb.StreamLoad
 	g, ctx := errgroup.WithContext(ctx)
 	for i, b := range backends {
 		g.Go(func() (err error) {
-			if lists[i], err = s.Backends.StreamLoads(ctx, b, db); err != nil {
+			if lists[i], err = s.Backends.StreamLoads(ctx, b, q); err != nil {
 				return fmt.Errorf("backend %d (%s) cannot list its Stream Loads: %w", b.ID, b.Host, err)
 			}
 			return nil

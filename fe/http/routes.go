@@ -95,6 +95,15 @@ var paths = []path{
 		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":0,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},
 	{route.Doc{Pattern: "GET /metrics", Does: "All [metrics](metrics.md), for Prometheus."}, (*Server).metrics, false},
+	{route.Doc{
+		Pattern: "GET /monitoring/{file}",
+		Does:    "`alerts.yml` has the [alert rules](alerts.md) for Prometheus, `dashboard.json` a dashboard for Grafana. `job=name` is the cluster's job in Prometheus, if not `dorisgo`.",
+	}, (*Server).monitoring, false},
+	{route.Doc{Pattern: "GET /{$}", Does: "The [web page](page.md). The paths below `/ui/` are its own, and may change."}, (*Server).page, true},
+	{route.Doc{Pattern: "GET /ui/{file}"}, (*Server).page, true},
+	{route.Doc{Pattern: "POST /ui/sign-in"}, (*Server).page, true},
+	{route.Doc{Pattern: "GET /ui/events"}, (*Server).page, true},
+	{route.Doc{Pattern: "POST /ui/sql"}, (*Server).page, true},
 	{route.Doc{Pattern: "GET /debug/pprof/", Does: "Profiles of the process, for `go tool pprof`."}, (*Server).profiles, false},
 	{route.Doc{
 		Pattern: "GET /api/show_proc",

@@ -22,6 +22,8 @@ type Options struct {
 	Metrics http.Handler
 	// Profiles answers GET /debug/pprof/; nil is Not Found.
 	Profiles http.Handler
+	// Page answers GET / and the paths below /ui/; nil is Not Found.
+	Page http.Handler
 	// Limits is asked at every load; nil is DefaultLimits.
 	Limits func() Limits
 	Logger *slog.Logger

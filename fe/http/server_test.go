@@ -415,7 +415,7 @@ func TestRoutesDemandPrivileges(t *testing.T) {
 			continue
 		}
 		method, path, ok := strings.Cut(r.Pattern, " ")
-		if !ok {
+		if !ok || strings.HasPrefix(path, "/ui/") { // package page checks tickets, and tests that
 			continue
 		}
 		url := "http://" + addr + strings.NewReplacer("{db}", "other", "{table}", "secret").Replace(path)

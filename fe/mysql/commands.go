@@ -42,7 +42,7 @@ func (c *conn) commandStatistics() error {
 	s := c.server
 	c.w.begin()
 	c.w.out = fmt.Appendf(c.w.out, "Uptime: %d  Threads: %d  Questions: %d",
-		int(time.Since(s.started).Seconds()), s.Connections(), s.commands())
+		int(time.Since(s.started).Seconds()), s.Connections(), s.Commands())
 	return c.w.end()
 }
 

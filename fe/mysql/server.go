@@ -345,8 +345,8 @@ func (c *conn) finish() {
 	c.mu.Unlock()
 }
 
-// commands is the number of commands so far.
-func (s *Server) commands() uint64 {
+// Commands is the number of commands so far.
+func (s *Server) Commands() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := s.past

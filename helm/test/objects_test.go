@@ -51,10 +51,13 @@ type serviceMonitor struct {
 	metav1.ObjectMeta `json:"metadata"`
 	Spec              struct {
 		Selector  metav1.LabelSelector `json:"selector"`
-		JobLabel  string               `json:"jobLabel"`
 		Endpoints []struct {
-			Port      string `json:"port"`
-			Scheme    string `json:"scheme"`
+			Port        string `json:"port"`
+			Scheme      string `json:"scheme"`
+			Relabelings []struct {
+				TargetLabel string `json:"targetLabel"`
+				Replacement string `json:"replacement"`
+			} `json:"relabelings"`
 			TLSConfig struct {
 				InsecureSkipVerify bool `json:"insecureSkipVerify"`
 			} `json:"tlsConfig"`

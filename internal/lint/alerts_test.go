@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-const alertRules, dashboard = "helm/dorisgo/files/alerts.yaml", "helm/dorisgo/files/panels.yaml"
+const alertRules, dashboard = "helm/dorisgo/files/alerts.yaml", "helm/dorisgo/files/dashboard.json"
 
 func read(t *testing.T, path string) string {
 	t.Helper()
@@ -34,6 +34,9 @@ func TestEveryAlertHasACure(t *testing.T) {
 	alerts := found(`(?m)^- alert: (\w+)$`, rules)
 	if cures := found(`(?m)^## (Dorisgo\w+)$`, page); len(alerts) == 0 || !slices.Equal(alerts, cures) {
 		t.Errorf("the alerts of %s are not the sections of docs/alerts.md:\n%q\n%q", alertRules, alerts, cures)
+	}
+	if rows := found(`(?m)^\| \[(Dorisgo\w+)\]`, read(t, "docs/operations.md")); !slices.Equal(alerts, rows) {
+		t.Errorf("docs/operations.md lists the alerts %q, not %q", rows, alerts)
 	}
 	links := found(`runbook: "docs/alerts.md#(\w+)"`, rules)
 	if want := strings.Fields(strings.ToLower(strings.Join(alerts, " "))); !slices.Equal(links, want) {

@@ -3,14 +3,14 @@ package lint
 // tiers lists the packages of each tier, lowest first. A package imports only
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
-	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/route", "trust"},
+	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "trust", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "gossip", "filestore"},
 	2: {"autoid", "duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.
-	4: {"query/exec", "query/files", "query/point"},
-	5: {"fe", "be", "client"},
+	4: {"query/exec", "query/files", "query/point", "client"},
+	5: {"fe", "be"},
 	6: {"standalone", "bench"},
 	7: {"cmd/dorisgo", "internal/testcluster", "internal/replicatest", "internal/lint", "e2e", "examples", "docs"},
 }

@@ -1,7 +1,11 @@
 // Package metric declares the metrics of nodes. docs/metrics.md is made of the lists.
 package metric
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // List are the metrics of a part of a node, in the order of the page.
 type List []*Metric
@@ -10,7 +14,7 @@ type List []*Metric
 // collector (Send) or are counted where things happen (CounterVec and the like).
 type Metric struct {
 	Name, Unit, Help string
-	// Type is counter, gauge or histogram.
+	// Type is counter, gauge, histogram or summary.
 	Type   string
 	Labels []string
 	desc   *prometheus.Desc
@@ -35,6 +39,19 @@ func (l *List) Gauge(name, unit, help string, labels ...string) *Metric {
 // Histogram adds a metric of which each value is sorted into a bucket.
 func (l *List) Histogram(name, unit, help string, labels ...string) *Metric {
 	return l.add("histogram", name, unit, help, labels)
+}
+
+// Summary adds a metric of which the node itself computes quantiles, as Doris does.
+func (l *List) Summary(name, unit, help string) *Metric {
+	return l.add("summary", name, unit, help, nil)
+}
+
+// Quantiles is a summary of the last minute to register and observe with.
+func (m *Metric) Quantiles() prometheus.Summary {
+	return prometheus.NewSummary(prometheus.SummaryOpts{
+		Name: m.Name, Help: m.Help, MaxAge: time.Minute, AgeBuckets: 2,
+		Objectives: map[float64]float64{0.5: 0.05, 0.75: 0.025, 0.95: 0.005, 0.98: 0.002, 0.99: 0.001, 0.999: 0.0005},
+	})
 }
 
 // Send gives Prometheus the present value of a counter or gauge.

@@ -124,6 +124,7 @@ var rules = []Rule{
 	{"SHOW REPLICA DISTRIBUTION", cluster, []Privilege{Admin}},
 	{"SHOW TRANSACTION", within, []Privilege{Load}}, // of the tables that the user may load
 	{"SHOW STREAM LOAD", within, []Privilege{Load}}, // likewise
+	{"SHOW LOAD WARNINGS", login, nil},              // likewise
 	{"SHOW LAST INSERT", login, nil},
 	{"SHOW GRANTS", login, nil}, // one's own
 	{"SHOW GRANTS FOR", cluster, []Privilege{Grant}},
@@ -160,6 +161,12 @@ var rules = []Rule{
 	{"FE GET /api/show_proc", cluster, []Privilege{Admin, Node}},
 	{"FE GET /metrics", open, nil},
 	{"FE GET /debug/pprof/", cluster, []Privilege{Admin}},
+	{"FE GET /monitoring/{file}", open, nil},
+	{"FE GET /{$}", open, nil},
+	{"FE GET /ui/{file}", open, nil},
+	{"FE POST /ui/sign-in", open, nil},
+	{"FE GET /ui/events", login, nil}, // and what the statements need that show the same
+	{"FE POST /ui/sql", login, nil},
 	{"FE /", open, nil},
 
 	{"BE PUT /api/{db}/{table}/_stream_load", table, []Privilege{Load}},

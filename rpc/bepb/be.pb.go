@@ -4120,7 +4120,9 @@ func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
 }
 
 type StatusRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The tables whose activity is asked for.
+	TableIds      []int64 `protobuf:"varint,1,rep,packed,name=table_ids,json=tableIds,proto3" json:"table_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4155,10 +4157,21 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
+func (x *StatusRequest) GetTableIds() []int64 {
+	if x != nil {
+		return x.TableIds
+	}
+	return nil
+}
+
 type StatusReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// WAL files by table, all states.
-	Wals          map[int64]int64 `protobuf:"bytes,1,rep,name=wals,proto3" json:"wals,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Wals map[int64]int64 `protobuf:"bytes,1,rep,name=wals,proto3" json:"wals,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// Those of the requested tables that have loads or groups here.
+	Tables []*TableActivity `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty"`
+	// Their loads together in each of the last whole seconds, newest first.
+	Seconds       []*LoadSecond `protobuf:"bytes,3,rep,name=seconds,proto3" json:"seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4200,17 +4213,275 @@ func (x *StatusReply) GetWals() map[int64]int64 {
 	return nil
 }
 
+func (x *StatusReply) GetTables() []*TableActivity {
+	if x != nil {
+		return x.Tables
+	}
+	return nil
+}
+
+func (x *StatusReply) GetSeconds() []*LoadSecond {
+	if x != nil {
+		return x.Seconds
+	}
+	return nil
+}
+
+type TableActivity struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Groups  []*OpenGroup           `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	// WALs that wait for replay, and why.
+	WaitingWals int64  `protobuf:"varint,3,opt,name=waiting_wals,json=waitingWals,proto3" json:"waiting_wals,omitempty"`
+	Problem     string `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
+	// Loads in each of the last whole seconds, newest first.
+	Loads         []int64 `protobuf:"varint,5,rep,packed,name=loads,proto3" json:"loads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableActivity) Reset() {
+	*x = TableActivity{}
+	mi := &file_bepb_be_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableActivity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableActivity) ProtoMessage() {}
+
+func (x *TableActivity) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
+func (*TableActivity) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *TableActivity) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *TableActivity) GetGroups() []*OpenGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *TableActivity) GetWaitingWals() int64 {
+	if x != nil {
+		return x.WaitingWals
+	}
+	return 0
+}
+
+func (x *TableActivity) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *TableActivity) GetLoads() []int64 {
+	if x != nil {
+		return x.Loads
+	}
+	return nil
+}
+
+// A group that takes loads.
+type OpenGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Async         bool                   `protobuf:"varint,1,opt,name=async,proto3" json:"async,omitempty"`
+	Loads         int64                  `protobuf:"varint,2,opt,name=loads,proto3" json:"loads,omitempty"`
+	Rows          int64                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	MaxBytes      int64                  `protobuf:"varint,5,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	AgeMs         int64                  `protobuf:"varint,6,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	SealInMs      int64                  `protobuf:"varint,7,opt,name=seal_in_ms,json=sealInMs,proto3" json:"seal_in_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenGroup) Reset() {
+	*x = OpenGroup{}
+	mi := &file_bepb_be_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenGroup) ProtoMessage() {}
+
+func (x *OpenGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
+func (*OpenGroup) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *OpenGroup) GetAsync() bool {
+	if x != nil {
+		return x.Async
+	}
+	return false
+}
+
+func (x *OpenGroup) GetLoads() int64 {
+	if x != nil {
+		return x.Loads
+	}
+	return 0
+}
+
+func (x *OpenGroup) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *OpenGroup) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *OpenGroup) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *OpenGroup) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *OpenGroup) GetSealInMs() int64 {
+	if x != nil {
+		return x.SealInMs
+	}
+	return 0
+}
+
+type LoadSecond struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Loads  int64                  `protobuf:"varint,1,opt,name=loads,proto3" json:"loads,omitempty"`
+	Failed int64                  `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
+	Rows   int64                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The buckets of a pulse.Latencies.
+	Latencies     []uint32 `protobuf:"varint,4,rep,packed,name=latencies,proto3" json:"latencies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadSecond) Reset() {
+	*x = LoadSecond{}
+	mi := &file_bepb_be_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadSecond) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadSecond) ProtoMessage() {}
+
+func (x *LoadSecond) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
+func (*LoadSecond) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *LoadSecond) GetLoads() int64 {
+	if x != nil {
+		return x.Loads
+	}
+	return 0
+}
+
+func (x *LoadSecond) GetFailed() int64 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *LoadSecond) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *LoadSecond) GetLatencies() []uint32 {
+	if x != nil {
+		return x.Latencies
+	}
+	return nil
+}
+
 type StreamLoadsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// db limits the list to one database.
-	Db            string `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	Db string `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
+	// flawed asks instead for the loads of all databases that failed or filtered rows.
+	Flawed bool `protobuf:"varint,2,opt,name=flawed,proto3" json:"flawed,omitempty"`
+	// error_url asks instead for the load that was answered with it, and its error_rows.
+	ErrorUrl      string `protobuf:"bytes,3,opt,name=error_url,json=errorUrl,proto3" json:"error_url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4222,7 +4493,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4235,12 +4506,26 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
 	if x != nil {
 		return x.Db
+	}
+	return ""
+}
+
+func (x *StreamLoadsRequest) GetFlawed() bool {
+	if x != nil {
+		return x.Flawed
+	}
+	return false
+}
+
+func (x *StreamLoadsRequest) GetErrorUrl() string {
+	if x != nil {
+		return x.ErrorUrl
 	}
 	return ""
 }
@@ -4254,7 +4539,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4266,7 +4551,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4279,7 +4564,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -4310,13 +4595,14 @@ type StreamLoadRecord struct {
 	User          string `protobuf:"bytes,15,opt,name=user,proto3" json:"user,omitempty"`
 	Comment       string `protobuf:"bytes,16,opt,name=comment,proto3" json:"comment,omitempty"`
 	FirstError    string `protobuf:"bytes,17,opt,name=first_error,json=firstError,proto3" json:"first_error,omitempty"`
+	ErrorRows     string `protobuf:"bytes,18,opt,name=error_rows,json=errorRows,proto3" json:"error_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4328,7 +4614,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4341,7 +4627,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -4459,6 +4745,13 @@ func (x *StreamLoadRecord) GetComment() string {
 func (x *StreamLoadRecord) GetFirstError() string {
 	if x != nil {
 		return x.FirstError
+	}
+	return ""
+}
+
+func (x *StreamLoadRecord) GetErrorRows() string {
+	if x != nil {
+		return x.ErrorRows
 	}
 	return ""
 }
@@ -4824,17 +5117,43 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tSealReply\"+\n" +
 	"\x13AwaitCatalogRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"\x13\n" +
-	"\x11AwaitCatalogReply\"\x0f\n" +
-	"\rStatusRequest\"\x7f\n" +
+	"\x11AwaitCatalogReply\",\n" +
+	"\rStatusRequest\x12\x1b\n" +
+	"\ttable_ids\x18\x01 \x03(\x03R\btableIds\"\xe8\x01\n" +
 	"\vStatusReply\x127\n" +
-	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x1a7\n" +
+	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x123\n" +
+	"\x06tables\x18\x02 \x03(\v2\x1b.dorisgo.bepb.TableActivityR\x06tables\x122\n" +
+	"\aseconds\x18\x03 \x03(\v2\x18.dorisgo.bepb.LoadSecondR\aseconds\x1a7\n" +
 	"\tWalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"$\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xae\x01\n" +
+	"\rTableActivity\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12/\n" +
+	"\x06groups\x18\x02 \x03(\v2\x17.dorisgo.bepb.OpenGroupR\x06groups\x12!\n" +
+	"\fwaiting_wals\x18\x03 \x01(\x03R\vwaitingWals\x12\x18\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\x12\x14\n" +
+	"\x05loads\x18\x05 \x03(\x03R\x05loads\"\xb3\x01\n" +
+	"\tOpenGroup\x12\x14\n" +
+	"\x05async\x18\x01 \x01(\bR\x05async\x12\x14\n" +
+	"\x05loads\x18\x02 \x01(\x03R\x05loads\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1b\n" +
+	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\x12\x15\n" +
+	"\x06age_ms\x18\x06 \x01(\x03R\x05ageMs\x12\x1c\n" +
+	"\n" +
+	"seal_in_ms\x18\a \x01(\x03R\bsealInMs\"l\n" +
+	"\n" +
+	"LoadSecond\x12\x14\n" +
+	"\x05loads\x18\x01 \x01(\x03R\x05loads\x12\x16\n" +
+	"\x06failed\x18\x02 \x01(\x03R\x06failed\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x1c\n" +
+	"\tlatencies\x18\x04 \x03(\rR\tlatencies\"Y\n" +
 	"\x12StreamLoadsRequest\x12\x0e\n" +
-	"\x02db\x18\x01 \x01(\tR\x02db\"L\n" +
+	"\x02db\x18\x01 \x01(\tR\x02db\x12\x16\n" +
+	"\x06flawed\x18\x02 \x01(\bR\x06flawed\x12\x1b\n" +
+	"\terror_url\x18\x03 \x01(\tR\berrorUrl\"L\n" +
 	"\x10StreamLoadsReply\x128\n" +
-	"\arecords\x18\x01 \x03(\v2\x1e.dorisgo.bepb.StreamLoadRecordR\arecords\"\xee\x03\n" +
+	"\arecords\x18\x01 \x03(\v2\x1e.dorisgo.bepb.StreamLoadRecordR\arecords\"\x8d\x04\n" +
 	"\x10StreamLoadRecord\x12\x14\n" +
 	"\x05label\x18\x01 \x01(\tR\x05label\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x14\n" +
@@ -4857,7 +5176,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04user\x18\x0f \x01(\tR\x04user\x12\x18\n" +
 	"\acomment\x18\x10 \x01(\tR\acomment\x12\x1f\n" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
-	"firstError2\xbc\b\n" +
+	"firstError\x12\x1d\n" +
+	"\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\xbc\b\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -4887,7 +5208,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Turn)(nil),                   // 1: dorisgo.bepb.Turn
@@ -4948,15 +5269,18 @@ var file_bepb_be_proto_goTypes = []any{
 	(*AwaitCatalogReply)(nil),      // 56: dorisgo.bepb.AwaitCatalogReply
 	(*StatusRequest)(nil),          // 57: dorisgo.bepb.StatusRequest
 	(*StatusReply)(nil),            // 58: dorisgo.bepb.StatusReply
-	(*StreamLoadsRequest)(nil),     // 59: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 60: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 61: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 62: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 63: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 64: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 65: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 66: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 67: dorisgo.bepb.StatusReply.WalsEntry
+	(*TableActivity)(nil),          // 59: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 60: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 61: dorisgo.bepb.LoadSecond
+	(*StreamLoadsRequest)(nil),     // 62: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 63: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 64: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 65: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 66: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 67: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 68: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 69: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 70: dorisgo.bepb.StatusReply.WalsEntry
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	11, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -4966,11 +5290,11 @@ var file_bepb_be_proto_depIdxs = []int32{
 	0,  // 4: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	2,  // 5: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	7,  // 6: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	62, // 7: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	65, // 7: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	9,  // 8: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	10, // 9: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	16, // 10: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	63, // 11: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	66, // 11: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	19, // 12: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	23, // 13: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	21, // 14: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -4980,7 +5304,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	17, // 18: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	26, // 19: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	24, // 20: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	64, // 21: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	67, // 21: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	25, // 22: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	16, // 23: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	24, // 24: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -5002,46 +5326,49 @@ var file_bepb_be_proto_depIdxs = []int32{
 	9,  // 40: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
 	49, // 41: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	50, // 42: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	65, // 43: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	68, // 43: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	9,  // 44: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	66, // 45: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	69, // 45: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	9,  // 46: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
 	52, // 47: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	67, // 48: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	61, // 49: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	14, // 50: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	48, // 51: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	57, // 52: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	55, // 53: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	53, // 54: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	29, // 55: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	31, // 56: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	35, // 57: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	12, // 58: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	37, // 59: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	18, // 60: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	59, // 61: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 62: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 63: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	15, // 64: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	51, // 65: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	58, // 66: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	56, // 67: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	54, // 68: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	30, // 69: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	32, // 70: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	36, // 71: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	13, // 72: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	38, // 73: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	20, // 74: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	60, // 75: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 76: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 77: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	64, // [64:78] is the sub-list for method output_type
-	50, // [50:64] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	70, // 48: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	59, // 49: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	61, // 50: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	60, // 51: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	64, // 52: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	14, // 53: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	48, // 54: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	57, // 55: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	55, // 56: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	53, // 57: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	29, // 58: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	31, // 59: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	35, // 60: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	12, // 61: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	37, // 62: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	18, // 63: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	62, // 64: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 65: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 66: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	15, // 67: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	51, // 68: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	58, // 69: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	56, // 70: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	54, // 71: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	30, // 72: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	32, // 73: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	36, // 74: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	13, // 75: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	38, // 76: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	20, // 77: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	63, // 78: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 79: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 80: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	67, // [67:81] is the sub-list for method output_type
+	53, // [53:67] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -5056,7 +5383,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   68,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2,6 +2,8 @@ package peer
 
 import (
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"crypto/tls"
 	"net"
 	"slices"
@@ -79,6 +81,14 @@ func (s *Self) Identity() Identity { return (*s.who.Load())() }
 
 // Accepts reports whether a token is one of the cluster's.
 func (s *Self) Accepts(token string) bool { return s.keys.Tokens.Accept(token) }
+
+// Sign authenticates a message with the cluster's token. It never gives the proof of a
+// handshake.
+func (s *Self) Sign(message []byte) []byte {
+	m := hmac.New(sha256.New, []byte(s.keys.Tokens.All()[0]))
+	_, _ = m.Write(append([]byte("dorisgo signs "), message...)) // a hash takes all
+	return m.Sum(nil)
+}
 
 // lookEvery is the pause between looks at what connections were opened with.
 const lookEvery = 10 * time.Second

@@ -54,6 +54,7 @@ const (
 	ShowProc            ShowKind = "PROC"
 	ShowQueryProfile    ShowKind = "QUERY PROFILE"
 	ShowLoad            ShowKind = "LOAD"
+	ShowLoadWarnings    ShowKind = "LOAD WARNINGS"
 	ShowStreamLoad      ShowKind = "STREAM LOAD"
 	ShowAlterColumn     ShowKind = "ALTER TABLE COLUMN"
 	ShowAlterRollup     ShowKind = "ALTER TABLE ROLLUP"
@@ -158,6 +159,7 @@ var showForms = []showForm{
 	form(ShowData, onMaybeTable, "DATA"),
 	form(ShowProc, namedPath, "PROC"),
 	form(ShowQueryProfile, maybePath, "QUERY", "PROFILE"),
+	form(ShowLoadWarnings, namedPath, "LOAD", "WARNINGS", "ON"),
 	form(ShowLoad, onDatabase, "LOAD"),
 	form(ShowStreamLoad, onDatabase, "STREAM", "LOAD"),
 	form(ShowAlterColumn, onDatabase, "ALTER", "TABLE", "COLUMN"),

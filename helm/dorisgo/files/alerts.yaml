@@ -5,7 +5,7 @@
   labels: {severity: critical}
   annotations: {summary: No frontend leads, runbook: "docs/alerts.md#dorisgonoleader"}
 - alert: DorisgoFrontendDown
-  expr: up{CLUSTER,job="fe"} == 0
+  expr: up{CLUSTER,group="fe"} == 0
   for: 5m
   labels: {severity: warning}
   annotations: {summary: "{{ $labels.pod }} does not answer", runbook: "docs/alerts.md#dorisgofrontenddown"}

@@ -1,5 +1,6 @@
 {{- $name := include "dorisgo.name" . }}
-{{- $series := printf "namespace=%q,service=~%q" .Release.Namespace (printf "%s-(fe|be)" $name) }}
+{{- $job := printf "%s/%s" .Release.Namespace $name }}
+{{- $series := printf "namespace='%s',service=~'%s-(fe|be)'" .Release.Namespace $name }}
 {{- if .Values.monitoring.prometheusOperator }}
 {{- range $role := list "fe" "be" }}
 ---
@@ -17,9 +18,12 @@ spec:
     matchLabels:
       {{- include "dorisgo.selector" $ | nindent 6 }}
       app.kubernetes.io/component: {{ $role }}
-  jobLabel: app.kubernetes.io/component
   endpoints:
     - port: http
+      # As Doris' dashboard expects them.
+      relabelings:
+        - {targetLabel: job, replacement: {{ quote $job }}}
+        - {targetLabel: group, replacement: {{ quote $role }}}
       {{- if and $.Values.tls.enabled (eq $role "be") }}
       scheme: https
       # It asks pods by address, which no certificate names.
@@ -43,15 +47,7 @@ spec:
         {{- .Files.Get "files/alerts.yaml" | replace "CLUSTER" $series | nindent 8 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
-{{- $panels := list }}
-{{- range $i, $p := .Files.Get "files/panels.yaml" | replace "CLUSTER" $series | fromYamlArray }}
-{{- $lines := list }}
-{{- range $legend, $expr := $p.lines }}{{ $lines = append $lines (dict "refId" $legend "legendFormat" $legend "expr" $expr) }}{{ end }}
-{{- $panels = append $panels (dict "id" (add $i 1) "type" "timeseries" "title" $p.title "targets" $lines
-  "datasource" (dict "type" "prometheus" "uid" "${datasource}")
-  "fieldConfig" (dict "defaults" (dict "unit" $p.unit "min" 0) "overrides" list)
-  "gridPos" (dict "w" 12 "h" 8 "x" (mul 12 (mod $i 2)) "y" (mul 8 (div $i 2)))) }}
-{{- end }}
+{{- $dashboard := .Files.Get "files/dashboard.json" | replace "CLUSTER" $series | replace "TITLE" $job | mustFromJson }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -61,7 +57,5 @@ metadata:
     {{- include "dorisgo.labels" . | nindent 4 }}
     grafana_dashboard: "1"
 data:
-  {{ $name }}.json: {{ dict "title" (printf "dorisgo %s/%s" .Release.Namespace $name) "uid" (sha256sum (printf "%s/%s" .Release.Namespace $name) | trunc 20)
-    "schemaVersion" 39 "refresh" "30s" "time" (dict "from" "now-1h" "to" "now") "panels" $panels
-    "templating" (dict "list" (list (dict "name" "datasource" "type" "datasource" "query" "prometheus"))) | toJson | quote }}
+  {{ $name }}.json: {{ set $dashboard "uid" (sha256sum $job | trunc 20) | toJson | quote }}
 {{- end }}

@@ -1,0 +1,124 @@
+package fe
+
+import (
+	"net"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+)
+
+var (
+	nodeInfo   = MetricList.Gauge("node_info", "nodes", "On the frontend that leads, by type: is_master (1), fe_node_num and be_node_num (state total, alive or decommissioned).", "type", "state")
+	requests   = MetricList.Counter("doris_fe_request_total", "commands", "Commands of MySQL clients.")
+	queries    = MetricList.Counter("doris_fe_query_total", "queries", "Queries that ended.")
+	queryErrs  = MetricList.Counter("doris_fe_query_err", "queries", "Those that failed.")
+	queryTimes = MetricList.Summary("doris_fe_query_latency_ms", "milliseconds", "Time of the others.")
+	journalID  = MetricList.Gauge("doris_fe_max_journal_id", "commands", "`dorisgo_fe_applied_index` by Doris' name.")
+	logTimes   = MetricList.Summary("doris_fe_editlog_write_latency_ms", "milliseconds", "Step log of `dorisgo_fe_commit_step_seconds` by Doris' name.")
+	imagesSent = MetricList.Counter("doris_fe_image_push", "snapshots", "The sum of `dorisgo_fe_snapshots_sent_total`, as type success.", "type")
+	scheduled  = MetricList.Gauge("doris_fe_scheduled_tablet_num", "replicas", "`dorisgo_fe_running_clones` by Doris' name.")
+	txnStatus  = MetricList.Gauge("doris_fe_txn_status", "transactions", "Unfinished transactions by type: prepare, precommitted or committed.", "type")
+	tabletNum  = MetricList.Gauge("doris_fe_tablet_num", "replicas", "Replicas of each backend, on the frontend that leads.", "backend")
+	scores     = MetricList.Gauge("doris_fe_tablet_max_compaction_score", "rowsets", "Rowsets of a backend's replica that has most, on the frontend that leads.", "backend")
+	topScore   = MetricList.Gauge("doris_fe_max_tablet_compaction_score", "rowsets", "The greatest of these.")
+)
+
+// dorisMetrics are those that Doris' own Grafana dashboard reads.
+type dorisMetrics struct {
+	n                     *Node
+	queries, failed       atomic.Int64
+	queryTimes, logWrites prometheus.Summary
+}
+
+func newDorisMetrics(n *Node) *dorisMetrics {
+	return &dorisMetrics{n: n, queryTimes: queryTimes.Quantiles(), logWrites: logTimes.Quantiles()}
+}
+
+func (d *dorisMetrics) queried(took time.Duration, err error) {
+	d.queries.Add(1)
+	if err != nil {
+		d.failed.Add(1)
+		return
+	}
+	d.queryTimes.Observe(took.Seconds() * 1000)
+}
+
+// Describe implements prometheus.Collector: the metrics depend on the backends.
+func (*dorisMetrics) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (d *dorisMetrics) Collect(ch chan<- prometheus.Metric) {
+	n := d.n
+	d.queryTimes.Collect(ch)
+	d.logWrites.Collect(ch)
+	requests.Send(ch, float64(n.MySQL.Commands()))
+	queries.Send(ch, float64(d.queries.Load()))
+	queryErrs.Send(ch, float64(d.failed.Load()))
+	journalID.Send(ch, float64(n.Raft.AppliedIndex()))
+	scheduled.Send(ch, float64(n.sched.Stats().Running))
+	images := 0.0
+	for _, sent := range n.Raft.Snapshots() {
+		images += float64(sent)
+	}
+	imagesSent.Send(ch, images, "success")
+	states := map[txn.State]int{txn.Prepare: 0, txn.Precommitted: 0}
+	n.Raft.View(func(st *meta.State) {
+		states[txn.Committed] = len(st.CommittedTxns())
+		for _, t := range st.UndecidedTxns() {
+			states[t.State]++
+		}
+	})
+	for state, count := range states {
+		txnStatus.Send(ch, float64(count), strings.ToLower(state.String()))
+	}
+	if n.Raft.IsLeader() {
+		d.nodes(ch)
+	}
+}
+
+func (d *dorisMetrics) nodes(ch chan<- prometheus.Metric) {
+	var frontends int
+	var backends []*meta.Backend
+	var tables []*meta.Table
+	d.n.Raft.View(func(st *meta.State) { frontends, backends, tables = len(st.Frontends()), st.Backends(), st.Tables(0) })
+	held, most := map[int64]float64{}, map[int64]float64{}
+	for _, t := range tables {
+		for _, p := range t.Partitions {
+			for _, tablet := range p.Tablets {
+				for _, r := range tablet.Replicas {
+					report, _ := d.n.replica(r.BackendID, tablet.ID, r.ID)
+					held[r.BackendID]++
+					most[r.BackendID] = max(most[r.BackendID], float64(report.Versions))
+				}
+			}
+		}
+	}
+	var living, leaving, top float64
+	named := map[string]bool{} // two series of one name would fail the whole scrape
+	for _, b := range backends {
+		if name := net.JoinHostPort(b.Host, strconv.Itoa(b.HeartbeatPort)); !named[name] {
+			named[name] = true
+			tabletNum.Send(ch, held[b.ID], name)
+			scores.Send(ch, most[b.ID], name)
+		}
+		top = max(top, most[b.ID])
+		if b.Alive {
+			living++
+		}
+		if b.Decommissioned {
+			leaving++
+		}
+	}
+	topScore.Send(ch, top)
+	nodeInfo.Send(ch, 1, "is_master", "")
+	nodeInfo.Send(ch, float64(frontends), "fe_node_num", "total")
+	nodeInfo.Send(ch, float64(len(backends)), "be_node_num", "total")
+	nodeInfo.Send(ch, living, "be_node_num", "alive")
+	nodeInfo.Send(ch, leaving, "be_node_num", "decommissioned")
+}

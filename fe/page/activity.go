@@ -1,0 +1,120 @@
+package page
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dorisgo/internal/pulse"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// backendTime is how long the others' figures wait for a backend's.
+const backendTime = 2 * time.Second
+
+// activity is what happens in a user's tables on all backends.
+type activity struct {
+	// Seconds are the curves, newest first.
+	Seconds []second `json:"seconds"`
+	// Loads has those of each busy table by second, newest first.
+	Loads    map[string][]int64 `json:"loads"`
+	Queues   []queue            `json:"queues"`
+	WALs     []wals             `json:"wals"`
+	Warnings []string           `json:"warnings,omitempty"`
+}
+
+type second struct {
+	Loads  int64 `json:"loads"`
+	Failed int64 `json:"failed"`
+	Rows   int64 `json:"rows"`
+	// The latencies are in microseconds, and missing if there was no load.
+	P50 int64 `json:"p50,omitempty"`
+	P99 int64 `json:"p99,omitempty"`
+}
+
+type place struct {
+	Table   string `json:"table"`
+	Backend int64  `json:"backend"`
+}
+
+type queue struct {
+	place
+	*bepb.OpenGroup
+}
+
+type wals struct {
+	place
+	Files   int64  `json:"files"`
+	Waiting int64  `json:"waiting"`
+	Problem string `json:"problem"`
+}
+
+func lookAtActivity(ctx context.Context, v viewer) (any, error) {
+	ctx, cancel := context.WithTimeout(ctx, backendTime)
+	defer cancel()
+	tables := v.Tables()
+	ids := slices.Sorted(maps.Keys(tables))
+	var backends []*meta.Backend
+	v.server.Node.View(func(st *meta.State) { backends = st.Backends() })
+	replies := make([]*bepb.StatusReply, len(backends))
+	var wg sync.WaitGroup
+	for i, b := range backends {
+		if b.Alive {
+			// The error names addresses, which are not for every user.
+			wg.Go(func() { replies[i], _ = v.server.Backends.Status(ctx, b, ids...) })
+		}
+	}
+	wg.Wait()
+
+	a := &activity{Seconds: curves(replies), Loads: map[string][]int64{}, Queues: []queue{}, WALs: []wals{}}
+	for i, r := range replies {
+		if r == nil {
+			a.Warnings = append(a.Warnings, fmt.Sprintf("Backend %d does not answer: its loads, queues and WALs are missing here.", backends[i].ID))
+			continue
+		}
+		busy := map[int64]*bepb.TableActivity{}
+		for _, t := range r.Tables {
+			busy[t.TableId] = t
+		}
+		for _, id := range ids {
+			a.add(place{tables[id].DB + "." + tables[id].Table, backends[i].ID}, busy[id], r.Wals[id])
+		}
+	}
+	return a, nil
+}
+
+// add adds what a backend says of a table; t is nil if it is idle there.
+func (a *activity) add(at place, t *bepb.TableActivity, walFiles int64) {
+	if walFiles > 0 {
+		a.WALs = append(a.WALs, wals{at, walFiles, t.GetWaitingWals(), t.GetProblem()})
+	}
+	for _, g := range t.GetGroups() {
+		a.Queues = append(a.Queues, queue{at, g})
+	}
+	for age, n := range t.GetLoads() {
+		if age == len(a.Loads[at.Table]) {
+			a.Loads[at.Table] = append(a.Loads[at.Table], 0)
+		}
+		a.Loads[at.Table][age] += n
+	}
+}
+
+func curves(replies []*bepb.StatusReply) []second {
+	seconds := make([]second, pulse.Window)
+	for age := range seconds {
+		var sum pulse.Second
+		for _, r := range replies {
+			if all := r.GetSeconds(); age < len(all) {
+				s := pulse.Second{Loads: all[age].Loads, Failed: all[age].Failed, Rows: all[age].Rows}
+				copy(s.Latencies[:], all[age].Latencies)
+				sum.Add(&s)
+			}
+		}
+		seconds[age] = second{sum.Loads, sum.Failed, sum.Rows, sum.Latencies.Quantile(0.5).Microseconds(), sum.Latencies.Quantile(0.99).Microseconds()}
+	}
+	return seconds
+}

@@ -1,0 +1,104 @@
+package page
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/exec"
+)
+
+// lookTime bounds one look of a feed.
+const lookTime = 10 * time.Second
+
+// event is the present state of a feed, or why it is not known.
+type event struct {
+	feed  string
+	Value any    `json:"value,omitempty"`
+	Error string `json:"error,omitempty"`
+	// Denied says that the user lacks a privilege: nothing is wrong.
+	Denied bool `json:"denied,omitempty"`
+}
+
+// events streams the requested feeds until the browser leaves or its ticket is void. Each
+// has a goroutine, so that a node that hangs delays only what depends on it.
+func (p *Page) events(w http.ResponseWriter, r *http.Request, user string) error {
+	names := slices.Compact(slices.Sorted(slices.Values(r.URL.Query()["feed"])))
+	if len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return feeds[name].look == nil }) {
+		return doriserr.New(doriserr.Parse, "unknown feeds %q: load the page again", names)
+	}
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(p.ended, cancel)()
+	events := make(chan event)
+	for _, name := range names {
+		v, err := p.cfg.Exec.Viewer(user, remote(r))
+		if err != nil {
+			return err
+		}
+		wg.Go(func() { p.follow(ctx, name, v, events) })
+	}
+	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no")
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case e := <-events:
+			if p.send(w, r, e) != nil {
+				cancel() // the browser connects again, and hears the reason then
+			}
+		}
+	}
+}
+
+func (p *Page) send(w http.ResponseWriter, r *http.Request, e event) error {
+	if _, err := p.bearer(r); err != nil {
+		return err
+	}
+	data, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	conn := http.NewResponseController(w)
+	if err := conn.SetWriteDeadline(time.Now().Add(writeTime)); err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "event: %s\ndata: %s\n\n", e.feed, data)
+	return conn.Flush()
+}
+
+// follow looks at a feed again and again, but not before the last event was taken.
+func (p *Page) follow(ctx context.Context, name string, v exec.Viewer, events chan<- event) {
+	for {
+		value, err := p.look(ctx, feeds[name], v)
+		e := event{feed: name, Value: value}
+		if err != nil {
+			e = event{feed: name, Error: err.Error(), Denied: doriserr.Is(err, doriserr.NoGlobalPrivilege)}
+		}
+		select {
+		case events <- e:
+		case <-ctx.Done():
+			return
+		}
+		select {
+		case <-time.After(feeds[name].pause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (p *Page) look(ctx context.Context, f feed, v exec.Viewer) (value any, err error) {
+	defer doriserr.Catch(p.cfg.Logger, &err)
+	ctx, cancel := context.WithTimeout(ctx, lookTime)
+	defer cancel()
+	return f.look(ctx, viewer{v, p.cfg.Exec})
+}

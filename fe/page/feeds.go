@@ -1,0 +1,79 @@
+package page
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dorisgo/client/admin"
+	"dorisgo/fe/exec"
+)
+
+// feed is something that the page keeps current.
+type feed struct {
+	pause time.Duration
+	look  func(context.Context, viewer) (any, error)
+}
+
+type viewer struct {
+	exec.Viewer
+	server *exec.Server
+}
+
+var feeds = map[string]feed{
+	"activity":     {time.Second, lookAtActivity},
+	"statements":   {time.Second, lookAtStatements},
+	"transactions": {time.Second, func(_ context.Context, v viewer) (any, error) { return first(100, v.OpenTxns()), nil }},
+	"errors":       {2 * time.Second, lookAtErrors},
+	"cluster":      {5 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.Look(ctx, v) }},
+	"tables":       {5 * time.Second, lookAtTables},
+	"databases":    {5 * time.Second, lookAtDatabases},
+}
+
+// list is the beginning of a list of Total items.
+type list[T any] struct {
+	Items    []T      `json:"items"`
+	Total    int      `json:"total"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+func first[T any](n int, all []T) list[T] {
+	return list[T]{Items: append([]T{}, all[:min(n, len(all))]...), Total: len(all)}
+}
+
+// mostNames bounds the lists of databases and tables.
+const mostNames = 5000
+
+func lookAtDatabases(ctx context.Context, v viewer) (any, error) {
+	all, err := admin.Databases(ctx, v)
+	return first(mostNames, all), err
+}
+
+func lookAtTables(ctx context.Context, v viewer) (any, error) {
+	all, err := admin.Tables(ctx, v, "")
+	isView := func(t admin.Table) bool { return t.Buckets == 0 }
+	return first(mostNames, slices.DeleteFunc(all, isView)), err
+}
+
+func lookAtErrors(ctx context.Context, v viewer) (any, error) {
+	all, err := v.FlawedLoads(ctx)
+	slices.Reverse(all)
+	return first(50, all), err
+}
+
+func lookAtStatements(ctx context.Context, v viewer) (any, error) {
+	r, err := v.Run(ctx, "SHOW PROCESSLIST WHERE Command IN ('Query', 'Execute') ORDER BY Time DESC, Id")
+	if err != nil {
+		return nil, err
+	}
+	all := make([]map[string]*string, len(r.Rows))
+	for i, row := range r.Rows {
+		all[i] = map[string]*string{}
+		for j, name := range r.Columns {
+			all[i][name] = row[j]
+		}
+	}
+	l := first(100, all)
+	l.Warnings = v.Warnings()
+	return l, nil
+}

@@ -1,0 +1,190 @@
+package page
+
+import (
+	"context"
+	"embed"
+	"encoding/json"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/exec"
+	"dorisgo/fe/mysql"
+)
+
+//go:embed ui
+var files embed.FS
+
+// policy allows the page's own files and nothing else. With Trusted Types the browser
+// refuses to parse any string as HTML, should the script ever try.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+const (
+	signInBytes = 4 << 10
+	scriptBytes = 1 << 20
+	// writeTime is how long a browser may leave an answer or event unread.
+	writeTime = 10 * time.Second
+)
+
+// Config is what a Page works with.
+type Config struct {
+	Exec  *exec.Server
+	MySQL *mysql.Server
+	// Open says why this frontend may not serve clients now.
+	Open func() error
+	// Sign authenticates a message in a way that only the cluster's nodes can.
+	Sign   func(message []byte) []byte
+	Logger *slog.Logger
+}
+
+// Page is an http.Handler.
+type Page struct {
+	cfg              Config
+	handler          http.Handler
+	streams, scripts quota
+	ended            context.Context
+	end              context.CancelFunc
+}
+
+// New returns a Page.
+func New(cfg Config) *Page {
+	p := &Page{cfg: cfg, streams: quota{of: "open pages"}, scripts: quota{of: "running statements"}}
+	p.ended, p.end = context.WithCancel(context.Background())
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "ui/index.html") })
+	mux.Handle("GET /ui/{file}", http.FileServerFS(files))
+	mux.Handle("POST /ui/sign-in", handler(p.signIn))
+	mux.Handle("GET /ui/events", p.signedIn(&p.streams, p.events))
+	mux.Handle("POST /ui/sql", p.signedIn(&p.scripts, p.sql))
+	p.handler = http.NewCrossOriginProtection().Handler(mux)
+	return p
+}
+
+// EndStreams ends the streams of events, for which a stopping server would wait in vain.
+func (p *Page) EndStreams() { p.end() }
+
+func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	h.Set("Content-Security-Policy", policy)
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "same-origin")
+	h.Set("Cache-Control", "no-store")
+	p.handler.ServeHTTP(w, r)
+}
+
+// handler answers a request, or returns an error before it has written anything.
+type handler func(http.ResponseWriter, *http.Request) error
+
+func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	err := h(w, r)
+	if err == nil {
+		return
+	}
+	status := http.StatusBadRequest
+	switch doriserr.KindOf(err) {
+	case doriserr.AccessDenied:
+		status = http.StatusUnauthorized
+	case doriserr.ExceededLimit:
+		status = http.StatusTooManyRequests
+	case doriserr.Stopping:
+		status = http.StatusServiceUnavailable
+	}
+	http.Error(w, err.Error(), status)
+}
+
+// signedIn lets in who has a ticket and a place in the quota.
+func (p *Page) signedIn(q *quota, next func(w http.ResponseWriter, r *http.Request, user string) error) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		user, err := p.bearer(r)
+		if err != nil {
+			return err
+		}
+		if err := q.take(user); err != nil {
+			return err
+		}
+		defer q.giveBack(user)
+		return next(w, r, user)
+	}
+}
+
+func (p *Page) sql(w http.ResponseWriter, r *http.Request, user string) error {
+	var q struct {
+		SQL, DB string
+		Explain bool
+	}
+	if err := readJSON(w, r, scriptBytes, &q); err != nil {
+		return err
+	}
+	outcomes, db, err := p.cfg.MySQL.RunScript(r.Context(), mysql.Script{User: user, DB: q.DB, SQL: q.SQL, Explain: q.Explain, Remote: remote(r)})
+	if err != nil {
+		return err
+	}
+	writeJSON(w, map[string]any{"outcomes": outcomes, "db": db})
+	return nil
+}
+
+// readJSON reads the whole body: only then does package http notice a browser that leaves.
+func readJSON(w http.ResponseWriter, r *http.Request, limit int64, v any) error {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
+	if err == nil {
+		err = json.Unmarshal(body, v)
+	}
+	if err != nil {
+		return doriserr.New(doriserr.Parse, "cannot read the request, which may have %d KB: %v", limit>>10, err)
+	}
+	return nil
+}
+
+func writeJSON(w http.ResponseWriter, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	// Either fails only if the browser has gone.
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTime))
+	_ = json.NewEncoder(w).Encode(v)
+}
+
+func remote(r *http.Request) net.Addr {
+	addr, _ := netip.ParseAddrPort(r.RemoteAddr) // package http made it
+	return net.TCPAddrFromAddrPort(addr)
+}
+
+// A quota has places for so many requests of a user, and of all.
+const (
+	placesOfUser = 16
+	placesOfAll  = 64
+)
+
+type quota struct {
+	of    string
+	mu    sync.Mutex
+	all   int
+	users map[string]int
+}
+
+func (q *quota) take(user string) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.users[user] == placesOfUser || q.all == placesOfAll {
+		return doriserr.New(doriserr.ExceededLimit, "Too many %s: a frontend allows %d for each user and %d in all", q.of, placesOfUser, placesOfAll)
+	}
+	if q.users == nil {
+		q.users = map[string]int{}
+	}
+	q.all++
+	q.users[user]++
+	return nil
+}
+
+func (q *quota) giveBack(user string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.all--
+	if q.users[user]--; q.users[user] == 0 {
+		delete(q.users, user)
+	}
+}

@@ -1,0 +1,92 @@
+package page
+
+import (
+	"crypto/hmac"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+)
+
+const ticketLife = 12 * time.Hour
+
+var errSignedOut = doriserr.New(doriserr.AccessDenied, "Your session has ended. Sign in again.")
+
+// account is a user as the catalog has it now; User is nil if there is none.
+type account struct {
+	*meta.User
+	clusterID string
+}
+
+// account looks a user up, if the MySQL port would talk to this client.
+func (p *Page) account(r *http.Request, name string) (a account, err error) {
+	if err := p.cfg.MySQL.AdmitsScripts(r.TLS != nil); err != nil {
+		return a, err
+	}
+	if err := p.cfg.Open(); err != nil {
+		return a, err
+	}
+	if err := p.cfg.Exec.Node.TryCatchUp(r.Context()); err != nil {
+		return a, err
+	}
+	p.cfg.Exec.Node.View(func(st *meta.State) { a = account{st.User(name), st.ClusterID()} })
+	return a, nil
+}
+
+// ticket proves a sign-in to every frontend, so that a load balancer may choose any. The
+// signature covers the password's hashes: it is void once they change.
+func (p *Page) ticket(a account, until int64) string {
+	claim := fmt.Sprintf("%x.%d.", a.Name, until)
+	return fmt.Sprintf("%s%x", claim, p.cfg.Sign(fmt.Appendf(nil, "ticket %s %s %x %x", claim, a.clusterID, a.NativeHash, a.SHA2Hash)))
+}
+
+// bearer is the user whose valid ticket a request has.
+func (p *Page) bearer(r *http.Request) (user string, err error) {
+	ticket := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+	var until int64
+	if _, err := fmt.Sscanf(ticket, "%x.%d.", &user, &until); err != nil || time.Now().Unix() >= until {
+		return "", errSignedOut
+	}
+	a, err := p.account(r, user)
+	if err != nil {
+		return "", err
+	}
+	if a.User == nil || !hmac.Equal([]byte(ticket), []byte(p.ticket(a, until))) {
+		return "", errSignedOut
+	}
+	return user, nil
+}
+
+func (p *Page) signIn(w http.ResponseWriter, r *http.Request) error {
+	var q struct{ User, Password string }
+	if err := readJSON(w, r, signInBytes, &q); err != nil {
+		return err
+	}
+	if q.Password == "" && !p.ownName(r) {
+		return doriserr.New(doriserr.AccessDenied, "To sign in without a password, open this page by its IP address or as localhost.")
+	}
+	a, err := p.account(r, q.User)
+	if err != nil {
+		return err
+	}
+	accepted := a.User != nil && priv.CheckPassword(a.User, q.Password)
+	p.cfg.Logger.Info("sign-in to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", accepted)
+	if !accepted {
+		return doriserr.New(doriserr.AccessDenied, "Access denied: wrong user or password.")
+	}
+	writeJSON(w, map[string]string{"user": a.Name, "ticket": p.ticket(a, time.Now().Add(ticketLife).Unix())})
+	return nil
+}
+
+// ownName reports whether the browser surely meant this server. Any web site can point its
+// own name at a visitor's 127.0.0.1 (DNS rebinding), where root often has no password.
+func (p *Page) ownName(r *http.Request) bool {
+	host := (&url.URL{Host: r.Host}).Hostname()
+	return r.TLS != nil || net.ParseIP(host) != nil || host == "localhost" || strings.EqualFold(host, p.cfg.Exec.Self.Host)
+}

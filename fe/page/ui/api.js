@@ -1,0 +1,71 @@
+// The ticket lives as long as the tab. The password is kept nowhere.
+
+export const session = () => JSON.parse(sessionStorage.getItem('session'));
+
+export async function signIn(user, password) {
+  sessionStorage.setItem('session', await (await call('sign-in', {user, password})).text());
+}
+
+// signOut loads the page anew, which leaves nothing of what the user saw.
+export function signOut(why = '') {
+  sessionStorage.clear();
+  sessionStorage.setItem('farewell', why);
+  location.reload();
+}
+
+async function call(path, body, signal) {
+  const ticket = session()?.ticket;
+  const reply = await fetch(`ui/${path}`, {
+    method: body ? 'POST' : 'GET', body: body && JSON.stringify(body), signal,
+    headers: ticket ? {Authorization: `Bearer ${ticket}`} : {},
+  }).catch(() => { throw new Error('The frontend does not answer.'); });
+  if (reply.ok) return reply;
+  const why = (await reply.text()).trim();
+  if (reply.status === 401 && ticket) signOut(why);
+  throw new Error(why);
+}
+
+// run sends {sql, db, explain}. It never fails: an error is the last outcome.
+export const run = (script, signal) =>
+  call('sql', script, signal).then(reply => reply.json()).catch(err => ({db: script.db, outcomes: [{error: err.message}]}));
+
+// A stream without an event for this long is dead, whatever TCP believes.
+const silenceMs = 20e3;
+const retryMs = 2e3;
+
+// follow reads server-sent events until signal aborts, and connects again when they end.
+// EventSource would do that, but cannot send the ticket in a header.
+export async function follow(feeds, signal, onEvent, onTrouble) {
+  while (!signal.aborted) {
+    const silent = new AbortController();
+    const watch = () => setTimeout(() => silent.abort(), silenceMs);
+    let timer = watch(), why = 'The connection was lost.', reply;
+    try {
+      reply = await call('events?' + feeds.map(f => `feed=${f}`).join('&'), null, AbortSignal.any([signal, silent.signal]));
+      for await (const [name, data] of events(reply.body)) {
+        clearTimeout(timer);
+        timer = watch();
+        onEvent(name, data);
+      }
+    } catch (err) {
+      if (!reply) why = err.message;
+    }
+    clearTimeout(timer);
+    silent.abort();
+    if (signal.aborted) return;
+    onTrouble(why);
+    await new Promise(resolve => setTimeout(resolve, retryMs));
+  }
+}
+
+async function* events(body) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = '', chunk; !(chunk = await reader.read()).done;) {
+    const blocks = (rest + chunk.value).split('\n\n');
+    rest = blocks.pop();
+    for (const block of blocks) {
+      const [, name, data] = block.match(/^event: (\w+)\ndata: (.*)$/s);
+      yield [name, JSON.parse(data)];
+    }
+  }
+}

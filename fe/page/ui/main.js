@@ -1,0 +1,135 @@
+import * as api from './api.js';
+import {$, h, patch, scroll} from './dom.js';
+import {sqlText} from './format.js';
+import * as sql from './sql.js';
+import {views} from './views.js';
+
+let view, stream, paused = false, pointer = null;
+let feeds = {}; // the last event of each
+
+const draw = () => patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value}));
+
+function navigate() {
+  const name = Object.hasOwn(views, location.hash.slice(1)) ? location.hash.slice(1) : 'overview';
+  view = views[name];
+  feeds = Object.fromEntries(view.feeds.map(feed => [feed, paused ? undefined : feeds[feed]]));
+  paused = false;
+  document.title = `${view.title} · dorisgo`;
+  $('title').textContent = view.title;
+  for (const link of document.querySelectorAll('nav a')) link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
+  for (const part of document.querySelectorAll('[data-view]')) part.hidden = part.dataset.view !== name;
+  $('dialog').close();
+  draw();
+  connect();
+}
+
+// connect follows the view's feeds, but only while somebody can see them.
+function connect() {
+  stream?.abort();
+  if (paused || document.hidden) return showLink('', 'Paused');
+  stream = new AbortController();
+  api.follow(view.feeds, stream.signal, (name, event) => {
+    feeds[name] = event;
+    showLink('ok', 'Live');
+    if (name === 'databases') sql.offerDatabases(event.value?.items);
+    queueMicrotask(draw); // a mistake in drawing is not a lost connection
+  }, why => showLink('bad', 'Offline', `${why}\nWhat you see may be out of date. Trying again…`));
+}
+
+function showLink(tone, text, trouble = '') {
+  patch($('live'), h(`span.dot.${tone}`, text));
+  patch($('trouble'), trouble && new Text(trouble));
+  $('view').classList.toggle('stale', !!trouble);
+}
+
+function dialog(title, note, body, ...buttons) {
+  $('dialog').close();
+  $('dialog').ariaLabel = title;
+  $('dialog').replaceChildren(h('header', h('h2', title), h('small', note)), body,
+    h('div.tools', h('button', {'data-do': 'close', autofocus: ''}, buttons.length ? 'Cancel' : 'Close'), buttons));
+  $('dialog').showModal();
+}
+
+// actions are what data-do names. Each gets its element's other data.
+const actions = {
+  run: sql.run,
+  explain: sql.explain,
+  stop: sql.stop,
+  signOut: () => api.signOut(),
+  close: () => $('dialog').close(),
+  pause() {
+    paused = !paused;
+    connect();
+  },
+  browse(data) {
+    const editor = $('editor');
+    if (editor.value.trim()) editor.value = editor.value.replace(/;?\s*$/, ';\n');
+    editor.setRangeText(data.sql, editor.value.length, editor.value.length, 'select');
+    sql.run();
+  },
+  askKill: data => dialog('Kill this statement?', `Connection ${data.id}`, scroll('Statement', h('pre', data.sql)),
+    h('button.danger', {'data-do': 'kill', 'data-id': data.id, 'data-sql': data.sql}, 'Kill')),
+  async kill(data) {
+    $('dialog').close();
+    // KILL names a connection, which may have gone on to another statement meanwhile.
+    const id = Number(data.id);
+    let [o] = (await api.run({sql: `SHOW PROCESSLIST WHERE Id = ${id}`})).outcomes;
+    if (o.rows?.[0][o.columns.indexOf('Info')] === data.sql) [o] = (await api.run({sql: `KILL QUERY ${id}`})).outcomes;
+    else o.error ??= 'The statement is no longer listed.';
+    if (o.error) dialog('Nothing was killed', '', sql.failure(o));
+  },
+  async errorRows(data) {
+    const [o] = (await api.run({sql: `SHOW LOAD WARNINGS ON ${sqlText(data.url)}`})).outcomes;
+    if (o.error) return dialog('Error rows', '', sql.failure(o));
+    dialog('First error rows', o.rows[0][1], scroll('Error rows', h('ul', o.rows.map(([, , text]) => {
+      const [, reason, row] = text.match(/^Reason: (.*?)\. src line \[(.*)\];$/s) ?? [, '', text];
+      return h('li.lines', h('code', row), h('small', reason));
+    }))));
+  },
+};
+
+function point(e) {
+  const box = e.target.closest('.plot svg')?.getBoundingClientRect();
+  if (!box && pointer == null) return;
+  pointer = box ? Math.min(Math.max((e.clientX - box.left) / box.width, 0), 1) : null;
+  draw();
+}
+
+function enter() {
+  $('door').remove();
+  $('app').hidden = false;
+  $('who').textContent = api.session().user;
+  $('filter').oninput = draw;
+  $('view').onpointermove = $('view').onpointerleave = point;
+  $('editor').onkeydown = e => {
+    if (e.key !== 'Enter' || !(e.ctrlKey || e.metaKey)) return;
+    e.preventDefault();
+    sql.run();
+  };
+  document.onclick = e => {
+    const data = e.target.closest('[data-do]')?.dataset;
+    if (data) actions[data.do]({...data});
+  };
+  document.onvisibilitychange = connect;
+  window.onhashchange = navigate;
+  sql.offerDatabases();
+  showLink('', 'Connecting');
+  navigate();
+}
+
+function askForPassword() {
+  $('door').hidden = false;
+  $('refusal').textContent = sessionStorage.getItem('farewell');
+  sessionStorage.clear();
+  $('user').focus();
+  $('sign-in').onsubmit = e => {
+    e.preventDefault();
+    api.signIn($('user').value, $('password').value).then(() => $('door') && enter(), err => {
+      $('refusal').textContent = err.message;
+      $('password').select();
+    });
+  };
+}
+
+if (api.session()) enter();
+else askForPassword();

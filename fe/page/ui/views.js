@@ -1,0 +1,175 @@
+// A view names the feeds that it needs (feeds.go) and turns their last events into elements.
+// Numbers that come straight from a backend are missing when they are 0.
+
+import {chart, linear, logarithmic, meter, spark} from './charts.js';
+import {card, empty, h, lines, list, notice, tag} from './dom.js';
+import {bytes, clock, count, counted, duration, short, sqlName, sum} from './format.js';
+
+export const views = {
+  overview: {
+    title: 'Overview', feeds: ['cluster', 'activity'],
+    draw: (f, {pointer}) => [
+      !f.cluster?.denied && shown(f.cluster, c => [verdict(c), figures(c, f.activity?.value)]),
+      shown(f.activity, a => curves(a.seconds, pointer)),
+      f.cluster?.value && nodes(f.cluster.value),
+      f.cluster?.denied && h('p.muted', 'These are the loads into your tables. To see the nodes you need ADMIN_PRIV or NODE_PRIV.'),
+    ],
+  },
+  tables: {
+    title: 'Tables', feeds: ['tables', 'activity'],
+    draw: (f, {filter}) => [
+      card('Group commit queues', 'A group is committed when it is full or old enough', shown(f.activity, a => queues(a, filter))),
+      card('All tables', 'Sizes as the backends last reported them', shown(f.tables, t => tables(t, f.activity?.value?.loads ?? {}, filter))),
+    ],
+  },
+  activity: {
+    title: 'Activity', feeds: ['statements', 'transactions', 'activity', 'cluster'],
+    draw: f => [
+      card('Running statements', 'On all frontends, longest first', shown(f.statements, statements)),
+      card('Transactions', 'Begun and not visible yet', shown(f.transactions, transactions)),
+      h('div.columns',
+        card('Write-ahead logs', 'One file for each async group', shown(f.activity, wals)),
+        !f.cluster?.denied && card('Replicas under repair', '', shown(f.cluster, repairs))),
+    ],
+  },
+  errors: {
+    title: 'Errors', feeds: ['errors'],
+    draw: f => card('Loads that failed or filtered rows', 'Stream Load and LOAD DATA, newest first', shown(f.errors, errors)),
+  },
+  sql: {title: 'SQL', feeds: ['databases'], draw: () => []},
+};
+
+// shown draws a feed's value, or says why there is none, and what is missing from it.
+function shown(event, draw) {
+  if (!event) return empty('Loading…');
+  if (event.error) return notice('bad', event.error);
+  const {warnings = [], items, total} = event.value;
+  return [warnings.map(text => notice('warn', text)), draw(event.value), total > items?.length && empty(`${count(total - items.length)} more are not shown.`)];
+}
+
+const sentence = text => text[0].toUpperCase() + text.slice(1);
+const matches = (name, filter) => name.toLowerCase().includes(filter.trim().toLowerCase());
+
+function verdict(c) {
+  if (c.healthy) return notice('ok', h('b.dot', 'All is well.'), ' Every node answers and every tablet has its replicas.');
+  return c.problems.map(p => notice('warn', h('b', sentence(p.problem)), '\n', sentence(p.cure)));
+}
+
+function figures(c, activity) {
+  const backends = c.backends ?? [], databases = c.databases ?? [];
+  const figure = (name, value, note, tone = '') => h('div', h('dt', name), h(`dd.${tone}`, value, ' ', h('small', note)));
+  const share = (name, n, all) => figure(name, count(n), `of ${count(all)}`, n < all ? 'bad' : '');
+  const total = key => bytes(backends.some(b => b[key] != null) ? sum(backends, b => b[key]) : null);
+  return h('dl.card.figures',
+    share('Frontends up', sum(c.frontends, f => f.alive), c.frontends.length),
+    share('Backends up', sum(backends, b => b.alive), backends.length),
+    share('Healthy tablets', sum(databases, d => d.healthy), sum(databases, d => d.tablets)),
+    figure('Data', total('data_bytes')),
+    figure('Free disk space', total('disk_free_bytes')),
+    figure('WAL files', count(activity && sum(activity.wals, w => w.files))));
+}
+
+function curves(all, pointer) {
+  const oldest = all.findLastIndex(s => s.loads || s.failed);
+  if (oldest < 0) return card('Loads', '', empty(`No loads in the last ${duration(1e3 * all.length)}. Curves appear with the next INSERT or Stream Load.`));
+  const seconds = all.slice(0, [10, 30, 60].find(n => oldest < n));
+  const of = key => seconds.map(s => s[key]);
+  const ms = key => of(key).map(us => us ? us / 1e3 : null);
+  return h('div.columns.three',
+    chart('Loads per second', linear, short, pointer, [{name: 'stored', tone: 'accent', values: of('loads'), filled: true}, {name: 'failed', tone: 'bad', values: of('failed')}]),
+    chart('Rows per second', linear, short, pointer, [{name: 'stored', tone: 'accent', values: of('rows'), filled: true}]),
+    chart('Load latency', logarithmic, duration, pointer, [{name: 'p50', tone: 'accent', values: ms('p50')}, {name: 'p99', tone: 'second', values: ms('p99')}]));
+}
+
+function nodes(c) {
+  const state = n => !n.alive ? tag('bad', 'down') : n.decommissioned ? tag('warn', 'leaving') : tag('ok', 'up');
+  const disk = used => used == null ? '–' : lines(`${Math.round(used)} %`, meter(used / 100, 'accent'));
+  return h('div.columns',
+    card('Frontends', '', list(c.frontends, '', [
+      ['Address', 'wide', f => lines(h('b', f.address), h('small', f.version))],
+      ['State', '', state],
+      ['Role', '', f => f.leads ? 'leader' : f.role],
+      ['Log index', 'number', f => count(f.applied_index)],
+    ])),
+    card('Backends', '', list(c.backends ?? [], 'No backend has joined yet.', [
+      ['Address', 'wide', b => lines(h('b', b.address), h('small', `id ${b.id} · ${b.version}`))],
+      ['State', '', state],
+      ['Disk used', '', b => disk(b.disk_used_percent)],
+      ['Replicas', 'number', b => count(b.replicas)],
+    ])));
+}
+
+// A busy table keeps its row between two groups, so that the list does not jump.
+function queues(a, filter) {
+  const open = new Set(a.queues.map(q => q.table));
+  const all = [...a.queues, ...Object.keys(a.loads).filter(table => !open.has(table)).map(table => ({table}))]
+    .filter(q => matches(q.table, filter))
+    .sort((x, y) => x.table.localeCompare(y.table) || x.backend - y.backend || !x.async - !y.async);
+  const ifOpen = cell => q => q.loads ? cell({age_ms: 0, seal_in_ms: 0, bytes: 0, ...q}) : '–';
+  return list(all, 'No group is open. Loads in async_mode or sync_mode gather here.', [
+    ['Table', 'medium', q => lines(h('b', q.table), h('small', q.loads ? `on backend ${q.backend}` : 'no open group'))],
+    ['Fill', 'medium', ifOpen(q => lines(h('span', bytes(q.bytes), h('small', ` of ${bytes(q.max_bytes)}`)), meter(q.bytes / q.max_bytes, 'accent')))],
+    ['Mode', '', ifOpen(q => q.async ? tag('accent', 'async') : tag('second', 'sync'))],
+    ['Next seal', '', ifOpen(q => lines(`≤ ${duration(q.seal_in_ms)}`, meter(q.age_ms / (q.age_ms + q.seal_in_ms), 'second')))],
+    ['Age', 'number', ifOpen(q => duration(q.age_ms))],
+    ['Loads', 'number', ifOpen(q => count(q.loads))],
+    ['Rows', 'number', ifOpen(q => count(q.rows))],
+    ['Waiters', 'number', ifOpen(q => count(q.async ? 0 : q.loads))],
+  ]);
+}
+
+const mostTables = 200;
+
+function tables({items}, loads, filter) {
+  const name = t => `${t.database}.${t.table}`;
+  const found = items.filter(t => matches(name(t), filter));
+  const browse = t => ({href: '#sql', 'data-do': 'browse', 'data-sql': `SELECT * FROM ${sqlName(t.database)}.${sqlName(t.table)} LIMIT 100`});
+  return [list(found.slice(0, mostTables), filter ? 'No table matches.' : 'There is no table that you may see.', [
+    ['Table', 'wide', t => h('a', browse(t), name(t))],
+    ['Rows', 'number', t => count(t.rows)],
+    ['Size', 'number', t => bytes(t.bytes)],
+    ['Buckets × copies', 'number', t => `${t.buckets} × ${t.replication_num}`],
+    ['Loads per second', 'wide.number', t => loads[name(t)] ? [count(loads[name(t)][0]), spark(loads[name(t)])] : h('span.muted', 'idle')],
+  ], name), found.length > mostTables && empty(`Use the filter to find the other ${count(found.length - mostTables)}.`)];
+}
+
+const statements = ({items}) => list(items, 'No statement is running.', [
+  ['Statement', 'wide.half', s => h('code', s.Info.length > 160 ? s.Info.slice(0, 160) + '…' : s.Info)],
+  ['User', 'medium', s => lines(s.User, h('small', s.Host))],
+  ['Database', '', s => s.Db || '–'],
+  ['Running for', 'number', s => s.Time > 0 ? duration(1e3 * s.Time) : '< 1 s'],
+  ['Action', 'action.number', s => h('button.danger', {'data-do': 'askKill', 'data-id': s.Id, 'data-sql': s.Info, 'aria-label': `Kill the statement of connection ${s.Id}`}, 'Kill')],
+], s => s.Id);
+
+const transactions = ({items}) => list(items, 'No transaction is open.', [
+  ['Label', 'wide.half', t => h('code', t.label)],
+  ['Table', 'medium', t => t.table],
+  ['Status', '', t => tag({PREPARE: '', COMMITTED: 'ok', LOST: 'bad'}[t.status] ?? 'warn', t.status.toLowerCase())],
+  ['Age', 'number', t => duration(t.age_ms)],
+  ['Id', 'number', t => t.id],
+], t => t.id);
+
+const wals = a => list(a.wals, 'No WAL file waits for its commit.', [
+  ['Table', 'wide', w => lines(h('b', w.table), w.problem && h('small', w.problem))],
+  ['Backend', '', w => w.backend],
+  ['Files', 'number', w => count(w.files)],
+  ['To replay', 'number', w => w.waiting ? tag('warn', count(w.waiting)) : 0],
+]);
+
+function repairs(c) {
+  const lacking = sum(c.databases ?? [], d => d.tablets - d.healthy);
+  return list(c.repairs, lacking ? `No copy is under way for ${counted(lacking, 'tablet')} with too few replicas.` : 'Every tablet has its replicas.', [
+    ['Tablet', 'wide', r => h('b', r.tablet_id)],
+    ['From backend', 'number', r => r.from_backend_id],
+    ['To backend', 'number', r => r.to_backend_id],
+  ]);
+}
+
+const errors = ({items}) => list(items, 'The backends remember no load with errors.', [
+  ['Load', 'medium', l => lines(h('b', `${l.db}.${l.table}`), h('small', l.label))],
+  ['Reason', 'wide', l => lines(l.first_error || l.message, l.first_error && l.status !== 'Success' && h('small', l.message))],
+  ['Finished', 'medium', l => lines(clock(l.finish_ms), h('small', [l.user, l.client_ip].filter(Boolean).join(' at ')))],
+  ['Status', '', l => l.status === 'Success' ? tag('warn', 'filtered') : tag('bad', l.status === 'Label Already Exists' ? 'label used' : l.status.toLowerCase())],
+  ['Bad rows', 'number', l => lines(count(l.filtered_rows ?? 0), h('small', `of ${count(l.total_rows ?? 0)}`))],
+  ['Action', 'action.number', l => l.error_url && h('button', {'data-do': 'errorRows', 'data-url': l.error_url, 'aria-label': `Rows that ${l.label} filtered`}, 'Rows')],
+], l => `${l.label} ${l.start_ms}`);
