@@ -2,7 +2,7 @@
 # Installs the Debian packages that run.sh needs, or names them if it cannot.
 set -euo pipefail
 packages=(
-  mariadb-client sysbench curl gcc libc6-dev libmariadb-dev
+  mariadb-client mariadb-server-core sysbench curl gcc libc6-dev libmariadb-dev
   default-jdk-headless libmariadb-java jmeter jmeter-java
   python3-pymysql python3-mysqldb python3-sqlalchemy python3-pandas python3-requests
   nodejs node-mysql libdbd-mysql-perl

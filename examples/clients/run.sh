@@ -57,9 +57,11 @@ examples() { # mysql_port http_port buckets
   java -cp "$dir/classes:$jar" DataX 127.0.0.1 "$1"
   "$dir/gorm" -addr "127.0.0.1:$1"
   MYSQL_PORT=$1 BUCKETS=$3 $here/dump.sh
+  MYSQL_PORT=$1 $here/migrate.sh
   $PYTHON $here/python/dbapi.py pymysql 127.0.0.1 "$1"
   $PYTHON $here/python/dbapi.py MySQLdb 127.0.0.1 "$1"
   $PYTHON $here/python/reflect.py 127.0.0.1 "$1"
+  $PYTHON $here/python/orm.py 127.0.0.1 "$1"
   $PYTHON $here/python/frames.py 127.0.0.1 "$1"
   $NODE $here/node/rows.js 127.0.0.1 "$1"
   /usr/bin/perl $here/perl/dbi.pl 127.0.0.1 "$1"

@@ -1,5 +1,5 @@
-// Command gorm has GORM's Migrator look at a table, as programs do when they start,
-// and then writes and reads rows.
+// Command gorm has GORM's Migrator look at a table and create others, as programs do when
+// they start, and then writes, changes and reads rows.
 package main
 
 import (
@@ -20,7 +20,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "gorm:", err)
 		os.Exit(1)
 	}
-	fmt.Println("gorm: the migrator finds the table, and rows come back equal")
+	fmt.Println("gorm: the migrator finds and creates tables, and rows come back equal")
 }
 
 func run(addr string) error {
@@ -71,8 +71,10 @@ func run(addr string) error {
 	if !slices.Equal(got, want) {
 		return fmt.Errorf("ColumnTypes: %q, want %q", got, want)
 	}
-	if err := roundTrip(db); err != nil {
-		return err
+	for _, step := range []func(*gorm.DB) error{roundTrip, migrate, crud} {
+		if err := step(db); err != nil {
+			return err
+		}
 	}
 	return admin.Exec("DROP DATABASE gorm").Error
 }
