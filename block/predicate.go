@@ -28,27 +28,12 @@ type Term struct {
 	// Of Column only the unique id, the type and the default count.
 	Column value.Column
 	Op     Op
-	// Values has one column of that type (but see Over), ascending and without NULL.
+	// Values has one column of that type, ascending and without NULL.
 	Values *Block
 }
 
 // Predicate matches the rows that pass all of its terms. It is not changed once built.
 type Predicate []Term
-
-// Over returns the predicate for rows with the columns have. A column that an ALTER had
-// widened by then is tested in the wider type; Values keep theirs.
-func (p Predicate) Over(have []value.Column) Predicate {
-	p = slices.Clone(p)
-	for i := range p {
-		for _, c := range have {
-			a, b := c.Type, &p[i].Column.Type
-			if c.UniqueID == p[i].Column.UniqueID && (a.Kind > b.Kind || a.Kind == b.Kind && (a.Precision > b.Precision || a.Scale > b.Scale || a.Length > b.Length)) {
-				*b = a
-			}
-		}
-	}
-	return p
-}
 
 func (t *Term) passes(c *Column, row int) bool {
 	if c.IsNull(row) {
@@ -76,11 +61,8 @@ func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, er
 	matched := make([]bool, b.rows)
 	for _, p := range predicates {
 		rows := b.SortPermutation(nil)
-		for _, t := range p.Over(have) {
+		for _, t := range p {
 			tested, err := b.Project(have, []value.Column{t.Column})
-			if err == nil {
-				t.Values, err = t.Values.Project([]value.Column{{Type: t.Values.Col(0).typ}}, []value.Column{{Type: t.Column.Type}})
-			}
 			if err != nil {
 				return nil, err
 			}

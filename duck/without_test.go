@@ -57,36 +57,3 @@ func TestWithout(t *testing.T) {
 		}
 	}
 }
-
-// TestWithoutAcrossAlter: rows and predicate may be from either side of a widening.
-func TestWithoutAcrossAlter(t *testing.T) {
-	d, dir := open(t)
-	const noon = 12 * 3600e6
-	of := func(kind value.Kind, values ...int64) ([]value.Column, *block.Block) {
-		b := block.New([]value.Type{{Kind: kind}})
-		for _, v := range values {
-			b.Col(0).AppendInt64(v)
-			b.EndRow()
-		}
-		return []value.Column{{UniqueID: 1, Name: "c", Type: value.Type{Kind: kind}}}, b
-	}
-	var cols [2][]value.Column
-	var rows [2]*block.Block
-	cols[0], rows[0] = of(value.Date, 0, 1)
-	cols[1], rows[1] = of(value.DateTime, 0, 3*noon)
-	for i := range 2 {
-		p, path := block.Predicate{{Column: cols[1-i][0], Op: block.In, Values: rows[1-i]}}, filepath.Join(dir, fmt.Sprint(i))
-		left, err := rows[i].Without(cols[i], []block.Predicate{p})
-		if err == nil {
-			_, err = d.WriteParquet(t.Context(), path, cols[i], sequence(rows[i:i+1]), nil)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		other := []value.Column{{UniqueID: 2, Name: "n", Type: value.Type{Kind: value.Int}}}
-		in := TableInput{Name: "t", Columns: other, Files: []File{{Path: path, Without: []block.Predicate{p.Over(cols[i])}}}}
-		if n := single(t, d, &Query{SQL: "SELECT count(*) FROM t", Tables: []TableInput{in}}); n != 1 || left.Rows() != 1 {
-			t.Errorf("%s: %d rows left in the file and %d in the block, want 1", cols[i][0].Type, n, left.Rows())
-		}
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/metapb"
 	"dorisgo/value"
 )
@@ -116,6 +117,23 @@ func (t *Table) PlacedAs(now *Table) *Table {
 	out := *t
 	out.Partitions, out.Epoch, out.ModIndex = now.Partitions, now.Epoch, now.ModIndex
 	return &out
+}
+
+// CheckReadable refuses a read that was planned with a column which has been dropped or widened
+// since. Rows at the present versions may lack it, or not fit it (docs/protocol.md, H93).
+func (t *Table) CheckReadable(planned value.Column) error {
+	if i := t.ColumnByID(planned.UniqueID); i < 0 || t.Columns[i].Type != planned.Type || t.Columns[i].Nullable != planned.Nullable {
+		return doriserr.New(doriserr.SchemaChanged, "column %s of table %s changed while the statement was planned: run it again", planned.Name, t.Name)
+	}
+	return nil
+}
+
+// hasPredicate reports whether a commit is a DELETE by predicate, whose rowsets alone have no
+// rows. It must not follow rows of a later schema (docs/protocol.md, H94).
+func hasPredicate(parts []txn.PartitionCommit) bool {
+	return slices.ContainsFunc(parts, func(p txn.PartitionCommit) bool {
+		return slices.ContainsFunc(p.Tablets, func(t txn.TabletCommit) bool { return t.Rows == 0 })
+	})
 }
 
 // ColumnByID is the index of the column with a unique id, or -1.

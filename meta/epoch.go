@@ -39,13 +39,14 @@ func (s *State) StartEpoch(frontend string) {
 	}
 }
 
-// leapTables skips the column ids and automatic ids that stored rows may have. A narrow
+// leapTables skips the schema versions, column ids and automatic ids that stored rows may have. A narrow
 // AUTO_INCREMENT column cannot spare a full leap.
 func (s *State) leapTables() {
-	const columnLeap = 1 << 16
+	const schemaLeap = 1 << 16
 	for id, t := range s.tables {
 		next := *t
-		next.NextColumnID += columnLeap
+		next.SchemaVersion += schemaLeap
+		next.NextColumnID += schemaLeap
 		if t.AutoColumn() >= 0 {
 			next.AutoReserved += min(idLeap, (t.MaxAutoID()-max(t.AutoReserved, 0))/4)
 		}

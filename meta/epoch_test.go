@@ -21,7 +21,7 @@ func TestALabelWaitsForReplicas(t *testing.T) {
 	r.s.StartEpoch("fe")
 	r.boot = r.do(&RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 9050, Dirs: r.s.Backend(r.be).Dirs, LastBootEpoch: 1}).BootEpoch
 
-	again := &BeginTxn{DBID: r.db, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: "load", Owner: r.owner(), TimeoutMs: 1000}
+	again := &BeginTxn{DBID: r.db, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: r.table("t").SchemaVersion, Label: "load", Owner: r.owner(), TimeoutMs: 1000}
 	used := func(state txn.State) {
 		t.Helper()
 		if res, err := r.try(again); !doriserr.Is(err, doriserr.LabelExists) || res.Txn.ID != load.ID || res.Txn.State != state {

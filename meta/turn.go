@@ -65,10 +65,10 @@ func (s *State) checkUses(uses []txn.Use) error {
 		switch {
 		case err != nil:
 			return err
-		case t.SchemaVersion != u.SchemaVersion:
-			return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 		case s.UnsettledTable(t.ID):
 			return doriserr.New(doriserr.NotAdmitted, "the metadata went back to an earlier state: table %s can be changed again once its replicas have said what they have", t.Name)
+		case t.SchemaVersion != u.SchemaVersion:
+			return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 		}
 	}
 	return nil

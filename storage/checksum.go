@@ -3,6 +3,10 @@ package storage
 import (
 	"context"
 	"errors"
+
+	"dorisgo/block"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
 )
 
 // ContentSum tells whether two replicas have the same rows, however they are
@@ -23,6 +27,10 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 		return out, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	if len(s.rowsets) == 0 {
+		return out, nil
+	}
+	cols := tablet.Newest(s.rowsets).Columns
 	add := func(spec *FileSpec) error {
 		sum, rows, err := e.opts.Codec.SumRows(ctx, spec)
 		filtered := len(spec.Files) > 0 && len(spec.Files[0].Without) > 0
@@ -36,25 +44,38 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	if s.dead != nil {
 		// Replicas have purged different rows, so only live ones count.
 		for i := 0; i < len(s.rowsets) && err == nil; i++ {
-			err = add(e.liveSpec(ctx, s.db, s.state, s.rowsets[i:i+1], s.dead))
+			err = add(e.liveSpec(ctx, s.db, s.state, s.rowsets[i:i+1], cols, s.dead))
 		}
 		return out, e.noteDamage(s.state, err)
 	}
 	for in, err := range s.Inline(ctx) {
 		if err == nil {
-			one := func(yield func([]byte, error) bool) { yield(in.Data, nil) }
-			err = add(&FileSpec{Columns: in.Columns, Rows: in.Rows, Chunks: one})
+			one := func(yield func([]byte, error) bool) { yield(in.as(cols)) }
+			err = add(&FileSpec{Columns: cols, Rows: in.Rows, Chunks: one})
 		}
 		if err != nil {
 			return out, err
 		}
 	}
 	for _, f := range s.Files() {
-		if err := add(&FileSpec{Columns: f.Columns, Rows: f.Rows, Files: []File{f}}); err != nil {
+		if err := add(&FileSpec{Columns: cols, Rows: f.Rows, Files: []File{f}}); err != nil {
 			return out, err
 		}
 	}
 	return out, nil
+}
+
+// as is the rowset's data with other columns.
+func (in InlineRowset) as(cols []value.Column) ([]byte, error) {
+	b := block.New(value.Types(in.Columns))
+	if _, err := block.DecodeAppend(b, in.Data); err != nil {
+		return nil, err
+	}
+	b, err := b.Project(in.Columns, cols)
+	if err != nil {
+		return nil, err
+	}
+	return block.AppendEncoded(nil, b), nil
 }
 
 // Distrust takes a replica out of service as a whole, durably, because most

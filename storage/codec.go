@@ -48,7 +48,7 @@ type FileSpec struct {
 	// chunk is valid until the next one is asked for. It can be walked once. It is
 	// nil if the rows are those of Files.
 	Chunks iter.Seq2[[]byte, error]
-	// Files are files to be merged, all written with Columns.
+	// Files are files to be merged. They are read with Columns, as block.Project would.
 	Files []File
 }
 

@@ -135,18 +135,21 @@ func (e *Engine) blocks(ctx context.Context, db pebble.Reader, t *tabletState, r
 	}
 }
 
-// liveSpec describes the live rows of rowsets that have the same columns, with their addresses.
-func (e *Engine) liveSpec(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset, dead deadRows) *FileSpec {
-	n := len(rowsets[0].Columns)
-	spec := &FileSpec{Columns: slices.Concat(rowsets[0].Columns, AddressColumns), SortKey: rowset.KeyColumns(rowsets[0].Columns)}
+// liveSpec describes the live rows of rowsets as rows of cols, with their addresses.
+func (e *Engine) liveSpec(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset, cols []value.Column, dead deadRows) *FileSpec {
+	n := len(cols)
+	spec := &FileSpec{Columns: slices.Concat(cols, AddressColumns), SortKey: rowset.KeyColumns(cols)}
 	for _, rs := range rowsets {
 		spec.Rows += rs.Rows - int64(len(dead[rs]))
 	}
 	spec.Chunks = func(yield func([]byte, error) bool) {
 		var chunk []byte
 		for _, rs := range rowsets {
-			position := 0
-			for b, err := range e.blocks(ctx, db, t, rs, storedColumns(rs)) {
+			position, read := 0, cols
+			if addressed(rs) {
+				read = spec.Columns
+			}
+			for b, err := range e.blocks(ctx, db, t, rs, read) {
 				if err != nil {
 					yield(nil, err)
 					return
@@ -218,7 +221,7 @@ func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tabl
 	if err != nil {
 		return err
 	}
-	return e.writeLeft(ctx, t, out, e.liveSpec(ctx, db, t, inputs, dead))
+	return e.writeLeft(ctx, t, out, e.liveSpec(ctx, db, t, inputs, out.Columns, dead))
 }
 
 // writeLeft writes the rows that a merge keeps.

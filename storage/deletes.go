@@ -44,9 +44,7 @@ func (h hidden) inline(rs *tablet.Rowset, data []byte) (InlineRowset, error) {
 
 func (h hidden) file(t *tabletState, rs *tablet.Rowset) File {
 	f := fileOf(t, rs)
-	for _, p := range h[rs] {
-		f.Without = append(f.Without, p.Over(rs.Columns))
-	}
+	f.Without = h[rs]
 	return f
 }
 

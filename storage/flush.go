@@ -85,17 +85,16 @@ func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.
 
 // mergeOutput is the record of the file that takes the place of the inputs.
 func (e *Engine) mergeOutput(inputs []*tablet.Rowset) (*tablet.Rowset, error) {
-	first, last := inputs[0], inputs[len(inputs)-1]
+	first, last, newest := inputs[0], inputs[len(inputs)-1], tablet.Newest(inputs)
 	out := &tablet.Rowset{Record: rowset.Record{
 		Meta: rowset.Meta{
 			TabletID: first.TabletID, PartitionID: first.PartitionID,
-			Columns: last.Columns,
+			SchemaVersion: newest.SchemaVersion, Columns: newest.Columns,
 		},
-		ColumnsID: last.ColumnsID, Kind: rowset.File,
+		ColumnsID: newest.ColumnsID, Kind: rowset.File,
 		Start: first.Start, End: last.End, Seq: last.Seq,
 	}}
 	for _, in := range inputs {
-		out.SchemaVersion = max(out.SchemaVersion, in.SchemaVersion)
 		out.Rows += in.Rows
 		out.Bytes += in.Bytes
 	}

@@ -125,7 +125,7 @@ func TestGroupTakeOver(t *testing.T) {
 }
 
 // TestGroupWrite: a group that opened before a replica moved goes to where the
-// tablets are now; one of another schema is written as it was planned.
+// tablets are now, with the columns that it was planned on.
 func TestGroupWrite(t *testing.T) {
 	planned := table(meta.DuplicateKeys, []int{0}, []int64{1})
 	moved := table(meta.DuplicateKeys, []int{0}, []int64{2})
@@ -134,13 +134,13 @@ func TestGroupWrite(t *testing.T) {
 	for _, tc := range []struct {
 		now  *meta.Table
 		want int64
-	}{{planned, 1}, {moved, 2}, {later, 1}} {
+	}{{planned, 1}, {moved, 2}, {later, 3}} {
 		w := &writer{}
 		g := Groups{Sink: newSink(nil, w), Catalog: catalogOf(t, tc.now)}
 		if _, err := g.Write(t.Context(), groupcommit.Txn{ID: 9}, planned, blockOf(planned, row{key(1), "a"})); err != nil {
 			t.Fatal(err)
 		}
-		if len(w.got) != 1 || w.got[tc.want] == nil {
+		if len(w.got) != 1 || w.got[tc.want].GetSchemaVersion() != planned.SchemaVersion {
 			t.Errorf("written to %v, want %d", w.got, tc.want)
 		}
 	}
@@ -154,7 +154,7 @@ func TestConvert(t *testing.T) {
 		{UniqueID: 0, Name: "id", Type: value.Type{Kind: value.BigInt}, Key: true, Nullable: true}, // was INT k
 		{UniqueID: 5, Name: "s", Type: value.Type{Kind: value.Int}, Nullable: true},                // another column of an old name
 		{UniqueID: 3, Name: "s2", Type: value.Type{Kind: value.VarChar, Length: 30}, Nullable: true},
-		{UniqueID: 4, Name: "x", Type: value.Type{Kind: value.Int}, Default: &meta.Default{Kind: meta.DefaultLiteral, Text: "3"}},
+		{UniqueID: 4, Name: "x", Type: value.Type{Kind: value.Int}, Default: &meta.Default{Kind: meta.DefaultLiteral, Text: "5"}, Initial: new("3")},
 	}
 	h := &wal.Header{TableID: 7, Columns: []value.Column{{UniqueID: 0, Name: "k", Type: value.Type{Kind: value.Int}, Nullable: true}, {UniqueID: 3, Name: "s", Type: value.Type{Kind: value.VarChar, Length: 20}, Nullable: true}}}
 	old := table(meta.DuplicateKeys, []int{0}, []int64{1})

@@ -119,16 +119,44 @@ func (x *Txn) push(s *Step) {
 	x.steps, x.open = append(x.steps, s), nil
 }
 
-// of is what the transaction did to a table, which must still have the same columns.
+// of is what the transaction did to a table. After a schema change only plain INSERTs can go
+// on: other steps have read or computed rows with the old columns.
 func (x *Txn) of(t *meta.Table) (*written, error) {
 	w := x.tables[t.ID]
 	switch {
 	case w == nil:
 		return &written{table: newTable(t)}, nil
-	case w.SchemaVersion != t.SchemaVersion:
+	case w.SchemaVersion == t.SchemaVersion:
+		return w, nil
+	case slices.ContainsFunc(x.steps, func(s *Step) bool { return s.table.ID == t.ID && s.keys != nil }):
 		return nil, doriserr.New(doriserr.Analysis, "table %s changed within the transaction: roll back and begin again", t.Name)
 	}
-	return w, nil
+	return w, x.reshape(w, newTable(t))
+}
+
+// reshape gives the inserted rows of a table its present columns.
+func (x *Txn) reshape(w *written, now *table) (err error) {
+	rows, grown := make([]*block.Block, len(w.steps)), 0
+	for i, s := range w.steps {
+		if rows[i], err = s.first.wrote.Project(w.Stored(), now.Stored()); err != nil {
+			return err
+		}
+		grown += rows[i].Bytes() - s.first.wrote.Bytes()
+	}
+	if err := x.Take(max(grown, 0)); err != nil {
+		return err
+	}
+	for i, s := range w.steps {
+		s.table, s.first.wrote = now, rows[i]
+	}
+	w.table, w.indexed, w.rows = now, 0, map[string]ownRow{}
+	return nil
+}
+
+// Follow brings what the transaction inserted into a table to a later schema.
+func (x *Txn) Follow(t *meta.Table) error {
+	_, err := x.of(t)
+	return err
 }
 
 // Insert adds a copy of rows that depend on no other row.

@@ -104,6 +104,19 @@ func (s *Session) answerAltered(ctx context.Context, w *mysql.ResultWriter) erro
 	return w.OK(0, uint64(len(s.warnings)), "")
 }
 
+// altered is the table as it is now, if err refused rows because its columns have changed since
+// t. Otherwise it is nil.
+func (s *Session) altered(ctx context.Context, t *meta.Table, err error) (now *meta.Table) {
+	if t == nil || !doriserr.Is(err, doriserr.SchemaChanged) || ctx.Err() != nil || s.tryCatchUp(ctx) != nil {
+		return nil
+	}
+	s.srv.Node.View(func(st *meta.State) { now = st.Table(t.ID) })
+	if now == nil || now.SchemaVersion <= t.SchemaVersion {
+		return nil
+	}
+	return now
+}
+
 // showAlterColumn lists light schema changes, which are finished as soon as they exist.
 func showAlterColumn(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
 	_, tables, err := s.tablesOf(st.DB)

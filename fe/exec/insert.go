@@ -91,11 +91,15 @@ func (s *Session) load(ctx context.Context, h *insert.Header, st *statement, w *
 		}
 	}()
 	var err error
-	for range planTries {
+	for tries := 0; tries < planTries; {
 		var rows int64
 		rows, err = s.loadOnce(ctx, h, st, w)
 		if !doriserr.Is(err, doriserr.SchemaChanged) {
 			return rows, err
+		}
+		// However many ALTERs a migration has, the load outlasts them, within insert_timeout.
+		if s.altered(ctx, s.target.table, err) == nil {
+			tries++
 		}
 		// The load is not in any group: the FSM refused its schema. It is a new
 		// request now, since a BE answers a repeated one as it did before.

@@ -147,7 +147,11 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 	case token.Insert:
 		rows, err = s.insert(ctx, id, sql, w)
 	case token.Query:
-		rows, err = s.query(ctx, id, s.withEscapes(sql), w)
+		for range planTries { // this refusal comes before any part of a result
+			if rows, err = s.query(ctx, id, s.withEscapes(sql), w); !doriserr.Is(err, doriserr.SchemaChanged) {
+				break
+			}
+		}
 		s.foundRows = rows
 	case token.Update, token.Delete:
 		rows, err = s.update(ctx, id, sql, w)

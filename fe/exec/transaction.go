@@ -23,7 +23,7 @@ import (
 type transaction struct {
 	change.Txn
 	terms
-	// id is the request id, of which the label is made unless the client names one.
+	// id makes the label, unless the client names one.
 	id [16]byte
 	// settled are the ids of the tables that settle has waited for.
 	settled []int64
@@ -120,15 +120,30 @@ func (s *Session) sendTransaction(ctx context.Context) (reply *bepb.LoadReply, l
 		}
 		return reply, 0, err
 	}
+	for {
+		reply, err = s.sendAsLoad(ctx, table, rows)
+		now := s.altered(ctx, table, err)
+		if now == nil {
+			return reply, rows.Rows(), err
+		}
+		if err := t.Follow(now); err != nil {
+			return nil, 0, err
+		}
+		table, rows = t.Load()
+	}
+}
+
+// sendAsLoad sends the rows of a transaction that only inserts into one table.
+func (s *Session) sendAsLoad(ctx context.Context, table *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
+	t, id := s.txn, s.newID()
 	item := &bepb.LoadItem{
-		RequestId: t.id[:], TableId: table.ID, SchemaVersion: table.SchemaVersion, Mode: int32(t.mode),
+		RequestId: id[:], TableId: table.ID, SchemaVersion: table.SchemaVersion, Mode: int32(t.mode),
 		Rows: int64(rows.Rows()), Bytes: int64(rows.Bytes()), Block: block.AppendEncoded(nil, rows),
 	}
 	if t.mode == meta.OffMode {
 		item.Label = t.label()
 	}
-	reply, err = s.send(ctx, table, item)
-	return reply, rows.Rows(), err
+	return s.send(ctx, table, item)
 }
 
 func (s *Session) commit(ctx context.Context, id [16]byte, w *mysql.ResultWriter) error {

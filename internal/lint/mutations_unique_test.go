@@ -37,5 +37,5 @@ var uniqueMutations = []mutation{
 	{"H22: a clone names its generation", "storage/cloneindex.go", `encodeIndexGen(t.indexGen+1)`, `encodeIndexGen(t.indexGen)`, "storage", "TestUniqueCrash"},
 	{"H22: a clone keeps no rowset", "storage/clonesource.go", `new(t.index(t.indexGen)), nil`, `new(t.index(t.indexGen)), ends[:]`, "storage", "TestUniqueModel"},
 	{"H22: nothing above a hole", "storage/upsert.go", `t.hole == 0 && `, ``, "storage", "TestUniqueModel"},
-	{"H22: dead rows are not summed", "storage/checksum.go", `s.rowsets[i:i+1], s.dead)`, `s.rowsets[i:i+1], nil)`, "storage", "TestUniqueModel"},
+	{"H22: dead rows are not summed", "storage/checksum.go", `s.rowsets[i:i+1], cols, s.dead)`, `s.rowsets[i:i+1], cols, nil)`, "storage", "TestUniqueModel"},
 }

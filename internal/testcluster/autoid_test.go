@@ -13,8 +13,10 @@ import (
 	"dorisgo/load/errlog"
 )
 
-// streamLoader returns a function that sends a Stream Load for d.t to a backend.
-func (c *Cluster) streamLoader(t testing.TB, backend int) func(body io.Reader, headers ...string) {
+// streamLoad sends a Stream Load for d.t, which has to succeed.
+type streamLoad func(body io.Reader, headers ...string)
+
+func (c *Cluster) streamLoader(t testing.TB, backend int) streamLoad {
 	quiet := slog.New(slog.DiscardHandler)
 	rejected, err := errlog.Open(errlog.Options{Dir: t.TempDir(), Logger: quiet})
 	if err != nil {

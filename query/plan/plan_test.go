@@ -54,7 +54,7 @@ func (r *room) createWith(name string, change func(*meta.Table), tablets ...[]in
 		Name: name, Keys: meta.DuplicateKeys, DistCols: []int{0}, Buckets: len(tablets), HashVersion: 1, SchemaVersion: 1, NextColumnID: 2,
 		Columns: []meta.Column{
 			{UniqueID: 0, Name: "k", Type: value.Type{Kind: value.Int}, Key: true},
-			{UniqueID: 1, Name: "v", Type: value.Type{Kind: value.Decimal, Precision: 9, Scale: 2}, Nullable: true, Default: &meta.Default{Kind: meta.DefaultLiteral, Text: "1.5"}},
+			{UniqueID: 1, Name: "v", Type: value.Type{Kind: value.Decimal, Precision: 9, Scale: 2}, Nullable: true, Initial: new("1.5")},
 		},
 		Props: meta.Properties{ReplicationNum: int32(len(tablets[0]))}, Partitions: []*meta.Partition{{Name: name}},
 	}

@@ -84,6 +84,12 @@ func (r *reader) table(i int) error {
 	if t == nil {
 		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", ref.Table.Name)
 	}
+	for i := 0; i < len(ref.Columns) && t.SchemaVersion != ref.Table.SchemaVersion; i++ {
+		if err := t.CheckReadable(ref.Table.Columns[ref.Columns[i]].Stored()); err != nil {
+			return err
+		}
+	}
+	t = ref.Table.PlacedAs(t)
 	for _, id := range ref.Tablets {
 		has := func(p *meta.Partition) bool {
 			return slices.ContainsFunc(p.Tablets, func(tb *meta.Tablet) bool { return tb.ID == id })

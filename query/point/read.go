@@ -86,6 +86,11 @@ func (rt *router) route(st *meta.State, q *plan.Query, at Versions, r *Read) err
 	if t == nil {
 		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", r.Table.Name)
 	}
+	for i := 0; i < len(r.Columns) && t.SchemaVersion != r.Table.SchemaVersion; i++ {
+		if err := t.CheckReadable(r.Columns[i]); err != nil {
+			return err
+		}
+	}
 	for _, part := range t.Partitions {
 		v, ok := st.PartitionVersion(part.ID)
 		if !ok || len(part.Tablets) != r.Table.Buckets {

@@ -2634,14 +2634,11 @@ func (x *FetchRowset) GetBytes() int64 {
 }
 
 type CheckTabletRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
-	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
-	ReplicaId   int64                  `protobuf:"varint,3,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
-	Version     int64                  `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
-	// The rows are summed as rows of this schema, whatever they were written with.
-	Columns       []*ColumnDesc `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
-	SchemaVersion int32         `protobuf:"varint,6,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId      int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	ReplicaId     int64                  `protobuf:"varint,3,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
+	Version       int64                  `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2700,20 +2697,6 @@ func (x *CheckTabletRequest) GetReplicaId() int64 {
 func (x *CheckTabletRequest) GetVersion() int64 {
 	if x != nil {
 		return x.Version
-	}
-	return 0
-}
-
-func (x *CheckTabletRequest) GetColumns() []*ColumnDesc {
-	if x != nil {
-		return x.Columns
-	}
-	return nil
-}
-
-func (x *CheckTabletRequest) GetSchemaVersion() int32 {
-	if x != nil {
-		return x.SchemaVersion
 	}
 	return 0
 }
@@ -3286,8 +3269,6 @@ type QueryTable struct {
 	Tablets []*ScanTablet `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
 	// parts are queries whose rows belong to the relation as well.
 	Parts []*QueryPart `protobuf:"bytes,7,rep,name=parts,proto3" json:"parts,omitempty"`
-	// The version of the schema that columns are taken from.
-	SchemaVersion int32 `protobuf:"varint,30,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	// blocks are rows that come with the request, in the block codec.
 	Blocks        [][]byte `protobuf:"bytes,6,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3357,13 +3338,6 @@ func (x *QueryTable) GetParts() []*QueryPart {
 		return x.Parts
 	}
 	return nil
-}
-
-func (x *QueryTable) GetSchemaVersion() int32 {
-	if x != nil {
-		return x.SchemaVersion
-	}
-	return 0
 }
 
 func (x *QueryTable) GetBlocks() [][]byte {
@@ -4987,15 +4961,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vFetchRowset\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x18\n" +
 	"\acolumns\x18\x02 \x01(\fR\acolumns\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\xe8\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\x8d\x01\n" +
 	"\x12CheckTabletRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x03 \x01(\x03R\treplicaId\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x03R\aversion\x122\n" +
-	"\acolumns\x18\x05 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12%\n" +
-	"\x0eschema_version\x18\x06 \x01(\x05R\rschemaVersion\"8\n" +
+	"\aversion\x18\x04 \x01(\x03R\aversion\"8\n" +
 	"\x10CheckTabletReply\x12\x10\n" +
 	"\x03sum\x18\x01 \x01(\x06R\x03sum\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\"\xc0\x01\n" +
@@ -5041,15 +5013,14 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\x97\x02\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xf0\x01\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x122\n" +
 	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
 	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12-\n" +
-	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12%\n" +
-	"\x0eschema_version\x18\x1e \x01(\x05R\rschemaVersion\x12\x16\n" +
+	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
 	"\x06blocks\x18\x06 \x03(\fR\x06blocksJ\x04\b\x05\x10\x06\"S\n" +
 	"\vSharedQuery\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
@@ -5310,65 +5281,64 @@ var file_bepb_be_proto_depIdxs = []int32{
 	24, // 24: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
 	33, // 25: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
 	34, // 26: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	9,  // 27: dorisgo.bepb.CheckTabletRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	41, // 28: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	9,  // 29: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	42, // 30: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	39, // 31: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	44, // 32: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	9,  // 33: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	39, // 34: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	47, // 35: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	48, // 36: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	48, // 37: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	46, // 38: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	45, // 39: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	9,  // 40: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	49, // 41: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	50, // 42: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	68, // 43: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	9,  // 44: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	69, // 45: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	9,  // 46: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	52, // 47: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	70, // 48: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	59, // 49: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	61, // 50: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	60, // 51: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	64, // 52: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	14, // 53: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	48, // 54: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	57, // 55: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	55, // 56: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	53, // 57: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	29, // 58: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	31, // 59: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	35, // 60: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	12, // 61: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	37, // 62: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	18, // 63: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	62, // 64: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 65: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 66: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	15, // 67: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	51, // 68: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	58, // 69: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	56, // 70: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	54, // 71: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	30, // 72: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	32, // 73: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	36, // 74: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	13, // 75: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	38, // 76: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	20, // 77: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	63, // 78: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 79: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 80: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	67, // [67:81] is the sub-list for method output_type
-	53, // [53:67] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	41, // 27: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	9,  // 28: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	42, // 29: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	39, // 30: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	44, // 31: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	9,  // 32: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	39, // 33: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	47, // 34: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	48, // 35: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	48, // 36: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	46, // 37: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	45, // 38: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	9,  // 39: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	49, // 40: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	50, // 41: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	68, // 42: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	9,  // 43: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	69, // 44: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	9,  // 45: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	52, // 46: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	70, // 47: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	59, // 48: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	61, // 49: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	60, // 50: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	64, // 51: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	14, // 52: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	48, // 53: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	57, // 54: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	55, // 55: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	53, // 56: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	29, // 57: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	31, // 58: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	35, // 59: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	12, // 60: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	37, // 61: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	18, // 62: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	62, // 63: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 64: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 65: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	15, // 66: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	51, // 67: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	58, // 68: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	56, // 69: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	54, // 70: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	30, // 71: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	32, // 72: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	36, // 73: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	13, // 74: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	38, // 75: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	20, // 76: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	63, // 77: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 78: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 79: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	66, // [66:80] is the sub-list for method output_type
+	52, // [52:66] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }

@@ -86,6 +86,9 @@ func (b *builder) primaryKeys(d *IndexDef) error {
 			return err
 		}
 	}
+	if !slices.ContainsFunc(b.c.Properties, func(p Property) bool { return strings.EqualFold(p.Key, "on_duplicate_key") }) {
+		b.warn(`PRIMARY KEY: an INSERT of an existing key replaces the row, unless the property "on_duplicate_key" is "error"`)
+	}
 	if !slices.IsSorted(order) {
 		b.warn("PRIMARY KEY: rows are sorted by its columns in the table's order, not in the key's")
 	}

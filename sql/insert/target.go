@@ -41,16 +41,16 @@ type Target struct {
 // that started at now in a session of zone loc. Column names match without
 // case. strict is enable_insert_strict.
 func NewTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict bool) (*Target, error) {
-	return newTarget(t, cols, now, loc, strict, false)
+	return mapColumns(t, cols, now, loc, strict, false)
 }
 
 // NewPartialTarget is NewTarget for enable_unique_key_partial_update. A kept column without
 // a default gets NULL.
 func NewPartialTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict bool) (*Target, error) {
-	return newTarget(t, cols, now, loc, strict, t.Keys == meta.UniqueKeys && cols != nil)
+	return mapColumns(t, cols, now, loc, strict, t.Keys == meta.UniqueKeys && cols != nil)
 }
 
-func newTarget(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict, partial bool) (*Target, error) {
+func mapColumns(t *meta.Table, cols []string, now time.Time, loc *time.Location, strict, partial bool) (*Target, error) {
 	g := &Target{table: t, all: cols == nil, defaults: block.New(t.Types())}
 	used := make([]bool, len(t.Columns))
 	if cols == nil {

@@ -30,7 +30,7 @@ func (c Codec) WriteParquet(ctx context.Context, path string, spec *storage.File
 		return info, err
 	}
 	for _, f := range spec.Files {
-		rows, err := c.Read(f)
+		rows, err := c.readAs(f, spec.Columns)
 		if err != nil {
 			return info, err
 		}
@@ -71,7 +71,7 @@ func (c Codec) SumRows(_ context.Context, spec *storage.FileSpec) (sum uint64, r
 		rows += int64(b.Rows())
 	}
 	for _, f := range spec.Files {
-		b, err := c.Read(f)
+		b, err := c.readAs(f, spec.Columns)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -126,6 +126,14 @@ func listed(b *block.Block, f storage.File) *block.Block {
 		}
 	}
 	return b.Gather(rows)
+}
+
+func (c Codec) readAs(f storage.File, cols []value.Column) (*block.Block, error) {
+	b, err := c.Read(f)
+	if err != nil {
+		return nil, err
+	}
+	return b.Project(f.Columns, cols)
 }
 
 // Read reads a file that a Codec wrote.

@@ -35,7 +35,7 @@ func (g *Graph) CompactRun(p CompactPolicy) []*Rowset {
 		start, bytes := end-1, g.live[end-1].Bytes
 		for start > 0 && end-start < p.MaxFiles {
 			next := g.live[start-1]
-			if !p.mergeable(next) || next.ColumnsID != g.live[end-1].ColumnsID || next.Bytes > bytes+bytes/2 || bytes+next.Bytes > p.MaxBytes {
+			if !p.mergeable(next) || next.Bytes > bytes+bytes/2 || bytes+next.Bytes > p.MaxBytes {
 				break
 			}
 			bytes += next.Bytes

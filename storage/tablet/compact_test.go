@@ -52,7 +52,7 @@ func TestCompactRun(t *testing.T) {
 		{"inline rowsets are in the way", []int64{1, 1, -1, 1, 1}, nil},
 		{"inline rowsets behind", []int64{1, 1, 1, -1, -1}, []int64{1, 1, 1}},
 		{"a damaged file is in the way", []int64{1, 1, 0, 1, 1}, nil},
-		{"other columns", []int64{1, 1, 1001, 1001, 1001}, []int64{1, 1, 1}},
+		{"other columns", []int64{1, 1, 1001, 1001, 1001}, []int64{1, 1, 1, 1, 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var got []int64

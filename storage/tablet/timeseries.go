@@ -26,16 +26,13 @@ type TimeSeriesPolicy struct {
 func (g *Graph) TimeSeriesRun(p TimeSeriesPolicy) []*Rowset {
 	start, bytes := 0, int64(0)
 	for i, rs := range g.live {
-		if !p.Mergeable(rs) || i > start && rs.ColumnsID != g.live[start].ColumnsID {
+		if !p.Mergeable(rs) {
 			// No neighbour comes any more: more than one does not wait for others.
 			if run := g.live[start:i]; p.Due && len(run) > 1 {
 				return slices.Clone(run)
 			}
-			start, bytes = i, 0
-			if !p.Mergeable(rs) {
-				start++
-				continue
-			}
+			start, bytes = i+1, 0
+			continue
 		}
 		bytes += rs.FileBytes
 		if n := i + 1 - start; n > 1 && (bytes >= p.GoalBytes || n >= p.FileCount) {

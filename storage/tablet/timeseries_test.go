@@ -25,8 +25,7 @@ func TestTimeSeriesRun(t *testing.T) {
 		{"full ones stay", false, []int64{51, 60, 70, 80}, nil},
 		{"inline rowsets part runs", false, []int64{1, 1, -1, 1, 1, 1}, nil},
 		{"a damaged one parts runs", true, []int64{1, 0, 1, 1}, []int64{1, 1}},
-		{"other columns part runs", true, []int64{1, 1001, 1001}, []int64{1, 1}},
-		{"other columns of one each", true, []int64{1, 1001}, nil},
+		{"other columns", true, []int64{1, 1001}, []int64{1, 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			g := graphOf(t, tt.sizes...)
