@@ -10,7 +10,7 @@ var partialMutations = []mutation{
 	{"H82: a clone keeps nothing unpurged", "storage/tablet/clone.go", `max(rs.End, rs.Purged)`, `rs.End`, "storage", "TestDeletesModel"},
 	{"H82: a file with matches is not clean", "storage/deletes.go", `left < rs.Rows`, `left == 0`, "storage", "TestDeletesModel"},
 
-	{"H78: acknowledged rows come first", "txnmgr/earlier.go", `Read: true`, `Read: false`, "internal/testcluster", "TestPartialInserts"},
+	{"H78: also before a partial update", "txnmgr/earlier.go", `Read: true`, `Read: false`, "internal/testcluster", "TestPartialInserts"},
 
 	{"H83: a deleted row is not revived", "storage/pk/partial.go", `!live && given[n] == rowset.OnlyUpdate`, `false`, "storage", "TestPartialModel"},
 	{"H83: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestPartialModel"},
