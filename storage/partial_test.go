@@ -27,7 +27,11 @@ func TestPartialFiles(t *testing.T) {
 	r := newUnique(t, vfs.NewMem(), firstPartial+2, 5)
 	r.o.InlineLimitBytes = 1
 	defer r.start().stop()
-	r.load(2, 5)
+	r.load(2, 4)
+	if int64(len(list(t, r.o.FS, dir))) == r.Replicas()[0].Versions {
+		t.Error("pending files went before their publish was durable")
+	}
+	r.load(5, 5)
 	noError(t, r.SyncPublished(t.Context()))
 	files := list(t, r.o.FS, dir)
 	if n := r.Replicas()[0].Versions; int64(len(files)) != n {

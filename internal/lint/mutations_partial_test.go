@@ -18,5 +18,5 @@ var partialMutations = []mutation{
 	{"H83: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
 	{"H83: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
 	{"H83: a step ends with its key", "storage/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
-	{"H83: pending files outlast the publish", "storage/publish.go", `r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })`, `r.unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestUniqueCrash"},
+	{"H83: pending files outlast the publish", "storage/publish.go", `r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })`, `r.unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestPartialFiles"},
 }
