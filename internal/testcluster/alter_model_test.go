@@ -159,6 +159,16 @@ func (m *alterModel) change() {
 	}
 }
 
+// overtake ends the tablet with a rowset that lacks a column of the one before it.
+func (m *alterModel) overtake() {
+	m.step++
+	commit := m.write()
+	m.step++
+	m.add(widenings[0])
+	m.write()()
+	commit()
+}
+
 // merge has a backend flush and compact all that it can.
 func (m *alterModel) merge(backend int) {
 	e, tablet := m.cluster.BEs[backend].Node.Engine, m.cluster.table(m.t, "d", "t").Partitions[0].Tablets[0].ID
@@ -213,6 +223,7 @@ func TestSchemaChangeModel(t *testing.T) {
 					m.change()
 				}
 				if round%3 == 2 {
+					m.overtake()
 					m.merge(0)
 				}
 				m.check()
