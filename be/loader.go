@@ -150,6 +150,7 @@ func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupL
 	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, rows), rows.Rows(), int64(rows.Bytes())
 	load.Joined = func() {
 		used.Store(true)
+		load.Encoded, g.Block = nil, nil // no budget counts these copies, and the commit may take long
 		if g.Admitted != nil {
 			g.Admitted()
 		}

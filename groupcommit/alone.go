@@ -3,6 +3,7 @@ package groupcommit
 import (
 	"context"
 	"io"
+	"sync"
 	"time"
 
 	"dorisgo/block"
@@ -18,12 +19,14 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 	if err := t.awaitRecovery(ctx); err != nil {
 		return Ack{}, err
 	}
+	written := func() {}
 	if next == nil {
 		held := min(l.bytes(), m.mem.limit.Load())
 		if err := m.mem.acquire(ctx, held, m.stop); err != nil {
 			return Ack{}, err
 		}
-		defer m.mem.release(held)
+		written = sync.OnceFunc(func() { m.mem.release(held) })
+		defer written()
 		rows := block.New(l.Table.Types())
 		rest, err := block.DecodeAppend(rows, l.Encoded)
 		if err != nil || len(rest) > 0 || rows.Rows() != l.Rows {
@@ -35,7 +38,7 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 	next, leave := lend(next)
 	defer leave()
 	defer cancel()
-	j, o, err := t.joinAlone(ctx, l, next)
+	j, o, err := t.joinAlone(ctx, l, next, written)
 	if o != nil {
 		err = o.await(ctx)
 	}
@@ -74,7 +77,7 @@ func lend(next Stream) (lent Stream, leave func()) {
 }
 
 // joinAlone opens a group for the load, unless that is a repeat.
-func (t *table) joinAlone(ctx context.Context, l *Load, next Stream) (joined, *opening, error) {
+func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written func()) (joined, *opening, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if j, ok := t.repeat(l.RequestID); ok {
@@ -94,13 +97,14 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream) (joined, *o
 			o.abandon()
 			return
 		}
-		o.commitStream(ctx, next)
+		o.commitStream(ctx, next, written)
 	})
 	return joined{g: o.group}, o, nil
 }
 
-// commitStream is run for a batch of one load, whose blocks come from next.
-func (b *batch) commitStream(ctx context.Context, next Stream) {
+// commitStream is run for a batch of one load, whose blocks come from next. It calls written
+// when it needs them no more.
+func (b *batch) commitStream(ctx context.Context, next Stream, written func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(b.t.m.ctx, cancel)()
@@ -112,6 +116,7 @@ func (b *batch) commitStream(ctx context.Context, next Stream) {
 		return blk, err
 	}
 	b.commit(ctx, func(ctx context.Context) (Written, error) {
+		defer written()
 		return b.t.m.sink.WriteStream(ctx, b.txn, b.tbl, counted)
 	})
 }

@@ -102,7 +102,9 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			b.failed(err, rewrites > 0)
 			return
 		}
+		keep := b.freeAfter(rewriteTime)
 		out, err := b.askCommit(b.txn, w, b.rows)
+		keep()
 		if err == nil {
 			b.free(m)
 			b.committed(out, b.rows, b.reason, b.sealedAt)
@@ -125,6 +127,24 @@ const (
 	rewritePause = 100 * time.Millisecond
 	maxRewrites  = 3
 )
+
+// rewriteTime is how long a group keeps its rows for that while its commit is undecided. It may
+// wait minutes for a statement that has the table, and all tables share the memory.
+const rewriteTime = time.Second
+
+// freeAfter frees the rows after d, unless keep is called first. They must not be used before that call.
+func (b *batch) freeAfter(d time.Duration) (keep func()) {
+	freed := make(chan struct{})
+	timer := time.AfterFunc(d, func() {
+		b.free(b.t.m)
+		close(freed)
+	})
+	return func() {
+		if !timer.Stop() {
+			<-freed
+		}
+	}
+}
 
 func (b *batch) write(ctx context.Context, write func(context.Context) (Written, error)) (w Written, err error) {
 	defer doriserr.Catch(b.t.m.log, &err)

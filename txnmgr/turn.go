@@ -48,15 +48,25 @@ func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time
 	}
 }
 
-// awaitAcknowledged waits up to patience for the async groups that c must follow.
+// awaitAcknowledged waits up to patience for the async groups that c must follow, and
+// longer while they wait for a turn themselves.
 func (m *Manager) awaitAcknowledged(ctx context.Context, ended <-chan struct{}, c *meta.BeginTxn, patience time.Duration) error {
-	wait, cancel := context.WithTimeout(ctx, patience)
-	g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn { return s.TurnAwaits(c) })
-	cancel()
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s): try again, and start that backend if it is down", g.Owner.BackendID, g.Label)
+	for {
+		heldUp := false
+		wait, cancel := context.WithTimeout(ctx, patience)
+		g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn {
+			groups := s.TurnAwaits(c)
+			heldUp = heldUp || len(groups) > 0 && s.TurnTaken(groups[0].Tables())
+			return groups
+		})
+		cancel()
+		switch {
+		case !errors.Is(err, context.DeadlineExceeded):
+			return err
+		case !heldUp || ctx.Err() != nil:
+			return doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s): try again, and start that backend if it is down", g.Owner.BackendID, g.Label)
+		}
 	}
-	return err
 }
 
 // Abort ends a transaction, and wakes those who wait for it.

@@ -309,6 +309,7 @@ func (l *request) group(ctx context.Context, src *source, way mode) error {
 	g := &GroupLoad{Plan: l.plan, RequestID: l.id, Async: way.async, ContentLength: l.length}
 	if whole {
 		g.Block, g.Admitted = b, src.share.release
+		src.rows.Start(nil) // the loader alone decides how long b lives
 	} else {
 		g.Async, g.Own = false, src
 		if way.async && b.Bytes() < limit {

@@ -58,6 +58,8 @@ type batch struct {
 	members     []*member
 	tables      map[int64]*table
 	keys, bytes int
+	// alone says that the batch runs outside the Batcher's queue, where nobody waits for it.
+	alone bool
 	// deadline is the latest of any member.
 	deadline time.Time
 	// left counts the members that gave up, under Batcher.mu. The last one calls cancel.
@@ -118,7 +120,7 @@ func (b *batch) run(ctx context.Context, store Store) {
 		if err != nil {
 			return err
 		}
-		if len(b.members) == 1 {
+		if b.alone {
 			return b.members[0].run(ctx, rows, write) // a failure must not use up its label
 		}
 		for _, m := range b.members {

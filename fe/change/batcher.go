@@ -90,13 +90,16 @@ func (b *Batcher) Commit(ctx context.Context, r Request) (Counts, *bepb.LoadRepl
 			return Counts{}, nil, b.leave(m)
 		}
 		// Whatever failed a whole batch may be the fault of another member. Then, or
-		// if it was too slow for company, the request runs again alone.
-		if err := m.batch.err; err == nil && !m.slow || len(m.batch.members) == 1 || doriserr.Is(err, doriserr.Unknown) {
+		// if it was too slow, the request runs again alone. Others then wait for it at the
+		// leader, which bounds that wait.
+		if err := m.batch.err; err == nil && !m.slow || err != nil && len(m.batch.members) == 1 || doriserr.Is(err, doriserr.Unknown) {
 			return m.result()
 		}
 	}
 	m := newMember(ctx, r)
-	newBatch(m).run(ctx, b.store)
+	own := newBatch(m)
+	own.alone = true
+	own.run(ctx, b.store)
 	return m.result()
 }
 

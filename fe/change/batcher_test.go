@@ -75,6 +75,20 @@ func TestASlowRequestGoesLast(t *testing.T) {
 	})
 }
 
+// Only the leader ends a turn that lasts too long, and only if it sees somebody wait.
+func TestNobodyWaitsUnseenBehindASlowRequest(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		slow := w.commit(w.computing(untilEnd))
+		defer slow.cancel()
+		w.commit(w.count("t"))
+		time.Sleep(memberTime)
+		synctest.Wait()
+		if n := len(w.batcher.waiting); n > 0 {
+			t.Errorf("%d requests have not asked for a turn", n)
+		}
+	})
+}
+
 // TestGivingUp: a client is told that nothing changed only if that stays true.
 func TestGivingUp(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {

@@ -321,3 +321,20 @@ func TestAChangeWaitsForTheWALOfADeadBackendAndALoadDoesNot(t *testing.T) {
 		}
 	})
 }
+
+func TestAChangeWaitsForAsyncRowsThatALongTurnHoldsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTurnWorld(t)
+		var writers sync.WaitGroup
+		defer writers.Wait()
+		update := func() {
+			if err := w.update(t.Context(), func(context.Context) error { time.Sleep(90 * time.Second); return nil }); err != nil {
+				t.Error(err)
+			}
+		}
+		writers.Go(update)
+		synctest.Wait()
+		writers.Go(w.beginLoad("group_commit_1", &txn.GroupRecord{Async: true, LifeMs: 5000}))
+		update()
+	})
+}

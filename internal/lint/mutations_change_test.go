@@ -12,4 +12,5 @@ var changeMutations = []mutation{
 	{"change: a withdrawn request writes nothing", "fe/change/batch.go", `m.state.Load() == withdrawn`, `false`, "fe/change", "TestGivingUp"},
 	{"change: an unknown outcome is final", "fe/change/batcher.go", ` || doriserr.Is(err, doriserr.Unknown)`, ``, "fe/change", "TestAnUnknownOutcomeIsNotRepeated"},
 	{"change: a failed batch is taken apart", "fe/change/batcher.go", `len(m.batch.members) == 1`, `true`, "fe/change", "TestFailuresStayApart"},
+	{"change: a slow request leaves the queue", "fe/change/batch.go", `if b.alone {`, `if len(b.members) == 1 {`, "fe/change", "TestNobodyWaitsUnseenBehindASlowRequest"},
 }
