@@ -23,6 +23,8 @@ type Env struct {
 	Engine func() (*duck.DB, error)
 	// FoundRows counts rows as affected that keep their values (CLIENT_FOUND_ROWS).
 	FoundRows bool
+	// FirstID is the first automatic id in the rows of an INSERT, 0 for none. Explicit ones are lower.
+	FirstID int64
 }
 
 // target is the table of a statement. It converts values as a strict INSERT does.

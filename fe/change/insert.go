@@ -108,7 +108,7 @@ func (in *insertion) compute(ctx context.Context, o *outcome) error {
 			switch {
 			case !old.exists():
 				present[p.key] = in.live(p.appendTo(o.wrote))
-				counts.Affected++
+				counts.add(Counts{Affected: 1, FirstID: in.automaticID(p.row)})
 			case in.on == Assign:
 				clashes = append(clashes, p)
 			case in.on == Refuse && in.live(p.row).exists():
@@ -117,7 +117,7 @@ func (in *insertion) compute(ctx context.Context, o *outcome) error {
 				counts.Matched++
 			default:
 				present[p.key] = in.live(p.appendTo(o.wrote))
-				counts.add(Counts{Matched: 1, Changed: 1, Affected: 2})
+				counts.add(Counts{Matched: 1, Changed: 1, Affected: 2, FirstID: in.automaticID(p.row)})
 			}
 		}
 		if err := in.assign(ctx, o, present, clashes); err != nil {
@@ -125,6 +125,16 @@ func (in *insertion) compute(ctx context.Context, o *outcome) error {
 		}
 	}
 	return nil
+}
+
+// automaticID is the id that r was given, 0 if it brought its own.
+func (in *insertion) automaticID(r row) int64 {
+	if in.FirstID != 0 {
+		if id := r.b.Col(in.AutoColumn()).Int64(r.i); id >= in.FirstID {
+			return id
+		}
+	}
+	return 0
 }
 
 // assign applies ON DUPLICATE KEY UPDATE to the present rows of distinct keys.

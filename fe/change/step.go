@@ -15,10 +15,15 @@ type Counts struct {
 	Matched, Changed int
 	// Affected follows MySQL's rules for the statement.
 	Affected int
+	// FirstID is the lowest automatic id of a row that was inserted, 0 for none.
+	FirstID int64
 }
 
 func (c *Counts) add(o Counts) {
 	c.Matched, c.Changed, c.Affected = c.Matched+o.Matched, c.Changed+o.Changed, c.Affected+o.Affected
+	if c.FirstID == 0 || o.FirstID != 0 && o.FirstID < c.FirstID {
+		c.FirstID = o.FirstID
+	}
 }
 
 // Step is what one statement does to one table. It refers to nothing of its session,

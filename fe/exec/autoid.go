@@ -10,26 +10,25 @@ import (
 	"dorisgo/meta"
 )
 
-// number fills the AUTO_INCREMENT column of a statement's rows, and notes the id that the
-// client is told.
-func (s *Session) number(ctx context.Context, t *meta.Table, rows *block.Block, w *mysql.ResultWriter) error {
+// number fills the AUTO_INCREMENT column of a statement's rows, and returns the first id
+// that it gave out; 0 is none.
+func (s *Session) number(ctx context.Context, t *meta.Table, rows *block.Block, w *mysql.ResultWriter) (int64, error) {
 	at := t.AutoColumn()
 	if at < 0 || rows.Rows() == 0 {
-		return nil
+		return 0, nil
 	}
 	// Drivers compute the ids of further rows from it.
 	if s.vars.Int("auto_increment_increment") != 1 {
-		return doriserr.New(doriserr.Unsupported, "auto_increment_increment other than 1 is not supported")
+		return 0, doriserr.New(doriserr.Unsupported, "auto_increment_increment other than 1 is not supported")
 	}
 	ids, err := s.srv.IDs.Fill(ctx, t, rows, s.numbersZero(t))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if ids.Count == 0 {
 		w.SetInsertID(rows.Col(at).Int64(rows.Rows() - 1))
-		return nil
 	}
-	return s.generated(ids.First, w)
+	return ids.First, nil
 }
 
 // numbersZero reports whether 0 asks for an id, as in MySQL. In Doris it is a value.

@@ -253,13 +253,16 @@ func (s *Session) set(ctx context.Context, st *ddl.Set, w *mysql.ResultWriter) e
 		if err := s.setItem(ctx, item); err != nil {
 			return err
 		}
+		if item.Scope != ddl.UserScope {
+			s.warnUnkept(item.Name)
+		}
 		if off && s.vars.Autocommit() {
 			if err := s.commitOpen(ctx, w); err != nil {
 				return err
 			}
 		}
 	}
-	return w.OK(0, 0, "")
+	return w.OK(0, uint64(len(s.warnings)), "")
 }
 
 func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {

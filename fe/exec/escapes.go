@@ -23,3 +23,12 @@ func (s *Session) withEscapes(sql []byte) []byte {
 	}
 	return append(out, sql[done:]...)
 }
+
+// classify is token.Classify in the session's mode, which matters for the strings of a WITH.
+func (s *Session) classify(sql []byte) token.Class {
+	class := token.Classify(sql)
+	if class != token.Insert && s.vars.NoBackslashEscapes() {
+		return token.Classify(s.withEscapes(sql))
+	}
+	return class
+}

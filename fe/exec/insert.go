@@ -153,12 +153,16 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	if err := s.checkFiltered(&res); err != nil {
 		return 0, err
 	}
-	if err := s.number(ctx, c.table, rows, w); err != nil {
+	var err error
+	if res.FirstID, err = s.number(ctx, c.table, rows, w); err != nil {
 		return 0, err
 	}
 	h := c.header
 	if on, looks := onDuplicate(c, st); looks {
 		return s.upsert(ctx, c, st, on, rows, &res, w)
+	}
+	if err := s.generated(res.FirstID, w); err != nil {
+		return 0, err
 	}
 	if s.gathers() {
 		return int64(res.Loaded), s.addToTransaction(c, h.Label, mode, rows, &res, w)

@@ -141,7 +141,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 	id := s.newID()
 	rows := int64(0)
 	s.earlier, s.warnings = s.warnings, nil
-	switch class := token.Classify(sql); class {
+	switch s.classify(sql) {
 	case token.Empty:
 		return doriserr.New(doriserr.Parse, "Query was empty")
 	case token.Insert:

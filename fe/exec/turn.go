@@ -288,6 +288,12 @@ func (t *turn) send(ctx context.Context) error {
 	if len(t.rows) == 0 {
 		return nil
 	}
+	for _, r := range t.rows {
+		// An assignment may have put an id above the counter.
+		if _, err := t.srv.IDs.Fill(ctx, r.table, r.rows, false); err != nil {
+			return err
+		}
+	}
 	be, err := t.srv.Route(nil, false, t.avoid)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"dorisgo/doriserr"
@@ -37,7 +38,7 @@ type boundUpdate struct {
 
 func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, error) {
 	stmt, err := dml.Parse(sql, s.vars.NoBackslashEscapes())
-	if err != nil {
+	if err := cmp.Or(s.checkModes(sql), err); err != nil {
 		return nil, err
 	}
 	if err := s.catchUp(ctx); err != nil {
@@ -51,6 +52,8 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 	}
 	switch _, u.table, err = s.srv.table(u.db, stmt.Table); {
 	case err != nil:
+	case s.vars.Bool("sql_safe_updates") && stmt.Limit == "" && !namesKey(u.table, stmt.Where):
+		err = doriserr.New(doriserr.Analysis, "You are using safe update mode: name a key column in WHERE, add a LIMIT, or SET sql_safe_updates = 0")
 	case u.table.Keys == meta.UniqueKeys:
 		err = s.translating(ctx, sql, func() (err error) {
 			u.Update, err = change.NewUpdate(env, u.db, u.table, stmt)
@@ -62,6 +65,18 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 		err = doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table takes a WHERE clause and no other")
 	}
 	return u, err
+}
+
+// translateFor translates a query of u. That names its table, and after a RENAME the name
+// may belong to another one, whose rows must not be written into u's.
+func (s *Session) translateFor(ctx context.Context, u *boundUpdate, query string) (*translate.Translated, error) {
+	tr, err := s.translate(ctx, []byte(query), u.env)
+	if err == nil && !slices.ContainsFunc(tr.Tables, func(r translate.TableRef) bool {
+		return r.Table.ID == u.table.ID && r.Table.Name == u.table.Name && r.Table.SchemaVersion == u.table.SchemaVersion
+	}) {
+		return nil, doriserr.New(doriserr.SchemaChanged, "table %s was altered or replaced during the statement, try again", u.table.Name)
+	}
+	return tr, err
 }
 
 func (s *Session) changeEnv() change.Env {
@@ -109,7 +124,7 @@ func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate, w 
 	if !s.gathers() {
 		return s.updateInTurn(ctx, id, u)
 	}
-	tr, err := s.translate(ctx, []byte(u.Query(0)), u.env)
+	tr, err := s.translateFor(ctx, u, u.Query(0))
 	if err == nil {
 		err = s.settle(ctx, u.table)
 	}
@@ -142,7 +157,7 @@ func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step,
 
 // updateInTurn finds and changes rows while their table stands still.
 func (s *Session) updateInTurn(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
-	tr, err := s.translate(ctx, []byte(u.Query(bulkRows)), u.env)
+	tr, err := s.translateFor(ctx, u, u.Query(bulkRows))
 	if err != nil {
 		return n, err
 	}
@@ -177,7 +192,7 @@ func (s *Session) updateInBulk(ctx context.Context, t *turn, u *boundUpdate) (n 
 	if err != nil {
 		return n, err
 	}
-	tr, err := s.translate(ctx, []byte(query), u.env)
+	tr, err := s.translateFor(ctx, u, query)
 	if err != nil {
 		return n, err
 	}

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -20,7 +21,7 @@ func (s *Session) parseUpsert(c *cachedTarget, st *statement, pos int) (err erro
 		columns[i] = c.target.Column(i).Name
 	}
 	st.assign, err = dml.ParseUpsert(st.text, pos, s.vars.NoBackslashEscapes(), c.table.Name, columns)
-	return err
+	return cmp.Or(s.checkModes(st.text[pos:]), err)
 }
 
 // onDuplicate is what an INSERT does with keys that exist, if it has to look for them.
@@ -51,15 +52,20 @@ func (s *Session) upsert(ctx context.Context, c *cachedTarget, st *statement, on
 		}
 	}
 	ctx = s.bound(ctx, st, meta.OffMode)
+	env := s.changeEnv()
+	env.FirstID = res.FirstID
 	var step *change.Step
 	err := s.translating(ctx, st.text, func() (err error) {
-		step, err = change.NewInsert(s.changeEnv(), c.db, c.table, rows, on, st.assign)
+		step, err = change.NewInsert(env, c.db, c.table, rows, on, st.assign)
 		return err
 	})
 	if err != nil {
 		return 0, err
 	}
 	n, err := s.runStep(ctx, c.table, step, c.header.Label)
+	if err == nil {
+		err = s.generated(n.FirstID, w)
+	}
 	if err != nil {
 		return 0, err
 	}

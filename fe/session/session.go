@@ -140,6 +140,12 @@ func (s *Session) NoAutoValueOnZero() bool {
 	return hasMode(s.Text("sql_mode"), "NO_AUTO_VALUE_ON_ZERO")
 }
 
+// ANSIMode reports whether sql_mode has a flag that ANSI implies.
+func (s *Session) ANSIMode(flag string) bool {
+	modes := s.Text("sql_mode")
+	return hasMode(modes, flag) || hasMode(modes, "ANSI")
+}
+
 // OnlyFullGroupBy reports whether sql_mode has ONLY_FULL_GROUP_BY.
 func (s *Session) OnlyFullGroupBy() bool { return hasMode(s.Text("sql_mode"), "ONLY_FULL_GROUP_BY") }
 

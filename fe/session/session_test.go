@@ -183,10 +183,10 @@ func TestScopesAndReset(t *testing.T) {
 
 func TestTwins(t *testing.T) {
 	s := newSession(t, nil)
-	if err := s.SetTransaction("read  committed"); err != nil {
+	if err := s.SetTransaction("read  uncommitted"); err != nil {
 		t.Fatal(err)
 	}
-	if s.Text("tx_isolation") != "READ-COMMITTED" || s.Text("transaction_isolation") != "READ-COMMITTED" {
+	if s.Text("tx_isolation") != "READ-UNCOMMITTED" || s.Text("transaction_isolation") != "READ-UNCOMMITTED" {
 		t.Fatal("the two names of the isolation level differ")
 	}
 	if err := s.SetTransaction("READ ONLY"); err != nil || !s.Bool("tx_read_only") {

@@ -3,7 +3,7 @@ package session
 import "strings"
 
 // sqlModes are the flags of sql_mode that MySQL 5.7 and 8 and Doris know.
-// Only NO_BACKSLASH_ESCAPES, NO_AUTO_VALUE_ON_ZERO, PIPES_AS_CONCAT and ANSI_QUOTES change anything.
+// Only NO_BACKSLASH_ESCAPES, NO_AUTO_VALUE_ON_ZERO and ONLY_FULL_GROUP_BY change what a statement means.
 var sqlModes = map[string]bool{
 	"REAL_AS_FLOAT": true, "PIPES_AS_CONCAT": true, "ANSI_QUOTES": true, "IGNORE_SPACE": true, "NOT_USED": true,
 	"ONLY_FULL_GROUP_BY": true, "NO_UNSIGNED_SUBTRACTION": true, "NO_DIR_IN_CREATE": true, "POSTGRESQL": true,

@@ -33,6 +33,10 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 	if len(toks) > maxTokens {
 		return nil, doriserr.New(doriserr.Analysis, "the query has more than %d tokens: load long lists into a table and join it", maxTokens)
 	}
+	// The parser alone takes // for a comment: it would drop conditions, and read strings as SQL.
+	if slices.ContainsFunc(toks, func(k tok) bool { return strings.HasPrefix(sql[k.start:], "//") }) {
+		return nil, doriserr.New(doriserr.Parse, "syntax error near '//': use DIV to divide integers, and -- for a comment")
+	}
 	if deepest(toks) > maxDepth {
 		return nil, tooDeep()
 	}
