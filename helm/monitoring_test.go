@@ -2,6 +2,11 @@ package helm
 
 import (
 	"encoding/json"
+	"errors"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -32,6 +37,22 @@ func TestEveryQuerySelectsTheJob(t *testing.T) {
 		if all := strings.Count(text, "expr"); selecting != all || all == 0 {
 			t.Errorf("%s: %d of %d queries select the job", file, selecting, all)
 		}
+	}
+}
+
+var promtool = flag.String("promtool", "promtool", "the tool of Prometheus that evaluates the alerts")
+
+func TestAlertsFire(t *testing.T) {
+	if _, err := exec.LookPath(*promtool); err != nil {
+		t.Skip("needs Debian's prometheus:", err)
+	}
+	dir := t.TempDir()
+	rules, err := Monitoring("alerts.yml", "dorisgo")
+	if err := errors.Join(err, os.CopyFS(dir, os.DirFS("testdata")), os.WriteFile(filepath.Join(dir, "alerts.yml"), []byte(rules), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), *promtool, "test", "rules", filepath.Join(dir, "alerts_test.yml")).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 

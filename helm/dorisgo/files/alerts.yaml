@@ -10,16 +10,19 @@
   labels: {severity: warning}
   annotations: {summary: "{{ $labels.pod }} does not answer", runbook: "docs/alerts.md#dorisgofrontenddown"}
 - alert: DorisgoBackendDown
-  expr: max by (host) (doris_fe_backend_alive{CLUSTER}) == 0
+  expr: max by (backend_id, host) (doris_fe_backend_alive{CLUSTER}) == 0
   for: 5m
   labels: {severity: warning}
-  annotations: {summary: "Backend {{ $labels.host }} is missing", runbook: "docs/alerts.md#dorisgobackenddown"}
+  annotations: {summary: "Backend {{ $labels.backend_id }} on {{ $labels.host }} is missing", runbook: "docs/alerts.md#dorisgobackenddown"}
 - alert: DorisgoRowsLost
   expr: max(dorisgo_fe_lost_groups{CLUSTER}) > 0
   labels: {severity: critical}
   annotations: {summary: Acknowledged rows are lost, runbook: "docs/alerts.md#dorisgorowslost"}
 - alert: DorisgoWALSetAside
-  expr: increase(doris_be_wal_quarantined_total{CLUSTER}[1h]) > 0
+  # Damage is found at start-up, so the first sample of a new series may already have it.
+  expr: >-
+    increase(doris_be_wal_quarantined_total{CLUSTER}[1h]) > 0
+    or (doris_be_wal_quarantined_total{CLUSTER} > 0 unless doris_be_wal_quarantined_total{CLUSTER} offset 1h)
   labels: {severity: critical}
   annotations: {summary: "{{ $labels.pod }} has set a damaged WAL file aside", runbook: "docs/alerts.md#dorisgowalsetaside"}
 - alert: DorisgoGroupsNotCommitted
