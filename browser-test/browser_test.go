@@ -24,7 +24,7 @@ type browser struct {
 func open(t *testing.T, url string) *browser {
 	check(t, os.RemoveAll("screenshots"))
 	check(t, os.Mkdir("screenshots", 0o755))
-	ctx, cancel := dp.NewExecAllocator(context.Background(), append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU)...)
+	ctx, cancel := dp.NewExecAllocator(context.Background(), append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU, dp.StartTimeout(patience))...)
 	t.Cleanup(cancel)
 	ctx, cancel = dp.NewContext(ctx, dp.WithListener(func(event any) {
 		switch e := event.(type) {
@@ -83,8 +83,9 @@ func (b *browser) neverSee(text string) {
 // keys types into an element. The test never uses the mouse: the keyboard has to do.
 func (b *browser) keys(selector, keys string, options ...dp.KeyOption) {
 	b.t.Helper()
-	b.until("performance.getEntriesByName('first-contentful-paint').length") // Chromium drops keys before it
-	b.until("(e => (e?.focus(), e?.select?.(), e === document.activeElement))(document.querySelector(%q))", selector)
+	// Chromium drops keys before the first paint. One expression asks for both, since the page may be reloading.
+	b.until(`performance.getEntriesByName('first-contentful-paint').length &&
+		(e => (e?.focus(), e?.select?.(), e === document.activeElement))(document.querySelector(%q))`, selector)
 	run(b, dp.KeyEvent(keys, options...))
 }
 

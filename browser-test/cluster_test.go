@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -78,14 +79,19 @@ func startCluster(t *testing.T) *cluster {
 	return c
 }
 
+// freePorts lie below those that the kernel hands out: an outgoing connection could take one
+// of these before its node listens.
 func freePorts(t *testing.T, n int) (ports []any) {
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		check(t, err)
-		defer l.Close()
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
+	for _, i := range rand.Perm(20000) {
+		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", 12000+i)); err == nil {
+			l.Close()
+			if ports = append(ports, 12000+i); len(ports) == n {
+				return ports
+			}
+		}
 	}
-	return ports
+	t.Fatal("too few free ports")
+	return nil
 }
 
 func (c *cluster) start(role, keys string) *exec.Cmd {
