@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
@@ -16,7 +17,7 @@ import (
 type Script struct {
 	User, DB, SQL string
 	Remote        net.Addr
-	// Explain asks for the plan of each statement, and runs none.
+	// Explain asks for the plan of each statement, and runs none but USE.
 	Explain bool
 }
 
@@ -106,6 +107,8 @@ func (s *Server) adopt(c *conn) bool {
 	return true
 }
 
+var withoutPlan = regexp.MustCompile(`(?i)^\s*(USE|EXPLAIN)\s`)
+
 func (c *conn) runScript(script Script, out *transcript) (outcomes []Outcome) {
 	sql := []byte(script.SQL)
 	ctx, err := c.enter(proto.COM_QUERY, nil)
@@ -117,7 +120,7 @@ func (c *conn) runScript(script Script, out *transcript) (outcomes []Outcome) {
 	c.server.uncomment(sql, c.session.Status().NoBackslashEscapes)
 	for size := 0; size < scriptBytes && len(outcomes) < scriptStatements; size += len(out.bytes) {
 		stmt, rest := nextStatement(sql, c.session.Status().NoBackslashEscapes)
-		if script.Explain {
+		if script.Explain && !withoutPlan.Match(stmt) {
 			stmt = append([]byte("EXPLAIN "), stmt...)
 		}
 		c.note(stmt)

@@ -41,6 +41,8 @@ func TestScripts(t *testing.T) {
 		{Script{SQL: "ONE"}, 1, `"affected":1,"info":"{'length':'3'}"`},
 		{Script{SQL: "ONE;BAD;ONE"}, 2, "bad statement"},
 		{Script{SQL: "BAD;BAD", Explain: true}, 2, "'11'"},
+		{Script{SQL: "use d;BAD", Explain: true}, 2, "'5'"},
+		{Script{SQL: "explain BAD", Explain: true}, 1, "'11'"},
 		{Script{SQL: "MANY;ONE"}, 2, `"cut":true`},
 		{Script{SQL: "WIDE"}, 1, `"rows":[["x","y"]],"cut":true`},
 		{Script{SQL: "WIDE;ONE;ONE"}, 2, "were not run"},
