@@ -151,6 +151,16 @@ func heard(t *testing.T, s *Self) (net.Conn, <-chan error) {
 	return a, done
 }
 
+func TestOnlyATokenSharesSignatures(t *testing.T) {
+	for token, want := range map[string]bool{"secret": true, "": false} {
+		a, b := member(token), member(token)
+		signed := a.Sign(nil)
+		if same := bytes.Equal(signed, b.Sign(nil)); same != want || !bytes.Equal(signed, a.Sign(nil)) {
+			t.Errorf("token %q: another node signs alike: %v", token, same)
+		}
+	}
+}
+
 // TestAProofCannotBeMade: without the token no service sees a connection,
 // whatever was overheard, and who answers without it is not believed.
 func TestAProofCannotBeMade(t *testing.T) {

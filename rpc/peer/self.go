@@ -1,8 +1,10 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
 	"net"
@@ -46,6 +48,8 @@ type Keys struct {
 type Self struct {
 	keys Keys
 	who  atomic.Pointer[func() Identity]
+	// secret signs where there is no token.
+	secret string
 	// outdated is set once a node has refused this one for its older epoch.
 	outdated atomic.Bool
 
@@ -68,7 +72,7 @@ func NewSelf(token string) *Self {
 
 // NewSelfWith returns the Self of a node that does not know yet who it is.
 func NewSelfWith(keys Keys) *Self {
-	s := &Self{keys: keys}
+	s := &Self{keys: keys, secret: rand.Text()}
 	s.Become(func() Identity { return Identity{} })
 	return s
 }
@@ -82,10 +86,10 @@ func (s *Self) Identity() Identity { return (*s.who.Load())() }
 // Accepts reports whether a token is one of the cluster's.
 func (s *Self) Accepts(token string) bool { return s.keys.Tokens.Accept(token) }
 
-// Sign authenticates a message with the cluster's token. It never gives the proof of a
-// handshake.
+// Sign authenticates a message with the cluster's token, or else for this node alone. It never
+// gives the proof of a handshake.
 func (s *Self) Sign(message []byte) []byte {
-	m := hmac.New(sha256.New, []byte(s.keys.Tokens.All()[0]))
+	m := hmac.New(sha256.New, []byte(cmp.Or(s.keys.Tokens.All()[0], s.secret)))
 	_, _ = m.Write(append([]byte("dorisgo signs "), message...)) // a hash takes all
 	return m.Sum(nil)
 }
