@@ -8,7 +8,8 @@
 #
 #   bench/compare_mariadb.sh stream-load|insert|kv|oltp [arguments of `dorisgo bench`]
 #
-# BUFFER_POOL is the size of InnoDB's cache, 1G by default.
+# BUFFER_POOL is the size of InnoDB's cache, 1G by default. BINLOG=off spares MariaDB the binary
+# log and its fsync, which a server without replicas does not need to be durable.
 set -euo pipefail
 [ $# -gt 0 ] || { echo "usage: $0 stream-load|insert|kv|oltp [arguments]" >&2; exit 2; }
 . "$(dirname "$0")/mariadb.sh"

@@ -26,6 +26,9 @@ type fake struct {
 	rows atomic.Int64
 	// hide is subtracted from COUNT(*).
 	hide atomic.Int64
+	// late is how many more times COUNT(*) finds nothing; each load sets it to delay.
+	late  atomic.Int64
+	delay int64
 	// refuse makes every n-th INSERT fail.
 	refuse int64
 	n      atomic.Int64
@@ -60,6 +63,7 @@ func (f *fake) load(n int64) error {
 		return doriserr.New(doriserr.ExceededLimit, "too many")
 	}
 	f.rows.Add(n)
+	f.late.Store(f.delay)
 	return nil
 }
 
@@ -82,6 +86,9 @@ func (s *fakeSession) Query(_ context.Context, sql []byte, w *mysql.ResultWriter
 		}
 		return w.OK(uint64(n), 0, "")
 	case bytes.HasPrefix(sql, []byte("SELECT COUNT(*)")):
+		if s.f.late.Add(-1) >= 0 {
+			return answer(w, 1, "0")
+		}
 		return answer(w, 1, strconv.FormatInt(s.f.rows.Load()-s.f.hide.Load(), 10))
 	case bytes.HasPrefix(sql, []byte("SELECT CONCAT(COUNT(*)")):
 		return answer(w, 1, fmt.Sprint(s.f.rows.Load(), s.f.commits.Load()))

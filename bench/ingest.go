@@ -69,18 +69,21 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 	}
 	// Before the clock starts. Beside a small request, encoding its rows costs next to nothing.
 	rows.fill(w.format, 500*int64(w.batch))
+	verify := func(wait time.Duration) error {
+		lo, hi := l.acknowledged, l.acknowledged+l.unanswered
+		if c.Unique {
+			lo, hi = rows.distinct-(rows.sent-l.acknowledged), rows.distinct
+		}
+		return s.verify(ctx, r, "SELECT COUNT(*) FROM "+s.path(name), lo, hi, wait)
+	}
+	if c.Mode == Async && s.Doris {
+		// In a short run the WAL can get far ahead of the commits, which are part of the cost.
+		l.drain = func() error { return verify(c.Interval + s.Timeout) }
+	}
 	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
 		return err
 	}
-	lo, hi := l.acknowledged, l.acknowledged+l.unanswered
-	if c.Unique {
-		lo, hi = rows.distinct-(rows.sent-l.acknowledged), rows.distinct
-	}
-	var wait time.Duration // only async rows may be invisible after their answer
-	if c.Mode == Async && s.Doris {
-		wait = c.Interval + s.Timeout
-	}
-	if err := s.verify(ctx, r, "SELECT COUNT(*) FROM "+s.path(name), lo, hi, wait); err != nil {
+	if err := verify(0); err != nil {
 		return err
 	}
 	return s.drop(name)

@@ -36,6 +36,8 @@ type loop struct {
 	lines []*line
 	busy  int // lines that wait for an answer
 	pass  *pass
+	// drain, if set, waits for the work that the server does after its answers.
+	drain func() error
 
 	// Totals of all passes. The first two add up the counts of requests.
 	acknowledged, unanswered, retries int64
@@ -63,6 +65,8 @@ type pass struct {
 	// No transaction begins after limit, unless that is 0.
 	limit, elapsed time.Duration
 	count, bytes   int64
+	// lag is how long the loop's drain took after elapsed.
+	lag time.Duration
 	// bySecond has the count at the start of each second.
 	bySecond []int64
 	latency  Histogram

@@ -29,6 +29,9 @@ fi
 mariadb-install-db --no-defaults "${account[@]}" --datadir="$dir/data" --auth-root-authentication-method=normal \
   --skip-test-db >"$dir/install.log" 2>&1 || { cat "$dir/install.log" >&2; exit 1; }
 
+binlog=(--log-bin="$dir/data/binlog" --sync-binlog=1 --server-id=1)
+[ "${BINLOG:-on}" != off ] || binlog=()
+
 # A free port; another process may take it before the server does, so try again.
 ready=
 for _ in 1 2 3; do
@@ -36,7 +39,7 @@ for _ in 1 2 3; do
   (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null && continue
   "$server" --no-defaults "${account[@]}" --datadir="$dir/data" --socket="$dir/s" --pid-file="$dir/pid" \
     --bind-address=127.0.0.1 --port="$port" --skip-name-resolve --max-connections=1000 --back-log=1000 \
-    --innodb-flush-log-at-trx-commit=1 --log-bin="$dir/data/binlog" --sync-binlog=1 --server-id=1 \
+    --innodb-flush-log-at-trx-commit=1 "${binlog[@]}" \
     --innodb-buffer-pool-size="${BUFFER_POOL:-1G}" --innodb-log-file-size=1G --innodb-fast-shutdown=2 \
     --innodb-flush-method=fsync --max-prepared-stmt-count=1000000 >"$dir/server.log" 2>&1 &
   pid=$!

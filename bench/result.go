@@ -29,6 +29,8 @@ type Result struct {
 	Connections int     `json:"connections"`
 	Round       int     `json:"round"`
 	Rate        float64 `json:"rate"`
+	// VisibleRate includes the time until the last async row could be read, as do the CPU times.
+	VisibleRate float64 `json:"visibleRate"`
 	// MBPerSecond counts both directions.
 	MBPerSecond float64 `json:"mbPerSecond"`
 	P50         float64 `json:"latencyP50"`
@@ -52,10 +54,10 @@ func (r *Result) name() string { return r.Server + ", " + r.Test + ", " + r.Vari
 
 func (r *Result) record(p *pass, u usage) {
 	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
-	h, seconds := &p.latency, p.elapsed.Seconds()
+	h, seconds := &p.latency, (p.elapsed + p.lag).Seconds()
 	r.Start, r.End, r.Count = p.start.UnixMilli(), p.start.Add(p.elapsed).UnixMilli(), p.count
 	r.Rate, r.QPS1, r.QPS5, r.QPS15 = p.rate(), p.recentRate(60), p.recentRate(300), p.recentRate(900)
-	r.MBPerSecond = float64(p.bytes) / 1e6 / seconds
+	r.VisibleRate, r.MBPerSecond = float64(p.count)/seconds, float64(p.bytes)/1e6/p.elapsed.Seconds()
 	r.Mean, r.P50, r.P99, r.P999, r.Max = ms(h.Mean()), ms(h.Quantile(0.5)), ms(h.Quantile(0.99)), ms(h.Quantile(0.999)), ms(h.Max())
 	r.ClientCores = u.client.Seconds() / seconds
 	if u.server > 0 {

@@ -50,9 +50,13 @@ type Options struct {
 // Run measures each case on each target, in alternation: what disturbs the machine then
 // disturbs them all. An error comes with the results so far.
 func Run(ctx context.Context, targets []Target, cases []Case, o Options) (results []*Result, err error) {
+	var servers []int
+	for _, t := range targets {
+		servers = append(servers, t.PIDs...)
+	}
 	var sessions []*session
 	for _, t := range targets {
-		s := &session{Target: t, Options: o}
+		s := &session{Target: t, Options: o, servers: servers}
 		defer func() { err = errors.Join(err, s.cleanUp(context.WithoutCancel(ctx))) }()
 		sessions = append(sessions, s)
 	}
@@ -78,6 +82,8 @@ func Run(ctx context.Context, targets []Target, cases []Case, o Options) (result
 type session struct {
 	Target
 	Options
+	// servers are the processes of all targets.
+	servers []int
 	// admin is open while a case runs.
 	admin   *Conn
 	heading string
@@ -156,9 +162,18 @@ func (s *session) verify(ctx context.Context, r *Result, sql string, lo, hi int6
 	}
 }
 
+// settle keeps a measurement from paying for what any server still does about an earlier one.
+func (s *session) settle(ctx context.Context) {
+	if len(s.servers) > 0 {
+		s.say("waiting for background work")
+		awaitIdle(ctx, func() time.Duration { return readUsage(s.servers).server })
+	}
+}
+
 // measure plays the scripts for warmup, then for d, and puts the second pass into r. If d is 0
 // they play to their end.
 func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d time.Duration) error {
+	s.settle(ctx)
 	if warmup > 0 {
 		if _, err := s.play(ctx, l, "warming up", warmup); err != nil {
 			return err
@@ -185,10 +200,16 @@ func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d tim
 	return nil
 }
 
+// play returns once the server has done all that it acknowledged.
 func (s *session) play(ctx context.Context, l *loop, what string, d time.Duration) (*pass, error) {
-	return l.play(ctx, d, s.Timeout, func(p *pass) {
+	p, err := l.play(ctx, d, s.Timeout, func(p *pass) {
 		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
 	})
+	if err == nil && l.drain != nil {
+		err = l.drain()
+		p.lag = time.Since(p.start) - p.elapsed
+	}
+	return p, err
 }
 
 // create makes a table. Unless it is to be kept, it does not outlive the run.

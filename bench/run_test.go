@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -57,6 +58,40 @@ func TestIngest(t *testing.T) {
 				t.Errorf("%s: the server saw %q", format, f.seen)
 			}
 		}
+	}
+}
+
+func TestAsyncIsMeasuredUntilVisible(t *testing.T) {
+	for mode, want := range map[string]string{Async: "", Sync: "is 0, expected at least 2"} {
+		r, err := (&fake{delay: 1}).run(t, Ingest{Table: Tables[0], Format: Text, Mode: mode, Connections: 1, Rows: 1})
+		wantError(t, err, want)
+		if (r.VisibleRate < r.Rate) != (mode == Async) {
+			t.Errorf("%+v", r)
+		}
+	}
+}
+
+func TestAwaitIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for busy, want := range map[time.Duration]time.Duration{0: 0, 3 * time.Second: 3 * time.Second, time.Hour: 10 * time.Second} {
+			start := time.Now()
+			awaitIdle(t.Context(), func() time.Duration { return min(time.Since(start), busy) })
+			if got := time.Since(start).Truncate(time.Second); got != want {
+				t.Errorf("waited %s for work of %s", got, busy)
+			}
+		}
+	})
+}
+
+func TestSysbenchStartsOnce(t *testing.T) {
+	var at []string
+	var o sysbenchOutput
+	o.started = func() { at = append(at, string(o.text)) }
+	for _, part := range []string{"Threads st", "arted!", "queries"} {
+		fmt.Fprint(&o, part)
+	}
+	if fmt.Sprint(at) != "[Threads started!]" {
+		t.Error(at)
 	}
 }
 

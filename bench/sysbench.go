@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math"
@@ -34,6 +35,7 @@ func (c OLTP) sysbench(ctx context.Context, s *session, r *Result) error {
 	} else {
 		args = append(args, "--mysql-socket="+s.Login.Addr)
 	}
+	s.settle(ctx)
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+s.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sysbench", append(args, "run")...)
@@ -41,8 +43,11 @@ func (c OLTP) sysbench(ctx context.Context, s *session, r *Result) error {
 		cmd.Stdin = strings.NewReader(`mysql-password="` + s.Login.Password + "\"\n")
 	}
 	s.say("measuring")
-	before := readUsage(s.PIDs)
-	out, err := cmd.CombinedOutput()
+	var before usage
+	w := &sysbenchOutput{started: func() { before = readUsage(s.PIDs) }}
+	cmd.Stdout, cmd.Stderr = w, w
+	err := cmd.Run()
+	out := w.text
 	if err != nil {
 		return fmt.Errorf("%s: %w\n%s", cmd, err, out[max(0, len(out)-1000):])
 	}
@@ -57,6 +62,21 @@ func (c OLTP) sysbench(ctx context.Context, s *session, r *Result) error {
 		_, err = c.census(s, r)
 	}
 	return err
+}
+
+// sysbenchOutput notices when sysbench starts its clock: connecting and preparing are not measured.
+type sysbenchOutput struct {
+	text    []byte
+	started func()
+}
+
+func (o *sysbenchOutput) Write(p []byte) (int, error) {
+	o.text = append(o.text, p...)
+	if o.started != nil && bytes.Contains(o.text, []byte("Threads started!")) {
+		o.started()
+		o.started = nil
+	}
+	return len(p), nil
 }
 
 var (

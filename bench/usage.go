@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strconv"
@@ -41,6 +42,19 @@ func readUsage(pids []int) usage {
 
 func (u usage) since(before usage) usage {
 	return usage{client: u.client - before.client, server: u.server - before.server, busy: u.busy - before.busy}
+}
+
+// awaitIdle returns once cpu grows by at most a tenth of a core, or after ten seconds.
+func awaitIdle(ctx context.Context, cpu func() time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	for ctx.Err() == nil {
+		before := cpu()
+		time.Sleep(10 * tick)
+		if cpu()-before <= tick {
+			return
+		}
+	}
 }
 
 // tick is the unit of CPU times in /proc.

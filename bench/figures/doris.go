@@ -11,7 +11,7 @@ import (
 // The published figures in this file are rows per second, from the page "Group Commit" of
 // Apache Doris' manual, for the versions 2.1.5 and 3.0.1.
 
-// In such short runs, async groups need a short interval, or their commits would not be measured.
+// In such short runs, async groups need a short interval, or they would be committed only at the end.
 const (
 	short = " --warmup 300ms --duration 2s"
 	async = " --mode async --interval-ms 250"
@@ -38,7 +38,7 @@ func streamLoad(p *page) {
 		interval := map[string]string{"async": " 250 ms", "sync": " 10 ms"}[mode]
 		return all.of(ours, mode+interval+", json", fmt.Sprintf("%s, %d connections", size, connections))
 	}
-	head("mode", "size", "connections", "Doris 2.1.5", "Doris 3.0.1", "per busy core", ours, "per busy core", "MB/s", "p50 ms", coresHead)
+	head("mode", "size", "connections", "Doris 2.1.5", "Doris 3.0.1", "per busy core", ours, "until visible", "per busy core", "MB/s", "p50 ms", coresHead)
 	for _, d := range []struct {
 		mode, size  string
 		connections int
@@ -59,11 +59,12 @@ func streamLoad(p *page) {
 			theirs = perCore(d.v3, 0.1*48, 0.4*48)
 		}
 		r := load(d.mode, d.size, d.connections)
-		row(d.mode, d.size, d.connections, d.v2, d.v3, theirs, r.Rate, r.PerCore, r.MBPerSecond, r.P50, cores(r))
+		row(d.mode, d.size, d.connections, d.v2, d.v3, theirs, r.Rate, r.VisibleRate, r.PerCore, r.MBPerSecond, r.P50, cores(r))
 	}
-	head("10 connections", "async / off")
+	head("10 connections", "async / off", "until visible")
 	for _, size := range []string{"10 kB", "1 MB", "10 MB"} {
-		row(size, ratio(load("async", size, 10).Rate, load("off", size, 10).Rate))
+		grouped, off := load("async", size, 10), load("off", size, 10)
+		row(size, ratio(grouped.Rate, off.Rate), ratio(grouped.VisibleRate, off.Rate))
 	}
 	for _, n := range []int{10, 30} {
 		p.atLeast(fmt.Sprintf("loads of 10 kB / of 1 MB, %d connections", n), 0.5, load("async", "10 kB", n).Rate, load("async", "1 MB", n).Rate)
@@ -104,6 +105,7 @@ func syncInserts(p *page) {
 			row(variant, ms, d.v2[i], d.nereids[i], d.legacy[i], r.Rate, r.PerCore, r.P50, cores(r))
 		}
 	}
+	note("Doris had five backends, three replicas and 32 buckets; dorisgo has one of each.")
 	// A connection by itself waits for just the interval and one commit.
 	one, many := all.of(ours, "sync 10 ms, prepared", insert(1, 1)), all.of(ours, "sync 10 ms, prepared", insert(1, 100))
 	p.atLeast("sync one-row INSERTs at 10 ms / (100 connections / (interval + one commit))", 0.8, many.Rate, ratio(100, one.P50/1000))

@@ -78,7 +78,7 @@ type page struct {
 // shell prints a command and runs it, with more flags that do not affect its figures.
 func (p *page) shell(command, more string) (out []byte, cpu time.Duration) {
 	fmt.Println("    " + command)
-	ctx, cancel := context.WithTimeout(p.ctx, 5*time.Minute)
+	ctx, cancel := context.WithTimeout(p.ctx, 15*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-c", command+" "+more)
 	// The signal goes to a process group, so that it reaches the servers too.
@@ -100,7 +100,7 @@ func (p *page) fail(err error) {
 
 // The two ways to run a benchmark, and the names of their servers.
 const (
-	alone, beside = "bin/dorisgo bench ", "bench/compare_mariadb.sh "
+	alone, beside = "bin/dorisgo bench ", "BINLOG=off bench/compare_mariadb.sh "
 	ours, mariadb = "dorisgo", "MariaDB"
 )
 
@@ -155,6 +155,9 @@ func (p *page) goal(what, want string, got float64, met bool) {
 	}
 	p.goals = append(p.goals, []any{what, want, got, result})
 }
+
+// note says what makes the figures above it hard to compare.
+func note(text string) { fmt.Printf("\n%s\n", text) }
 
 func head(names ...string) {
 	fmt.Printf("\n| %s |\n|---|%s\n", strings.Join(names, " | "), strings.Repeat("--:|", len(names)-1))

@@ -22,6 +22,7 @@ func durable(p *page) {
 		r := all.of(ours, test, variant)
 		row(variant, withCore(r), withCore(all.of(mariadb, test, variant)), withCore(rocks[rows]), cores(r))
 	}
+	note("All three answer after an fsync, but dorisgo's rows become visible later. RocksDB runs inside its client, on random values of a row's size.")
 }
 
 var rocksDBTotals = regexp.MustCompile(`(\d+) ops/sec [\d.]+ seconds (\d+) operations`)
@@ -65,7 +66,7 @@ func upserts(p *page) {
 func kv(p *page) {
 	const series = alone + "kv --key put.rowNumber=32000 --key get.testTime=1000"
 	// Without a row store a read takes so long that more connections would only queue.
-	all := p.bench(series+" --layout row --key holoClient.readThreadSize=8", series+" --layout column --key holoClient.readThreadSize=2")
+	all := p.bench(series+" --layout row --rounds 3 --key holoClient.readThreadSize=8", series+" --layout column --key holoClient.readThreadSize=2")
 	const bulk, whole, part, one, many = "FIXED_COPY", "FIXED_COPY, whole update", "FIXED_COPY, partial update", "GET sync", "GET async"
 	of := func(layout string, columns int, variant string) *bench.Result {
 		return all.of(ours, fmt.Sprintf("%s, %d columns", layout, columns), variant)
@@ -94,7 +95,7 @@ func kv(p *page) {
 
 // pointReads are on data that fits in memory.
 func pointReads(p *page) {
-	all := p.bench(beside + "oltp --shape read-point --tables 1 --table-size 100000 --connections 1,64" + short)
+	all := p.bench(beside + "oltp --shape read-point --tables 1 --table-size 100000 --connections 1,64 --rounds 3" + short)
 	of := func(server, variant string) *bench.Result { return all.of(server, "read-point", variant) }
 	const one, many = "1 connection", "64 connections"
 	head("reads/s (per busy core)", ours, mariadb, coresHead)
@@ -106,9 +107,9 @@ func pointReads(p *page) {
 }
 
 // oltp compares with TDSQL-C for MySQL's results for large data sets, on 2 cores and 4 GB.
-// To save minutes of loading, the data are twice each server's cache, not twice its whole memory.
+// Data of twice that memory would take many minutes to load.
 func oltp(p *page) {
-	all := p.bench("BUFFER_POOL=256M " + beside + "oltp --tables 4 --table-size 722000 --set be:storage_page_cache_limit=256M --sysbench" + short)
+	all := p.bench("BUFFER_POOL=256M " + beside + "oltp --memory 4GiB --tables 4 --table-size 722000 --set be:storage_page_cache_limit=256M --sysbench" + short)
 	published := []float64{24318.73, 42429.03, 24053.5, 30303.09, 28911.06}
 	head("queries/s (per busy core)", "connections", "TDSQL-C", ours, "with sysbench", mariadb, "with sysbench", coresHead)
 	for i, s := range bench.Shapes {
@@ -118,4 +119,5 @@ func oltp(p *page) {
 		row(s.Name, n, withCore(&bench.Result{Rate: published[i], PerCore: published[i] / 2}),
 			cell(ours, own), cell(ours, stock), cell(mariadb, own), cell(mariadb, stock), cores(all.of(ours, s.Name, own)))
 	}
+	note("Here the data are twice each server's own cache but fit in the kernel's, and k has no index. TDSQL-C had 80 million rows and read from its disks.")
 }
