@@ -7,11 +7,12 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 )
 
 // deleteWhere is finish for a DELETE in a DUPLICATE KEY table.
-func (l *loads) deleteWhere(ctx context.Context, tx sink.Txn, t *meta.Table, predicate []byte, wait time.Duration) (sink.Outcome, error) {
-	w, err := l.writeDelete(ctx, tx, t, predicate, wait)
+func (l *loads) deleteWhere(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem, wait time.Duration) (sink.Outcome, error) {
+	w, err := l.writeDelete(ctx, tx, t, item, wait)
 	if err != nil {
 		l.abort(ctx, tx, err)
 		return sink.Outcome{}, err
@@ -19,7 +20,7 @@ func (l *loads) deleteWhere(ctx context.Context, tx sink.Txn, t *meta.Table, pre
 	return l.commit(ctx, tx, w, 0, wait)
 }
 
-func (l *loads) writeDelete(ctx context.Context, tx sink.Txn, t *meta.Table, predicate []byte, wait time.Duration) (*sink.Written, error) {
+func (l *loads) writeDelete(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem, wait time.Duration) (*sink.Written, error) {
 	if _, err := l.sink.AwaitEarlier(ctx, tx, wait); err != nil {
 		return nil, err
 	}
@@ -31,5 +32,9 @@ func (l *loads) writeDelete(ctx context.Context, tx sink.Txn, t *meta.Table, pre
 	if err != nil {
 		return nil, err
 	}
-	return l.sink.WriteDelete(ctx, tx, t, predicate)
+	parts, err := t.Named(item.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	return l.sink.WriteDelete(ctx, tx, t, parts, item.Delete)
 }

@@ -53,7 +53,7 @@ var ErrOutdated = errors.New("the metadata went back to an earlier state and go 
 func (n *Node) beat(ctx context.Context, reported map[int64]int64, told *replicaReports) error {
 	ctx, cancel := context.WithTimeout(ctx, max(5*n.cfg.Heartbeat, 5*time.Second))
 	defer cancel()
-	r := &fepb.HeartbeatRequest{BackendId: n.ID, BootEpoch: n.Epoch, Durable: map[int64]int64{}}
+	r := &fepb.HeartbeatRequest{BackendId: n.ID, BootEpoch: n.Epoch, Durable: map[int64]int64{}, WallMs: time.Now().UnixMilli()}
 	for _, p := range n.Engine.Partitions() {
 		if p.Durable > reported[p.PartitionID] {
 			r.Durable[p.PartitionID] = p.Durable
@@ -122,7 +122,7 @@ func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
 		if !ok {
 			continue
 		}
-		for _, p := range t.Partitions {
+		for _, p := range t.AllPartitions() {
 			for _, tablet := range p.Tablets {
 				for _, replica := range tablet.Replicas {
 					if replica.BackendID == n.ID {
@@ -218,16 +218,16 @@ func (n *Node) dropGone(ctx context.Context, done map[int64]bool) error {
 // adoptEvery is how soon a backend takes back what was salvaged of a damaged WAL.
 const adoptEvery = 5 * time.Second
 
-// retryWALs calls retry whenever a backend is back: WALs may have waited for its
-// replicas for long, and their tables take no async loads meanwhile.
+// retryWALs calls retry whenever a backend is back or a table changes: WALs may have waited
+// long for replicas or for RECOVER, and their tables take no async loads meanwhile.
 func retryWALs(ctx context.Context, c *catalog.Catalog, retry func()) {
-	for before := 0; ; {
+	for before, seen := 0, uint64(0); ; {
 		changed := c.Changed()
-		alive := c.Alive()
-		if alive > before {
+		alive, newest := c.Alive(), c.TablesIndex()
+		if alive > before || newest > seen {
 			retry()
 		}
-		before = alive
+		before, seen = alive, newest
 		select {
 		case <-ctx.Done():
 			return

@@ -114,10 +114,15 @@ func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.Analysis, err, "cannot load in time_zone %s", job.Zone)
 	}
+	newTarget := insert.NewTarget
 	if job.Load.Partial != nil {
-		return insert.NewPartialTarget(t, job.Columns, time.UnixMicro(job.NowUs), zone, job.Strict)
+		newTarget = insert.NewPartialTarget
 	}
-	return insert.NewTarget(t, job.Columns, time.UnixMicro(job.NowUs), zone, job.Strict)
+	target, err := newTarget(t, job.Columns, time.UnixMicro(job.NowUs), zone, job.Strict)
+	if err != nil {
+		return nil, err
+	}
+	return target, target.Into(job.Load.Partitions)
 }
 
 // awaitCommitOrder reports what was written, and returns nil if the FE wants it committed.

@@ -143,6 +143,9 @@ func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupL
 		return ack, used.Load(), err
 	}
 	rows, err := reshape(g.Block, nil)
+	if err == nil {
+		load.Table, err = l.sink.Cover(ctx, t, 0, rows)
+	}
 	if err != nil {
 		return ack, false, err
 	}

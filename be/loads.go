@@ -18,6 +18,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/sql/partition"
 )
 
 // schemaWait is how long a load waits for the catalog copy to reach the schema
@@ -126,7 +127,34 @@ func (l *loads) tryJoin(item *bepb.LoadItem) (j groupcommit.Joined, ok bool) {
 	if !known || t.SchemaVersion != item.SchemaVersion || meta.CommitMode(item.Mode) != meta.AsyncMode || l.wait() || len(item.RequestId) != 16 {
 		return j, false
 	}
+	if t.Partitioned() {
+		rows, err := rowsOf(t, item)
+		if err != nil {
+			return j, false
+		}
+		if needed, err := partition.Needed(t, t.Epoch, rows); err != nil || len(needed) > 0 {
+			return j, false
+		}
+	}
 	return l.groups.TryAdd(l.groupLoad(t, item))
+}
+
+func rowsOf(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
+	rows := block.New(t.Types())
+	_, err := block.DecodeAppend(rows, item.Block)
+	return rows, err
+}
+
+// covered is Sink.Cover for a load of an FE, which filtered by its own catalog.
+func (l *loads) covered(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*meta.Table, error) {
+	if !t.Partitioned() {
+		return t, nil
+	}
+	rows, err := rowsOf(t, item)
+	if err != nil {
+		return nil, err
+	}
+	return l.sink.Cover(ctx, t, 0, rows)
 }
 
 func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadReply, err error) {
@@ -141,7 +169,13 @@ func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRepl
 	if meta.CommitMode(item.Mode) == meta.OffMode {
 		return l.normal(ctx, t, item)
 	}
+	if t, err = l.covered(ctx, t, item); err != nil {
+		return nil, err
+	}
 	ack, err := l.groups.Add(ctx, l.groupLoad(t, item))
+	if doriserr.Is(err, doriserr.SchemaChanged) {
+		_ = l.catchUp(ctx) // for the FE's next try
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -188,8 +222,8 @@ func (l *loads) table(ctx context.Context, id int64, schema int32) (*meta.Table,
 
 // normal runs a load as a transaction of its own, or as part of a turn.
 func (l *loads) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
-	rows := block.New(t.Types())
-	if _, err := block.DecodeAppend(rows, item.Block); err != nil {
+	rows, err := rowsOf(t, item)
+	if err != nil {
 		return nil, err
 	}
 	if item.Turn != nil {
@@ -254,7 +288,7 @@ func (l *loads) numbered(t *meta.Table, next groupcommit.Stream) groupcommit.Str
 func (l *loads) finishItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
 	t, wait := l.catalog.Placed(ctx, t, tx.TableIndex), l.visibleWait(item)
 	if item.Delete != nil {
-		return l.deleteWhere(ctx, tx, t, item.Delete, wait)
+		return l.deleteWhere(ctx, tx, t, item, wait)
 	}
 	rows, err := l.partial(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
 	if err != nil {

@@ -340,6 +340,7 @@ func (n *Node) serve() error {
 	cfg := n.cfg
 	peers := &berpc.Peers{Self: n.ID, Engine: n.Engine, Catalog: n.Catalog, Pool: cfg.Pool}
 	n.sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
+	n.sink.Catalog = n.Catalog
 	n.Metrics = bemetrics.New(n.Engine, n.WALs)
 	n.sink.Observe = n.Metrics.Step
 	g := cfg.Groups

@@ -35,6 +35,7 @@ type partialUpdate struct {
 	load.Partial
 	loads *loads
 	table *meta.Table
+	epoch uint64
 	cols  []value.Column
 	keys  []int
 	// versions hold all that was acknowledged before the load.
@@ -70,7 +71,7 @@ func (l *loads) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.D
 	if p == nil {
 		return next
 	}
-	u := &partialUpdate{Partial: *p, loads: l, table: t, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
+	u := &partialUpdate{Partial: *p, loads: l, table: t, epoch: tx.TableEpoch, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
 	u.keys = rowset.KeyColumns(u.cols)
 	return func(ctx context.Context) (b *block.Block, err error) {
 		if u.versions == nil {
@@ -137,7 +138,11 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, doubtful []in
 		return b, nil
 	}
 	asked, isNew := b.Gather(doubtful), make([]bool, b.Rows())
-	tablets, err := sink.Distribute(u.table, asked)
+	table, err := u.loads.sink.Cover(ctx, u.table, u.epoch, asked)
+	if err != nil {
+		return nil, err
+	}
+	tablets, err := sink.Distribute(table, u.epoch, asked)
 	if err != nil {
 		return nil, err
 	}

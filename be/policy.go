@@ -45,7 +45,7 @@ func (p *policies) read() {
 			GoalBytes: t.Props.TimeSeriesGoalSizeMB << 20, FileCount: int(t.Props.TimeSeriesFileCount),
 			After: time.Duration(t.Props.TimeSeriesTimeThresholdS) * time.Second,
 		}
-		for _, part := range t.Partitions {
+		for _, part := range t.AllPartitions() {
 			p.series[part.ID] = s
 		}
 	}

@@ -81,7 +81,7 @@ func (n *Node) assigned() map[int64]storage.ReplicaInfo {
 		if !ok {
 			continue
 		}
-		for _, p := range t.Partitions {
+		for _, p := range t.AllPartitions() {
 			for _, tablet := range p.Tablets {
 				for _, r := range tablet.Replicas {
 					if r.BackendID == n.ID {

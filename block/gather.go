@@ -52,37 +52,43 @@ func (c *Column) gather(src *Column, idx []int32) {
 // columns distCols (docs/format/bucket.md).
 func (b *Block) Buckets(distCols []int, n int, dst []int32) []int32 {
 	for i := range b.rows {
-		h := uint32(0)
-		for _, k := range distCols {
-			c := &b.cols[k]
-			if c.IsNull(i) {
-				h = value.HashValue(h, c.typ, nil, true)
-			} else {
-				h = value.HashValue(h, c.typ, c.Raw(i), false)
-			}
-		}
-		dst = append(dst, int32(value.Bucket(h, n)))
+		dst = append(dst, b.Bucket(distCols, n, i))
 	}
 	return dst
 }
 
-// RowsByBucket is the numbers of the rows of each bucket, in the order in which
-// order names all rows; entry i, which may be empty, is of bucket i. The entries
+// Bucket is Buckets for one row.
+func (b *Block) Bucket(distCols []int, n, row int) int32 {
+	h := uint32(0)
+	for _, k := range distCols {
+		c := &b.cols[k]
+		if c.IsNull(row) {
+			h = value.HashValue(h, c.typ, nil, true)
+		} else {
+			h = value.HashValue(h, c.typ, c.Raw(row), false)
+		}
+	}
+	return int32(value.Bucket(h, n))
+}
+
+// RowsByBucket splits the numbers of some rows by bucket and keeps their
+// order; entry i, which may be empty, is of bucket i. The entries
 // share memory.
 func (b *Block) RowsByBucket(distCols []int, buckets int, order []int32) [][]int32 {
-	of := b.Buckets(distCols, buckets, make([]int32, 0, b.rows))
+	of := make([]int32, len(order))
 	// A counting sort: ends[i+1] is where bucket i's rows end in idx.
 	ends := make([]int32, buckets+1)
-	for _, k := range of {
-		ends[k+1]++
+	for i, row := range order {
+		of[i] = b.Bucket(distCols, buckets, int(row))
+		ends[of[i]+1]++
 	}
 	for i := range buckets {
 		ends[i+1] += ends[i]
 	}
 	at := slices.Clone(ends[:buckets])
-	idx := make([]int32, b.rows)
-	for _, row := range order {
-		k := of[row]
+	idx := make([]int32, len(order))
+	for i, row := range order {
+		k := of[i]
 		idx[at[k]] = row
 		at[k]++
 	}

@@ -85,7 +85,11 @@ type FE struct {
 
 	Replicas     Int `key:"default_replication_num" default:"3" range:"1..7" mutable:"true" doc:"replication_num of new tables that do not set it; standalone has 1"`
 	MaxBuckets   Int `key:"max_bucket_num_per_partition" default:"768" range:"1..65536" mutable:"true" doc:"buckets that a partition may have"`
-	TrashSeconds Int `key:"catalog_trash_expire_second" default:"86400" range:"0..2147483647" mutable:"cluster" doc:"how long the data of dropped databases, tables and partitions is kept, in seconds; there is no RECOVER statement yet"`
+	TrashSeconds Int `key:"catalog_trash_expire_second" default:"86400" range:"0..2147483647" mutable:"cluster" doc:"how long the data of dropped databases, tables and partitions is kept for RECOVER, in seconds"`
+
+	MaxAutoPartitions Int  `key:"max_auto_partition_num" default:"2000" range:"1..131072" mutable:"true" doc:"partitions beyond which loads add no more to a table"`
+	DynamicPartitions Bool `key:"dynamic_partition_enable" default:"true" mutable:"true" doc:"whether the leader adds and drops partitions by time"`
+	DynamicSeconds    Int  `key:"dynamic_partition_check_interval_seconds" default:"60" range:"1..86400" mutable:"true" doc:"how often it does so"`
 
 	OutfileToLocal Bool `key:"enable_outfile_to_local" default:"false" doc:"let every user write query results into user_files_secure_path of the backends with INTO OUTFILE"`
 	S3Endpoints    Text `key:"s3_load_endpoint_white_list" default:"" doc:"the only endpoints that s3() and INTO OUTFILE may use, as host or host:port, separated by commas; empty allows administrators any endpoint and other users none"`

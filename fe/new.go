@@ -102,6 +102,7 @@ func limits(c *conf.FE) func() exec.Limits {
 		return exec.Limits{
 			ReplicationNum: int32(c.Replicas.Get()), IntervalMs: int32(c.IntervalMs.Get()), DataBytes: int32(c.DataBytes.Get()),
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
+			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
 			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(),
 		}
 	}

@@ -223,6 +223,7 @@ func (n *Node) wire(members *member.Members) {
 	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Logger: n.log, Observe: n.steps.observe})
 	n.rpc = ferpc.New(n.Raft, members.LeaderAddr, n.txns, &n.router, n.log)
 	n.rpc.Full = func(b ferpc.Beat) bool { return usage(b).Full(cfg.Scheduler().HighWatermark) }
+	n.rpc.AddAutomatic = func(ctx context.Context, c *meta.AddPartitions) error { return n.Exec.AddAutomatic(ctx, c) }
 	n.rpc.MayLeave = func(b *meta.Backend) error { return n.Exec.CheckDecommission(b) }
 	hours := cfg.CheckHours
 	if hours == nil {
@@ -284,7 +285,7 @@ func (n *Node) newestBeats() map[int64]exec.Beat {
 		return out
 	}
 	for id, b := range n.rpc.Beats() {
-		out[id] = exec.Beat{At: b.At, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalByte}
+		out[id] = exec.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalByte}
 	}
 	return out
 }
@@ -321,6 +322,7 @@ func (n *Node) duties() {
 			var wg sync.WaitGroup
 			wg.Go(func() { n.txns.Lead(term.Ctx, term.Term) })
 			wg.Go(func() { n.watchBackends(term.Ctx) })
+			wg.Go(func() { n.keepPartitions(term.Ctx) })
 			wg.Go(func() { n.sched.Lead(term.Ctx, term.Term) })
 			wg.Go(func() { n.checker.Lead(term.Ctx, term.Term) })
 			settler := txnmgr.Settler{Node: n.Raft, Held: n.Backends, Logger: n.log}

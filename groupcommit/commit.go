@@ -111,9 +111,10 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			b.release()
 			return
 		}
-		// Replicas moved between the write and the commit: those that are there now
-		// get the rows.
-		if !doriserr.Is(err, doriserr.FewReplicas) || b.blk == nil || rewrites == maxRewrites || !again.wait(ctx, m.stop) {
+		// Replicas or partitions changed between the write and the commit: those that are
+		// there now get the rows.
+		moved := doriserr.Is(err, doriserr.FewReplicas) || doriserr.Is(err, doriserr.SchemaChanged) && b.tbl.Partitioned()
+		if !moved || b.blk == nil || rewrites == maxRewrites || !again.wait(ctx, m.stop) {
 			b.failed(err, true)
 			return
 		}

@@ -44,6 +44,8 @@ type parked struct {
 	due      time.Time
 	attempts int
 	recycled bool
+	// retried says that Retry was called since the present attempt was chosen.
+	retried bool
 }
 
 // park hands an async group to the table's replay. Its memory is free if its
@@ -91,7 +93,7 @@ func (m *Manager) Retry() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		for _, p := range t.parked {
-			p.attempts, p.due = 0, time.Now()
+			p.attempts, p.due, p.retried = 0, time.Now(), true
 		}
 		t.hurry()
 	})
@@ -156,6 +158,7 @@ func (t *table) nextParked() (*parked, time.Duration) {
 			next = p
 		}
 	}
+	next.retried = false
 	return next, time.Until(next.due)
 }
 
@@ -181,7 +184,7 @@ func (t *table) attempted(p *parked, err error) {
 	t.lastErr = err
 	p.attempts++
 	p.due = time.Now().Add(m.retryDelay(p.attempts))
-	if p.recycled {
+	if p.recycled && !p.retried {
 		p.due = time.Now().Add(m.opts.ReplayRetryMax)
 	}
 	due, attempts := p.due, p.attempts

@@ -63,6 +63,8 @@ type Txn struct {
 	OwnerEpoch uint64
 	// TableIndex is the log index of the table's last change before the begin.
 	TableIndex uint64
+	// TableEpoch is the one that the transaction began in; 0 in a turn, which follows the table's.
+	TableEpoch uint64
 	// Replay: the rows were acknowledged long ago; writing them may use what
 	// is reserved on a full disk.
 	Replay bool

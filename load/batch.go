@@ -147,6 +147,10 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 		return false
 	}
 	n := batch.Rows()
+	if r.o.Partitions.Refuses(r.b, r.b.Rows(), n) != "" {
+		r.b.Truncate(r.b.Rows())
+		return false
+	}
 	r.b.EndRows(n)
 	r.counts.Total += int64(n)
 	r.counts.Loaded += int64(n)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"dorisgo/block"
+	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
 
@@ -31,6 +32,8 @@ type RowOptions struct {
 	// StopEarly ends the load by ErrStopped soon after the first filtered row:
 	// for a max_filter_ratio of 0.
 	StopEarly bool
+	// Partitions filters the rows that have none.
+	Partitions partition.Filter
 }
 
 // Rows converts source rows into a block and counts them. It is used by one
@@ -96,7 +99,11 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 		return
 	}
 	at := r.b.Rows()
-	if reason := r.convert(r.b, fields); reason != "" {
+	reason := r.convert(r.b, fields)
+	if reason == "" {
+		reason = r.o.Partitions.Refuses(r.b, at, 1)
+	}
+	if reason != "" {
 		r.b.Truncate(at)
 		r.reject(reason, line)
 		return

@@ -224,6 +224,9 @@ func (r *Rows) settle() {
 	for i, row := range s.rows {
 		line := s.lines[start:row.end]
 		start = row.end
+		if row.reason == "" {
+			row.reason = r.o.Partitions.Refuses(s.cols, i, 1)
+		}
 		switch row.reason {
 		case "":
 			r.counts.Total++

@@ -92,6 +92,10 @@ func (t *Table) Altered(def *Table) (*Table, error) {
 	if !slices.EqualFunc(t.KeyColumns(), next.KeyColumns(), func(a, b int) bool { return t.Columns[a].UniqueID == next.Columns[b].UniqueID }) {
 		return nil, heavy("adding, dropping or reordering key columns")
 	}
+	var err error
+	if next.Partitioning, err = t.partitioningOf(&next); err != nil {
+		return nil, err
+	}
 	next.DistCols = nil
 	for _, i := range t.DistCols {
 		at := next.ColumnByID(t.Columns[i].UniqueID)
@@ -115,7 +119,7 @@ func (t *Table) PlacedAs(now *Table) *Table {
 		return now
 	}
 	out := *t
-	out.Partitions, out.Epoch, out.ModIndex = now.Partitions, now.Epoch, now.ModIndex
+	out.Partitions, out.Dropped, out.Epoch, out.ModIndex = now.Partitions, now.Dropped, now.Epoch, now.ModIndex
 	return &out
 }
 
@@ -162,7 +166,7 @@ func (t *Table) checkLight(c *Column) error {
 	case was.Type == c.Type:
 	case !widens(was.Type, c.Type), (was.Key || was.Name == t.Sequence()) && !sameKeyBytes(was.Type, c.Type):
 		return heavy("changing column %s from %s to %s", c.Name, was.Type, c.Type)
-	case slices.Contains(t.DistCols, i) && !was.Type.IsVar() && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return len(p.Tablets) > 1 }):
+	case slices.Contains(t.DistCols, i) && !was.Type.IsVar() && (t.Partitioned() || t.Buckets > 1):
 		return heavy("changing the type of distribution column %s", c.Name)
 	}
 	return nil
@@ -197,12 +201,14 @@ func errNameUsed(name string) error {
 func (s *State) putAs(t *Table, name string) {
 	next := *t
 	next.Name, next.ModIndex = name, s.index
-	if len(t.Partitions) == 1 && t.Partitions[0].Name == t.Name {
+	if !t.Partitioned() && len(t.Partitions) == 1 && t.Partitions[0].Name == t.Name {
 		only := *t.Partitions[0]
 		only.Name = name
 		next.Partitions = []*Partition{&only}
 	}
-	delete(s.names, tableName{t.DBID, t.Name})
+	if old := (tableName{t.DBID, t.Name}); s.names[old] == t.ID {
+		delete(s.names, old)
+	}
 	s.names[tableName{t.DBID, name}] = t.ID
 	s.putTable(&next)
 }

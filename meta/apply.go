@@ -116,6 +116,16 @@ func (s *State) decideCatalog(c Command) (Result, error) {
 		return s.dropView(c)
 	case *RecoverTable:
 		return s.recoverTable(c)
+	case *RecoverDatabase:
+		return s.recoverDatabase(c)
+	case *RecoverPartition:
+		return s.recoverPartition(c)
+	case *EraseRecycled:
+		return s.eraseRecycled(c)
+	case *AddPartitions:
+		return s.addPartitions(c)
+	case *DropPartitions:
+		return s.dropPartitions(c)
 	case *AlterTableProps:
 		return s.alterTableProps(c)
 	case *RaiseTableEpoch:

@@ -45,6 +45,11 @@ func (s *State) dropDatabase(c *DropDatabase) (Result, error) {
 		}
 		return Result{}, doriserr.New(doriserr.NoDatabaseToDrop, "Can't drop database '%s'; database doesn't exist", c.Name)
 	}
+	if c.Force {
+		_, _ = s.eraseRecycled(&EraseRecycled{ID: d.ID, WallMs: c.WallMs}) // the bin may have nothing of it
+	} else {
+		s.recycleDatabase(d, c.WallMs)
+	}
 	for _, t := range s.Tables(d.ID) {
 		s.recycle(t, d.Name, c.Force, c.WallMs)
 	}

@@ -20,7 +20,7 @@ type replicaAt struct {
 // changes of replicas are rare.
 func (s *State) tabletAt(tabletID int64) (at replicaAt, ok bool) {
 	find := func(t *Table) bool {
-		for _, p := range t.Partitions {
+		for _, p := range t.AllPartitions() {
 			if i := slices.IndexFunc(p.Tablets, func(x *Tablet) bool { return x.ID == tabletID }); i >= 0 {
 				at.table, at.partition, at.tablet = t, p, p.Tablets[i]
 				return true
@@ -63,8 +63,7 @@ func (s *State) setReplicas(at replicaAt, replicas []Replica) {
 	part.Tablets = slices.Clone(part.Tablets)
 	part.Tablets[slices.Index(part.Tablets, at.tablet)] = &tablet
 	table := *at.table
-	table.Partitions = slices.Clone(table.Partitions)
-	table.Partitions[slices.Index(table.Partitions, at.partition)] = &part
+	table.replacePartition(&part)
 	table.ModIndex = s.index
 	s.catalogIndex = s.index
 	if at.recycled {

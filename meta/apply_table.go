@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"slices"
 
 	"dorisgo/doriserr"
@@ -47,16 +48,21 @@ func (s *State) checkTable(t *Table) error {
 	if len(t.Columns) == 0 {
 		return doriserr.New(doriserr.Analysis, "table should contain at least one column")
 	}
-	if t.Name == "" || len(t.Partitions) == 0 {
+	if t.Name == "" || len(t.Partitions) == 0 && !t.Partitioned() {
 		return doriserr.New(doriserr.Internal, "a table needs a name and a partition")
 	}
-	for _, i := range t.DistCols {
+	for _, i := range slices.Concat(t.DistCols, t.Partitioning.Columns) {
 		if i < 0 || i >= len(t.Columns) {
-			return doriserr.New(doriserr.Internal, "distribution column %d is outside the table's %d columns", i, len(t.Columns))
+			return doriserr.New(doriserr.Internal, "partition or distribution column %d is outside the table's %d columns", i, len(t.Columns))
 		}
 	}
-	for _, p := range t.Partitions {
-		if len(p.Tablets) != t.Buckets || t.Buckets == 0 {
+	return s.checkPlaced(t, t.Partitions)
+}
+
+// checkPlaced is checkTable for some new partitions.
+func (s *State) checkPlaced(t *Table, parts []*Partition) error {
+	for _, p := range parts {
+		if len(p.Tablets) != t.Buckets && !t.Partitioned() || len(p.Tablets) == 0 {
 			return doriserr.New(doriserr.Internal, "partition %s has %d tablets for %d buckets", p.Name, len(p.Tablets), t.Buckets)
 		}
 		for _, tablet := range p.Tablets {
@@ -80,7 +86,7 @@ func (s *State) checkTable(t *Table) error {
 func (s *State) newPartitions(old []*Partition, epoch uint64) []*Partition {
 	out := make([]*Partition, len(old))
 	for i, o := range old {
-		p := &Partition{ID: s.newID(), Name: o.Name, Epoch: epoch, Tablets: make([]*Tablet, len(o.Tablets))}
+		p := &Partition{ID: s.newID(), Name: o.Name, Bounds: o.Bounds, Epoch: epoch, Tablets: make([]*Tablet, len(o.Tablets))}
 		for j, ot := range o.Tablets {
 			t := &Tablet{ID: s.newID(), Bucket: j, Replicas: make([]Replica, len(ot.Replicas))}
 			for k, r := range ot.Replicas {
@@ -138,9 +144,8 @@ func (s *State) recycle(t *Table, dbName string, force bool, wallMs int64) {
 
 // erase gives up a dropped table's rows for good and leaves its tombstone.
 func (s *State) erase(r *RecycledTable, wallMs int64) {
-	for _, p := range r.Table.Partitions {
-		s.book.DropPartition(p.ID, wallMs, placement{s})
-		delete(s.places, p.ID)
+	for _, p := range r.Table.AllPartitions() {
+		s.erasePartition(p.ID, wallMs)
 	}
 	next := *r
 	next.Erased = true
@@ -150,7 +155,8 @@ func (s *State) erase(r *RecycledTable, wallMs int64) {
 // sweepRecycled erases dropped tables whose time is over and removes the
 // tombstones that no group record names. It reports whether anything changed.
 func (s *State) sweepRecycled(wallMs int64) bool {
-	keep := configInt(s.config, ConfigTrashS, defaultTrashS) * 1000
+	keep := s.trashMs()
+	s.recycledDBs = slices.DeleteFunc(s.recycledDBs, func(d *RecycledDatabase) bool { return s.book.Clock()-d.DroppedFSM >= keep })
 	changed := false
 	for _, r := range s.RecycledTables() {
 		switch {
@@ -170,12 +176,13 @@ func (s *State) recoverTable(c *RecoverTable) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if s.Relation(d.ID, c.Name) != nil {
-		return Result{}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", c.Name)
+	name := cmp.Or(c.As, c.Name)
+	if s.Relation(d.ID, name) != nil {
+		return Result{}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", name)
 	}
 	var found *RecycledTable
 	for _, r := range s.RecycledTables() {
-		if !r.Erased && r.Table.DBID == d.ID && r.Table.Name == c.Name && (found == nil || r.DroppedFSM >= found.DroppedFSM) {
+		if !r.Erased && r.Table.DBID == d.ID && r.Table.Name == c.Name && (c.ID == 0 || r.Table.ID == c.ID) && (found == nil || r.DroppedFSM >= found.DroppedFSM) {
 			found = r
 		}
 	}
@@ -185,12 +192,9 @@ func (s *State) recoverTable(c *RecoverTable) (Result, error) {
 	if err := s.checkColocation(found.Table); err != nil {
 		return Result{}, err
 	}
-	t := *found.Table
-	t.ModIndex = s.index
-	delete(s.recycled, t.ID)
-	s.putTable(&t)
-	s.names[tableName{d.ID, t.Name}] = t.ID
-	return Result{ID: t.ID}, nil
+	delete(s.recycled, found.Table.ID)
+	s.putAs(found.Table, name)
+	return Result{ID: found.Table.ID}, nil
 }
 
 // liveTable is a table by id, or the error that it does not exist.
@@ -213,6 +217,9 @@ func (s *State) alterTableProps(c *AlterTableProps) (Result, error) {
 	}
 	next := *t
 	next.Props, next.ModIndex = c.Props, s.index
+	if next.Props.Dynamic != t.Props.Dynamic {
+		next.Partitions = each(t.Partitions, released)
+	}
 	if next.Props.ReplicationNum < 1 {
 		next.Props.ReplicationNum = t.Props.ReplicationNum
 	}
@@ -248,26 +255,30 @@ func (s *State) truncateTable(c *TruncateTable) (Result, error) {
 	default:
 		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' is in epoch %d, not %d, try again", t.Name, t.Epoch, c.Epoch)
 	}
-	if err := s.checkOpenGroups(&next); err != nil {
+	old, err := t.Named(c.Partitions)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := s.CheckOpenGroups(t, next.Epoch); err != nil {
 		return Result{}, err
 	}
 	next.ModIndex = s.index
-	next.Partitions = s.newPartitions(t.Partitions, next.Epoch)
-	for _, p := range t.Partitions {
-		s.book.DropPartition(p.ID, c.WallMs, placement{s})
-		delete(s.places, p.ID)
+	next.Partitions = slices.Clone(t.Partitions)
+	for i, p := range s.newPartitions(old, next.Epoch) {
+		next.Partitions[slices.Index(t.Partitions, old[i])] = p
+		s.erasePartition(old[i].ID, c.WallMs)
 	}
 	s.putTable(&next)
 	return Result{ID: t.ID, Epoch: next.Epoch}, nil
 }
 
-// checkOpenGroups refuses while a group of an older epoch than t's may still take
+// CheckOpenGroups refuses while a group of t from before an epoch may still take
 // loads: it is undecided, and its life is not over (rule 11). One that was taken over
 // for its replay takes none.
-func (s *State) checkOpenGroups(t *Table) error {
+func (s *State) CheckOpenGroups(t *Table, epoch uint64) error {
 	for _, g := range s.book.OpenGroups(t.ID) {
 		b := s.backends[g.Owner.BackendID]
-		if g.TableEpoch >= t.Epoch || b == nil || g.Owner.OwnerEpoch > 1 {
+		if g.TableEpoch >= epoch || b == nil || g.Owner.OwnerEpoch > 1 {
 			continue
 		}
 		left := g.Closes() - s.book.Clock()

@@ -72,11 +72,7 @@ func (s *State) admit(c *BeginTxn) error {
 		return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 	}
 	if t.Ordered() && c.Group != nil && c.Group.Async && !c.Group.Restored {
-		for _, p := range t.Partitions {
-			if err := s.book.CheckOrderer(t.ID, p.ID, c.Owner.BackendID); err != nil {
-				return err
-			}
-		}
+		return s.book.CheckOrderer(t.ID, c.Owner.BackendID)
 	}
 	return nil
 }
@@ -236,7 +232,8 @@ func (s *State) tick(c *Tick) (Result, error) {
 		}
 	}
 	s.book.TrimLagging(&s.limits, func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }, s.tabletsOn, placement{s})
-	if len(s.recycled) > 0 && s.sweepRecycled(c.WallMs) {
+	s.sweepPartitions(c.WallMs)
+	if s.sweepRecycled(c.WallMs) {
 		s.catalogIndex = s.index
 	}
 	return Result{}, nil

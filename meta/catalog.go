@@ -45,8 +45,13 @@ type Table struct {
 	DistCols []int
 	Buckets  int
 	// HashVersion names the bucket hash (docs/format/bucket.md).
-	HashVersion   uint8
-	Partitions    []*Partition
+	HashVersion  uint8
+	Partitioning Partitioning
+	// Partitions are sorted ByBounds. A partitioned table may have none, and each has its own
+	// number of buckets.
+	Partitions []*Partition
+	// Dropped are in the order of their drops.
+	Dropped       []*DroppedPartition
 	SchemaVersion int32
 	// Epoch is the table epoch (docs/protocol.md): raised by TRUNCATE, DROP
 	// PARTITION and heavy schema switches.
@@ -188,6 +193,7 @@ type Properties struct {
 	TimeSeriesFileCount      int64
 	TimeSeriesTimeThresholdS int64
 	ColocateWith             string
+	Dynamic                  Dynamic
 }
 
 // Partition is a part of a table with its own versions; an unpartitioned table
@@ -195,7 +201,10 @@ type Properties struct {
 type Partition struct {
 	ID   int64
 	Name string
-	// Epoch is the table epoch in which the partition was made or truncated.
+	Bounds
+	// Kept spares a recovered partition from retention until the table's Dynamic changes.
+	Kept bool
+	// Epoch is the oldest table epoch whose rows it takes: that of its last TRUNCATE, if any.
 	Epoch   uint64
 	Tablets []*Tablet
 }

@@ -59,7 +59,19 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_DropView{DropView: &metapb.DropView{Db: c.DB, Name: c.Name, IfExists: c.IfExists}}
 	case *RecoverTable:
 		p.RequestId = idToPB(c.RequestID)
-		p.Body = &metapb.Command_RecoverTable{RecoverTable: &metapb.RecoverTable{Db: c.DB, Name: c.Name}}
+		p.Body = &metapb.Command_RecoverTable{RecoverTable: &metapb.RecoverTable{Db: c.DB, Name: c.Name, Id: c.ID, As: c.As}}
+	case *RecoverDatabase:
+		p.Body = &metapb.Command_RecoverDatabase{RecoverDatabase: &metapb.RecoverDatabase{Id: c.ID, Name: c.Name, As: c.As}}
+	case *RecoverPartition:
+		p.Body = &metapb.Command_RecoverPartition{RecoverPartition: &metapb.RecoverPartition{TableId: c.TableID, Id: c.ID, Name: c.Name, As: c.As}}
+	case *EraseRecycled:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_EraseRecycled{EraseRecycled: &metapb.EraseRecycled{Id: c.ID}}
+	case *AddPartitions:
+		p.Body = &metapb.Command_AddPartitions{AddPartitions: &metapb.AddPartitions{TableId: c.TableID, Partitions: each(c.Partitions, partitionToPB), IfNotExists: c.IfNotExists, IfFree: c.IfFree}}
+	case *DropPartitions:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_DropPartitions{DropPartitions: &metapb.DropPartitions{TableId: c.TableID, Names: c.Names, IfExists: c.IfExists, Force: c.Force, ExpectModIndex: c.ExpectModIndex}}
 	case *AlterTableProps:
 		p.RequestId = idToPB(c.RequestID)
 		p.Body = &metapb.Command_AlterTableProps{AlterTableProps: &metapb.AlterTableProps{TableId: c.TableID, Props: propertiesToPB(&c.Props), ExpectModIndex: c.ExpectModIndex}}
@@ -69,7 +81,7 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 	case *TruncateTable:
 		p.RequestId = idToPB(c.RequestID)
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_TruncateTable{TruncateTable: &metapb.TruncateTable{TableId: c.TableID, Epoch: c.Epoch}}
+		p.Body = &metapb.Command_TruncateTable{TruncateTable: &metapb.TruncateTable{TableId: c.TableID, Epoch: c.Epoch, Partitions: c.Partitions}}
 	case *SetGlobalVar:
 		p.Body = &metapb.Command_SetGlobalVar{SetGlobalVar: &metapb.SetGlobalVar{Name: c.Name, Value: c.Value}}
 	case *SetConfig:
@@ -227,7 +239,21 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &DropView{DB: b.GetDb(), Name: b.GetName(), IfExists: b.GetIfExists()}, nil
 	case *metapb.Command_RecoverTable:
 		b := v.RecoverTable
-		return &RecoverTable{RequestID: idFromPB(p.GetRequestId()), DB: b.GetDb(), Name: b.GetName()}, nil
+		return &RecoverTable{RequestID: idFromPB(p.GetRequestId()), DB: b.GetDb(), Name: b.GetName(), ID: b.GetId(), As: b.GetAs()}, nil
+	case *metapb.Command_RecoverDatabase:
+		b := v.RecoverDatabase
+		return &RecoverDatabase{ID: b.GetId(), Name: b.GetName(), As: b.GetAs()}, nil
+	case *metapb.Command_RecoverPartition:
+		b := v.RecoverPartition
+		return &RecoverPartition{TableID: b.GetTableId(), ID: b.GetId(), Name: b.GetName(), As: b.GetAs()}, nil
+	case *metapb.Command_EraseRecycled:
+		return &EraseRecycled{WallMs: p.GetWallMs(), ID: v.EraseRecycled.GetId()}, nil
+	case *metapb.Command_AddPartitions:
+		b := v.AddPartitions
+		return &AddPartitions{TableID: b.GetTableId(), Partitions: each(b.GetPartitions(), partitionFromPB), IfNotExists: b.GetIfNotExists(), IfFree: b.GetIfFree()}, nil
+	case *metapb.Command_DropPartitions:
+		b := v.DropPartitions
+		return &DropPartitions{WallMs: p.GetWallMs(), TableID: b.GetTableId(), Names: b.GetNames(), IfExists: b.GetIfExists(), Force: b.GetForce(), ExpectModIndex: b.GetExpectModIndex()}, nil
 	case *metapb.Command_AlterTableProps:
 		b := v.AlterTableProps
 		return &AlterTableProps{RequestID: idFromPB(p.GetRequestId()), TableID: b.GetTableId(), Props: propertiesFromPB(b.GetProps()), ExpectModIndex: b.GetExpectModIndex()}, nil
@@ -236,7 +262,7 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &RaiseTableEpoch{RequestID: idFromPB(p.GetRequestId()), TableID: b.GetTableId()}, nil
 	case *metapb.Command_TruncateTable:
 		b := v.TruncateTable
-		return &TruncateTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), TableID: b.GetTableId(), Epoch: b.GetEpoch()}, nil
+		return &TruncateTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), TableID: b.GetTableId(), Epoch: b.GetEpoch(), Partitions: b.GetPartitions()}, nil
 	case *metapb.Command_SetGlobalVar:
 		b := v.SetGlobalVar
 		return &SetGlobalVar{Name: b.GetName(), Value: b.GetValue()}, nil

@@ -85,6 +85,7 @@ func tableToPB(t *Table) *metapb.Table {
 		Id: t.ID, DbId: t.DBID, Name: t.Name, Keys: uint32(t.Keys),
 		Columns: each(t.Columns, columnToPB), Comment: t.Comment,
 		DistCols: each(t.DistCols, func(i int) int32 { return int32(i) }), Buckets: int32(t.Buckets), HashVersion: uint32(t.HashVersion),
+		Partitioning: partitioningToPB(&t.Partitioning), Dropped: each(t.Dropped, droppedToPB),
 		Partitions: each(t.Partitions, partitionToPB), SchemaVersion: t.SchemaVersion, Epoch: t.Epoch,
 		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex, CreatedMs: t.CreatedMs, View: viewToPB(t.View),
 		Mysql: t.MySQL, Indexes: each(t.Indexes, indexToPB), AutoStart: t.AutoStart, AutoReserved: t.AutoReserved,
@@ -97,6 +98,7 @@ func tableFromPB(p *metapb.Table) *Table {
 		ID: p.GetId(), DBID: p.GetDbId(), Name: p.GetName(), Keys: KeysType(p.GetKeys()),
 		Columns: each(p.GetColumns(), columnFromPB), Comment: p.GetComment(),
 		DistCols: each(p.GetDistCols(), func(i int32) int { return int(i) }), Buckets: int(p.GetBuckets()), HashVersion: uint8(p.GetHashVersion()),
+		Partitioning: partitioningFromPB(p.GetPartitioning()), Dropped: each(p.GetDropped(), droppedFromPB),
 		Partitions: each(p.GetPartitions(), partitionFromPB), SchemaVersion: p.GetSchemaVersion(), Epoch: p.GetEpoch(),
 		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(), CreatedMs: p.GetCreatedMs(), View: viewFromPB(p.GetView()),
 		MySQL: p.GetMysql(), Indexes: each(p.GetIndexes(), indexFromPB), AutoStart: p.GetAutoStart(), AutoReserved: p.GetAutoReserved(),
@@ -144,11 +146,17 @@ func columnFromPB(p *metapb.Column) Column {
 }
 
 func partitionToPB(p *Partition) *metapb.Partition {
-	return &metapb.Partition{Id: p.ID, Name: p.Name, Epoch: p.Epoch, Tablets: each(p.Tablets, tabletToPB)}
+	return &metapb.Partition{
+		Id: p.ID, Name: p.Name, Epoch: p.Epoch, Tablets: each(p.Tablets, tabletToPB),
+		Lower: tupleToPB(p.Lower), Upper: tupleToPB(p.Upper), Values: each(p.Values, tupleToPB), Kept: p.Kept,
+	}
 }
 
 func partitionFromPB(p *metapb.Partition) *Partition {
-	return &Partition{ID: p.GetId(), Name: p.GetName(), Epoch: p.GetEpoch(), Tablets: each(p.GetTablets(), tabletFromPB)}
+	return &Partition{
+		ID: p.GetId(), Name: p.GetName(), Epoch: p.GetEpoch(), Tablets: each(p.GetTablets(), tabletFromPB),
+		Bounds: Bounds{tupleFromPB(p.GetLower()), tupleFromPB(p.GetUpper()), each(p.GetValues(), tupleFromPB)}, Kept: p.GetKept(),
+	}
 }
 
 func tabletToPB(t *Tablet) *metapb.Tablet {
@@ -172,6 +180,7 @@ func propertiesToPB(p *Properties) *metapb.Properties {
 		StorageMedium: p.StorageMedium, InvertedIndexFormat: p.InvertedIndexFormat, CompactionPolicy: p.CompactionPolicy,
 		EstimatePartitionSize: p.EstimatePartitionSize, AutoBucket: p.AutoBucket, TimeSeriesGoalSizeMb: p.TimeSeriesGoalSizeMB,
 		TimeSeriesFileCount: p.TimeSeriesFileCount, TimeSeriesTimeThresholdS: p.TimeSeriesTimeThresholdS, ColocateWith: p.ColocateWith,
+		Dynamic: dynamicToPB(p.Dynamic),
 	}
 }
 
@@ -184,6 +193,7 @@ func propertiesFromPB(p *metapb.Properties) Properties {
 		StorageMedium: p.GetStorageMedium(), InvertedIndexFormat: p.GetInvertedIndexFormat(), CompactionPolicy: p.GetCompactionPolicy(),
 		EstimatePartitionSize: p.GetEstimatePartitionSize(), AutoBucket: p.GetAutoBucket(), TimeSeriesGoalSizeMB: p.GetTimeSeriesGoalSizeMb(),
 		TimeSeriesFileCount: p.GetTimeSeriesFileCount(), TimeSeriesTimeThresholdS: p.GetTimeSeriesTimeThresholdS(), ColocateWith: p.GetColocateWith(),
+		Dynamic: dynamicFromPB(p.GetDynamic()),
 	}
 }
 

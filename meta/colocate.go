@@ -43,6 +43,16 @@ func (s *State) Colocations() map[Colocation][]*Table {
 	return groups
 }
 
+// Guide is the partition with whose buckets those of a group belong, nil if it has none.
+func Guide(group []*Table) *Partition {
+	for _, t := range group {
+		if len(t.Partitions) > 0 {
+			return t.Partitions[0]
+		}
+	}
+	return nil
+}
+
 // checkColocation refuses a table that does not fit the others of its group.
 func (s *State) checkColocation(t *Table) error {
 	g := t.Colocation()
@@ -51,6 +61,10 @@ func (s *State) checkColocation(t *Table) error {
 	}
 	if len(t.DistCols) == 0 {
 		return doriserr.New(doriserr.BadProperty, "colocate_with needs DISTRIBUTED BY HASH, and table '%s' is distributed at random", t.Name)
+	}
+	other := func(buckets int) bool { return buckets != 0 && buckets != t.Buckets }
+	if other(int(t.Props.Dynamic.Buckets)) || slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return other(len(p.Tablets)) }) {
+		return doriserr.New(doriserr.BadProperty, "Colocate tables must have same bucket num: each partition of table '%s' needs %d", t.Name, t.Buckets)
 	}
 	others := slices.DeleteFunc(s.Colocations()[g], func(o *Table) bool { return o.ID == t.ID })
 	if len(others) == 0 {

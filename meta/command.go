@@ -94,6 +94,9 @@ type RecoverTable struct {
 	RequestID [16]byte
 	DB        string
 	Name      string
+	// ID, unless 0, chooses among those of the name. As, unless empty, renames it.
+	ID int64
+	As string
 }
 
 // AlterTableProps replaces a table's properties. ExpectModIndex is the
@@ -120,6 +123,8 @@ type TruncateTable struct {
 	TableID   int64
 	Epoch     uint64
 	WallMs    int64
+	// Partitions, unless empty, names the only ones to be replaced.
+	Partitions []string
 }
 
 // SetGlobalVar sets a global variable (SET GLOBAL).

@@ -313,7 +313,7 @@ func (m *model) commitOrPrecommit(t *rapid.T, twoPhase bool) {
 	case x.state != txn.Prepare:
 		res := m.applyWant(t, c, 0, true)
 		m.sameVersions(t, x, res.Txn)
-	case table.Keys == UniqueKeys && m.waits(x):
+	case table.Keys == UniqueKeys && (m.waits(x) || m.tied(x, c.Partitions)):
 		m.applyWant(t, c, doriserr.Blocked, false)
 	case !m.majority(c.Partitions):
 		m.applyWant(t, c, doriserr.FewReplicas, false)
@@ -350,7 +350,7 @@ func (t *modelTxn) holdsRows(table int64) bool {
 
 func (m *model) orderedElsewhere(table *Table, backend int) bool {
 	return slices.ContainsFunc(m.txns, func(y *modelTxn) bool {
-		return y.holdsRows(table.ID) && y.backend != backend && len(y.passed) < len(table.Partitions)
+		return y.holdsRows(table.ID) && y.backend != backend && len(y.passed) == 0
 	})
 }
 
@@ -363,6 +363,14 @@ func (m *model) waits(x *modelTxn) bool {
 		x.behind = m.txns
 	}
 	return slices.ContainsFunc(x.behind, func(y *modelTxn) bool { return y.holdsRows(x.table) && y.owner == 1 && m.clock < y.closes })
+}
+
+// tied reports whether an earlier group counts as the same version as x.
+func (m *model) tied(x *modelTxn, parts []txn.PartitionCommit) bool {
+	return slices.ContainsFunc(parts, func(pc txn.PartitionCommit) bool {
+		v := x.passed[pc.PartitionID]
+		return v != 0 && slices.ContainsFunc(m.txns, func(y *modelTxn) bool { return y.id < x.id && y.holdsRows(x.table) && y.passed[pc.PartitionID] == v })
+	})
 }
 
 func missingKey(tablet, backend, version int64) string {
@@ -417,8 +425,9 @@ func (m *model) committed(x *modelTxn, parts []txn.PartitionCommit) {
 		p.log = append(p.log, x)
 		pc.Version = int64(len(p.log)) + 1
 		x.parts = append(x.parts, pc)
-		for _, y := range x.behind {
-			if y.holdsRows(x.table) && y.passed[pc.PartitionID] == 0 {
+		for _, y := range m.txns {
+			earlier := slices.Contains(x.behind, y) || x.wal && y.id < x.id && len(y.passed) > 0
+			if earlier && y.holdsRows(x.table) && y.passed[pc.PartitionID] == 0 {
 				y.passed[pc.PartitionID] = pc.Version - 1
 			}
 		}

@@ -29,6 +29,7 @@ const MaxStatements = 1024
 func checkStatement(c Command) error {
 	switch c.(type) {
 	case *CreateDatabase, *DropDatabase, *CreateTable, *DropTable, *RecoverTable, *AlterTableProps, *RaiseTableEpoch, *TruncateTable,
+		*AddPartitions, *DropPartitions, *RecoverPartition, *RecoverDatabase, *EraseRecycled,
 		*AlterTable, *RenameTables, *PutView, *DropView, *SetGlobalVar, *SetConfig, *CreateUser, *DropUser, *SetPassword, *SetGrants, *CreateRole, *DropRole, *SetRoles,
 		*DecommissionBackend, *ModifyBackend, *DropBackend, *AddFrontend, *DropFrontend, *CleanLabel, *ReleaseLost:
 		return nil

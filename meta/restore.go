@@ -90,6 +90,8 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		if !r.Erased {
 			s.place(r.Table)
 		}
+	case *metapb.SnapshotRecord_RecycledDatabase:
+		s.recycledDBs = append(s.recycledDBs, recycledDatabaseFromPB(v.RecycledDatabase))
 	case *metapb.SnapshotRecord_Backend:
 		s.backends[v.Backend.GetId()] = backendFromPB(v.Backend)
 	case *metapb.SnapshotRecord_Frontend:

@@ -42,6 +42,21 @@ func sampleAltered() *Table {
 	return t
 }
 
+// sampleParted is the id that samplePartitioned gets.
+const sampleParted = 10033
+
+func samplePartitioned() *Table {
+	t := sampleTable("p", 10001)
+	t.Partitioning = Partitioning{ByRange, []int{0}, true, Day}
+	t.Props.Dynamic = Dynamic{true, Day, "UTC", "p", -1, 2, 3, true, 4, 5, 6, "[2024-01-01,2024-01-02]", 7}
+	t.Partitions = []*Partition{samplePartition("a", Bounds{Lower: Tuple{"\x81\x07", []string{`"7"`}}, Upper: Tuple{MaxKey, []string{"MAXVALUE"}}})}
+	return t
+}
+
+func samplePartition(name string, b Bounds) *Partition {
+	return &Partition{Name: name, Bounds: b, Tablets: []*Tablet{{Replicas: []Replica{{BackendID: 10001}}}}}
+}
+
 // sampleOwner is the owner that samples name.
 var sampleOwner = txn.Owner{BackendID: 10001, BootEpoch: 1, OwnerEpoch: 1}
 
@@ -134,6 +149,16 @@ func samples() []Command {
 		&DropRole{Name: "s", IfExists: true},
 		&PutView{DB: "d", View: sampleView("v", "SELECT k FROM t"), Mode: CreateOrReplaceView, WallMs: 27},
 		&DropView{DB: "d", Name: "w", IfExists: true},
+		&CreateDatabase{Name: "bin"},
+		&CreateTable{DB: "bin", Table: samplePartitioned(), WallMs: 28},
+		&AddPartitions{TableID: sampleParted, Partitions: []*Partition{samplePartition("b", Bounds{Values: []Tuple{{"\x81\x05", []string{`"5"`}}}})}, IfNotExists: true, IfFree: true},
+		&TruncateTable{TableID: sampleParted, Partitions: []string{"a"}, WallMs: 29},
+		&DropPartitions{TableID: sampleParted, Names: []string{"a", "b"}, IfExists: true, WallMs: 30},
+		&RecoverPartition{TableID: sampleParted, Name: "a", As: "c"},
+		&EraseRecycled{ID: sampleParted, WallMs: 31},
+		&DropDatabase{Name: "bin", WallMs: 32},
+		&RecoverDatabase{ID: sampleParted - 1, Name: "bin", As: "bin2"},
+		&DropDatabase{Name: "bin2", WallMs: 33},
 		&CompareState{},
 		&CreateDatabase{RequestID: id(17), Name: "d"},
 	}

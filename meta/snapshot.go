@@ -40,6 +40,8 @@ type Snapshot struct {
 	answers   []identified
 	requests  []frontendRequests
 	txns      *txn.Image
+
+	recycledDBs []*RecycledDatabase
 }
 
 type frontendRequests struct {
@@ -66,7 +68,8 @@ func (s *State) Snapshot() *Snapshot {
 				return &metapb.FoundGroups{TableId: table, Groups: slices.Clip(s.found[table])}
 			}),
 		},
-		databases: slices.Collect(maps.Values(s.dbs)), tables: slices.Collect(maps.Values(s.tables)),
+		recycledDBs: s.RecycledDatabases(),
+		databases:   slices.Collect(maps.Values(s.dbs)), tables: slices.Collect(maps.Values(s.tables)),
 		recycled: slices.Collect(maps.Values(s.recycled)), backends: slices.Collect(maps.Values(s.backends)),
 		frontends: slices.Collect(maps.Values(s.frontends)), users: slices.Collect(maps.Values(s.users)),
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
@@ -106,6 +109,9 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	for _, r := range sortedBy(slices.Values(s.recycled), func(r *RecycledTable) int64 { return r.Table.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Recycled{Recycled: recycledToPB(r)}})
+	}
+	for _, d := range s.recycledDBs {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_RecycledDatabase{RecycledDatabase: recycledDatabaseToPB(d)}})
 	}
 	for _, b := range sortedBy(slices.Values(s.backends), func(b *Backend) int64 { return b.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Backend{Backend: backendToPB(b)}})

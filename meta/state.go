@@ -24,6 +24,8 @@ type State struct {
 	// found are, by table, groups that the metadata had forgotten when they went back and
 	// replicas had published; 0 says that there may be others.
 	found map[int64][]uint64
+	// recycledDBs are in the order of their drops.
+	recycledDBs []*RecycledDatabase
 
 	dbs       map[int64]*Database
 	dbNames   map[string]int64
@@ -53,7 +55,7 @@ type tableName struct {
 // tables, live and recycled.
 type partitionPlace struct {
 	tableID int64
-	epoch   uint64
+	of      *Partition
 	// holders are the backends of each tablet, cloning those of its replicas
 	// that are Cloning.
 	holders, cloning map[int64][]int64
@@ -140,6 +142,14 @@ func (s *State) RecycledTables() []*RecycledTable {
 	return sortedBy(maps.Values(s.recycled), func(r *RecycledTable) int64 { return r.Table.ID })
 }
 
+// Partition is a partition, live or recycled; nil if it is gone for good.
+func (s *State) Partition(id int64) *Partition {
+	if p := s.places[id]; p != nil {
+		return p.of
+	}
+	return nil
+}
+
 // PartitionTable is the table, live or recycled, of a partition; nil if the
 // partition is gone for good.
 func (s *State) PartitionTable(partitionID int64) *Table {
@@ -180,18 +190,13 @@ func (s *State) ReplicaID(tabletID, backendID int64) int64 {
 // is there, has no such replica any more. Like Erased it does not know what metadata
 // may have forgotten.
 func (s *State) ReplicaGone(partitionID, tabletID, replicaID int64) bool {
-	t := s.PartitionTable(partitionID)
-	if !s.givenOut(replicaID) || t == nil {
+	p := s.Partition(partitionID)
+	if !s.givenOut(replicaID) || p == nil {
 		return false
 	}
-	for _, p := range t.Partitions {
-		if p.ID != partitionID {
-			continue
-		}
-		for _, tablet := range p.Tablets {
-			if tablet.ID == tabletID {
-				return !slices.ContainsFunc(tablet.Replicas, func(r Replica) bool { return r.ID == replicaID })
-			}
+	for _, tablet := range p.Tablets {
+		if tablet.ID == tabletID {
+			return !slices.ContainsFunc(tablet.Replicas, func(r Replica) bool { return r.ID == replicaID })
 		}
 	}
 	return false

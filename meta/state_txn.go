@@ -121,7 +121,7 @@ func (s *State) FirstMissing(partitionID, tabletID, backendID int64) int64 {
 func (s *State) Clock() int64 { return s.book.Clock() }
 
 // NextDeadline is the FSM time at which something is due that only a tick does:
-// the end of a transaction or label, of a group's life, or of a dropped table. ok
+// the end of a transaction or label, of a group's life, or of what was dropped. ok
 // is false if there is nothing: the clock may stand then. It walks what may expire.
 func (s *State) NextDeadline() (ms int64, ok bool) {
 	ms, ok = s.book.NextDeadline(&s.limits)
@@ -130,7 +130,17 @@ func (s *State) NextDeadline() (ms int64, ok bool) {
 			ms, ok = at, true
 		}
 	}
-	keep := configInt(s.config, ConfigTrashS, defaultTrashS) * 1000
+	for _, t := range s.tables {
+		for _, d := range t.Dropped {
+			if at, expires := s.expiry(t, d); expires {
+				take(at)
+			}
+		}
+	}
+	keep := s.trashMs()
+	for _, d := range s.recycledDBs {
+		take(d.DroppedFSM + keep)
+	}
 	for _, r := range s.recycled {
 		if !r.Erased {
 			take(r.DroppedFSM + keep)
@@ -171,21 +181,24 @@ func (p placement) PartitionEpoch(tableID, partitionID int64) (uint64, bool) {
 	if place == nil || place.tableID != tableID {
 		return 0, false
 	}
-	return place.epoch, true
+	return place.of.Epoch, true
 }
 
-// TableEpoch implements txn.CommitPlacement.
-func (p placement) TableEpoch(tableID int64) uint64 {
+// TruncatedEpoch implements txn.CommitPlacement.
+func (p placement) TruncatedEpoch(tableID int64) uint64 {
 	if t := p.s.tables[tableID]; t != nil {
-		return t.Epoch
+		return t.TruncatedEpoch()
 	}
 	return 0
 }
 
 // place makes a table's partitions known to the transaction rules.
 func (s *State) place(t *Table) {
-	for _, p := range t.Partitions {
-		pp := &partitionPlace{tableID: t.ID, epoch: p.Epoch, holders: make(map[int64][]int64, len(p.Tablets)), ids: map[tabletBackend]int64{}}
+	for _, p := range t.AllPartitions() {
+		if s.Partition(p.ID) == p {
+			continue
+		}
+		pp := &partitionPlace{tableID: t.ID, of: p, holders: make(map[int64][]int64, len(p.Tablets)), ids: map[tabletBackend]int64{}}
 		for _, tablet := range p.Tablets {
 			pp.holders[tablet.ID] = nil
 			for _, r := range tablet.Replicas {

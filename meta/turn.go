@@ -22,9 +22,7 @@ func (s *State) TurnAwaits(c *BeginTxn) (groups []*txn.Txn) {
 		switch t := s.tables[u.TableID]; {
 		case t == nil:
 		case u.Read:
-			truncated := func(g *txn.Txn) bool {
-				return !slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.Epoch <= g.TableEpoch })
-			}
+			truncated := func(g *txn.Txn) bool { return g.TableEpoch < t.TruncatedEpoch() }
 			groups = append(groups, slices.DeleteFunc(s.book.Unread(t.ID, c.Barrier), truncated)...)
 		case t.Ordered():
 			groups = append(groups, s.book.Awaited(t.ID, c.Barrier)...)
@@ -99,7 +97,7 @@ func (s *State) turnTargets(t *txn.Txn, c *CommitTxn) (map[int64]txn.Target, err
 	targets := map[int64]txn.Target{}
 	for _, pc := range c.Partitions {
 		p := s.places[pc.PartitionID]
-		if p == nil || !slices.ContainsFunc(t.Uses, func(u txn.Use) bool { return u.TableID == p.tableID }) {
+		if p == nil || !slices.ContainsFunc(t.Uses, func(u txn.Use) bool { return u.TableID == p.tableID }) || !slices.Contains(s.tables[p.tableID].Partitions, p.of) {
 			return nil, doriserr.New(doriserr.Conflict, "transaction [%d] wrote into partition %d, which its tables no longer have, try again", t.ID, pc.PartitionID)
 		}
 		table := s.tables[p.tableID]

@@ -15,11 +15,11 @@ type colocation struct {
 func colocationOf(s *meta.State) colocation {
 	c := colocation{map[int64]*meta.Tablet{}, map[int64]int{}}
 	for _, tables := range s.Colocations() {
-		guides := tables[0].Partitions[0].Tablets
+		first := meta.Guide(tables)
 		for _, t := range tables {
 			for _, part := range t.Partitions {
 				for bucket, tablet := range part.Tablets {
-					if guide := guides[bucket]; guide != tablet {
+					if guide := first.Tablets[bucket]; guide != tablet {
 						c.guides[tablet.ID] = guide
 						c.followers[guide.ID]++
 					}
@@ -31,7 +31,7 @@ func colocationOf(s *meta.State) colocation {
 }
 
 func (c *colocation) follows(t *meta.Table) bool {
-	return c.guides[t.Partitions[0].Tablets[0].ID] != nil
+	return len(t.Partitions) > 0 && c.guides[t.Partitions[0].Tablets[0].ID] != nil
 }
 
 // weight is how much a replica of the tablet adds to its backend's load. Followers count

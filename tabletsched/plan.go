@@ -135,7 +135,7 @@ func Make(s *meta.State, in *Input) Plan {
 	// Followers come last, to see what is planned for their guides.
 	slices.SortStableFunc(tables, func(a, b *meta.Table) int { return bools(p.follows(a), p.follows(b)) })
 	for _, t := range tables {
-		for _, part := range t.Partitions {
+		for _, part := range t.AllPartitions() {
 			for _, tablet := range part.Tablets {
 				for _, r := range tablet.Replicas {
 					p.count[r.BackendID] += p.weight(tablet)
@@ -144,7 +144,7 @@ func Make(s *meta.State, in *Input) Plan {
 		}
 	}
 	for _, t := range tables {
-		for _, part := range t.Partitions {
+		for _, part := range t.AllPartitions() {
 			for _, tablet := range part.Tablets {
 				p.tablet(int(t.Props.ReplicationNum), part, tablet, true)
 			}
@@ -154,7 +154,7 @@ func Make(s *meta.State, in *Input) Plan {
 		if r.Erased {
 			continue
 		}
-		for _, part := range r.Table.Partitions {
+		for _, part := range r.Table.AllPartitions() {
 			for _, tablet := range part.Tablets {
 				p.tablet(int(r.Table.Props.ReplicationNum), part, tablet, false)
 			}
@@ -426,7 +426,7 @@ func (p *planner) extremes() (high, low *meta.Backend) {
 // move plans to move one tablet's replica.
 func (p *planner) move(tables []*meta.Table, from int64, to *meta.Backend) bool {
 	for _, t := range tables {
-		for _, part := range t.Partitions {
+		for _, part := range t.AllPartitions() {
 			for _, tablet := range part.Tablets {
 				if p.movable(t, tablet, from, to) {
 					p.out.Adds = append(p.out.Adds, Add{tablet.ID, to.ID})

@@ -34,16 +34,12 @@ func (o *Order) Empty() bool { return len(o.Request.Versions) == 0 && len(o.Requ
 // Collect adds a partition's versions above what the BE confirmed in this term
 // and life, by partition; whole says that none is left.
 func (o *Order) Collect(s *meta.State, partition int64, through map[int64]int64) (whole bool) {
-	t := s.PartitionTable(partition)
-	if t == nil {
-		return true
-	}
-	i := slices.IndexFunc(t.Partitions, func(x *meta.Partition) bool { return x.ID == partition })
-	if i < 0 {
+	part := s.Partition(partition)
+	if part == nil {
 		return true
 	}
 	mine := map[int64]meta.Replica{}
-	for _, tablet := range t.Partitions[i].Tablets {
+	for _, tablet := range part.Tablets {
 		for _, r := range tablet.Replicas {
 			if r.BackendID == o.BackendID {
 				mine[tablet.ID] = r
@@ -55,7 +51,7 @@ func (o *Order) Collect(s *meta.State, partition int64, through map[int64]int64)
 	}
 	if have, ok := through[partition]; ok && have < s.LogBase(partition) || !ok && s.BehindLog(partition, o.BackendID) {
 		base := &bepb.PartitionBase{PartitionId: partition, Base: s.LogBase(partition)}
-		for _, tablet := range t.Partitions[i].Tablets {
+		for _, tablet := range part.Tablets {
 			if r, ok := mine[tablet.ID]; ok {
 				base.Replicas = append(base.Replicas, &bepb.TabletReplica{TabletId: tablet.ID, ReplicaId: r.ID, FromClone: r.Cloning})
 			}

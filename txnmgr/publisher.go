@@ -179,7 +179,7 @@ func (p *publisher) next() *order {
 }
 
 func (p *publisher) addTable(t *meta.Table) {
-	for _, part := range t.Partitions {
+	for _, part := range t.AllPartitions() {
 		p.todo[part.ID] = true
 	}
 }

@@ -77,7 +77,7 @@ func (s *Settler) Settle(ctx context.Context, term uint64) error {
 				waits = doriserr.New(doriserr.NoBackend, "partition %d: too few replicas have version %d, which was committed before", x.PartitionID, v.Visible+1)
 				continue
 			}
-			for _, p := range t.Partitions {
+			for _, p := range t.AllPartitions() {
 				if p.ID == x.PartitionID {
 					todo = append(todo, unsettled{p, v.Committed, x.Base, x.Through})
 				}

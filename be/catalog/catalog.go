@@ -297,3 +297,13 @@ func (c *Catalog) TableIDs() []int64 {
 	defer c.mu.RUnlock()
 	return slices.Sorted(maps.Keys(c.tables))
 }
+
+// TablesIndex is the highest ModIndex of the tables.
+func (c *Catalog) TablesIndex() (index uint64) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for _, t := range c.tables {
+		index = max(index, t.ModIndex)
+	}
+	return index
+}

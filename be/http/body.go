@@ -13,6 +13,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/load/csv"
 	"dorisgo/load/json"
+	"dorisgo/sql/partition"
 )
 
 // received is a request's body as the transport delivers it: counted, timed,
@@ -111,7 +112,11 @@ type source struct {
 func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log load.ErrorSink) (*source, error) {
 	h, body, hint := l.head, l.input, l.length
 	s := &source{body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
-	s.rows = load.NewRows(m, load.RowOptions{Sink: log, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
+	filter, err := partition.NewFilter(l.plan.Table, h.partitions)
+	if err != nil {
+		return nil, err
+	}
+	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: log, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
 		return p.Eval(ctx, in)
 	}})
 	if h.compress != "" {

@@ -41,16 +41,9 @@ func checkTable(h *head, p *Plan) error {
 		return invalid("Invalid function_column.sequence_col: %s: the table's sequence column is %s", h.sequenceCol, seq)
 	}
 	for _, name := range h.partitions {
-		known := false
-		for _, part := range t.Partitions {
-			known = known || strings.EqualFold(part.Name, name)
-		}
-		if !known {
+		if t.PartitionByName(name) == nil {
 			return doriserr.New(doriserr.Analysis, "unknown partition %s in table %s", name, t.Name)
 		}
-	}
-	if h.partitions != nil && len(t.Partitions) > 1 {
-		return unsupported("header partitions is not supported yet for tables of several partitions: %s", strings.Join(h.partitions, ","))
 	}
 	return nil
 }

@@ -25,11 +25,12 @@ func (s *Sink) AwaitEarlier(ctx context.Context, tx Txn, wait time.Duration) (ma
 	return r.GetCommitted(), err
 }
 
-// WriteDelete is Write for the encoded predicate of a DELETE, which every tablet gets.
-func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, predicate []byte) (*Written, error) {
+// WriteDelete is Write for the encoded predicate of a DELETE, which every tablet of some
+// partitions gets.
+func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*meta.Partition, predicate []byte) (*Written, error) {
 	w, none := newWrite(s, tx, t, false), block.New(t.Types())
 	var built []builtRowset
-	for _, part := range t.Partitions {
+	for _, part := range parts {
 		for _, tablet := range part.Tablets {
 			id, err := w.partID(tablet.ID)
 			if err != nil {

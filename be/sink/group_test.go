@@ -50,7 +50,7 @@ func TestGroupBegin(t *testing.T) {
 		}}
 		g := Groups{Sink: newSink(l, nil), TimeoutMultiplier: 10}
 		tx, err := g.Begin(t.Context(), groupcommit.BeginRequest{Table: tb, Async: true, RequestID: [16]byte{1}, Label: "group_commit_1", Life: 7 * time.Second})
-		if err != nil || tx != (groupcommit.Txn{ID: 9, Label: "group_commit_1", OwnerEpoch: 1}) {
+		if err != nil || tx != (groupcommit.Txn{ID: 9, Label: "group_commit_1", OwnerEpoch: 1, TableEpoch: tb.Epoch}) {
 			t.Errorf("%+v, %v", tx, err)
 		}
 	}

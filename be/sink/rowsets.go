@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 
 	"dorisgo/block"
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
@@ -40,8 +39,8 @@ const manyRows = 256
 // build sorts rows by (key, ordinal), splits them by bucket and encodes each
 // part. Rows of a block are in the order of their ordinals. newID gives the id of
 // a tablet's rowset. Up to workers goroutines share the work.
-func build(t *meta.Table, b *block.Block, workers int, newID func(tablet int64) (rowset.ID, error)) ([]builtRowset, error) {
-	tablets, err := Distribute(t, b)
+func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(tablet int64) (rowset.ID, error)) ([]builtRowset, error) {
+	tablets, err := Distribute(t, epoch, b)
 	if err != nil {
 		return nil, err
 	}
@@ -67,18 +66,18 @@ type TabletRows struct {
 	Rows        []int32
 }
 
-// Distribute finds the tablets that get rows of a block.
-func Distribute(t *meta.Table, b *block.Block) (out []TabletRows, _ error) {
-	if len(t.Partitions) != 1 {
-		return nil, doriserr.New(doriserr.Unsupported, "table %s has %d partitions; partitioned tables are not supported", t.Name, len(t.Partitions))
-	}
-	part := t.Partitions[0]
-	for bucket, rows := range split(t, part, b, b.SortPermutation(t.KeyColumns())) {
-		if len(rows) > 0 {
-			out = append(out, TabletRows{part.ID, part.Tablets[bucket], rows})
+// Distribute finds the tablets that get rows of a block, in a transaction with a TableEpoch.
+// It leaves out the rows of partitions that were erased since.
+func Distribute(t *meta.Table, epoch uint64, b *block.Block) (out []TabletRows, _ error) {
+	parts, err := byPartition(t, epoch, b, b.SortPermutation(t.KeyColumns()))
+	for _, part := range parts {
+		for bucket, rows := range split(t, part.Partition, b, part.rows) {
+			if len(rows) > 0 {
+				out = append(out, TabletRows{part.ID, part.Tablets[bucket], rows})
+			}
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 // encode makes a rowset of rows of a block.
@@ -123,6 +122,8 @@ func share(n, workers int, f func(i int)) {
 func split(t *meta.Table, part *meta.Partition, b *block.Block, order []int32) [][]int32 {
 	n := len(part.Tablets)
 	switch {
+	case n == 0:
+		return nil
 	case n == 1:
 		return [][]int32{order}
 	case len(t.DistCols) == 0:

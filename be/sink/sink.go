@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"dorisgo/be/catalog"
 	"dorisgo/groupcommit"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -48,6 +49,8 @@ type Sink struct {
 	// builds bounds those that are sorted and encoded at the same time, so that
 	// small groups find a processor.
 	builds *semaphore.Weighted
+	// Catalog is needed for partitioned tables.
+	Catalog *catalog.Catalog
 	// VisibleWait is how long a commit waits for VISIBLE before it is reported
 	// as committed.
 	VisibleWait time.Duration
@@ -92,7 +95,7 @@ func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 	if reply.ExistingState != 0 {
 		return Txn{}, &txn.LabelUsed{Label: reply.Label, TxnID: reply.TxnId, State: txn.State(reply.ExistingState)}
 	}
-	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex}, nil
+	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex, TableEpoch: r.TableEpoch}, nil
 }
 
 // Commit asks for the decision until it has one or ctx ends. VISIBLE, or
@@ -124,7 +127,7 @@ func (s *Sink) TakeOver(ctx context.Context, r *fepb.TakeOverRequest) (Txn, txn.
 	if err != nil {
 		return Txn{}, 0, 0, err
 	}
-	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch}, txn.State(reply.State), reply.Table, nil
+	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableEpoch: reply.TableEpoch}, txn.State(reply.State), reply.Table, nil
 }
 
 // Release reports that the WALs of groups are gone.

@@ -254,14 +254,6 @@ func TestWriteRandom(t *testing.T) {
 	}
 }
 
-func TestWriteRefusesPartitions(t *testing.T) {
-	tb := table(meta.DuplicateKeys, []int{0}, []int64{1})
-	tb.Partitions = append(tb.Partitions, &meta.Partition{ID: 51})
-	if _, err := newSink(nil, &writer{}).Write(t.Context(), Txn{}, tb, blockOf(tb, row{key(1), ""}), false); !doriserr.Is(err, doriserr.Unsupported) {
-		t.Errorf("error %v", err)
-	}
-}
-
 // TestWriteMajority: a write succeeds if every tablet has a majority, and names
 // only those that have it.
 func TestWriteMajority(t *testing.T) {

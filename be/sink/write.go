@@ -55,6 +55,7 @@ type write struct {
 type tabletWrite struct {
 	fepb.TabletWrite
 	partition int64
+	tablet    *meta.Tablet
 	id        rowset.ID
 	sums      []byte // the checksums of all parts, if there are several
 }
@@ -73,12 +74,26 @@ func (w *write) add(ctx context.Context, rows *block.Block) error {
 	if rows.NumCols() > len(w.columns) {
 		w.columns = schema.ToPB(append(slices.Clip(w.t.Stored()), rowset.GivenColumn))
 	}
+	t, err := w.s.Cover(ctx, w.t, w.tx.TableEpoch, rows)
+	if err != nil {
+		return err
+	}
+	w.t = t
 	start := time.Now()
 	built, err := w.build(ctx, rows)
+	if err == nil {
+		err = w.checkWhole(rows, built)
+	}
 	if err != nil {
 		return err
 	}
 	w.s.observe("build", start)
+	for i := range built {
+		// A replica that came during the load lacks its earlier rowsets.
+		if tw := w.tablets[built[i].tablet.ID]; tw != nil {
+			built[i].tablet = tw.tablet
+		}
+	}
 	start = time.Now()
 	w.send(ctx, built)
 	w.s.observe("write", start)
@@ -92,6 +107,23 @@ func (w *write) add(ctx context.Context, rows *block.Block) error {
 	return nil
 }
 
+// checkWhole fails a load that has rows for an erased partition. A group goes on without
+// them, since it holds other clients' rows too.
+func (w *write) checkWhole(rows *block.Block, built []builtRowset) error {
+	left := int64(rows.Rows())
+	for _, b := range built {
+		left -= b.rowset.Rows
+	}
+	if left == 0 {
+		return nil
+	}
+	if _, group := txn.GroupID(w.tx.Label); !group || w.stream {
+		return doriserr.New(doriserr.SchemaChanged, "a partition of table %s was dropped during the load, which has rows for it: load again", w.t.Name)
+	}
+	w.s.log.Warn("rows of a group are left out: their partition was erased", "table_id", w.t.ID, "label", w.tx.Label, "rows", left)
+	return nil
+}
+
 func (w *write) build(ctx context.Context, rows *block.Block) (built []builtRowset, err error) {
 	defer doriserr.Catch(w.s.log, &err)
 	workers := runtime.GOMAXPROCS(0)
@@ -102,7 +134,7 @@ func (w *write) build(ctx context.Context, rows *block.Block) (built []builtRows
 		}
 		defer w.s.builds.Release(1)
 	}
-	return build(w.t, rows, workers, w.partID)
+	return build(w.t, w.tx.TableEpoch, rows, workers, w.partID)
 }
 
 // partID is the id of the next rowset of a tablet.
@@ -125,7 +157,7 @@ func (w *write) partID(tablet int64) (rowset.ID, error) {
 func (w *write) tabletWrite(b *builtRowset) *tabletWrite {
 	tw := w.tablets[b.tablet.ID]
 	if tw == nil {
-		tw = &tabletWrite{id: rowset.ID(b.rowset.Id), partition: b.rowset.PartitionId}
+		tw = &tabletWrite{id: rowset.ID(b.rowset.Id), partition: b.rowset.PartitionId, tablet: b.tablet}
 		tw.TabletId, tw.RowsetId, tw.Checksum = b.tablet.ID, b.rowset.Id, b.rowset.Checksum
 		w.tablets[b.tablet.ID] = tw
 	}

@@ -73,6 +73,14 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	switch st := stmt.(type) {
 	case *ddl.TruncateTable:
 		return s.truncate(ctx, st, w)
+	case *ddl.AddPartitions:
+		return s.addPartitions(ctx, st, w)
+	case *ddl.DropPartitions:
+		return s.dropPartitions(ctx, st, w)
+	case *ddl.AlterTableSet:
+		return s.setProperties(ctx, st, w)
+	case *ddl.Recover:
+		return s.recover(ctx, st, w)
 	case *ddl.CreateTableAs:
 		return s.createTableAs(ctx, id, st, w)
 	case *ddl.PutView:
@@ -115,8 +123,8 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	case *ddl.DropView:
 		db, err := s.dbOf(st.Name)
 		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
-	case *ddl.AlterTableSet:
-		return s.alterTable(st)
+	case *ddl.EraseRecycled:
+		return &meta.EraseRecycled{ID: st.ID}, nil
 	case *ddl.AlterTableKeys:
 		_, _, err := s.tableOf(st.Name)
 		return nil, err
@@ -157,7 +165,7 @@ func (s *Session) change(ctx context.Context, w *mysql.ResultWriter, c meta.Comm
 	return w.OK(0, uint64(len(s.warnings)), "")
 }
 
-// truncate empties a table. The new epoch makes BEs seal the groups of before;
+// truncate empties partitions. The new epoch makes BEs seal the groups of before;
 // when those are decided the partitions are replaced (docs/protocol.md, rule
 // 11). Until then it is asked again, each time as a new request.
 func (s *Session) truncate(ctx context.Context, st *ddl.TruncateTable, w *mysql.ResultWriter) error {
@@ -172,7 +180,7 @@ func (s *Session) truncate(ctx context.Context, st *ddl.TruncateTable, w *mysql.
 		return err
 	}
 	for {
-		_, err := s.srv.Changer.Change(ctx, &meta.TruncateTable{TableID: t.ID, Epoch: raised.Epoch})
+		_, err := s.srv.Changer.Change(ctx, &meta.TruncateTable{TableID: t.ID, Epoch: raised.Epoch, Partitions: st.Partitions})
 		if err == nil {
 			return w.OK(0, 0, "")
 		}

@@ -30,7 +30,7 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	auto := t.Props.AutoBucket
-	if t.Props, err = prop.Create(s.srv.propTarget(t), st.AllProperties()); err != nil {
+	if t.Props, err = prop.Create(s.propTarget(t), st.AllProperties()); err != nil {
 		return nil, err
 	}
 	t.Props.AutoBucket = auto
@@ -38,29 +38,30 @@ func (s *Session) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	t.DBID, t.HashVersion = db.ID, value.HashVersion
-	part, err := s.srv.place(t)
-	if err != nil {
+	if err := s.srv.placeTable(t, st); err != nil {
 		return nil, err
 	}
-	t.Partitions = []*meta.Partition{part}
 	if text := prop.LayoutWarning(t, st.Properties); text != "" {
 		s.warn(text)
 	}
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 
-func (s *Server) propTarget(t *meta.Table) *prop.Target {
-	l := s.Limits()
-	return &prop.Target{Keys: t.Keys, Columns: t.Columns, ReplicationNum: l.ReplicationNum, IntervalMs: l.IntervalMs, DataBytes: l.DataBytes}
+func (s *Session) propTarget(t *meta.Table) *prop.Target {
+	l := s.srv.Limits()
+	return &prop.Target{
+		Keys: t.Keys, Columns: t.Columns, Partitioning: t.Partitioning, Zone: s.vars.Location().String(),
+		ReplicationNum: l.ReplicationNum, IntervalMs: l.IntervalMs, DataBytes: l.DataBytes,
+	}
 }
 
 // alterTable changes table properties.
-func (s *Session) alterTable(st *ddl.AlterTableSet) (meta.Command, error) {
+func (s *Session) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, error) {
 	_, t, err := s.tableOf(st.Name)
 	if err != nil {
 		return nil, err
 	}
-	props, err := prop.Alter(s.srv.propTarget(t), t.Props, st.Properties)
+	props, err := prop.Alter(s.propTarget(t), t.Props, st.Properties)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.Resu
 	}
 	item := &bepb.LoadItem{
 		RequestId: id[:], TableId: t.ID, SchemaVersion: t.SchemaVersion, Label: txn.InsertLabel(id),
-		Block: block.AppendEncoded(nil, block.New(t.Types())), Delete: block.AppendPredicate(nil, predicate),
+		Block: block.AppendEncoded(nil, block.New(t.Types())), Delete: block.AppendPredicate(nil, predicate), Partitions: u.stmt.Partitions,
 	}
 	if len(item.Delete) > maxPredicateBytes {
 		return doriserr.New(doriserr.ExceededLimit, "the values of the condition take more than %d KiB: split the DELETE", maxPredicateBytes>>10)

@@ -217,9 +217,6 @@ func (s *Session) plan(ctx context.Context, h *insert.Header) (*cachedTarget, er
 	if err != nil {
 		return nil, err
 	}
-	if len(h.Partitions) > 0 && (len(h.Partitions) > 1 || h.Partitions[0] != t.Name) {
-		return nil, doriserr.New(doriserr.Analysis, "partition %s does not exist in table %s", h.Partitions[0], t.Name)
-	}
 	now, loc, strict := time.Now(), s.vars.Location(), s.vars.InsertStrict()
 	if c.header == h && c.table == t {
 		c.at, c.user, c.db, c.dbObj = at, s.vars.User, dbName, db
@@ -230,6 +227,9 @@ func (s *Session) plan(ctx context.Context, h *insert.Header) (*cachedTarget, er
 		newTarget = insert.NewPartialTarget
 	}
 	target, err := newTarget(t, h.Columns, now, loc, strict)
+	if err == nil {
+		err = target.Into(h.Partitions)
+	}
 	if err != nil {
 		return nil, err
 	}

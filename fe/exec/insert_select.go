@@ -165,7 +165,7 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: c.target.Strict(),
 		Load: &bepb.LoadItem{
 			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn, Partial: s.partialUpdate(c),
-			TimeoutMs: time.Until(deadline).Milliseconds(), VisibleMs: s.vars.Int("insert_visible_timeout_ms"),
+			TimeoutMs: time.Until(deadline).Milliseconds(), VisibleMs: s.vars.Int("insert_visible_timeout_ms"), Partitions: c.header.Partitions,
 		},
 	}})
 	if in.failed != nil && doriserr.Is(err, doriserr.LabelExists) {

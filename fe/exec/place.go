@@ -1,41 +1,109 @@
 package exec
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
+	"dorisgo/meta/prop"
+	"dorisgo/sql/ddl"
+	"dorisgo/sql/partition"
 )
 
-// place makes a new table's partition and spreads its tablets over the backends
-// of this moment, those with full disks only if the others are too few.
-func (s *Server) place(t *meta.Table) (*meta.Partition, error) {
-	var nodes []placement.Node
+// placeTable gives a new table its first partitions.
+func (s *Server) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
+	if err := s.checkRaise(t.Props.ReplicationNum); err != nil {
+		return err
+	}
+	if t.Props.AutoBucket {
+		t.Buckets = prop.AutoBuckets(&t.Props, 0)
+	}
+	if t.Partitions, err = st.Partitions(t); err != nil {
+		return err
+	}
+	due, _, err := partition.Due(t, time.Now())
+	if err := cmp.Or(err, s.place(t, t.Partitions, t.Buckets), s.place(t, due, int(t.Props.Dynamic.Buckets))); err != nil || len(due) == 0 {
+		return err
+	}
+	whole, err := t.WithPartitions(due...)
+	if err == nil {
+		t.Partitions = whole.Partitions
+	}
+	return err
+}
+
+// place gives new partitions their tablets, as many as the table asks for if buckets is 0.
+func (s *Server) place(t *meta.Table, parts []*meta.Partition, buckets int) error {
+	if buckets == 0 {
+		buckets = s.nextBuckets(t)
+	}
+	if most := s.Limits().MaxBuckets; most > 0 && buckets > most {
+		return doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", buckets, most)
+	}
+	copies := int(t.Props.ReplicationNum)
+	nodes, err := s.nodesFor(copies)
+	if err := cmp.Or(err, t.CheckTablets(len(parts)*buckets)); err != nil {
+		return err
+	}
 	var group []*meta.Table
-	s.Node.View(func(st *meta.State) { nodes, group = placement.Nodes(st), st.Colocations()[t.Colocation()] })
-	if err := checkReplicas(t.Props.ReplicationNum, len(nodes)); err != nil {
-		return nil, err
-	}
-	roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return s.Router.Full(n.ID) })
-	if len(roomy) >= int(t.Props.ReplicationNum) {
-		nodes = roomy
-	}
-	var places [][]int64
-	if len(group) > 0 && group[0].Buckets == t.Buckets { // the log refuses a table that does not fit
-		places = placement.Beside(nodes, group[0].Partitions[0], int(t.Props.ReplicationNum))
-	} else {
-		places = placement.Spread(nodes, t.Buckets, int(t.Props.ReplicationNum))
-	}
-	part := &meta.Partition{Name: t.Name}
-	for bucket, backends := range places {
-		tablet := &meta.Tablet{Bucket: bucket}
-		for _, id := range backends {
-			tablet.Replicas = append(tablet.Replicas, meta.Replica{BackendID: id})
+	s.Node.View(func(st *meta.State) { group = st.Colocations()[t.Colocation()] })
+	guide := meta.Guide(group)
+	for _, part := range parts {
+		var places [][]int64
+		if guide != nil && len(guide.Tablets) == buckets { // the log refuses what does not fit
+			places = placement.Beside(nodes, guide, copies)
+		} else {
+			places = placement.Spread(nodes, buckets, copies)
+			placement.Count(nodes, places)
 		}
-		part.Tablets = append(part.Tablets, tablet)
+		for bucket, backends := range places {
+			tablet := &meta.Tablet{Bucket: bucket}
+			for _, id := range backends {
+				tablet.Replicas = append(tablet.Replicas, meta.Replica{BackendID: id})
+			}
+			part.Tablets = append(part.Tablets, tablet)
+		}
+		if guide == nil && t.Props.ColocateWith != "" {
+			guide = part
+		}
 	}
-	return part, nil
+	return nil
+}
+
+// nodesFor are the backends for tablets with so many replicas. Those with full disks count only
+// if the others are too few, and then even a dead minority: a table that takes rows must go on
+// doing so after midnight.
+func (s *Server) nodesFor(copies int) (nodes []placement.Node, _ error) {
+	var backends []*meta.Backend
+	s.Node.View(func(st *meta.State) { nodes, backends = placement.Nodes(st), st.Backends() })
+	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return s.Router.Full(n.ID) }); len(roomy) >= copies {
+		return roomy, nil
+	}
+	for _, b := range backends {
+		if len(nodes) > copies/2 && len(nodes) < copies && !b.Alive && !b.Decommissioned {
+			nodes = append(nodes, placement.Node{ID: b.ID, Host: b.Host})
+		}
+	}
+	return nodes, checkReplicas(int32(copies), len(nodes))
+}
+
+// nextBuckets is the number for a new partition. BUCKETS AUTO goes by the largest of the last
+// ones with rows, whose sizes the leader alone knows.
+func (s *Server) nextBuckets(t *meta.Table) int {
+	const recent = 7
+	if !t.Props.AutoBucket || t.Props.ColocateWith != "" {
+		return t.Buckets
+	}
+	var largest int64
+	for i, seen := len(t.Partitions)-1, 0; i >= 0 && seen < recent; i-- {
+		if rows, bytes, _ := s.statesOf(t.Partitions[i : i+1])[0].sizes(); rows > 0 {
+			largest, seen = max(largest, bytes/int64(t.Props.ReplicationNum)), seen+1
+		}
+	}
+	return min(prop.AutoBuckets(&t.Props, largest), cmp.Or(s.Limits().MaxBuckets, meta.MaxTablets))
 }
 
 // checkRaise refuses a replication_num that the present backends cannot give.
@@ -53,7 +121,7 @@ func (s *Server) CheckDecommission(leaving ...*meta.Backend) (err error) {
 			return slices.ContainsFunc(leaving, func(b *meta.Backend) bool { return n.ID == b.ID })
 		})
 		for _, t := range st.Tables(0) {
-			if int(t.Props.ReplicationNum) > len(left) {
+			if int(t.Props.ReplicationNum) > len(left) && len(t.Partitions) > 0 {
 				err = doriserr.New(doriserr.Analysis, "After decommission, partition %s of table %s.%s 's replication allocation { tag.location.default: %d } > available backend num %d: start another backend first, otherwise need to decrease the partition's replication num.",
 					t.Partitions[0].Name, st.Database(t.DBID).Name, t.Name, t.Props.ReplicationNum, len(left))
 				return

@@ -41,13 +41,16 @@ func (s *Server) partitionStates(t *meta.Table, names []string, missing string) 
 		parts = nil
 	}
 	for _, name := range names {
-		i := slices.IndexFunc(t.Partitions, func(p *meta.Partition) bool { return p.Name == name })
-		if i < 0 {
+		p := t.PartitionByName(name)
+		if p == nil {
 			return nil, doriserr.New(doriserr.Analysis, "%s: %s", missing, name)
 		}
-		parts = append(parts, t.Partitions[i])
+		parts = append(parts, p)
 	}
-	var out []partitionState
+	return s.statesOf(parts), nil
+}
+
+func (s *Server) statesOf(parts []*meta.Partition) (out []partitionState) {
 	s.Node.View(func(st *meta.State) {
 		for _, p := range parts {
 			state := partitionState{Partition: p}
@@ -59,7 +62,7 @@ func (s *Server) partitionStates(t *meta.Table, names []string, missing string) 
 		}
 	})
 	s.addReports(out)
-	return out, nil
+	return out
 }
 
 func replicaStates(st *meta.State, p *meta.Partition, t *meta.Tablet, committed int64) []replicaState {

@@ -2,7 +2,9 @@ package exec
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"dorisgo/meta/priv"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/partition"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -212,7 +215,28 @@ func (r *schemaReader) sizes(d shownDatabase, wanted bool) (func(*meta.Table) ta
 	return func(t *meta.Table) tableSize { return byName[t.Name] }, nil
 }
 
-// partitions has the one partition that each table has.
+// partitionSizes is sizes for the partitions of a table, by name. The leader rounds the bytes.
+func (r *schemaReader) partitionSizes(db string, t *meta.Table) (map[string]tableSize, error) {
+	list, err := showPartitions(r.ctx, r.s, &ddl.Show{Table: ddl.TableName{DB: db, Table: t.Name}})
+	if r.s.srv.Colleagues != nil && !r.s.srv.Node.IsLeader() {
+		list, err = r.s.onLeader(r.ctx, fmt.Appendf(nil, "SHOW PARTITIONS FROM %s.%s", token.AppendName(nil, db), token.AppendName(nil, t.Name)), askLeader)
+	}
+	if doriserr.Is(err, doriserr.NotLeader) || doriserr.Is(err, doriserr.UnknownTable) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	sizes := map[string]tableSize{}
+	for _, row := range list.rows {
+		if rows, err := strconv.ParseInt(row[slices.Index(list.columns, "RowCount")], 10, 64); err == nil {
+			bytes := int64(bytesOf(row[slices.Index(list.columns, "DataSize")]))
+			sizes[row[1]] = tableSize{itoa(rows), itoa(bytes / max(rows, 1)), itoa(bytes)}
+		}
+	}
+	return sizes, nil
+}
+
 func (r *schemaReader) partitions(yield func(...mysql.Cell) bool) error {
 	sized := r.needs("TABLE_ROWS") || r.needs("AVG_ROW_LENGTH") || r.needs("DATA_LENGTH")
 	for _, d := range r.databases {
@@ -221,10 +245,20 @@ func (r *schemaReader) partitions(yield func(...mysql.Cell) bool) error {
 			return err
 		}
 		for _, t := range d.tables {
-			for _, p := range t.Partitions {
-				size, null := sizes(t), mysql.Null
-				if !yield(internal, mysql.Text(d.name), mysql.Text(t.Name), mysql.Text(p.Name), null, whole(1), null, mysql.Text("UNPARTITIONED"), null,
-					null, null, null, known(size.rows), known(size.average), known(size.bytes), null, null, null, null, r.s.changed(t), null, null,
+			own := map[string]tableSize{t.Name: sizes(t)}
+			if sized && t.Partitioned() {
+				if own, err = r.partitionSizes(d.name, t); err != nil {
+					return err
+				}
+			}
+			for i, p := range t.Partitions {
+				size, null := own[p.Name], mysql.Null
+				method, columns, values := "UNPARTITIONED", null, null
+				if by := &t.Partitioning; t.Partitioned() {
+					method, columns, values = string(by.Kind), mysql.Text(columnNames(t, by.Columns)), mysql.Text(strings.TrimPrefix(partition.Text(&p.Bounds), "IN "))
+				}
+				if !yield(internal, mysql.Text(d.name), mysql.Text(t.Name), mysql.Text(p.Name), null, whole(i+1), null, mysql.Text(method), null,
+					columns, null, values, known(size.rows), known(size.average), known(size.bytes), null, null, null, null, r.s.changed(t), null, null,
 					mysql.Text(""), null, null) {
 					return nil
 				}

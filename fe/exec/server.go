@@ -136,6 +136,11 @@ type Limits struct {
 	ReplicationNum, IntervalMs, DataBytes int32
 	// MaxBuckets is max_bucket_num_per_partition.
 	MaxBuckets int
+	// MaxAutoPartitions is max_auto_partition_num.
+	MaxAutoPartitions int
+	// KeepPartitions is dynamic_partition_enable, KeepPartitionsEvery its interval.
+	KeepPartitions      bool
+	KeepPartitionsEvery time.Duration
 	// WaitGroups is wait_internal_group_commit_finish: async becomes sync.
 	WaitGroups bool
 	// OutfileToLocal is enable_outfile_to_local, S3Endpoints s3_load_endpoint_white_list.
@@ -170,6 +175,10 @@ type Server struct {
 	changes   *change.Batcher
 	// formulas computes changes by key. Their table waits, so they do not queue behind queries.
 	formulas localEngine
+
+	// growing is the turn of AddAutomatic.
+	growing chan struct{}
+	upkeep  atomic.Pointer[map[int64]upkeep]
 }
 
 type globals struct {
@@ -179,7 +188,7 @@ type globals struct {
 
 // New returns a Server.
 func New(cfg Config) *Server {
-	s := &Server{Config: cfg, long: make(chan struct{}, 2)}
+	s := &Server{growing: make(chan struct{}, 1), Config: cfg, long: make(chan struct{}, 2)}
 	s.changes = change.NewBatcher(changeStore{s})
 	return s
 }

@@ -61,6 +61,8 @@ func init() {
 		ddl.ShowFrontends:       {show: showFrontends},
 		ddl.ShowFrontendConfig:  {show: showFrontendConfig},
 		ddl.ShowPartitions:      {showPartitions, (*Session).tryCatchUp, true},
+		ddl.ShowDynamicTables:   {showDynamicTables, (*Session).catchUp, true},
+		ddl.ShowRecycleBin:      {showRecycleBin, (*Session).catchUp, true},
 		ddl.ShowData:            {showData, (*Session).catchUp, true},
 		ddl.ShowDataSkew:        {showDataSkew, (*Session).catchUp, true},
 		ddl.ShowTablets:         {showTablets, (*Session).tryCatchUp, true},

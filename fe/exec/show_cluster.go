@@ -99,6 +99,8 @@ func infoText(packet string) string {
 // Beat is the newest heartbeat of a backend.
 type Beat struct {
 	At time.Time
+	// Wall is what the backend's clock showed.
+	Wall time.Time
 	// FailedRoots are the storage roots that are out of service.
 	FailedRoots int64
 	// AvailBytes and TotalBytes are those of its disks; 0 if nothing is known.
@@ -116,7 +118,7 @@ func showBackends(_ context.Context, s *Session, _ *ddl.Show) (*result, error) {
 	s.srv.Node.View(func(st *meta.State) {
 		tablets, data, unreported := map[int64]int{}, map[int64]int64{}, map[int64]bool{}
 		for _, t := range st.Tables(0) {
-			for _, p := range t.Partitions {
+			for _, p := range t.AllPartitions() {
 				for _, tablet := range p.Tablets {
 					for _, rep := range tablet.Replicas {
 						tablets[rep.BackendID]++

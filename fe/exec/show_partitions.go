@@ -1,16 +1,19 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/token"
 )
 
 func showPartitions(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
@@ -31,11 +34,72 @@ func showPartitions(_ context.Context, s *Session, st *ddl.Show) (*result, error
 		if rows, bytes, known := p.sizes(); known {
 			size, count = byteText(bytes), itoa(rows)
 		}
-		r.rows = append(r.rows, []string{itoa(p.ID), p.Name, itoa(p.version.Visible), wallText(p.version.VisibleTimeMs), "NORMAL", "", "", distributionKey(t),
+		r.rows = append(r.rows, []string{itoa(p.ID), p.Name, itoa(p.version.Visible), wallText(p.version.VisibleTimeMs), "NORMAL",
+			columnNames(t, t.Partitioning.Columns), rangeText(t, &p.Bounds), distributionKey(t),
 			itoa(len(p.Tablets)), itoa(t.Props.ReplicationNum), strings.ToUpper(t.Props.StorageMedium), "9999-12-31 23:59:59", "", "\\N", size, "false",
 			prop.Allocation(t.Props.ReplicationNum), "true", "true", "\\N", itoa(p.version.Committed), count})
 	}
 	return r, nil
+}
+
+// rangeText is bounds as Doris lists them.
+func rangeText(t *meta.Table, b *meta.Bounds) string {
+	var types, entries []string
+	for _, i := range t.Partitioning.Columns {
+		name, _, _ := strings.Cut(strings.ToUpper(t.Columns[i].Type.String()), "(")
+		if strings.HasPrefix(name, "DATE") {
+			name += "V2"
+		}
+		types = append(types, name)
+	}
+	text := func(v meta.Tuple) string {
+		keys := slices.Clone(v.Literals)
+		for i, k := range keys {
+			if k[0] == '"' {
+				keys[i] = string(token.Unquote(nil, []byte(k), false))
+			}
+		}
+		return "types: [" + strings.Join(types, ", ") + "]; keys: [" + strings.Join(keys, ", ") + "]; "
+	}
+	switch t.Partitioning.Kind {
+	case meta.ByRange:
+		return "[" + text(b.Lower) + ".." + text(b.Upper) + ")"
+	case meta.ByList:
+		for _, v := range b.Values {
+			entries = append(entries, text(v))
+		}
+		return "[" + strings.Join(entries, ", ") + "]"
+	}
+	return ""
+}
+
+func showDynamicTables(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
+	_, tables, err := s.tablesOf(st.DB)
+	r := &result{columns: []string{"TableName", "Enable", "TimeUnit", "Start", "End", "Prefix", "Buckets", "ReplicationNum", "ReplicaAllocation", "StartOf",
+		"LastUpdateTime", "LastSchedulerTime", "State", "LastCreatePartitionMsg", "LastDropPartitionMsg", "ReservedHistoryPeriods"}}
+	const none = "N/A"
+	round := *cmp.Or(s.srv.upkeep.Load(), new(map[int64]upkeep))
+	for _, t := range tables {
+		d := &t.Props.Dynamic
+		if d.Unit == "" {
+			continue
+		}
+		startOf := map[meta.TimeUnit]string{meta.Week: strings.ToUpper(time.Weekday((d.WeekOffset + 1) % 7).String()), meta.Month: itoa(d.MonthOffset + 1)}
+		at, state, messages := none, "NORMAL", []string{none, none}
+		u, ran := round[t.ID]
+		if ran {
+			at = wallText(u.at.UnixMilli())
+		}
+		for i, err := range []error{u.add, u.drop} {
+			if err != nil {
+				state, messages[i] = "ERROR", err.Error()
+			}
+		}
+		r.rows = append(r.rows, []string{t.Name, boolText(d.Enable), string(d.Unit), itoa(cmp.Or(d.Start, math.MinInt32)), itoa(d.End), d.Prefix,
+			itoa(cmp.Or(int(d.Buckets), t.Buckets)), itoa(t.Props.ReplicationNum), prop.Allocation(t.Props.ReplicationNum), cmp.Or(startOf[d.Unit], none),
+			none, at, state, messages[0], messages[1], cmp.Or(d.Reserved, "NULL")})
+	}
+	return r, err
 }
 
 // distributionKey names a table's HASH columns.
@@ -43,8 +107,12 @@ func distributionKey(t *meta.Table) string {
 	if len(t.DistCols) == 0 {
 		return "RANDOM"
 	}
+	return columnNames(t, t.DistCols)
+}
+
+func columnNames(t *meta.Table, cols []int) string {
 	var names []string
-	for _, i := range t.DistCols {
+	for _, i := range cols {
 		names = append(names, t.Columns[i].Name)
 	}
 	return strings.Join(names, ", ")

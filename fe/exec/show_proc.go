@@ -141,7 +141,7 @@ func showColocations(_ context.Context, s *Session, _ *ddl.Show) (*result, error
 		for _, t := range tables {
 			ids = append(ids, itoa(t.ID))
 			for _, p := range t.Partitions {
-				if !slices.EqualFunc(p.Tablets, first.Partitions[0].Tablets, sameBackends) {
+				if !slices.EqualFunc(p.Tablets, meta.Guide(tables).Tablets, sameBackends) {
 					apart = "some buckets of table " + t.Name + " are apart from those of " + first.Name
 				}
 			}

@@ -61,8 +61,8 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 		})
 	case !stmt.Delete:
 		err = doriserr.New(doriserr.Analysis, "Only unique table could be updated. UPDATE needs a UNIQUE KEY, which %s lacks", u.table.Name)
-	case stmt.With+stmt.Joins+stmt.Order+stmt.Limit != "" || stmt.Partitions != nil:
-		err = doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table takes a WHERE clause and no other")
+	case stmt.With+stmt.Joins+stmt.Order+stmt.Limit != "":
+		err = doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table takes PARTITION and WHERE, and no other clause")
 	}
 	return u, err
 }

@@ -72,7 +72,7 @@ func (s *Server) sweepReplicas() {
 }
 
 func addReplicas(live map[replicaKey]int64, t *meta.Table) {
-	for _, p := range t.Partitions {
+	for _, p := range t.AllPartitions() {
 		for _, tablet := range p.Tablets {
 			for _, rep := range tablet.Replicas {
 				live[replicaKey{rep.BackendID, tablet.ID}] = rep.ID

@@ -55,6 +55,8 @@ type Server struct {
 	Full func(Beat) bool
 	// MayLeave says why a BE cannot be decommissioned; it is set like Full.
 	MayLeave func(*meta.Backend) error
+	// AddAutomatic places and adds the partitions that a load needs; it is set like Full.
+	AddAutomatic func(context.Context, *meta.AddPartitions) error
 
 	// leaderAddr is where the leader takes calls, empty while nobody knows.
 	leaderAddr func() string
@@ -82,6 +84,8 @@ type Beat struct {
 	FailedRoots int64
 	// Stopping: the BE takes no more loads in this life.
 	Stopping bool
+	// Wall is what the BE's clock showed.
+	Wall time.Time
 }
 
 // New returns a server over a node, the leader's address (host:port, empty while nobody
@@ -275,7 +279,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	failed := s.beats[r.BackendId].FailedRoots
 	s.beats[r.BackendId] = Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, DataBytes: r.DataBytes, AvailBytes: r.AvailBytes, TotalByte: r.TotalBytes,
-		WALFiles: r.WalFiles, Tablets: r.Tablets, FailedRoots: r.FailedRoots, Stopping: r.Stopping,
+		WALFiles: r.WalFiles, Tablets: r.Tablets, FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),
 	}
 	s.mu.Unlock()
 	s.hint()
@@ -402,6 +406,9 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 	}, time.Duration(r.WaitVisibleMs)*time.Millisecond)
 	if err != nil {
 		return nil, s.fail(err)
+	}
+	if t := out.Txn; t != nil && t.DroppedRows > 0 {
+		s.log.Warn("rows of a load are left out: their partition was emptied after it began", "table_id", t.TableID, "label", t.Label, "rows", t.DroppedRows)
 	}
 	s.notePressure(out.Txn, r.Bytes)
 	return &fepb.CommitReply{State: int32(out.State), Index: out.Index}, nil

@@ -28,7 +28,7 @@ func (s *Server) TakeOver(ctx context.Context, r *fepb.TakeOverRequest) (*fepb.T
 	if err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.TakeOverReply{State: int32(res.Txn.State), OwnerEpoch: res.Txn.Owner.OwnerEpoch, Label: res.Txn.Label, TxnId: res.Txn.ID}
+	reply := &fepb.TakeOverReply{State: int32(res.Txn.State), OwnerEpoch: res.Txn.Owner.OwnerEpoch, Label: res.Txn.Label, TxnId: res.Txn.ID, TableEpoch: res.Txn.TableEpoch}
 	s.node.View(func(st *meta.State) {
 		switch {
 		case st.Table(res.Txn.TableID) != nil:

@@ -4,7 +4,7 @@ package lint
 var uniqueMutations = []mutation{
 	{"pk: the sequence decides", "storage/pk/publish.go", `if sequence >= 0 {`, `if false {`, "storage/pk", "TestModel"},
 	{"pk: the later of equals wins", "storage/pk/publish.go", `old.countsAs)) >= 0`, `old.countsAs)) > 0`, "storage/pk", "TestModel"},
-	{"pk: a NULL sequence is the lowest", "storage/pk/key.go", `case c.IsNull(row):`, `case false:`, "storage/pk", "TestModel"},
+	{"pk: a NULL sequence is the lowest", "block/key.go", `case c.IsNull(row):`, `case false:`, "storage/pk", "TestModel"},
 	{"pk: half a publish is taken back", "storage/pk/publish.go", `, x.undo()`, `, nil`, "storage/pk", "TestModel"},
 	{"pk: to before its first part", "storage/pk/publish.go", `if from.Version == p.v.Number {`, `if false {`, "storage/pk", "TestModel"},
 	{"pk: the log says what is forgotten", "storage/pk/publish.go", `|| p.forgotten(old) `, ``, "storage/pk", "TestModel"},

@@ -10,7 +10,7 @@ import (
 
 // outcome is the rows of a query, the affected rows of another statement, or its error.
 func (s *session) outcome(sql string, args ...any) string {
-	if strings.HasPrefix(sql, "SELECT") || strings.HasPrefix(sql, "EXPLAIN") {
+	if strings.HasPrefix(sql, "SELECT") || strings.HasPrefix(sql, "EXPLAIN") || strings.HasPrefix(sql, "SHOW") {
 		rows, err := s.rows(sql)
 		if err != nil {
 			return err.Error()
@@ -26,8 +26,10 @@ func (s *session) outcome(sql string, args ...any) string {
 }
 
 // TestChanges runs testdata/changes.txt, which explains its format.
-func TestChanges(t *testing.T) {
-	script, err := os.ReadFile("testdata/changes.txt")
+func TestChanges(t *testing.T) { runScript(t, "testdata/changes.txt") }
+
+func runScript(t *testing.T, path string) {
+	script, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}

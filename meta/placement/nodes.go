@@ -1,6 +1,10 @@
 package placement
 
-import "dorisgo/meta"
+import (
+	"slices"
+
+	"dorisgo/meta"
+)
 
 // Node is a backend that may take replicas, and what it has already.
 type Node struct {
@@ -39,4 +43,18 @@ func Nodes(st *meta.State) []Node {
 		}
 	}
 	return out
+}
+
+// Count adds to nodes what Spread or Beside chose.
+func Count(nodes []Node, places [][]int64) {
+	for i := range nodes {
+		for _, backends := range places {
+			if slices.Contains(backends, nodes[i].ID) {
+				nodes[i].Replicas++
+			}
+			if backends[0] == nodes[i].ID {
+				nodes[i].Primaries++
+			}
+		}
+	}
 }

@@ -44,6 +44,9 @@ var rules = []Rule{
 	{"DROP DATABASE", database, []Privilege{Drop}},
 	{"CREATE TABLE", table, []Privilege{Create}},
 	{"DROP TABLE", table, []Privilege{Drop}},
+	{"RECOVER DATABASE", database, []Privilege{Alter, Create}}, // and CREATE on a new name
+	{"RECOVER TABLE", table, []Privilege{Alter, Create}},       // likewise; also for its partitions
+	{"DROP CATALOG RECYCLE BIN", cluster, []Privilege{Admin}},
 	{"TRUNCATE TABLE", table, []Privilege{Load}},
 	{"ALTER TABLE", table, []Privilege{Alter}},
 	{"CREATE VIEW", table, []Privilege{Create}}, // and SELECT on what it reads
@@ -118,6 +121,8 @@ var rules = []Rule{
 	{"SHOW FRONTEND CONFIG", cluster, []Privilege{Admin}},
 	{"SHOW BACKEND CONFIG", cluster, []Privilege{Admin}},
 	{"SHOW PARTITIONS", table, objects},
+	{"SHOW DYNAMIC PARTITION TABLES", within, objects},
+	{"SHOW CATALOG RECYCLE BIN", cluster, []Privilege{Admin}},
 	{"SHOW TABLETS", cluster, []Privilege{Admin}},
 	{"SHOW TABLET", cluster, []Privilege{Admin}},
 	{"SHOW REPLICA STATUS", cluster, []Privilege{Admin}},

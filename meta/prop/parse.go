@@ -112,7 +112,10 @@ func parseCompression(c *context, _, v string) error {
 	return nil
 }
 
-func parseEstimate(c *context, _, v string) error {
+func parseEstimate(c *context, name, v string) error {
+	if _, ok := sizeOf(v); !ok {
+		return bad("Invalid %s: %s, must be a size such as 500M or 10G", name, v)
+	}
 	c.p.EstimatePartitionSize = v
 	return nil
 }

@@ -1,6 +1,8 @@
 package prop
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -15,8 +17,11 @@ const DefaultReplicationNum = 3
 
 // Target is the table that the properties are for.
 type Target struct {
-	Keys    meta.KeysType
-	Columns []meta.Column
+	Keys         meta.KeysType
+	Columns      []meta.Column
+	Partitioning meta.Partitioning
+	// Zone is the default of dynamic_partition.time_zone.
+	Zone string
 	// ReplicationNum is the default of replication_num, 0 for Doris' own.
 	ReplicationNum int32
 	// IntervalMs and DataBytes are the defaults of group_commit_interval_ms and
@@ -30,6 +35,8 @@ type context struct {
 	p *meta.Properties
 	// alter is set for ALTER TABLE, whose texts differ.
 	alter bool
+	// partitionReplicas is dynamic_partition.replication_num, if the statement has it.
+	partitionReplicas int32
 }
 
 // Defaults are the properties of a table that names none.
@@ -79,17 +86,19 @@ func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, e
 	switch {
 	case len(props) == 0:
 		return old, doriserr.New(doriserr.BadProperty, "Properties is not set")
-	case len(props) > 1:
+	case len(props) > 1 && slices.ContainsFunc(props, func(p Property) bool { return !strings.HasPrefix(strings.ToLower(p.Key), dynamic) }):
 		return old, doriserr.New(doriserr.BadProperty, "Can only set one table property(without dynamic partition && binlog) at a time")
-	}
-	e := find(props[0].Key)
-	if e == nil || !e.mutable {
-		return old, doriserr.New(doriserr.BadProperty, "Unknown table property: [%s]", props[0].Key)
 	}
 	next := old
 	c := &context{Target: t, p: &next, alter: true}
-	if err := e.parse(c, e.name, strings.TrimSpace(props[0].Value)); err != nil {
-		return old, err
+	for _, kv := range props {
+		e := find(kv.Key)
+		if e == nil || !e.mutable {
+			return old, doriserr.New(doriserr.BadProperty, "Unknown table property: [%s]", kv.Key)
+		}
+		if err := e.parse(c, e.name, strings.TrimSpace(kv.Value)); err != nil {
+			return old, err
+		}
 	}
 	if err := check(c); err != nil {
 		return old, err
@@ -131,7 +140,7 @@ func check(c *context) error {
 	if c.p.CompactionPolicy == timeSeries && c.Keys == meta.UniqueKeys {
 		return bad("Time series compaction policy is not supported for unique key table")
 	}
-	return checkRowStore(c)
+	return cmp.Or(checkRowStore(c), checkDynamic(c))
 }
 
 // javaMap prints pairs as Doris does.

@@ -1,6 +1,8 @@
 package prop
 
 import (
+	"cmp"
+	"math"
 	"strconv"
 
 	"dorisgo/meta"
@@ -30,6 +32,24 @@ var table = []entry{
 	{name: "bloom_filter_columns", parse: parseBloomFilter, show: nonEmpty(func(p *meta.Properties) string { return p.BloomFilterColumns })},
 	{name: "colocate_with", mutable: true, parse: parseColocateWith, show: nonEmpty(func(p *meta.Properties) string { return p.ColocateWith })},
 	{name: "is_being_synced", parse: oneOf("false"), show: always("false")},
+	dynamicFlag("enable", func(d *meta.Dynamic) *bool { return &d.Enable }),
+	dynamicEntry("time_unit", parseTimeUnit, func(d *meta.Dynamic) string { return string(d.Unit) }),
+	dynamicEntry("time_zone", parseZone, func(d *meta.Dynamic) string { return d.Zone }),
+	dynamicNumber("start", math.MinInt32, -1, math.MinInt32, func(d *meta.Dynamic) *int32 { return &d.Start }),
+	dynamicNumber("end", 1, maxDynamic, 0, func(d *meta.Dynamic) *int32 { return &d.End }),
+	dynamicEntry("prefix", parsePrefix, func(d *meta.Dynamic) string { return d.Prefix }),
+	dynamicReplicas(replicationNum, parseReplicationNum),
+	dynamicReplicas(replicationAllocation, parseAllocation),
+	dynamicNumber("buckets", 1, meta.MaxTablets, 0, func(d *meta.Dynamic) *int32 { return &d.Buckets }),
+	dynamicFlag("create_history_partition", func(d *meta.Dynamic) *bool { return &d.History }),
+	dynamicNumber("history_partition_num", -1, maxDynamic, -1, func(d *meta.Dynamic) *int32 { return &d.HistoryCount }),
+	dynamicEntry("reserved_history_periods", parseReserved, func(d *meta.Dynamic) string { return cmp.Or(d.Reserved, "NULL") }),
+	dynamicDay("start_day_of_week", 7, func(d *meta.Dynamic) *int32 { return &d.WeekOffset }),
+	dynamicDay("start_day_of_month", 28, func(d *meta.Dynamic) *int32 { return &d.MonthOffset }),
+	{name: dynamic + "hot_partition_num", parse: oneOf("0")},
+	{name: dynamic + "storage_policy", parse: oneOf("")},
+	{name: dynamic + "storage_medium", parse: oneOf("HDD", "SSD")},
+	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: showRetentionCount},
 	{name: "in_memory", parse: parseInMemory},
 	{name: "storage_medium", parse: parseStorageMedium, show: shown(func(p *meta.Properties) string { return p.StorageMedium })},
 	{name: "storage_format", parse: oneOf("V2", "V3", "DEFAULT"), show: always("V2")},

@@ -28,7 +28,7 @@ func (p *place) PartitionEpoch(table, partition int64) (uint64, bool) {
 	return e, ok && table == 7
 }
 
-func (p *place) TableEpoch(int64) uint64 { return p.epoch }
+func (p *place) TruncatedEpoch(int64) uint64 { return p.epoch }
 
 // desk is a Book with a catalog and the calls that tests make all the time.
 type desk struct {

@@ -39,11 +39,11 @@ type Target struct {
 // CommitPlacement is what a commit needs to know of the present catalog.
 type CommitPlacement interface {
 	Placement
-	// PartitionEpoch is the table epoch in which a partition of the table was
-	// made; ok is false if the table has no such partition (any more).
+	// PartitionEpoch is the oldest table epoch whose rows a partition
+	// takes; ok is false if the table has no such partition (any more).
 	PartitionEpoch(tableID, partitionID int64) (epoch uint64, ok bool)
-	// TableEpoch is a table's present epoch.
-	TableEpoch(tableID int64) uint64
+	// TruncatedEpoch is the lowest PartitionEpoch of a table.
+	TruncatedEpoch(tableID int64) uint64
 }
 
 // Commit decides COMMITTED and gives each partition that got rows its next
@@ -52,10 +52,9 @@ type CommitPlacement interface {
 // later. A repeat gets the decision again. A transaction without rows is
 // VISIBLE at once.
 //
-// Rows of partitions that were truncated or dropped after the load began are
-// left out and counted (rule 11). Partitions that went in the very epoch in
-// which the load began are SchemaChanged: its rows belong into the partitions
-// that are there now, so the owner builds them again. On errors the transaction, if it is
+// Rows of partitions that were truncated after the load began are left out and
+// counted (rule 11). Any other partition that is gone is SchemaChanged: the rows may
+// belong into one that is there now, so the owner builds them again. On errors the transaction, if it is
 // known, is returned beside the error.
 //
 // Once a transaction is PRECOMMITTED its client decides, whoever wrote it: a
@@ -117,7 +116,7 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 	}
 	next.Partitions = kept
 	next.DroppedRows += dropped
-	if err := b.checkSettled(kept); err != nil {
+	if err := cmp.Or(b.checkSettled(kept), b.checkTies(&next, place)); err != nil {
 		return t, err
 	}
 	if err := b.checkMajority(&next, place); err != nil {
@@ -173,7 +172,7 @@ func present(parts []PartitionCommit, t *Txn, place CommitPlacement) (kept []Par
 			kept = append(kept, p)
 			continue
 		}
-		if t.TableEpoch >= place.TableEpoch(t.TableID) {
+		if !ok && t.State == Prepare && t.TableEpoch >= place.TruncatedEpoch(t.TableID) {
 			return nil, 0, doriserr.New(doriserr.SchemaChanged,
 				"transaction [%d] was planned on partition %d, which was replaced: plan it again", t.ID, p.PartitionID)
 		}

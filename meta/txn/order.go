@@ -48,11 +48,10 @@ func (b *Book) uncommitted(tableID int64) []*Txn {
 }
 
 // CheckOrderer refuses a backend an async group of an ordered table while another
-// backend has one that was not passed in the partition. That takes a version, so the
-// groups of two backends never count as the same one.
-func (b *Book) CheckOrderer(tableID, partitionID, backendID int64) error {
+// backend has one that was not passed.
+func (b *Book) CheckOrderer(tableID, backendID int64) error {
 	for _, g := range b.uncommitted(tableID) {
-		if g.Owner.BackendID != backendID && g.countsAs(partitionID) == 0 {
+		if g.Owner.BackendID != backendID && len(g.Group.Passed) == 0 {
 			return doriserr.New(doriserr.Blocked, "backend %d orders the async loads of table %d", g.Owner.BackendID, tableID)
 		}
 	}
@@ -93,6 +92,24 @@ func (b *Book) checkOrder(t *Txn, r *Commit) (*Txn, error) {
 	return t, nil
 }
 
+// checkTies refuses a group while an earlier one counts as the same version of one of its
+// partitions: between those the later commit wins (H104).
+func (b *Book) checkTies(t *Txn, place CommitPlacement) error {
+	for _, pc := range t.Partitions {
+		version := t.countsAs(pc.PartitionID)
+		if version == 0 {
+			continue
+		}
+		epoch, _ := place.PartitionEpoch(t.TableID, pc.PartitionID)
+		for _, g := range b.uncommitted(t.TableID) {
+			if g.ID < t.ID && !g.Group.Lost && g.TableEpoch >= epoch && g.countsAs(pc.PartitionID) == version {
+				return waitsFor(t, g)
+			}
+		}
+	}
+	return nil
+}
+
 func waitsFor(t, group *Txn) error {
 	return doriserr.New(doriserr.Blocked, "transaction [%d] waits for group [%d] on backend %d, which holds earlier rows of the table", t.ID, group.ID, group.Owner.BackendID)
 }
@@ -119,8 +136,9 @@ func (b *Book) rank(t *Txn, r *Commit) {
 func (b *Book) pass(t *Txn, tableID int64, pc *PartitionCommit) (lowest int64) {
 	lowest = pc.Version - 1
 	for _, g := range b.uncommitted(tableID) {
-		// An async group overtakes only lost ones of its own backend.
-		earlier := g.ID < t.Barrier || g.ID < t.ID && g.Owner.BackendID == t.Owner.BackendID
+		// An async group overtakes only those that were passed before it began, and lost
+		// ones of its own backend.
+		earlier := g.ID < t.Barrier || g.ID < t.ID && t.HasWAL() && (g.Owner.BackendID == t.Owner.BackendID || len(g.Group.Passed) > 0)
 		if v := g.countsAs(pc.PartitionID); v != 0 {
 			lowest = min(lowest, v)
 		} else if earlier {

@@ -47,7 +47,7 @@ func (r *reader) colocated(b *translate.Block, first int) []int {
 	on := r.common(dealt)
 	for n := 0; n < len(dealt); n++ {
 		for _, i := range b.Beside(dealt[n]) {
-			if r.stored(i) && !slices.Contains(dealt, i) && on.has(r.tables[i]) {
+			if r.stored(i) && !r.apart[first] && !r.apart[i] && !slices.Contains(dealt, i) && on.has(r.tables[i]) {
 				on.narrow(r.tables[i])
 				dealt = append(dealt, i)
 			}
@@ -116,7 +116,7 @@ func (r *reader) places(tables []int) map[int64]share {
 	out := map[int64]share{}
 	for n, i := range tables {
 		for _, tb := range r.tables[i] {
-			if n == 0 {
+			if n == 0 && at[tb.slot] == 0 {
 				at[tb.slot] = r.choose(on[tb.slot])
 			}
 			id, needed := at[tb.slot] // the others matter only beside the first table

@@ -99,11 +99,11 @@ func (p *Plan) source(f fragment, relation int) string {
 	if !p.r.stored(i) {
 		return s
 	}
-	partitions := map[int]bool{}
+	partitions := map[int64]bool{}
 	for _, tb := range p.r.tables[i] {
-		partitions[tb.slot.partition] = true
+		partitions[tb.scan.PartitionId] = true
 	}
-	s += fmt.Sprintf(", partitions=%d/%d, tablets=%d/%d", len(partitions), len(ref.Table.Partitions), len(p.r.tables[i]), tabletCount(ref.Table))
+	s += fmt.Sprintf(", partitions=%d/%d, tablets=%d/%d", len(partitions), len(ref.Table.Partitions), len(p.r.tables[i]), TabletCount(ref.Table))
 	if rows := p.r.rows(i); rows > 0 {
 		s += fmt.Sprintf(", about %.0f rows in %s", rows, bytesText(p.r.size(i)))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dorisgo/meta"
+	"dorisgo/sql/partition"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -29,13 +30,21 @@ func TestGolden(t *testing.T) {
 	r.createWith("rehashed", func(t *meta.Table) { t.HashVersion++ }, even...)
 	r.createWith("pairs", func(t *meta.Table) { t.DistCols = []int{0, 1} }, even...)
 	r.createWith("scattered", func(t *meta.Table) { t.DistCols = nil }, even...)
-	r.createWith("parted", func(t *meta.Table) {
-		second := &meta.Partition{Name: "p2"}
-		for i := range 2 {
-			second.Tablets = append(second.Tablets, &meta.Tablet{Bucket: i, Replicas: []meta.Replica{{BackendID: r.bes[1-i]}}})
-		}
-		t.Partitions = append(t.Partitions, second)
-	}, []int{0}, []int{1})
+	// parted has v below 10 in one partition, and the rest in another on these backends.
+	parted := func(name, group string, on ...int) {
+		r.createWith(name, func(t *meta.Table) {
+			t.Partitioning, t.Props.ColocateWith = meta.Partitioning{Kind: meta.ByRange, Columns: []int{1}}, group
+			t.Partitions[0].Upper, _ = partition.Parse(t, partition.Literal{Text: "10"})
+			second := &meta.Partition{Name: "p2", Bounds: meta.Bounds{Lower: t.Partitions[0].Upper, Upper: meta.Tuple{Key: meta.MaxKey}}}
+			for i, n := range on {
+				second.Tablets = append(second.Tablets, &meta.Tablet{Bucket: i, Replicas: []meta.Replica{{BackendID: r.bes[n]}}})
+			}
+			t.Partitions = append(t.Partitions, second)
+		}, []int{0}, []int{1})
+	}
+	parted("parted", "", 1, 0)
+	parted("stacked", "g", 0, 1)
+	parted("moving", "g", 1, 0)
 	rows := map[string]int64{"small": 1e4, "everywhere": 1e4}
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/partition"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -20,6 +21,8 @@ type reader struct {
 	st *meta.State
 	// tables are the tablets that are read, for each table of the statement.
 	tables [][]*tablet
+	// apart marks the tables whose slots are not whole buckets.
+	apart map[int]bool
 	// load counts the tablets that each backend reads so far.
 	load map[int64]int
 	// at is the coordinator, gathers the bytes that it fetches of each table.
@@ -31,7 +34,8 @@ type reader struct {
 // stored reports whether the rows of table i are in tablets.
 func (r *reader) stored(i int) bool { return r.Blocks[i] == nil && !r.isFiles(i) }
 
-func tabletCount(t *meta.Table) (n int) {
+// TabletCount counts the tablets of all partitions.
+func TabletCount(t *meta.Table) (n int) {
 	for _, p := range t.Partitions {
 		n += len(p.Tablets)
 	}
@@ -56,7 +60,7 @@ func (t *tablet) on(id int64) *bepb.ScanTablet {
 
 // read takes all that the plan needs from the state, and returns the coordinator.
 func (r *reader) read(st *meta.State) (*meta.Backend, error) {
-	r.st = st
+	r.st, r.apart = st, map[int]bool{}
 	defer func() { r.st = nil }()
 	for i := range r.Statement.Tables {
 		if err := r.table(i); err != nil {
@@ -98,10 +102,20 @@ func (r *reader) table(i int) error {
 			return doriserr.New(doriserr.Analysis, "tablet %d does not exist in table %s: see SHOW TABLETS", id, t.Name)
 		}
 	}
-	buckets := bucketsOf(t, ref.Among)
-	for n, part := range t.Partitions {
-		if ref.Partitions != nil && !slices.Contains(ref.Partitions, part.Name) {
+	parts, err := t.Named(ref.Partitions)
+	if err != nil {
+		return err
+	}
+	// The conditions name columns as the statement saw them.
+	spans, byCount := partition.Spans(ref.Table, ref.Among, ref.Limits), map[int][]int32{}
+	for n, part := range parts {
+		if t.Partitioned() && !slices.ContainsFunc(spans, part.Meets) {
 			continue
+		}
+		buckets, known := byCount[len(part.Tablets)]
+		if !known {
+			buckets = bucketsOf(ref.Table, len(part.Tablets), ref.Among)
+			byCount[len(part.Tablets)] = buckets
 		}
 		v, ok := r.st.PartitionVersion(part.ID)
 		if !ok {
@@ -119,12 +133,31 @@ func (r *reader) table(i int) error {
 			r.tables[i] = append(r.tables[i], &tablet{scan, slot{n, tb.Bucket}, on})
 		}
 	}
+	r.apart[i] = t.Partitioned() && (t.Props.ColocateWith == "" || !gather(r.tables[i]))
 	return nil
 }
 
-// bucketsOf returns the buckets that can hold rows with the given values, nil for all.
+// gather gives the tablets of each bucket one slot, if all buckets have a backend that can
+// read the whole of them.
+func gather(tablets []*tablet) bool {
+	on := sites{}
+	for _, tb := range tablets {
+		whole := []*tablet{{slot: slot{bucket: tb.slot.bucket}, holders: tb.holders}}
+		if !on.has(whole) {
+			return false
+		}
+		on.narrow(whole)
+	}
+	for _, tb := range tablets {
+		tb.slot.partition = 0
+		tb.holders = on[tb.slot]
+	}
+	return true
+}
+
+// bucketsOf returns those of so many buckets that can hold rows with the given values, nil for all.
 // among is translate.TableRef.Among.
-func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
+func bucketsOf(t *meta.Table, count int, among map[int][]string) []int32 {
 	if len(t.DistCols) == 0 {
 		return nil
 	}
@@ -149,7 +182,7 @@ func bucketsOf(t *meta.Table, among map[int][]string) []int32 {
 		}
 		b.EndRow()
 	}
-	return b.Buckets(cols, t.Buckets, make([]int32, 0, rows))
+	return b.Buckets(cols, count, make([]int32, 0, rows))
 }
 
 // Holders are the backends on which q can read a tablet at a version. If there is none,

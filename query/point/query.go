@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/query/plan"
 	"dorisgo/value"
 )
 
@@ -184,10 +185,9 @@ func (q *Query) Explain() []string {
 	} else if r.Limit > 0 {
 		what = fmt.Sprintf("a key range, limit=%d", r.Limit)
 	}
-	parts := len(r.Table.Partitions)
 	lines := []string{
 		"PLAN FRAGMENT 0, on the frontend",
-		fmt.Sprintf("  TABLE %s.%s (%s), tablets=%d/%d", q.plan.DB, r.Table.Name, strings.Join(names, ", "), parts*len(r.byBucket(r.Table)), parts*r.Table.Buckets),
+		fmt.Sprintf("  TABLE %s.%s (%s), tablets=%d/%d", q.plan.DB, r.Table.Name, strings.Join(names, ", "), len(r.byTablet(r.Table)), plan.TabletCount(r.Table)),
 		"  SHORT-CIRCUIT: " + what,
 	}
 	if r.Rows != nil {

@@ -50,6 +50,12 @@ func (r *Read) most() (rows, bytes int) {
 // Versions maps partitions to versions.
 type Versions map[int64]int64
 
+// of is the version at which a partition of the state is read.
+func (at Versions) of(st *meta.State, p *meta.Partition) int64 {
+	v, _ := st.PartitionVersion(p.ID)
+	return cmp.Or(at[p.ID], v.Visible)
+}
+
 // Call is all that one backend is asked.
 type Call struct {
 	Backend *meta.Backend
@@ -65,7 +71,7 @@ type Call struct {
 // added to at unless it is nil. q says which replicas to avoid.
 func Route(view func(func(*meta.State)), q *plan.Query, at Versions, reads []*Read) ([]*Call, error) {
 	for _, r := range reads {
-		r.Rows, r.TooLarge, r.shares = block.New(value.Types(r.Columns)), false, r.byBucket(r.Table)
+		r.Rows, r.TooLarge, r.shares = block.New(value.Types(r.Columns)), false, r.byTablet(r.Table)
 	}
 	var rt router
 	view(func(st *meta.State) {
@@ -91,24 +97,20 @@ func (rt *router) route(st *meta.State, q *plan.Query, at Versions, r *Read) err
 			return err
 		}
 	}
-	for _, part := range t.Partitions {
-		v, ok := st.PartitionVersion(part.ID)
-		if !ok || len(part.Tablets) != r.Table.Buckets {
-			return fmt.Errorf("BUG: partition %d of table %s has no version, or other buckets than the table", part.ID, t.Name)
+	if t != r.Table {
+		r.shares = r.byTablet(r.Table.PlacedAs(t))
+	}
+	for i := 0; at != nil && i < len(t.Partitions); i++ {
+		at[t.Partitions[i].ID] = at.of(st, t.Partitions[i])
+	}
+	for _, share := range r.shares {
+		version := at.of(st, share.part)
+		holders, err := q.Holders(st, t, share.part, share.tablet, version)
+		if err != nil {
+			return err
 		}
-		version := cmp.Or(at[part.ID], v.Visible)
-		if at != nil {
-			at[part.ID] = version
-		}
-		for _, share := range r.shares {
-			tablet := part.Tablets[share.bucket]
-			holders, err := q.Holders(st, t, part, tablet, version)
-			if err != nil {
-				return err
-			}
-			scan := &bepb.ScanTablet{PartitionId: part.ID, TabletId: tablet.ID, Version: version, Alternatives: len(holders) > 1}
-			rt.callTo(st, holders, tablet.ID).add(r, &bepb.TabletLookup{Tablet: scan, Keys: share.keys})
-		}
+		scan := &bepb.ScanTablet{PartitionId: share.part.ID, TabletId: share.tablet.ID, Version: version, Alternatives: len(holders) > 1}
+		rt.callTo(st, holders, share.tablet.ID).add(r, &bepb.TabletLookup{Tablet: scan, Keys: share.keys})
 	}
 	return nil
 }

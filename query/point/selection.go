@@ -2,10 +2,12 @@ package point
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"dorisgo/block"
 	"dorisgo/meta"
+	"dorisgo/sql/partition"
 	"dorisgo/storage/pk"
 	"dorisgo/value"
 )
@@ -127,35 +129,60 @@ func (s *Selection) narrow(from, to []byte) {
 	}
 }
 
-// share is what a selection asks of one bucket; no keys stand for the range.
+// share is what a selection asks of one tablet; no keys stand for the range.
 type share struct {
-	bucket int
+	part   *meta.Partition
+	tablet *meta.Tablet
 	keys   [][]byte
 }
 
-// byBucket returns the buckets that can have rows of s.
-func (s *Selection) byBucket(t *meta.Table) (shares []share) {
-	keys, hashed := t.KeyColumns(), make([]int, len(t.DistCols))
-	for i, col := range t.DistCols {
-		hashed[i] = slices.Index(keys, col)
+// byTablet returns the tablets that can have rows of s.
+func (s *Selection) byTablet(t *meta.Table) (shares []share) {
+	keys := t.KeyColumns()
+	hashed, parted := positions(keys, t.DistCols), positions(keys, t.Partitioning.Columns)
+	if s.Keys != nil {
+		return s.keyShares(t, hashed, parted)
 	}
-	switch {
-	case s.Keys != nil:
-		cols, at := upTo(len(keys)), map[int32]int{}
-		for row, bucket := range s.Keys.Buckets(hashed, t.Buckets, nil) {
-			i, ok := at[bucket]
-			if !ok {
-				i, at[bucket] = len(shares), len(shares)
-				shares = append(shares, share{bucket: int(bucket)})
-			}
-			shares[i].keys = append(shares[i].keys, pk.AppendKey(nil, s.Keys, cols, row))
+	leading := t.Partitioned() && slices.Equal(parted, upTo(len(parted)))
+	for _, part := range t.Partitions {
+		if leading && !part.Meets(meta.Span{From: string(s.Range.From), To: cmp.Or(string(s.Range.To), meta.MaxKey)}) {
+			continue
 		}
-	case slices.Max(hashed) < s.fixed():
-		shares = []share{{bucket: int(s.prefix.Buckets(hashed, t.Buckets, nil)[0])}}
-	default:
-		for bucket := range t.Buckets {
-			shares = append(shares, share{bucket: bucket})
+		tablets := part.Tablets
+		if slices.Max(hashed) < s.fixed() {
+			tablets = tablets[s.prefix.Bucket(hashed, len(tablets), 0):][:1]
+		}
+		for _, tablet := range tablets {
+			shares = append(shares, share{part: part, tablet: tablet})
 		}
 	}
 	return shares
+}
+
+func (s *Selection) keyShares(t *meta.Table, hashed, parted []int) (shares []share) {
+	l, cols, at := partition.NewLocator(t, t.Epoch), upTo(s.Keys.NumCols()), map[*meta.Tablet]int{}
+	l.Columns = parted
+	for row := range s.Keys.Rows() {
+		part := l.Find(s.Keys, row)
+		if part == nil {
+			continue
+		}
+		tablet := part.Tablets[s.Keys.Bucket(hashed, len(part.Tablets), row)]
+		i, ok := at[tablet]
+		if !ok {
+			i, at[tablet] = len(shares), len(shares)
+			shares = append(shares, share{part: part, tablet: tablet})
+		}
+		shares[i].keys = append(shares[i].keys, pk.AppendKey(nil, s.Keys, cols, row))
+	}
+	return shares
+}
+
+// positions are the places of some columns in the key.
+func positions(keys, cols []int) []int {
+	out := make([]int, len(cols))
+	for i, col := range cols {
+		out[i] = slices.Index(keys, col)
+	}
+	return out
 }

@@ -15,6 +15,7 @@ import (
 
 var from = From{DB: "d", Table: &meta.Table{
 	Name: "t", Keys: meta.UniqueKeys, DistCols: []int{0}, Buckets: 4, Props: meta.Properties{StoreRowColumn: true},
+	Partitions: []*meta.Partition{{Tablets: []*meta.Tablet{{}, {}, {}, {}}}},
 	Columns: []meta.Column{
 		{Name: "a", Key: true, Type: value.Type{Kind: value.TinyInt}},
 		{Name: "b", Key: true, Type: value.Type{Kind: value.VarChar, Length: 2}},

@@ -14,6 +14,7 @@ import (
 	"dorisgo/duck"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/sql/partition"
 	"dorisgo/storage"
 	"dorisgo/value"
 )
@@ -83,19 +84,39 @@ func (s *store) create(t *table) *meta.Table {
 		}
 		part.Tablets = append(part.Tablets, tablet)
 	}
+	if t.parted > 0 {
+		s.divide(def, t)
+	}
 	def = s.state.Table(s.apply(&meta.CreateTable{DB: database, Table: def}).ID)
-	for _, tablet := range def.Partitions[0].Tablets {
-		for _, r := range tablet.Replicas {
-			s.holders[tablet.ID] = append(s.holders[tablet.ID], r.BackendID)
+	for _, part := range def.Partitions {
+		for _, tablet := range part.Tablets {
+			for _, r := range tablet.Replicas {
+				s.holders[tablet.ID] = append(s.holders[tablet.ID], r.BackendID)
+			}
 		}
 	}
 	return def
 }
 
+// divide cuts a table in two at a common value. Unless it is stacked, the second
+// partition has other buckets.
+func (s *store) divide(def *meta.Table, t *table) {
+	def.Partitioning = meta.Partitioning{Kind: meta.ByRange, Columns: []int{t.parted}}
+	cut, err := partition.Parse(def, partition.Literal{Text: common[fields[t.parted].kind][2]})
+	must(s.t, err)
+	low := def.Partitions[0]
+	high := &meta.Partition{Name: "high", Bounds: meta.Bounds{Lower: cut, Upper: meta.Tuple{Key: meta.MaxKey}}, Tablets: low.Tablets}
+	if t.stacked {
+		def.Props.ColocateWith = t.name
+	} else {
+		high.Tablets = low.Tablets[def.Buckets/2:]
+	}
+	low.Upper, def.Partitions = cut, append(def.Partitions, high)
+}
+
 // load makes rows the table's next version.
 func (s *store) load(t *meta.Table, rows [][]string, d dice) {
 	b := block.New(t.Types())
-	var buckets []int32
 	for _, r := range rows {
 		for i, v := range r {
 			if v == null {
@@ -105,16 +126,26 @@ func (s *store) load(t *meta.Table, rows [][]string, d dice) {
 			}
 		}
 		b.EndRow()
-		buckets = append(buckets, d.Int32N(int32(t.Buckets)))
 	}
-	if len(t.DistCols) > 0 {
-		buckets = b.Buckets(t.DistCols, t.Buckets, nil)
+	l := partition.NewLocator(t, t.Epoch)
+	for _, part := range t.Partitions {
+		shares, some := make([][]int32, len(part.Tablets)), false
+		for row := range b.Rows() {
+			bucket := d.Int32N(int32(len(shares)))
+			if len(t.DistCols) > 0 {
+				bucket = b.Bucket(t.DistCols, len(shares), row)
+			}
+			if l.Find(b, row) == part {
+				shares[bucket], some = append(shares[bucket], int32(row)), true
+			}
+		}
+		if some {
+			s.commit(t, part, b, shares, d)
+		}
 	}
-	shares := make([][]int32, t.Buckets)
-	for i, bucket := range buckets {
-		shares[bucket] = append(shares[bucket], int32(i))
-	}
-	part := t.Partitions[0]
+}
+
+func (s *store) commit(t *meta.Table, part *meta.Partition, b *block.Block, shares [][]int32, d dice) {
 	id := s.apply(&meta.BeginTxn{DBID: t.DBID, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: 1, Label: fmt.Sprint("l", s.index), TimeoutMs: 1000}).ID
 	commit, publish := txn.PartitionCommit{PartitionID: part.ID}, storage.Publish{PartitionID: part.ID, TxnID: id}
 	var rowsets []storage.PendingRowset

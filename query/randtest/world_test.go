@@ -95,6 +95,10 @@ type table struct {
 	name  string
 	types []columnType
 	rows  [][]string
+	// parted is the index of the partition column, 0 for none. The partitions of a stacked
+	// table are colocated.
+	parted  int
+	stacked bool
 }
 
 type world struct {
@@ -119,6 +123,9 @@ func newWorld(seed uint64) *world {
 			t.types = append(t.types, pick(d, f.types[0], pick(d, f.types...)))
 		}
 		t.fill(d, rows, w.nan)
+		if d := newDice(seed, uint64(100+i)); d.chance(40) {
+			t.parted, t.stacked = pick(d, 1, 2, 3, 6, 7), t.hash != nil && d.chance(60)
+		}
 		w.tables = append(w.tables, t)
 	}
 	return w
@@ -211,7 +218,7 @@ func (w *world) describe(sql string) string {
 			}
 			return ""
 		})
-		fmt.Fprintf(&sb, "%s; -- by %v, buckets on %v\n", strings.Join(script, "; "), hash, t.buckets)
+		fmt.Fprintf(&sb, "%s; -- by %v, buckets on %v, partitions by %d, stacked %v\n", strings.Join(script, "; "), hash, t.buckets, t.parted, t.stacked)
 	}
 	return sb.String()
 }

@@ -46,7 +46,9 @@ type LoadItem struct {
 	// How long a load without group commit waits for VISIBLE after its commit; 0 is 60 s.
 	VisibleMs int64 `protobuf:"varint,11,opt,name=visible_ms,json=visibleMs,proto3" json:"visible_ms,omitempty"`
 	// If set, the BE only writes the rows.
-	Turn          *Turn `protobuf:"bytes,20,opt,name=turn,proto3" json:"turn,omitempty"`
+	Turn *Turn `protobuf:"bytes,20,opt,name=turn,proto3" json:"turn,omitempty"`
+	// The PARTITION clause of a DELETE or an INSERT with a query.
+	Partitions    []string `protobuf:"bytes,100,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +177,13 @@ func (x *LoadItem) GetVisibleMs() int64 {
 func (x *LoadItem) GetTurn() *Turn {
 	if x != nil {
 		return x.Turn
+	}
+	return nil
+}
+
+func (x *LoadItem) GetPartitions() []string {
+	if x != nil {
+		return x.Partitions
 	}
 	return nil
 }
@@ -4734,7 +4743,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xa6\x03\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xc6\x03\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -4753,7 +4762,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	" \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"visible_ms\x18\v \x01(\x03R\tvisibleMs\x12&\n" +
-	"\x04turn\x18\x14 \x01(\v2\x12.dorisgo.bepb.TurnR\x04turn\"\\\n" +
+	"\x04turn\x18\x14 \x01(\v2\x12.dorisgo.bepb.TurnR\x04turn\x12\x1e\n" +
+	"\n" +
+	"partitions\x18d \x03(\tR\n" +
+	"partitions\"\\\n" +
 	"\x04Turn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12#\n" +

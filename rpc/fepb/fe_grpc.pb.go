@@ -37,6 +37,7 @@ const (
 	Frontend_CatalogIndex_FullMethodName   = "/dorisgo.fepb.Frontend/CatalogIndex"
 	Frontend_AwaitEarlier_FullMethodName   = "/dorisgo.fepb.Frontend/AwaitEarlier"
 	Frontend_ReadIndex_FullMethodName      = "/dorisgo.fepb.Frontend/ReadIndex"
+	Frontend_AddPartitions_FullMethodName  = "/dorisgo.fepb.Frontend/AddPartitions"
 	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
 	Frontend_WatchHints_FullMethodName     = "/dorisgo.fepb.Frontend/WatchHints"
@@ -80,6 +81,8 @@ type FrontendClient interface {
 	// ReadIndex is the log index from which on an FE's state shows all that was
 	// acknowledged before the call. The leader answers.
 	ReadIndex(ctx context.Context, in *ReadIndexRequest, opts ...grpc.CallOption) (*ReadIndexReply, error)
+	// AddPartitions places and adds the automatic partitions that a load needs. The leader answers.
+	AddPartitions(ctx context.Context, in *AddPartitionsRequest, opts ...grpc.CallOption) (*AddPartitionsReply, error)
 	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
 	TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
@@ -264,6 +267,16 @@ func (c *frontendClient) ReadIndex(ctx context.Context, in *ReadIndexRequest, op
 	return out, nil
 }
 
+func (c *frontendClient) AddPartitions(ctx context.Context, in *AddPartitionsRequest, opts ...grpc.CallOption) (*AddPartitionsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AddPartitionsReply)
+	err := c.cc.Invoke(ctx, Frontend_AddPartitions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(TakeIDsReply)
@@ -377,6 +390,8 @@ type FrontendServer interface {
 	// ReadIndex is the log index from which on an FE's state shows all that was
 	// acknowledged before the call. The leader answers.
 	ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error)
+	// AddPartitions places and adds the automatic partitions that a load needs. The leader answers.
+	AddPartitions(context.Context, *AddPartitionsRequest) (*AddPartitionsReply, error)
 	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
 	TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
@@ -446,6 +461,9 @@ func (UnimplementedFrontendServer) AwaitEarlier(context.Context, *AwaitEarlierRe
 }
 func (UnimplementedFrontendServer) ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReadIndex not implemented")
+}
+func (UnimplementedFrontendServer) AddPartitions(context.Context, *AddPartitionsRequest) (*AddPartitionsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method AddPartitions not implemented")
 }
 func (UnimplementedFrontendServer) TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method TakeIDs not implemented")
@@ -752,6 +770,24 @@ func _Frontend_ReadIndex_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_AddPartitions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AddPartitionsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).AddPartitions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_AddPartitions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).AddPartitions(ctx, req.(*AddPartitionsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_TakeIDs_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TakeIDsRequest)
 	if err := dec(in); err != nil {
@@ -933,6 +969,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReadIndex",
 			Handler:    _Frontend_ReadIndex_Handler,
+		},
+		{
+			MethodName: "AddPartitions",
+			Handler:    _Frontend_AddPartitions_Handler,
 		},
 		{
 			MethodName: "TakeIDs",

@@ -566,6 +566,7 @@ type Properties struct {
 	TimeSeriesTimeThresholdS int64                  `protobuf:"varint,20,opt,name=time_series_time_threshold_s,json=timeSeriesTimeThresholdS,proto3" json:"time_series_time_threshold_s,omitempty"`
 	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
 	SequenceType             string                 `protobuf:"bytes,22,opt,name=sequence_type,json=sequenceType,proto3" json:"sequence_type,omitempty"`
+	Dynamic                  *Dynamic               `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -768,6 +769,13 @@ func (x *Properties) GetSequenceType() string {
 	return ""
 }
 
+func (x *Properties) GetDynamic() *Dynamic {
+	if x != nil {
+		return x.Dynamic
+	}
+	return nil
+}
+
 type Replica struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -888,19 +896,351 @@ func (x *Tablet) GetReplicas() []*Replica {
 	return nil
 }
 
+type Partitioning struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Columns       []int32                `protobuf:"varint,2,rep,packed,name=columns,proto3" json:"columns,omitempty"`
+	Auto          bool                   `protobuf:"varint,3,opt,name=auto,proto3" json:"auto,omitempty"`
+	Unit          string                 `protobuf:"bytes,4,opt,name=unit,proto3" json:"unit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Partitioning) Reset() {
+	*x = Partitioning{}
+	mi := &file_metapb_catalog_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Partitioning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Partitioning) ProtoMessage() {}
+
+func (x *Partitioning) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Partitioning.ProtoReflect.Descriptor instead.
+func (*Partitioning) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Partitioning) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Partitioning) GetColumns() []int32 {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *Partitioning) GetAuto() bool {
+	if x != nil {
+		return x.Auto
+	}
+	return false
+}
+
+func (x *Partitioning) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
+}
+
+type Tuple struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Literals      []string               `protobuf:"bytes,2,rep,name=literals,proto3" json:"literals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tuple) Reset() {
+	*x = Tuple{}
+	mi := &file_metapb_catalog_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tuple) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tuple) ProtoMessage() {}
+
+func (x *Tuple) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tuple.ProtoReflect.Descriptor instead.
+func (*Tuple) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Tuple) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *Tuple) GetLiterals() []string {
+	if x != nil {
+		return x.Literals
+	}
+	return nil
+}
+
+type Dynamic struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Enable          bool                   `protobuf:"varint,1,opt,name=enable,proto3" json:"enable,omitempty"`
+	Unit            string                 `protobuf:"bytes,2,opt,name=unit,proto3" json:"unit,omitempty"`
+	Zone            string                 `protobuf:"bytes,3,opt,name=zone,proto3" json:"zone,omitempty"`
+	Prefix          string                 `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	Start           int32                  `protobuf:"varint,5,opt,name=start,proto3" json:"start,omitempty"`
+	End             int32                  `protobuf:"varint,6,opt,name=end,proto3" json:"end,omitempty"`
+	Buckets         int32                  `protobuf:"varint,7,opt,name=buckets,proto3" json:"buckets,omitempty"`
+	History         bool                   `protobuf:"varint,8,opt,name=history,proto3" json:"history,omitempty"`
+	HistoryCount    int32                  `protobuf:"varint,9,opt,name=history_count,json=historyCount,proto3" json:"history_count,omitempty"`
+	WeekOffset      int32                  `protobuf:"varint,10,opt,name=week_offset,json=weekOffset,proto3" json:"week_offset,omitempty"`
+	MonthOffset     int32                  `protobuf:"varint,11,opt,name=month_offset,json=monthOffset,proto3" json:"month_offset,omitempty"`
+	ReservedPeriods string                 `protobuf:"bytes,12,opt,name=reserved_periods,json=reservedPeriods,proto3" json:"reserved_periods,omitempty"`
+	RetentionCount  int32                  `protobuf:"varint,13,opt,name=retention_count,json=retentionCount,proto3" json:"retention_count,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Dynamic) Reset() {
+	*x = Dynamic{}
+	mi := &file_metapb_catalog_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Dynamic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Dynamic) ProtoMessage() {}
+
+func (x *Dynamic) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Dynamic.ProtoReflect.Descriptor instead.
+func (*Dynamic) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Dynamic) GetEnable() bool {
+	if x != nil {
+		return x.Enable
+	}
+	return false
+}
+
+func (x *Dynamic) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
+}
+
+func (x *Dynamic) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Dynamic) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *Dynamic) GetStart() int32 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
+func (x *Dynamic) GetEnd() int32 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+func (x *Dynamic) GetBuckets() int32 {
+	if x != nil {
+		return x.Buckets
+	}
+	return 0
+}
+
+func (x *Dynamic) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
+}
+
+func (x *Dynamic) GetHistoryCount() int32 {
+	if x != nil {
+		return x.HistoryCount
+	}
+	return 0
+}
+
+func (x *Dynamic) GetWeekOffset() int32 {
+	if x != nil {
+		return x.WeekOffset
+	}
+	return 0
+}
+
+func (x *Dynamic) GetMonthOffset() int32 {
+	if x != nil {
+		return x.MonthOffset
+	}
+	return 0
+}
+
+func (x *Dynamic) GetReservedPeriods() string {
+	if x != nil {
+		return x.ReservedPeriods
+	}
+	return ""
+}
+
+func (x *Dynamic) GetRetentionCount() int32 {
+	if x != nil {
+		return x.RetentionCount
+	}
+	return 0
+}
+
+type DroppedPartition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     *Partition             `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Until         uint64                 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
+	DroppedMs     int64                  `protobuf:"varint,3,opt,name=dropped_ms,json=droppedMs,proto3" json:"dropped_ms,omitempty"`
+	DroppedFsm    int64                  `protobuf:"varint,4,opt,name=dropped_fsm,json=droppedFsm,proto3" json:"dropped_fsm,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DroppedPartition) Reset() {
+	*x = DroppedPartition{}
+	mi := &file_metapb_catalog_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DroppedPartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DroppedPartition) ProtoMessage() {}
+
+func (x *DroppedPartition) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DroppedPartition.ProtoReflect.Descriptor instead.
+func (*DroppedPartition) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *DroppedPartition) GetPartition() *Partition {
+	if x != nil {
+		return x.Partition
+	}
+	return nil
+}
+
+func (x *DroppedPartition) GetUntil() uint64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *DroppedPartition) GetDroppedMs() int64 {
+	if x != nil {
+		return x.DroppedMs
+	}
+	return 0
+}
+
+func (x *DroppedPartition) GetDroppedFsm() int64 {
+	if x != nil {
+		return x.DroppedFsm
+	}
+	return 0
+}
+
 type Partition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Tablets       []*Tablet              `protobuf:"bytes,4,rep,name=tablets,proto3" json:"tablets,omitempty"`
+	Lower         *Tuple                 `protobuf:"bytes,100,opt,name=lower,proto3" json:"lower,omitempty"`
+	Upper         *Tuple                 `protobuf:"bytes,101,opt,name=upper,proto3" json:"upper,omitempty"`
+	Values        []*Tuple               `protobuf:"bytes,102,rep,name=values,proto3" json:"values,omitempty"`
+	Kept          bool                   `protobuf:"varint,103,opt,name=kept,proto3" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1252,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1265,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Partition) GetId() int64 {
@@ -956,6 +1296,34 @@ func (x *Partition) GetTablets() []*Tablet {
 	return nil
 }
 
+func (x *Partition) GetLower() *Tuple {
+	if x != nil {
+		return x.Lower
+	}
+	return nil
+}
+
+func (x *Partition) GetUpper() *Tuple {
+	if x != nil {
+		return x.Upper
+	}
+	return nil
+}
+
+func (x *Partition) GetValues() []*Tuple {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *Partition) GetKept() bool {
+	if x != nil {
+		return x.Kept
+	}
+	return false
+}
+
 type Table struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -975,19 +1343,21 @@ type Table struct {
 	ModIndex      uint64                 `protobuf:"varint,16,opt,name=mod_index,json=modIndex,proto3" json:"mod_index,omitempty"`
 	CreatedMs     int64                  `protobuf:"varint,17,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
 	// Set for a view, which has no partitions.
-	View          *View           `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
-	Mysql         bool            `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
-	Indexes       []*Index        `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
-	AutoStart     int64           `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
-	AutoReserved  int64           `protobuf:"varint,22,opt,name=auto_reserved,json=autoReserved,proto3" json:"auto_reserved,omitempty"`
-	SchemaChanges []*SchemaChange `protobuf:"bytes,23,rep,name=schema_changes,json=schemaChanges,proto3" json:"schema_changes,omitempty"`
+	View          *View               `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
+	Mysql         bool                `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
+	Indexes       []*Index            `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
+	AutoStart     int64               `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
+	AutoReserved  int64               `protobuf:"varint,22,opt,name=auto_reserved,json=autoReserved,proto3" json:"auto_reserved,omitempty"`
+	SchemaChanges []*SchemaChange     `protobuf:"bytes,23,rep,name=schema_changes,json=schemaChanges,proto3" json:"schema_changes,omitempty"`
+	Partitioning  *Partitioning       `protobuf:"bytes,100,opt,name=partitioning,proto3" json:"partitioning,omitempty"`
+	Dropped       []*DroppedPartition `protobuf:"bytes,101,rep,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1369,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1382,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Table) GetId() int64 {
@@ -1169,6 +1539,20 @@ func (x *Table) GetSchemaChanges() []*SchemaChange {
 	return nil
 }
 
+func (x *Table) GetPartitioning() *Partitioning {
+	if x != nil {
+		return x.Partitioning
+	}
+	return nil
+}
+
+func (x *Table) GetDropped() []*DroppedPartition {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
 type View struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Query         string                 `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
@@ -1180,7 +1564,7 @@ type View struct {
 
 func (x *View) Reset() {
 	*x = View{}
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1576,7 @@ func (x *View) String() string {
 func (*View) ProtoMessage() {}
 
 func (x *View) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1589,7 @@ func (x *View) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use View.ProtoReflect.Descriptor instead.
 func (*View) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *View) GetQuery() string {
@@ -1229,6 +1613,82 @@ func (x *View) GetDefiner() string {
 	return ""
 }
 
+type RecycledDatabase struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Database      *Database              `protobuf:"bytes,1,opt,name=database,proto3" json:"database,omitempty"`
+	Tables        []int64                `protobuf:"varint,2,rep,packed,name=tables,proto3" json:"tables,omitempty"`
+	Views         []*Table               `protobuf:"bytes,3,rep,name=views,proto3" json:"views,omitempty"`
+	DroppedMs     int64                  `protobuf:"varint,4,opt,name=dropped_ms,json=droppedMs,proto3" json:"dropped_ms,omitempty"`
+	DroppedFsm    int64                  `protobuf:"varint,5,opt,name=dropped_fsm,json=droppedFsm,proto3" json:"dropped_fsm,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecycledDatabase) Reset() {
+	*x = RecycledDatabase{}
+	mi := &file_metapb_catalog_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecycledDatabase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecycledDatabase) ProtoMessage() {}
+
+func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
+func (*RecycledDatabase) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *RecycledDatabase) GetDatabase() *Database {
+	if x != nil {
+		return x.Database
+	}
+	return nil
+}
+
+func (x *RecycledDatabase) GetTables() []int64 {
+	if x != nil {
+		return x.Tables
+	}
+	return nil
+}
+
+func (x *RecycledDatabase) GetViews() []*Table {
+	if x != nil {
+		return x.Views
+	}
+	return nil
+}
+
+func (x *RecycledDatabase) GetDroppedMs() int64 {
+	if x != nil {
+		return x.DroppedMs
+	}
+	return 0
+}
+
+func (x *RecycledDatabase) GetDroppedFsm() int64 {
+	if x != nil {
+		return x.DroppedFsm
+	}
+	return 0
+}
+
 type RecycledTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
@@ -1242,7 +1702,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1714,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1727,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -1317,7 +1777,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1789,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1802,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -1399,7 +1859,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1871,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1884,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Backend) GetId() int64 {
@@ -1556,7 +2016,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1568,7 +2028,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1581,7 +2041,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Tag) GetKey() string {
@@ -1623,7 +2083,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +2095,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +2108,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Frontend) GetId() string {
@@ -1751,7 +2211,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[18]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +2223,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[18]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +2236,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *User) GetName() string {
@@ -1831,7 +2291,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[19]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +2303,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[19]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +2316,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Role) GetName() string {
@@ -1885,7 +2345,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2357,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2370,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Grant) GetDb() string {
@@ -1983,7 +2443,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xea\b\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x9d\t\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -2011,7 +2471,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x16time_series_file_count\x18\x13 \x01(\x03R\x13timeSeriesFileCount\x12>\n" +
 	"\x1ctime_series_time_threshold_s\x18\x14 \x01(\x03R\x18timeSeriesTimeThresholdS\x12#\n" +
 	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\x12#\n" +
-	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\"W\n" +
+	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\x121\n" +
+	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\"W\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2021,12 +2482,47 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x06Tablet\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x16\n" +
 	"\x06bucket\x18\x02 \x01(\x05R\x06bucket\x123\n" +
-	"\breplicas\x18\x03 \x03(\v2\x17.dorisgo.metapb.ReplicaR\breplicas\"w\n" +
+	"\breplicas\x18\x03 \x03(\v2\x17.dorisgo.metapb.ReplicaR\breplicas\"d\n" +
+	"\fPartitioning\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
+	"\acolumns\x18\x02 \x03(\x05R\acolumns\x12\x12\n" +
+	"\x04auto\x18\x03 \x01(\bR\x04auto\x12\x12\n" +
+	"\x04unit\x18\x04 \x01(\tR\x04unit\"5\n" +
+	"\x05Tuple\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1a\n" +
+	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xfa\x02\n" +
+	"\aDynamic\x12\x16\n" +
+	"\x06enable\x18\x01 \x01(\bR\x06enable\x12\x12\n" +
+	"\x04unit\x18\x02 \x01(\tR\x04unit\x12\x12\n" +
+	"\x04zone\x18\x03 \x01(\tR\x04zone\x12\x16\n" +
+	"\x06prefix\x18\x04 \x01(\tR\x06prefix\x12\x14\n" +
+	"\x05start\x18\x05 \x01(\x05R\x05start\x12\x10\n" +
+	"\x03end\x18\x06 \x01(\x05R\x03end\x12\x18\n" +
+	"\abuckets\x18\a \x01(\x05R\abuckets\x12\x18\n" +
+	"\ahistory\x18\b \x01(\bR\ahistory\x12#\n" +
+	"\rhistory_count\x18\t \x01(\x05R\fhistoryCount\x12\x1f\n" +
+	"\vweek_offset\x18\n" +
+	" \x01(\x05R\n" +
+	"weekOffset\x12!\n" +
+	"\fmonth_offset\x18\v \x01(\x05R\vmonthOffset\x12)\n" +
+	"\x10reserved_periods\x18\f \x01(\tR\x0freservedPeriods\x12'\n" +
+	"\x0fretention_count\x18\r \x01(\x05R\x0eretentionCount\"\xa1\x01\n" +
+	"\x10DroppedPartition\x127\n" +
+	"\tpartition\x18\x01 \x01(\v2\x19.dorisgo.metapb.PartitionR\tpartition\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x04R\x05until\x12\x1d\n" +
+	"\n" +
+	"dropped_ms\x18\x03 \x01(\x03R\tdroppedMs\x12\x1f\n" +
+	"\vdropped_fsm\x18\x04 \x01(\x03R\n" +
+	"droppedFsm\"\x94\x02\n" +
 	"\tPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x120\n" +
-	"\atablets\x18\x04 \x03(\v2\x16.dorisgo.metapb.TabletR\atablets\"\x86\x06\n" +
+	"\atablets\x18\x04 \x03(\v2\x16.dorisgo.metapb.TabletR\atablets\x12+\n" +
+	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
+	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
+	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\x84\a\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -2054,11 +2550,21 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
 	"auto_start\x18\x15 \x01(\x03R\tautoStart\x12#\n" +
 	"\rauto_reserved\x18\x16 \x01(\x03R\fautoReserved\x12C\n" +
-	"\x0eschema_changes\x18\x17 \x03(\v2\x1c.dorisgo.metapb.SchemaChangeR\rschemaChangesJ\x04\b\x05\x10\x06\"P\n" +
+	"\x0eschema_changes\x18\x17 \x03(\v2\x1c.dorisgo.metapb.SchemaChangeR\rschemaChanges\x12@\n" +
+	"\fpartitioning\x18d \x01(\v2\x1c.dorisgo.metapb.PartitioningR\fpartitioning\x12:\n" +
+	"\adropped\x18e \x03(\v2 .dorisgo.metapb.DroppedPartitionR\adroppedJ\x04\b\x05\x10\x06\"P\n" +
 	"\x04View\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
-	"\adefiner\x18\x03 \x01(\tR\adefiner\"\xb9\x01\n" +
+	"\adefiner\x18\x03 \x01(\tR\adefiner\"\xcd\x01\n" +
+	"\x10RecycledDatabase\x124\n" +
+	"\bdatabase\x18\x01 \x01(\v2\x18.dorisgo.metapb.DatabaseR\bdatabase\x12\x16\n" +
+	"\x06tables\x18\x02 \x03(\x03R\x06tables\x12+\n" +
+	"\x05views\x18\x03 \x03(\v2\x15.dorisgo.metapb.TableR\x05views\x12\x1d\n" +
+	"\n" +
+	"dropped_ms\x18\x04 \x01(\x03R\tdroppedMs\x12\x1f\n" +
+	"\vdropped_fsm\x18\x05 \x01(\x03R\n" +
+	"droppedFsm\"\xb9\x01\n" +
 	"\rRecycledTable\x12+\n" +
 	"\x05table\x18\x01 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\x12#\n" +
 	"\rdatabase_name\x18\x02 \x01(\tR\fdatabaseName\x12\x1d\n" +
@@ -2143,52 +2649,66 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_metapb_catalog_proto_goTypes = []any{
-	(*Database)(nil),      // 0: dorisgo.metapb.Database
-	(*Type)(nil),          // 1: dorisgo.metapb.Type
-	(*Column)(nil),        // 2: dorisgo.metapb.Column
-	(*Index)(nil),         // 3: dorisgo.metapb.Index
-	(*Reference)(nil),     // 4: dorisgo.metapb.Reference
-	(*SchemaChange)(nil),  // 5: dorisgo.metapb.SchemaChange
-	(*DefaultValue)(nil),  // 6: dorisgo.metapb.DefaultValue
-	(*Properties)(nil),    // 7: dorisgo.metapb.Properties
-	(*Replica)(nil),       // 8: dorisgo.metapb.Replica
-	(*Tablet)(nil),        // 9: dorisgo.metapb.Tablet
-	(*Partition)(nil),     // 10: dorisgo.metapb.Partition
-	(*Table)(nil),         // 11: dorisgo.metapb.Table
-	(*View)(nil),          // 12: dorisgo.metapb.View
-	(*RecycledTable)(nil), // 13: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),    // 14: dorisgo.metapb.BackendDir
-	(*Backend)(nil),       // 15: dorisgo.metapb.Backend
-	(*Tag)(nil),           // 16: dorisgo.metapb.Tag
-	(*Frontend)(nil),      // 17: dorisgo.metapb.Frontend
-	(*User)(nil),          // 18: dorisgo.metapb.User
-	(*Role)(nil),          // 19: dorisgo.metapb.Role
-	(*Grant)(nil),         // 20: dorisgo.metapb.Grant
+	(*Database)(nil),         // 0: dorisgo.metapb.Database
+	(*Type)(nil),             // 1: dorisgo.metapb.Type
+	(*Column)(nil),           // 2: dorisgo.metapb.Column
+	(*Index)(nil),            // 3: dorisgo.metapb.Index
+	(*Reference)(nil),        // 4: dorisgo.metapb.Reference
+	(*SchemaChange)(nil),     // 5: dorisgo.metapb.SchemaChange
+	(*DefaultValue)(nil),     // 6: dorisgo.metapb.DefaultValue
+	(*Properties)(nil),       // 7: dorisgo.metapb.Properties
+	(*Replica)(nil),          // 8: dorisgo.metapb.Replica
+	(*Tablet)(nil),           // 9: dorisgo.metapb.Tablet
+	(*Partitioning)(nil),     // 10: dorisgo.metapb.Partitioning
+	(*Tuple)(nil),            // 11: dorisgo.metapb.Tuple
+	(*Dynamic)(nil),          // 12: dorisgo.metapb.Dynamic
+	(*DroppedPartition)(nil), // 13: dorisgo.metapb.DroppedPartition
+	(*Partition)(nil),        // 14: dorisgo.metapb.Partition
+	(*Table)(nil),            // 15: dorisgo.metapb.Table
+	(*View)(nil),             // 16: dorisgo.metapb.View
+	(*RecycledDatabase)(nil), // 17: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 18: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 19: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 20: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 21: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 22: dorisgo.metapb.Frontend
+	(*User)(nil),             // 23: dorisgo.metapb.User
+	(*Role)(nil),             // 24: dorisgo.metapb.Role
+	(*Grant)(nil),            // 25: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
 	6,  // 1: dorisgo.metapb.Column.default:type_name -> dorisgo.metapb.DefaultValue
 	4,  // 2: dorisgo.metapb.Index.references:type_name -> dorisgo.metapb.Reference
-	8,  // 3: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
-	9,  // 4: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
-	2,  // 5: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
-	10, // 6: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
-	7,  // 7: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	12, // 8: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
-	3,  // 9: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
-	5,  // 10: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
-	11, // 11: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	14, // 12: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	16, // 13: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	20, // 14: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	20, // 15: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	12, // 3: dorisgo.metapb.Properties.dynamic:type_name -> dorisgo.metapb.Dynamic
+	8,  // 4: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
+	14, // 5: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
+	9,  // 6: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
+	11, // 7: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
+	11, // 8: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
+	11, // 9: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
+	2,  // 10: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
+	14, // 11: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
+	7,  // 12: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
+	16, // 13: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	3,  // 14: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
+	5,  // 15: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
+	10, // 16: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
+	13, // 17: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
+	0,  // 18: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	15, // 19: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	15, // 20: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	19, // 21: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	21, // 22: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	25, // 23: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	25, // 24: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -2203,7 +2723,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

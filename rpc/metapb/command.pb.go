@@ -44,6 +44,11 @@ type Command struct {
 	//	*Command_AlterTableProps
 	//	*Command_RaiseTableEpoch
 	//	*Command_TruncateTable
+	//	*Command_AddPartitions
+	//	*Command_DropPartitions
+	//	*Command_RecoverPartition
+	//	*Command_RecoverDatabase
+	//	*Command_EraseRecycled
 	//	*Command_SetGlobalVar
 	//	*Command_SetConfig
 	//	*Command_CreateUser
@@ -229,6 +234,51 @@ func (x *Command) GetTruncateTable() *TruncateTable {
 	if x != nil {
 		if x, ok := x.Body.(*Command_TruncateTable); ok {
 			return x.TruncateTable
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAddPartitions() *AddPartitions {
+	if x != nil {
+		if x, ok := x.Body.(*Command_AddPartitions); ok {
+			return x.AddPartitions
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetDropPartitions() *DropPartitions {
+	if x != nil {
+		if x, ok := x.Body.(*Command_DropPartitions); ok {
+			return x.DropPartitions
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRecoverPartition() *RecoverPartition {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RecoverPartition); ok {
+			return x.RecoverPartition
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRecoverDatabase() *RecoverDatabase {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RecoverDatabase); ok {
+			return x.RecoverDatabase
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetEraseRecycled() *EraseRecycled {
+	if x != nil {
+		if x, ok := x.Body.(*Command_EraseRecycled); ok {
+			return x.EraseRecycled
 		}
 	}
 	return nil
@@ -625,6 +675,26 @@ type Command_TruncateTable struct {
 	TruncateTable *TruncateTable `protobuf:"bytes,18,opt,name=truncate_table,json=truncateTable,proto3,oneof"`
 }
 
+type Command_AddPartitions struct {
+	AddPartitions *AddPartitions `protobuf:"bytes,100,opt,name=add_partitions,json=addPartitions,proto3,oneof"`
+}
+
+type Command_DropPartitions struct {
+	DropPartitions *DropPartitions `protobuf:"bytes,101,opt,name=drop_partitions,json=dropPartitions,proto3,oneof"`
+}
+
+type Command_RecoverPartition struct {
+	RecoverPartition *RecoverPartition `protobuf:"bytes,102,opt,name=recover_partition,json=recoverPartition,proto3,oneof"`
+}
+
+type Command_RecoverDatabase struct {
+	RecoverDatabase *RecoverDatabase `protobuf:"bytes,103,opt,name=recover_database,json=recoverDatabase,proto3,oneof"`
+}
+
+type Command_EraseRecycled struct {
+	EraseRecycled *EraseRecycled `protobuf:"bytes,104,opt,name=erase_recycled,json=eraseRecycled,proto3,oneof"`
+}
+
 type Command_SetGlobalVar struct {
 	SetGlobalVar *SetGlobalVar `protobuf:"bytes,19,opt,name=set_global_var,json=setGlobalVar,proto3,oneof"`
 }
@@ -798,6 +868,16 @@ func (*Command_AlterTableProps) isCommand_Body() {}
 func (*Command_RaiseTableEpoch) isCommand_Body() {}
 
 func (*Command_TruncateTable) isCommand_Body() {}
+
+func (*Command_AddPartitions) isCommand_Body() {}
+
+func (*Command_DropPartitions) isCommand_Body() {}
+
+func (*Command_RecoverPartition) isCommand_Body() {}
+
+func (*Command_RecoverDatabase) isCommand_Body() {}
+
+func (*Command_EraseRecycled) isCommand_Body() {}
 
 func (*Command_SetGlobalVar) isCommand_Body() {}
 
@@ -1395,17 +1475,335 @@ func (x *DropView) GetIfExists() bool {
 	return false
 }
 
+type AddPartitions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Partitions    []*Partition           `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	IfNotExists   bool                   `protobuf:"varint,3,opt,name=if_not_exists,json=ifNotExists,proto3" json:"if_not_exists,omitempty"`
+	IfFree        bool                   `protobuf:"varint,4,opt,name=if_free,json=ifFree,proto3" json:"if_free,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddPartitions) Reset() {
+	*x = AddPartitions{}
+	mi := &file_metapb_command_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddPartitions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddPartitions) ProtoMessage() {}
+
+func (x *AddPartitions) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddPartitions.ProtoReflect.Descriptor instead.
+func (*AddPartitions) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *AddPartitions) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *AddPartitions) GetPartitions() []*Partition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *AddPartitions) GetIfNotExists() bool {
+	if x != nil {
+		return x.IfNotExists
+	}
+	return false
+}
+
+func (x *AddPartitions) GetIfFree() bool {
+	if x != nil {
+		return x.IfFree
+	}
+	return false
+}
+
+type DropPartitions struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	TableId        int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Names          []string               `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`
+	IfExists       bool                   `protobuf:"varint,3,opt,name=if_exists,json=ifExists,proto3" json:"if_exists,omitempty"`
+	Force          bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	ExpectModIndex uint64                 `protobuf:"varint,5,opt,name=expect_mod_index,json=expectModIndex,proto3" json:"expect_mod_index,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DropPartitions) Reset() {
+	*x = DropPartitions{}
+	mi := &file_metapb_command_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropPartitions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropPartitions) ProtoMessage() {}
+
+func (x *DropPartitions) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropPartitions.ProtoReflect.Descriptor instead.
+func (*DropPartitions) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *DropPartitions) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *DropPartitions) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *DropPartitions) GetIfExists() bool {
+	if x != nil {
+		return x.IfExists
+	}
+	return false
+}
+
+func (x *DropPartitions) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *DropPartitions) GetExpectModIndex() uint64 {
+	if x != nil {
+		return x.ExpectModIndex
+	}
+	return 0
+}
+
+type RecoverPartition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Id            int64                  `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	As            string                 `protobuf:"bytes,4,opt,name=as,proto3" json:"as,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoverPartition) Reset() {
+	*x = RecoverPartition{}
+	mi := &file_metapb_command_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoverPartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoverPartition) ProtoMessage() {}
+
+func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoverPartition.ProtoReflect.Descriptor instead.
+func (*RecoverPartition) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *RecoverPartition) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *RecoverPartition) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *RecoverPartition) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecoverPartition) GetAs() string {
+	if x != nil {
+		return x.As
+	}
+	return ""
+}
+
+type RecoverDatabase struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	As            string                 `protobuf:"bytes,3,opt,name=as,proto3" json:"as,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoverDatabase) Reset() {
+	*x = RecoverDatabase{}
+	mi := &file_metapb_command_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoverDatabase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoverDatabase) ProtoMessage() {}
+
+func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoverDatabase.ProtoReflect.Descriptor instead.
+func (*RecoverDatabase) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RecoverDatabase) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *RecoverDatabase) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecoverDatabase) GetAs() string {
+	if x != nil {
+		return x.As
+	}
+	return ""
+}
+
+type EraseRecycled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseRecycled) Reset() {
+	*x = EraseRecycled{}
+	mi := &file_metapb_command_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseRecycled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseRecycled) ProtoMessage() {}
+
+func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseRecycled.ProtoReflect.Descriptor instead.
+func (*EraseRecycled) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *EraseRecycled) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
 type RecoverTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Id            int64                  `protobuf:"varint,100,opt,name=id,proto3" json:"id,omitempty"`
+	As            string                 `protobuf:"bytes,101,opt,name=as,proto3" json:"as,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecoverTable) Reset() {
 	*x = RecoverTable{}
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1815,7 @@ func (x *RecoverTable) String() string {
 func (*RecoverTable) ProtoMessage() {}
 
 func (x *RecoverTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1828,7 @@ func (x *RecoverTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverTable.ProtoReflect.Descriptor instead.
 func (*RecoverTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RecoverTable) GetDb() string {
@@ -1447,6 +1845,20 @@ func (x *RecoverTable) GetName() string {
 	return ""
 }
 
+func (x *RecoverTable) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *RecoverTable) GetAs() string {
+	if x != nil {
+		return x.As
+	}
+	return ""
+}
+
 type AlterTableProps struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	TableId        int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -1458,7 +1870,7 @@ type AlterTableProps struct {
 
 func (x *AlterTableProps) Reset() {
 	*x = AlterTableProps{}
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1882,7 @@ func (x *AlterTableProps) String() string {
 func (*AlterTableProps) ProtoMessage() {}
 
 func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1895,7 @@ func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTableProps.ProtoReflect.Descriptor instead.
 func (*AlterTableProps) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AlterTableProps) GetTableId() int64 {
@@ -1516,7 +1928,7 @@ type AlterTable struct {
 
 func (x *AlterTable) Reset() {
 	*x = AlterTable{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1528,7 +1940,7 @@ func (x *AlterTable) String() string {
 func (*AlterTable) ProtoMessage() {}
 
 func (x *AlterTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1541,7 +1953,7 @@ func (x *AlterTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTable.ProtoReflect.Descriptor instead.
 func (*AlterTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AlterTable) GetTable() *Table {
@@ -1560,7 +1972,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1984,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1997,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -1606,7 +2018,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +2030,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +2043,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Rename) GetDb() string {
@@ -1665,7 +2077,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +2089,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +2102,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -1716,7 +2128,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +2140,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +2153,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -1755,13 +2167,14 @@ type TruncateTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Partitions    []string               `protobuf:"bytes,100,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +2186,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +2199,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -1803,6 +2216,13 @@ func (x *TruncateTable) GetEpoch() uint64 {
 	return 0
 }
 
+func (x *TruncateTable) GetPartitions() []string {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
 type SetGlobalVar struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1813,7 +2233,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +2245,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +2258,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -1865,7 +2285,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1877,7 +2297,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1890,7 +2310,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -1917,7 +2337,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2349,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2362,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -1969,7 +2389,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2401,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2414,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DropUser) GetName() string {
@@ -2022,7 +2442,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2454,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2467,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SetPassword) GetName() string {
@@ -2088,7 +2508,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2520,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2533,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SetGrants) GetName() string {
@@ -2168,7 +2588,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2600,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2613,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CreateRole) GetName() string {
@@ -2220,7 +2640,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2652,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2665,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DropRole) GetName() string {
@@ -2274,7 +2694,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2286,7 +2706,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2299,7 +2719,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -2353,7 +2773,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2365,7 +2785,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2378,7 +2798,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -2505,7 +2925,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2937,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2950,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -2571,7 +2991,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +3003,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +3016,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -2624,7 +3044,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +3056,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +3069,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -2676,7 +3096,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +3108,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +3121,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -2727,7 +3147,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +3159,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +3172,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -2772,7 +3192,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +3204,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +3217,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -2830,7 +3250,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2842,7 +3262,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2855,7 +3275,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -2910,7 +3330,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +3342,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +3355,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -2961,7 +3381,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3393,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3406,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -3005,7 +3425,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3017,7 +3437,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3030,7 +3450,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -3049,7 +3469,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3061,7 +3481,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3074,7 +3494,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 type BeginTxn struct {
@@ -3097,7 +3517,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3529,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3542,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -3226,7 +3646,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3238,7 +3658,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3251,7 +3671,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -3329,7 +3749,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3761,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3774,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -3397,7 +3817,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3409,7 +3829,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3422,7 +3842,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -3466,7 +3886,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3898,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3491,7 +3911,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -3532,7 +3952,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3544,7 +3964,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3557,7 +3977,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -3585,7 +4005,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3597,7 +4017,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3610,7 +4030,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -3643,7 +4063,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3655,7 +4075,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3668,7 +4088,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -3688,7 +4108,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3700,7 +4120,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3713,7 +4133,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -3742,7 +4162,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +4174,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +4187,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -3814,7 +4234,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3826,7 +4246,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3839,7 +4259,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -3908,7 +4328,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +4340,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4353,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -3960,7 +4380,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3972,7 +4392,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3985,7 +4405,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -4012,7 +4432,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4024,7 +4444,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4037,7 +4457,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -4064,7 +4484,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4076,7 +4496,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4089,7 +4509,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -4122,7 +4542,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4554,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4567,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4203,7 +4623,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xa8\x1a\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xa2\x1d\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -4220,7 +4640,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\rrecover_table\x18\x0f \x01(\v2\x1c.dorisgo.metapb.RecoverTableH\x00R\frecoverTable\x12M\n" +
 	"\x11alter_table_props\x18\x10 \x01(\v2\x1f.dorisgo.metapb.AlterTablePropsH\x00R\x0falterTableProps\x12M\n" +
 	"\x11raise_table_epoch\x18\x11 \x01(\v2\x1f.dorisgo.metapb.RaiseTableEpochH\x00R\x0fraiseTableEpoch\x12F\n" +
-	"\x0etruncate_table\x18\x12 \x01(\v2\x1d.dorisgo.metapb.TruncateTableH\x00R\rtruncateTable\x12D\n" +
+	"\x0etruncate_table\x18\x12 \x01(\v2\x1d.dorisgo.metapb.TruncateTableH\x00R\rtruncateTable\x12F\n" +
+	"\x0eadd_partitions\x18d \x01(\v2\x1d.dorisgo.metapb.AddPartitionsH\x00R\raddPartitions\x12I\n" +
+	"\x0fdrop_partitions\x18e \x01(\v2\x1e.dorisgo.metapb.DropPartitionsH\x00R\x0edropPartitions\x12O\n" +
+	"\x11recover_partition\x18f \x01(\v2 .dorisgo.metapb.RecoverPartitionH\x00R\x10recoverPartition\x12L\n" +
+	"\x10recover_database\x18g \x01(\v2\x1f.dorisgo.metapb.RecoverDatabaseH\x00R\x0frecoverDatabase\x12F\n" +
+	"\x0eerase_recycled\x18h \x01(\v2\x1d.dorisgo.metapb.EraseRecycledH\x00R\reraseRecycled\x12D\n" +
 	"\x0eset_global_var\x18\x13 \x01(\v2\x1c.dorisgo.metapb.SetGlobalVarH\x00R\fsetGlobalVar\x12:\n" +
 	"\n" +
 	"set_config\x18\x14 \x01(\v2\x19.dorisgo.metapb.SetConfigH\x00R\tsetConfig\x12=\n" +
@@ -4312,10 +4737,36 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\bDropView\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
-	"\tif_exists\x18\x03 \x01(\bR\bifExists\"2\n" +
+	"\tif_exists\x18\x03 \x01(\bR\bifExists\"\xa2\x01\n" +
+	"\rAddPartitions\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x129\n" +
+	"\n" +
+	"partitions\x18\x02 \x03(\v2\x19.dorisgo.metapb.PartitionR\n" +
+	"partitions\x12\"\n" +
+	"\rif_not_exists\x18\x03 \x01(\bR\vifNotExists\x12\x17\n" +
+	"\aif_free\x18\x04 \x01(\bR\x06ifFree\"\x9e\x01\n" +
+	"\x0eDropPartitions\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x14\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\x12\x1b\n" +
+	"\tif_exists\x18\x03 \x01(\bR\bifExists\x12\x14\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\x12(\n" +
+	"\x10expect_mod_index\x18\x05 \x01(\x04R\x0eexpectModIndex\"a\n" +
+	"\x10RecoverPartition\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x03R\x02id\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02as\x18\x04 \x01(\tR\x02as\"E\n" +
+	"\x0fRecoverDatabase\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02as\x18\x03 \x01(\tR\x02as\"\x1f\n" +
+	"\rEraseRecycled\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x03R\x02id\"R\n" +
 	"\fRecoverTable\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\x88\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02id\x18d \x01(\x03R\x02id\x12\x0e\n" +
+	"\x02as\x18e \x01(\tR\x02as\"\x88\x01\n" +
 	"\x0fAlterTableProps\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x120\n" +
 	"\x05props\x18\x02 \x01(\v2\x1a.dorisgo.metapb.PropertiesR\x05props\x12(\n" +
@@ -4334,10 +4785,13 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\",\n" +
 	"\x0fRaiseTableEpoch\x12\x19\n" +
-	"\btable_id\x18\x01 \x01(\x03R\atableId\"@\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\"`\n" +
 	"\rTruncateTable\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"8\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1e\n" +
+	"\n" +
+	"partitions\x18d \x03(\tR\n" +
+	"partitions\"8\n" +
 	"\fSetGlobalVar\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"3\n" +
@@ -4547,7 +5001,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -4558,64 +5012,70 @@ var file_metapb_command_proto_goTypes = []any{
 	(*DropTable)(nil),           // 6: dorisgo.metapb.DropTable
 	(*PutView)(nil),             // 7: dorisgo.metapb.PutView
 	(*DropView)(nil),            // 8: dorisgo.metapb.DropView
-	(*RecoverTable)(nil),        // 9: dorisgo.metapb.RecoverTable
-	(*AlterTableProps)(nil),     // 10: dorisgo.metapb.AlterTableProps
-	(*AlterTable)(nil),          // 11: dorisgo.metapb.AlterTable
-	(*RenameTables)(nil),        // 12: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 13: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 14: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 15: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 16: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 17: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 18: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 19: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 20: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 21: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 22: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 23: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 24: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 25: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 26: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 27: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 28: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 29: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 30: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 31: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 32: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 33: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 34: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 35: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 36: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 37: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 38: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 39: dorisgo.metapb.CommitTxn
-	(*FinishTwoPhase)(nil),      // 40: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 41: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 42: dorisgo.metapb.TakeOver
-	(*PublishDone)(nil),         // 43: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 44: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 45: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 46: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 47: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 48: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 49: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 50: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 51: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 52: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 53: dorisgo.metapb.Result
-	nil,                         // 54: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Table)(nil),               // 55: dorisgo.metapb.Table
-	(*Properties)(nil),          // 56: dorisgo.metapb.Properties
-	(*User)(nil),                // 57: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 58: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 59: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 60: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 61: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 62: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 63: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 64: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 65: dorisgo.metapb.Base
-	(*Txn)(nil),                 // 66: dorisgo.metapb.Txn
+	(*AddPartitions)(nil),       // 9: dorisgo.metapb.AddPartitions
+	(*DropPartitions)(nil),      // 10: dorisgo.metapb.DropPartitions
+	(*RecoverPartition)(nil),    // 11: dorisgo.metapb.RecoverPartition
+	(*RecoverDatabase)(nil),     // 12: dorisgo.metapb.RecoverDatabase
+	(*EraseRecycled)(nil),       // 13: dorisgo.metapb.EraseRecycled
+	(*RecoverTable)(nil),        // 14: dorisgo.metapb.RecoverTable
+	(*AlterTableProps)(nil),     // 15: dorisgo.metapb.AlterTableProps
+	(*AlterTable)(nil),          // 16: dorisgo.metapb.AlterTable
+	(*RenameTables)(nil),        // 17: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 18: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 19: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 20: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 21: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 22: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 23: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 24: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 25: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 26: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 27: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 28: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 29: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 30: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 31: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 32: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 33: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 34: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 35: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 36: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 37: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 38: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 39: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 40: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 41: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 42: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 43: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 44: dorisgo.metapb.CommitTxn
+	(*FinishTwoPhase)(nil),      // 45: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 46: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 47: dorisgo.metapb.TakeOver
+	(*PublishDone)(nil),         // 48: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 49: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 50: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 51: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 52: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 53: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 54: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 55: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 56: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 57: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 58: dorisgo.metapb.Result
+	nil,                         // 59: dorisgo.metapb.InitCluster.ConfigEntry
+	(*Table)(nil),               // 60: dorisgo.metapb.Table
+	(*Partition)(nil),           // 61: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 62: dorisgo.metapb.Properties
+	(*User)(nil),                // 63: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 64: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 65: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 66: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 67: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 68: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 69: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 70: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 71: dorisgo.metapb.Base
+	(*Txn)(nil),                 // 72: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -4624,75 +5084,81 @@ var file_metapb_command_proto_depIdxs = []int32{
 	4,  // 3: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
 	5,  // 4: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
 	6,  // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	9,  // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	10, // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	15, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	16, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	17, // 10: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	18, // 11: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	19, // 12: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	20, // 13: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	21, // 14: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	22, // 15: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	26, // 16: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	27, // 17: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	28, // 18: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	30, // 19: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	31, // 20: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	35, // 21: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	36, // 22: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	38, // 23: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	39, // 24: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	40, // 25: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	41, // 26: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	42, // 27: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	43, // 28: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	44, // 29: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	45, // 30: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	47, // 31: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	48, // 32: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	51, // 33: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	52, // 34: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	29, // 35: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	49, // 36: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	50, // 37: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	23, // 38: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	24, // 39: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	25, // 40: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	32, // 41: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	37, // 42: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	33, // 43: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	7,  // 44: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	8,  // 45: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	11, // 46: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	12, // 47: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	14, // 48: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	54, // 49: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	55, // 50: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	55, // 51: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	56, // 52: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	55, // 53: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	13, // 54: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	57, // 55: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	58, // 56: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	46, // 57: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	59, // 58: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	60, // 59: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	34, // 60: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	61, // 61: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	62, // 62: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	63, // 63: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	61, // 64: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	64, // 65: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	65, // 66: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	61, // 67: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	46, // 68: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	66, // 69: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	14, // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	15, // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	20, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	21, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	9,  // 10: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
+	10, // 11: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
+	11, // 12: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
+	12, // 13: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
+	13, // 14: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
+	22, // 15: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	23, // 16: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	24, // 17: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	25, // 18: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	26, // 19: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	27, // 20: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	31, // 21: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	32, // 22: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	33, // 23: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	35, // 24: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	36, // 25: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	40, // 26: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	41, // 27: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	43, // 28: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	44, // 29: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	45, // 30: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	46, // 31: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	47, // 32: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	48, // 33: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	49, // 34: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	50, // 35: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	52, // 36: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	53, // 37: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	56, // 38: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	57, // 39: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	34, // 40: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	54, // 41: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	55, // 42: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	28, // 43: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	29, // 44: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	30, // 45: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	37, // 46: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	42, // 47: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	38, // 48: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	7,  // 49: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	8,  // 50: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	16, // 51: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	17, // 52: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	19, // 53: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	59, // 54: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	60, // 55: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	60, // 56: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	61, // 57: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	62, // 58: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	60, // 59: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	18, // 60: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	63, // 61: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	64, // 62: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	51, // 63: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	65, // 64: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	66, // 65: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	39, // 66: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	67, // 67: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	68, // 68: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	69, // 69: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	67, // 70: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	70, // 71: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	71, // 72: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	67, // 73: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	51, // 74: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	72, // 75: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -4712,6 +5178,11 @@ func file_metapb_command_proto_init() {
 		(*Command_AlterTableProps)(nil),
 		(*Command_RaiseTableEpoch)(nil),
 		(*Command_TruncateTable)(nil),
+		(*Command_AddPartitions)(nil),
+		(*Command_DropPartitions)(nil),
+		(*Command_RecoverPartition)(nil),
+		(*Command_RecoverDatabase)(nil),
+		(*Command_EraseRecycled)(nil),
 		(*Command_SetGlobalVar)(nil),
 		(*Command_SetConfig)(nil),
 		(*Command_CreateUser)(nil),
@@ -4758,7 +5229,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

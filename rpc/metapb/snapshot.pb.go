@@ -32,6 +32,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Database
 	//	*SnapshotRecord_Table
 	//	*SnapshotRecord_Recycled
+	//	*SnapshotRecord_RecycledDatabase
 	//	*SnapshotRecord_Backend
 	//	*SnapshotRecord_Frontend
 	//	*SnapshotRecord_User
@@ -118,6 +119,15 @@ func (x *SnapshotRecord) GetRecycled() *RecycledTable {
 	if x != nil {
 		if x, ok := x.Body.(*SnapshotRecord_Recycled); ok {
 			return x.Recycled
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetRecycledDatabase() *RecycledDatabase {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_RecycledDatabase); ok {
+			return x.RecycledDatabase
 		}
 	}
 	return nil
@@ -260,6 +270,10 @@ type SnapshotRecord_Recycled struct {
 	Recycled *RecycledTable `protobuf:"bytes,4,opt,name=recycled,proto3,oneof"`
 }
 
+type SnapshotRecord_RecycledDatabase struct {
+	RecycledDatabase *RecycledDatabase `protobuf:"bytes,100,opt,name=recycled_database,json=recycledDatabase,proto3,oneof"`
+}
+
 type SnapshotRecord_Backend struct {
 	Backend *Backend `protobuf:"bytes,5,opt,name=backend,proto3,oneof"`
 }
@@ -319,6 +333,8 @@ func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_Table) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Recycled) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_RecycledDatabase) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Backend) isSnapshotRecord_Body() {}
 
@@ -1161,12 +1177,13 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\x8e\a\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\xdf\a\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
 	"\x05table\x18\x03 \x01(\v2\x15.dorisgo.metapb.TableH\x00R\x05table\x12;\n" +
-	"\brecycled\x18\x04 \x01(\v2\x1d.dorisgo.metapb.RecycledTableH\x00R\brecycled\x123\n" +
+	"\brecycled\x18\x04 \x01(\v2\x1d.dorisgo.metapb.RecycledTableH\x00R\brecycled\x12O\n" +
+	"\x11recycled_database\x18d \x01(\v2 .dorisgo.metapb.RecycledDatabaseH\x00R\x10recycledDatabase\x123\n" +
 	"\abackend\x18\x05 \x01(\v2\x17.dorisgo.metapb.BackendH\x00R\abackend\x126\n" +
 	"\bfrontend\x18\x06 \x01(\v2\x18.dorisgo.metapb.FrontendH\x00R\bfrontend\x12*\n" +
 	"\x04user\x18\a \x01(\v2\x14.dorisgo.metapb.UserH\x00R\x04user\x128\n" +
@@ -1267,57 +1284,59 @@ func file_metapb_snapshot_proto_rawDescGZIP() []byte {
 
 var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_metapb_snapshot_proto_goTypes = []any{
-	(*SnapshotRecord)(nil), // 0: dorisgo.metapb.SnapshotRecord
-	(*SnapshotHead)(nil),   // 1: dorisgo.metapb.SnapshotHead
-	(*FoundGroups)(nil),    // 2: dorisgo.metapb.FoundGroups
-	(*Leap)(nil),           // 3: dorisgo.metapb.Leap
-	(*Setting)(nil),        // 4: dorisgo.metapb.Setting
-	(*Answer)(nil),         // 5: dorisgo.metapb.Answer
-	(*Requests)(nil),       // 6: dorisgo.metapb.Requests
-	(*FinishedTxn)(nil),    // 7: dorisgo.metapb.FinishedTxn
-	(*PartitionState)(nil), // 8: dorisgo.metapb.PartitionState
-	(*DurableState)(nil),   // 9: dorisgo.metapb.DurableState
-	(*MissingState)(nil),   // 10: dorisgo.metapb.MissingState
-	(*SnapshotEnd)(nil),    // 11: dorisgo.metapb.SnapshotEnd
-	(*Database)(nil),       // 12: dorisgo.metapb.Database
-	(*Table)(nil),          // 13: dorisgo.metapb.Table
-	(*RecycledTable)(nil),  // 14: dorisgo.metapb.RecycledTable
-	(*Backend)(nil),        // 15: dorisgo.metapb.Backend
-	(*Frontend)(nil),       // 16: dorisgo.metapb.Frontend
-	(*User)(nil),           // 17: dorisgo.metapb.User
-	(*Txn)(nil),            // 18: dorisgo.metapb.Txn
-	(*Role)(nil),           // 19: dorisgo.metapb.Role
-	(*Result)(nil),         // 20: dorisgo.metapb.Result
+	(*SnapshotRecord)(nil),   // 0: dorisgo.metapb.SnapshotRecord
+	(*SnapshotHead)(nil),     // 1: dorisgo.metapb.SnapshotHead
+	(*FoundGroups)(nil),      // 2: dorisgo.metapb.FoundGroups
+	(*Leap)(nil),             // 3: dorisgo.metapb.Leap
+	(*Setting)(nil),          // 4: dorisgo.metapb.Setting
+	(*Answer)(nil),           // 5: dorisgo.metapb.Answer
+	(*Requests)(nil),         // 6: dorisgo.metapb.Requests
+	(*FinishedTxn)(nil),      // 7: dorisgo.metapb.FinishedTxn
+	(*PartitionState)(nil),   // 8: dorisgo.metapb.PartitionState
+	(*DurableState)(nil),     // 9: dorisgo.metapb.DurableState
+	(*MissingState)(nil),     // 10: dorisgo.metapb.MissingState
+	(*SnapshotEnd)(nil),      // 11: dorisgo.metapb.SnapshotEnd
+	(*Database)(nil),         // 12: dorisgo.metapb.Database
+	(*Table)(nil),            // 13: dorisgo.metapb.Table
+	(*RecycledTable)(nil),    // 14: dorisgo.metapb.RecycledTable
+	(*RecycledDatabase)(nil), // 15: dorisgo.metapb.RecycledDatabase
+	(*Backend)(nil),          // 16: dorisgo.metapb.Backend
+	(*Frontend)(nil),         // 17: dorisgo.metapb.Frontend
+	(*User)(nil),             // 18: dorisgo.metapb.User
+	(*Txn)(nil),              // 19: dorisgo.metapb.Txn
+	(*Role)(nil),             // 20: dorisgo.metapb.Role
+	(*Result)(nil),           // 21: dorisgo.metapb.Result
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
 	12, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
 	13, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
 	14, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
-	15, // 4: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
-	16, // 5: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
-	17, // 6: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
-	4,  // 7: dorisgo.metapb.SnapshotRecord.global_var:type_name -> dorisgo.metapb.Setting
-	4,  // 8: dorisgo.metapb.SnapshotRecord.config:type_name -> dorisgo.metapb.Setting
-	5,  // 9: dorisgo.metapb.SnapshotRecord.answer:type_name -> dorisgo.metapb.Answer
-	18, // 10: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
-	7,  // 11: dorisgo.metapb.SnapshotRecord.finished:type_name -> dorisgo.metapb.FinishedTxn
-	8,  // 12: dorisgo.metapb.SnapshotRecord.partition:type_name -> dorisgo.metapb.PartitionState
-	11, // 13: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
-	6,  // 14: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
-	19, // 15: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
-	13, // 16: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
-	3,  // 17: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	2,  // 18: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	20, // 19: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	5,  // 20: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	9,  // 21: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	10, // 22: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	15, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
+	16, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
+	17, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
+	18, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
+	4,  // 8: dorisgo.metapb.SnapshotRecord.global_var:type_name -> dorisgo.metapb.Setting
+	4,  // 9: dorisgo.metapb.SnapshotRecord.config:type_name -> dorisgo.metapb.Setting
+	5,  // 10: dorisgo.metapb.SnapshotRecord.answer:type_name -> dorisgo.metapb.Answer
+	19, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
+	7,  // 12: dorisgo.metapb.SnapshotRecord.finished:type_name -> dorisgo.metapb.FinishedTxn
+	8,  // 13: dorisgo.metapb.SnapshotRecord.partition:type_name -> dorisgo.metapb.PartitionState
+	11, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
+	6,  // 15: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
+	20, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
+	13, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
+	3,  // 18: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	2,  // 19: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	21, // 20: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	5,  // 21: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	9,  // 22: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	10, // 23: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1333,6 +1352,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_Database)(nil),
 		(*SnapshotRecord_Table)(nil),
 		(*SnapshotRecord_Recycled)(nil),
+		(*SnapshotRecord_RecycledDatabase)(nil),
 		(*SnapshotRecord_Backend)(nil),
 		(*SnapshotRecord_Frontend)(nil),
 		(*SnapshotRecord_User)(nil),

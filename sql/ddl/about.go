@@ -30,6 +30,15 @@ func About(s Statement) (kind string, on TableName) {
 		return "DROP VIEW", s.Name
 	case *TruncateTable:
 		return "TRUNCATE TABLE", s.Name
+	case *AddPartitions:
+		return "ALTER TABLE", s.Name
+	case *DropPartitions:
+		return "ALTER TABLE", s.Name
+	case *Recover:
+		if s.Name.Table == "" {
+			return "RECOVER DATABASE", s.Name
+		}
+		return "RECOVER TABLE", s.Name
 	case *AlterTableSet:
 		return "ALTER TABLE", s.Name
 	case *RenameTables:
@@ -79,6 +88,8 @@ func aboutShow(s *Show) (kind string, on TableName) {
 // others names the statements that are about no database.
 func others(s Statement) string {
 	switch s := s.(type) {
+	case *EraseRecycled:
+		return "DROP CATALOG RECYCLE BIN"
 	case *Explain:
 		return "EXPLAIN"
 	case *Set:

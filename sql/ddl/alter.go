@@ -66,6 +66,9 @@ func (p *parser) alterHint() bool {
 }
 
 func (p *parser) alterClause(s *AlterTable) change {
+	if p.accept("ADD", "PARTITION") || p.accept("DROP", "PARTITION") {
+		p.unsupported("changing partitions and columns in one statement")
+	}
 	ahead := *p
 	if verb := ahead.acceptOne("ADD", "DROP", "MODIFY", "RENAME"); verb != "" {
 		if object := ahead.acceptOne("PARTITION", "TEMPORARY", "ROLLUP", "DISTRIBUTION"); object != "" {

@@ -32,7 +32,7 @@ func (c *CreateTable) Build(o BuildOptions) (*meta.Table, error) {
 	b.warn(c.Lost...)
 	for _, step := range []func() error{
 		b.clauses, b.columns, b.autoIncrement, b.keys, b.types,
-		func() error { return b.addIndexes(c.Indexes...) }, func() error { return b.distribution(o) }, b.model,
+		func() error { return b.addIndexes(c.Indexes...) }, func() error { return b.distribution(o) }, b.partitioning, b.model,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -71,8 +71,6 @@ func (b *builder) clauses() error {
 	switch {
 	case c.Engine != "" && c.Engine != "OLAP" && !slices.Contains(mysqlEngines, c.Engine):
 		return doriserr.New(doriserr.Unsupported, "ENGINE=%s is not supported: leave it out, every table is ENGINE=OLAP", c.Engine)
-	case c.Partition != "":
-		return unsupported("PARTITION BY")
 	case c.Rollup:
 		return unsupported("ROLLUP")
 	case len(c.ClusterBy) > 0:

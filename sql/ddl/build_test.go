@@ -108,7 +108,6 @@ func TestBuildErrors(t *testing.T) {
 	}
 	for sql, want := range map[string]string{
 		"create table t (a int, b int sum) aggregate key(a) distributed by hash(a) buckets 1": "table model AGGREGATE KEY is not supported",
-		"create table t (a int) partition by range(a) ()":                                     "PARTITION BY is not supported",
 		"create table t (a int) engine=mysql":                                                 "ENGINE=MYSQL is not supported: leave it out, every table is ENGINE=OLAP",
 		"create table t (a int) rollup (r (a))":                                               "ROLLUP is not supported",
 		"create table t (a bitmap)":                                                           "type bitmap is not supported",

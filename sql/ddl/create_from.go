@@ -84,6 +84,9 @@ func (c *CreateTableAs) Define(cols []QueryColumn) (*CreateTable, error) {
 		}
 		typ := col.storedType(i == 0 || t.placesBy(col.Name))
 		t.Columns = append(t.Columns, nullableColumn(col.Name, typ))
+		if by := t.Partition; by != nil && by.Unit != "" && strings.EqualFold(by.Columns[0], col.Name) {
+			t.Columns[i].Nullable = false
+		}
 		if i == 0 {
 			t.defaultLayout(&meta.Column{Name: col.Name, Type: typ})
 		}
@@ -94,7 +97,8 @@ func (c *CreateTableAs) Define(cols []QueryColumn) (*CreateTable, error) {
 // placesBy reports whether rows are sorted or distributed by a column.
 func (c *CreateTable) placesBy(column string) bool {
 	same := func(name string) bool { return strings.EqualFold(name, column) }
-	return slices.ContainsFunc(c.KeyColumns, same) || c.Distribution != nil && slices.ContainsFunc(c.Distribution.Columns, same)
+	return slices.ContainsFunc(c.KeyColumns, same) || c.Distribution != nil && slices.ContainsFunc(c.Distribution.Columns, same) ||
+		c.Partition != nil && slices.ContainsFunc(c.Partition.Columns, same)
 }
 
 // defaultLayout hashes by the first column. If its type rules that out, the table is

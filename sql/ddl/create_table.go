@@ -70,8 +70,8 @@ func (p *parser) tableClause(s *CreateTable) {
 	case p.accept("COMMENT"):
 		p.acceptSign('=')
 		s.Comment = p.str()
-	case p.isWord("PARTITION", "AUTO"):
-		s.Partition = p.partitionText()
+	case s.Partition == nil && p.isWord("PARTITION", "AUTO"):
+		s.Partition = p.partitionBy()
 	case p.accept("DISTRIBUTED"):
 		s.Distribution = p.distribution()
 	case p.accept("ROLLUP"):
@@ -96,23 +96,6 @@ func (p *parser) keys(s *CreateTable, k meta.KeysType) {
 	}
 	p.expect("KEY")
 	s.Keys, s.KeyColumns = k, p.names()
-}
-
-// partitionText passes over a PARTITION BY clause and gives its text.
-func (p *parser) partitionText() string {
-	start := p.peek().Pos
-	p.accept("AUTO")
-	p.expect("PARTITION", "BY")
-	for !p.atEnd() && !p.isWord("DISTRIBUTED", "PROPERTIES", "COMMENT", "ROLLUP", "ENGINE", "AS") {
-		if p.isSign('(') {
-			p.skipParens()
-			continue
-		}
-		if t := p.next(); t.Kind == token.Unterminated {
-			p.wrong(t, "DISTRIBUTED")
-		}
-	}
-	return string(p.lex.Src[start:p.lex.Pos])
 }
 
 // distribution reads what follows DISTRIBUTED.

@@ -47,6 +47,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"TRUNCATE":  (*parser).truncate,
 	"ALTER":     (*parser).alter,
 	"RENAME":    (*parser).renameTables,
+	"RECOVER":   (*parser).recover,
 	"USE":       func(p *parser) Statement { return &Use{Database: p.database()} },
 	"SET":       (*parser).set,
 	"SHOW":      (*parser).show,
@@ -75,7 +76,7 @@ var firstWords = map[string]func(*parser) Statement{
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
 	"ANALYZE", "BACKUP", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
-	"OPTIMIZE", "PAUSE", "RECOVER", "REFRESH", "REPLACE", "RESTORE",
+	"OPTIMIZE", "PAUSE", "REFRESH", "REPLACE", "RESTORE",
 	"RESUME", "STOP", "UNINSTALL", "UNSET", "WARM",
 }
 
@@ -162,6 +163,8 @@ func (p *parser) drop() Statement {
 		s := &DropDatabase{IfExists: p.accept("IF", "EXISTS"), Name: p.database()}
 		s.Force = p.accept("FORCE")
 		return s
+	case p.accept("CATALOG", "RECYCLE", "BIN"):
+		return p.eraseRecycled()
 	case p.accept("VIEW"):
 		return &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
 	case p.accept("USER"):
@@ -184,9 +187,7 @@ func (p *parser) refuse(verb, expecting string) {
 func (p *parser) truncate() Statement {
 	p.accept("TABLE")
 	s := &TruncateTable{Name: p.table()}
-	if p.isWord("PARTITION", "PARTITIONS") {
-		p.unsupported("TRUNCATE of single partitions")
-	}
+	s.Partitions = p.partitionNames()
 	s.Force = p.accept("FORCE")
 	return s
 }
@@ -211,6 +212,9 @@ func (p *parser) alterTable() Statement {
 	s := &AlterTableSet{Name: p.table()}
 	if p.accept("DISABLE", "KEYS") || p.accept("ENABLE", "KEYS") {
 		return &AlterTableKeys{Name: s.Name}
+	}
+	if st := p.alterPartitions(s.Name); st != nil {
+		return st
 	}
 	if !p.accept("SET") {
 		return p.alterDefinition(s.Name)

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/partition"
 )
 
 func show(kind ShowKind, change ...func(*Show)) *Show {
@@ -336,25 +337,25 @@ func TestSyntaxErrors(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for sql, want := range map[string]string{
-		"create table t (a array<int>)":          "type array is not supported",
-		"create materialized view v as select 1": "CREATE MATERIALIZED is not supported",
-		"explain format=json select 1":           "EXPLAIN FORMAT is not supported",
-		"explain create table t as select 1":     "EXPLAIN CREATE TABLE is not supported",
-		"drop function f":                        "DROP FUNCTION is not supported",
-		"flush privileges":                       "statement FLUSH is not supported",
-		"alter database d set quota 1":           "ALTER DATABASE is not supported",
-		"truncate table t partition (p)":         "TRUNCATE of single partitions is not supported",
-		"use hive.d":                             "catalog hive is not supported",
-		"backup snapshot s to r":                 "statement BACKUP is not supported",
-		"load label l (x)":                       "LOAD LABEL is not supported",
-		"show routine load":                      "SHOW ROUTINE is not supported",
-		"admin check partition p":                "ADMIN CHECK is not supported",
-		"alter system set x":                     "ALTER SYSTEM SET is not supported",
-		"set property for u 'a'='b'":             "SET PROPERTY is not supported",
-		"create user u password_expire default":  "user option PASSWORD_EXPIRE is not supported",
-		"grant usage_priv on resource 'r' to u":  "GRANT ON RESOURCE is not supported",
-		"clean profile":                          "CLEAN PROFILE is not supported",
-		"start transaction read only":            "START TRANSACTION READ ONLY is not supported",
+		"create table t (a array<int>)":           "type array is not supported",
+		"create materialized view v as select 1":  "CREATE MATERIALIZED is not supported",
+		"explain format=json select 1":            "EXPLAIN FORMAT is not supported",
+		"explain create table t as select 1":      "EXPLAIN CREATE TABLE is not supported",
+		"drop function f":                         "DROP FUNCTION is not supported",
+		"flush privileges":                        "statement FLUSH is not supported",
+		"alter database d set quota 1":            "ALTER DATABASE is not supported",
+		"alter table t drop partition p force, q": "IF EXISTS or FORCE for only some of the partitions is not supported",
+		"use hive.d":                              "catalog hive is not supported",
+		"backup snapshot s to r":                  "statement BACKUP is not supported",
+		"load label l (x)":                        "LOAD LABEL is not supported",
+		"show routine load":                       "SHOW ROUTINE is not supported",
+		"admin check partition p":                 "ADMIN CHECK is not supported",
+		"alter system set x":                      "ALTER SYSTEM SET is not supported",
+		"set property for u 'a'='b'":              "SET PROPERTY is not supported",
+		"create user u password_expire default":   "user option PASSWORD_EXPIRE is not supported",
+		"grant usage_priv on resource 'r' to u":   "GRANT ON RESOURCE is not supported",
+		"clean profile":                           "CLEAN PROFILE is not supported",
+		"start transaction read only":             "START TRANSACTION READ ONLY is not supported",
 	} {
 		_, err := Parse(sql)
 		if !doriserr.Is(err, doriserr.Unsupported) || !strings.Contains(err.Error(), want) {
@@ -396,7 +397,7 @@ func TestParseCreateTable(t *testing.T) {
 			{Name: "s", TypeName: "bigint", Nullable: true, Aggregate: "SUM"},
 		},
 		Indexes: []IndexDef{{meta.Index{Name: "idx", Kind: meta.SearchIndex, Columns: []string{"name"}}, false, "INVERTED", []Property{{"a", "b"}}}}, Engine: "OLAP", Keys: meta.DuplicateKeys, KeyColumns: []string{"id"}, Comment: "tab",
-		Partition:    "AUTO PARTITION BY RANGE(date_trunc(day, 'day')) (partition p values less than ('x)'))",
+		Partition:    &PartitionBy{meta.ByRange, []string{"day"}, true, meta.Day, []PartitionDef{{Name: "p", Upper: []partition.Literal{{Text: "x)"}}}}},
 		Distribution: &Distribution{Columns: []string{"id", "name"}, Buckets: 3}, Rollup: true,
 		Properties: []Property{{"replication_num", "1"}},
 	}

@@ -24,14 +24,16 @@ func define(t *meta.Table, sql string) (next *meta.Table, warnings []string, err
 		if t, err = s.Build(BuildOptions{Warn: func(text string) { warnings = append(warnings, text) }}); err != nil {
 			return nil, nil, err
 		}
-		if t.Props, err = prop.Create(&prop.Target{Keys: t.Keys, Columns: t.Columns}, s.AllProperties()); err == nil {
+		if t.Props, err = prop.Create(&prop.Target{Keys: t.Keys, Columns: t.Columns, Partitioning: t.Partitioning}, s.AllProperties()); err == nil {
 			err = prop.AddHiddenColumns(t)
 		}
 		for i := range t.Columns {
 			t.Columns[i].UniqueID = t.NextColumnID
 			t.NextColumnID++
 		}
-		t.Partitions = []*meta.Partition{{Tablets: make([]*meta.Tablet, t.Buckets)}}
+		if err == nil {
+			t.Partitions, err = s.Partitions(t)
+		}
 		return t, warnings, err
 	default:
 		return nil, nil, err
@@ -42,7 +44,7 @@ func define(t *meta.Table, sql string) (next *meta.Table, warnings []string, err
 func outline(t *meta.Table) string {
 	var props []Property
 	for _, p := range prop.Show(t) {
-		if strings.Contains(p.Key, "column") {
+		if strings.Contains(p.Key, "column") || strings.Contains(p.Key, "partition.") {
 			props = append(props, p)
 		}
 	}
@@ -60,7 +62,7 @@ func outline(t *meta.Table) string {
 
 // In the scripts each "> statement" is followed by its error, or by its warnings and the table.
 func TestDefinitions(t *testing.T) {
-	for _, path := range []string{"testdata/mysql.txt", "testdata/alter.txt"} {
+	for _, path := range []string{"testdata/mysql.txt", "testdata/alter.txt", "testdata/partitions.txt"} {
 		want, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -34,7 +34,7 @@ func ShowCreate(t *meta.Table, props []Property) string {
 	if t.Comment != "" {
 		b = append(appendQuoted(append(b, "COMMENT "...), t.Comment, '\''), '\n')
 	}
-	b = appendDistribution(b, t)
+	b = appendDistribution(appendPartitioning(b, t, "\n"), t)
 	b = appendProperties(append(b, "\nPROPERTIES (\n"...), props, ",\n")
 	return string(append(b, "\n);"...))
 }
@@ -52,7 +52,7 @@ func appendMySQLOptions(b []byte, t *meta.Table, props []Property) []byte {
 	if hasPrimaryKey(t) && !t.Props.StoreRowColumn {
 		props = append(slices.Clip(props), Property{Key: "store_row_column", Value: "false"})
 	}
-	b = appendDistribution(appendKeys(b, t), t)
+	b = appendDistribution(appendPartitioning(appendKeys(b, t), t, " "), t)
 	return append(appendProperties(append(b, " PROPERTIES ("...), props, ", "), ')')
 }
 

@@ -34,6 +34,8 @@ const (
 	ShowFrontendConfig  ShowKind = "FRONTEND CONFIG"
 	ShowBackendConfig   ShowKind = "BACKEND CONFIG"
 	ShowPartitions      ShowKind = "PARTITIONS"
+	ShowDynamicTables   ShowKind = "DYNAMIC PARTITION TABLES"
+	ShowRecycleBin      ShowKind = "CATALOG RECYCLE BIN"
 	ShowTablets         ShowKind = "TABLETS"
 	ShowTablet          ShowKind = "TABLET"
 	ShowReplicaStatus   ShowKind = "REPLICA STATUS"
@@ -140,6 +142,8 @@ var showForms = []showForm{
 	form(ShowFrontendConfig, onNothing, "FRONTEND", "CONFIG"),
 	form(ShowFrontendConfig, onNothing, "FRONTEND", "CONFIGS"),
 	form(ShowPartitions, onTable, "PARTITIONS"),
+	form(ShowDynamicTables, onDatabase, "DYNAMIC", "PARTITION", "TABLES"),
+	form(ShowRecycleBin, onNothing, "CATALOG", "RECYCLE", "BIN"),
 	form(ShowTablets, onPartitions, "TABLETS"),
 	form(ShowTablet, namedID, "TABLET"),
 	form(ShowReplicaStatus, onPartitions, "REPLICA", "STATUS"),

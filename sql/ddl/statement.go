@@ -37,10 +37,9 @@ type CreateTable struct {
 	Keys       meta.KeysType
 	KeyColumns []string
 	// ClusterBy are the columns of CLUSTER BY.
-	ClusterBy []string
-	Comment   string
-	// Partition is the text of the PARTITION BY clause, empty without one.
-	Partition    string
+	ClusterBy    []string
+	Comment      string
+	Partition    *PartitionBy
 	Distribution *Distribution
 	// Rollup says that there is a ROLLUP clause.
 	Rollup     bool
@@ -69,6 +68,8 @@ type DropTable struct {
 type TruncateTable struct {
 	Name  TableName
 	Force bool
+	// Partitions are nil for all.
+	Partitions []string
 }
 
 // AlterTableSet is ALTER TABLE t SET (...).

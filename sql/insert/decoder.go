@@ -1,6 +1,7 @@
 package insert
 
 import (
+	"cmp"
 	"errors"
 
 	"dorisgo/block"
@@ -185,7 +186,21 @@ func (d *Decoder) endRow(b *block.Block, bad bool) error {
 			return err
 		}
 	}
-	b.EndRow()
+	return d.admit(b)
+}
+
+// admit ends a complete row, unless it has no partition.
+func (d *Decoder) admit(b *block.Block) error {
+	switch reason := d.target.filter.Refuses(b, b.Rows(), 1); {
+	case reason == "":
+		b.EndRow()
+	case d.target.strict:
+		return doriserr.New(doriserr.DataQuality, "%s, row=%d", reason, d.row)
+	default:
+		d.res.Filtered++
+		d.res.FirstError = cmp.Or(d.res.FirstError, reason)
+		b.Truncate(b.Rows())
+	}
 	return nil
 }
 
@@ -200,8 +215,7 @@ func (d *Decoder) emptyRow(b *block.Block) error {
 			return err
 		}
 	}
-	b.EndRow()
-	return nil
+	return d.admit(b)
 }
 
 // skip passes over blanks and comments and gives the next byte, 0 at the end

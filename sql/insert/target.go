@@ -1,12 +1,14 @@
 package insert
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
 
@@ -35,6 +37,7 @@ type Target struct {
 	strict bool
 	now    time.Time
 	opts   block.ConvertOptions
+	filter partition.Filter
 }
 
 // NewTarget maps the column list cols (nil for all columns) of a statement
@@ -90,7 +93,13 @@ func mapColumns(t *meta.Table, cols []string, now time.Time, loc *time.Location,
 		g.timed = g.timed || isTimed(t.Columns[i].Default)
 	}
 	g.set(now, loc, strict)
-	return g, g.evaluate()
+	return g, cmp.Or(g.evaluate(), g.Into(nil))
+}
+
+// Into filters the rows that lie outside the named partitions, or outside all without names.
+func (g *Target) Into(partitions []string) (err error) {
+	g.filter, err = partition.NewFilter(g.table, partitions)
+	return err
 }
 
 // Begin makes the target that of a new statement.

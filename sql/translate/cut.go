@@ -179,11 +179,11 @@ func (t *translator) covers(exprs []string, ref *tableRef) bool {
 			return c != nil && c.ref == ref && c.index == col
 		})
 	}
-	return bucketed(ref.Table) && !slices.ContainsFunc(ref.Table.DistCols, missing)
+	return bucketed(ref.Table) && !slices.ContainsFunc(ref.Table.DistCols, missing) && !slices.ContainsFunc(ref.Table.Partitioning.Columns, missing)
 }
 
-// bucketed reports whether the distribution columns alone decide a row's tablet.
-func bucketed(t *meta.Table) bool { return len(t.DistCols) > 0 && len(t.Partitions) == 1 }
+// bucketed reports whether the distribution columns decide a row's tablet in its partition.
+func bucketed(t *meta.Table) bool { return len(t.DistCols) > 0 }
 
 // steady reports whether a query gives the same rows in whichever order it reads them.
 func (t *translator) steady(q *query) bool {

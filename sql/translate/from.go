@@ -153,7 +153,7 @@ func (r *tableRef) restrict(names sqlparser.Partitions) error {
 	for _, n := range names {
 		name, tablet := strings.CutPrefix(n.String(), tabletMark)
 		if !tablet {
-			if !slices.ContainsFunc(r.Table.Partitions, func(p *meta.Partition) bool { return p.Name == name }) {
+			if r.Table.PartitionByName(name) == nil {
 				return doriserr.New(doriserr.Analysis, "partition %s does not exist in table %s", name, r.Table.Name)
 			}
 			r.Partitions = append(r.Partitions, name)

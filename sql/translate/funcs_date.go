@@ -342,7 +342,7 @@ func (t *translator) dateArithmetic(e *sqlparser.IntervalDateExpr, sc *scope) (e
 }
 
 // addInterval keeps a DATE a DATE if the unit is a day or more.
-func (t *translator) addInterval(d, n expr, unit sqlparser.IntervalType, sub bool) (expr, error) {
+func (t *translator) addInterval(d, n expr, unit sqlparser.IntervalType, sub bool) (out expr, _ error) {
 	f, ok := intervalFuncs[unit]
 	if !ok {
 		return expr{}, unsupported("INTERVAL %s", unit.ToString())
@@ -351,6 +351,7 @@ func (t *translator) addInterval(d, n expr, unit sqlparser.IntervalType, sub boo
 	if err != nil {
 		return expr{}, err
 	}
+	defer func() { t.noteMoment(out, m, n, unit, sub) }()
 	num := t.number(n)
 	if n.null {
 		num = expr{sql: "CAST(NULL AS BIGINT)", typ: bigType}

@@ -53,7 +53,7 @@ func (t *translator) comparison(e *sqlparser.ComparisonExpr, sc *scope) (expr, e
 	if l, r, err = t.coerce(l, r); err != nil {
 		return expr{}, err
 	}
-	var s shape
+	s := shape{limits: t.limits(l, e.Operator, r)}
 	if e.Operator == sqlparser.EqualOp {
 		s.equal = []string{l.sql, r.sql}
 	}
@@ -289,9 +289,12 @@ func (t *translator) between(e *sqlparser.BetweenExpr, sc *scope) (expr, error) 
 		s = "(" + l1.sql + " >= " + from.sql + " AND " + l2.sql + " <= " + to.sql + ")"
 	}
 	if !e.IsBetween {
-		s = "(NOT " + s + ")"
+		return expr{sql: "(NOT " + s + ")", typ: boolType}, nil
 	}
-	return expr{sql: s, typ: boolType}, nil
+	if from.class() != to.class() { // the engine compares all three as one type
+		return expr{sql: s, typ: boolType}, nil
+	}
+	return t.shaped(s, shape{limits: append(t.below(from, l1, false), t.below(l2, to, false)...)}), nil
 }
 
 // like: the escape is a backslash unless the statement says otherwise. DuckDB

@@ -12,8 +12,9 @@ import (
 // a backend need not send them. The statement still has the condition: a backend may send
 // too many rows, never too few.
 type filter struct {
-	sql   string
-	among *among
+	sql    string
+	among  *among
+	limits []limit
 }
 
 // push gives each source what a condition says of it alone.
@@ -25,7 +26,7 @@ func (t *translator) push(c *condition) {
 		}
 		for _, src := range unique(sources) {
 			if own := t.implied(sql, src); own != "" && slices.Contains(c.filters, src) {
-				t.descend(filter{own, t.shapes[own].among}, src)
+				t.descend(filter{own, t.shapes[own].among, t.shapes[own].limits}, src)
 			}
 		}
 	}
@@ -116,6 +117,10 @@ func (f filter) replace(pairs ...string) filter {
 	if f.sql = r.Replace(f.sql); f.among != nil {
 		f.among = &among{r.Replace(f.among.left), f.among.lits}
 	}
+	f.limits = slices.Clone(f.limits)
+	for i := range f.limits {
+		f.limits[i].left = r.Replace(f.limits[i].left)
+	}
 	return f
 }
 
@@ -125,6 +130,7 @@ const MaxLookups = 64
 // add gives a table a filter, and notes which values that leaves to a column.
 func (r *tableRef) add(f filter) {
 	r.filters = append(r.filters, f)
+	r.limit(f.limits)
 	if f.among == nil || len(f.among.lits) > MaxLookups {
 		return
 	}

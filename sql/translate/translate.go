@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/partition"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -110,6 +111,8 @@ type TableRef struct {
 	First string
 	// Among maps a column's index to the only values, as text, that it has in rows that SQL needs.
 	Among map[int][]string
+	// Limits are what the partition columns lie within in those rows, by index.
+	Limits map[int][]partition.Limit
 	// Keeps is a guess at the share of the rows that Pushed leaves.
 	Keeps float64
 	// Matches say which rows of other tables its rows need to have an effect.
@@ -202,6 +205,8 @@ func newTranslator(env *Env) *translator {
 
 // translator is the state of one Select.
 type translator struct {
+	// dates are the values of constant dates that are no literals, by their SQL.
+	dates  map[string]time.Time
 	env    *Env
 	tables []*tableRef
 	// aggregates, queries and ctes are what the numbers in texts stand for.

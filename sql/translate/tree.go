@@ -208,6 +208,8 @@ type shape struct {
 	in    *query
 	// among says that the condition is true only where an expression equals a literal.
 	among *among
+	// limits hold where the condition is true.
+	limits []limit
 }
 
 // among is an expression, compared as it is, and literals.

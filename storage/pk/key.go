@@ -1,65 +1,20 @@
 package pk
 
 import (
-	"encoding/binary"
 	"fmt"
 	"math"
-	"math/bits"
 
 	"dorisgo/block"
 	"dorisgo/storage/internal/bin"
 	"dorisgo/value"
 )
 
-// AppendKey appends the encoding of some columns of a row. Encodings compare as the
-// values do, NULL first, and none is a prefix of another. The width of an integer
-// type does not show, so widening a column changes no key.
+// AppendKey appends the encodings of some columns of a row (block.Column.AppendKey).
 func AppendKey(dst []byte, b *block.Block, cols []int, row int) []byte {
 	for _, i := range cols {
-		c := b.Col(i)
-		switch t := c.Type(); {
-		case c.IsNull(row):
-			dst = append(dst, 0)
-		case t.IsVar():
-			dst = appendText(dst, c.Raw(row))
-		case t.Kind == value.LargeInt || t.Kind == value.Decimal:
-			v := c.Int128(row)
-			dst = appendInt(dst, v.Hi, v.Lo)
-		case t.Kind == value.Float || t.Kind == value.Double:
-			v := int64(math.Float64bits(c.Float64(row)))
-			if v < 0 {
-				v = -(v & math.MaxInt64)
-			}
-			dst = appendInt(dst, v>>63, uint64(v))
-		default:
-			v := c.Int64(row)
-			dst = appendInt(dst, v>>63, uint64(v))
-		}
+		dst = b.Col(i).AppendKey(dst, row)
 	}
 	return dst
-}
-
-func appendText(dst, text []byte) []byte {
-	dst = append(dst, 2)
-	for _, c := range text {
-		if dst = append(dst, c); c == 0 {
-			dst = append(dst, 0xff)
-		}
-	}
-	return append(dst, 0, 1)
-}
-
-func appendInt(dst []byte, hi int64, lo uint64) []byte {
-	sign := uint64(hi >> 63)
-	width := bits.Len64(lo ^ sign)
-	if uint64(hi) != sign {
-		width = 64 + bits.Len64(uint64(hi)^sign)
-	}
-	n := (width + 7) / 8
-	var all [16]byte
-	binary.BigEndian.PutUint64(all[:], uint64(hi))
-	binary.BigEndian.PutUint64(all[8:], lo)
-	return append(append(dst, byte(0x80+n)^byte(sign)), all[16-n:]...)
 }
 
 // DecodeKey adds a row to a block that has the key's columns.

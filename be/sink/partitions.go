@@ -1,0 +1,94 @@
+package sink
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+	"dorisgo/sql/partition"
+)
+
+// Rows wait coverWait for their partitions. They ask coverTries times, since other loads may
+// take the names, and statements the bounds.
+const (
+	coverWait  = 30 * time.Second
+	coverTries = 5
+)
+
+// Cover returns t, or a later state of it, with a partition for each row (docs/protocol.md,
+// H100). epoch is that of the rows' transaction, or 0 for the epoch of the table returned.
+// An error is definite.
+func (s *Sink) Cover(ctx context.Context, t *meta.Table, epoch uint64, rows *block.Block) (*meta.Table, error) {
+	for try := 0; t.Partitioned(); try++ {
+		needed, err := partition.Needed(t, epochOf(t, epoch), rows)
+		if err == nil && len(needed) == 0 && t.Epoch >= epoch {
+			break
+		}
+		switch {
+		case err != nil && try > 0:
+			return nil, err
+		case try == coverTries:
+			return nil, doriserr.New(doriserr.SchemaChanged, "the partitions of table %s keep changing, or the table was dropped: load again", t.Name)
+		}
+		if t, err = s.grown(ctx, t, needed); err != nil {
+			return nil, err
+		}
+	}
+	return t, nil
+}
+
+func epochOf(t *meta.Table, epoch uint64) uint64 {
+	if epoch == 0 {
+		return t.Epoch
+	}
+	return epoch
+}
+
+// grown is t as the leader has it after adding some partitions, or none.
+func (s *Sink) grown(ctx context.Context, t *meta.Table, parts []*meta.Partition) (*meta.Table, error) {
+	ctx, cancel := context.WithTimeout(ctx, coverWait)
+	defer cancel()
+	command, err := meta.EncodeCommand(&meta.AddPartitions{TableID: t.ID, Partitions: parts, IfFree: true}, 1)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.AddPartitions, &fepb.AddPartitionsRequest{Command: command})
+	if err == nil {
+		err = s.Catalog.Wait(ctx, reply.Index)
+	}
+	if err != nil && !doriserr.Decided(err) { // the fate of the partitions, not that of the rows
+		err = doriserr.New(doriserr.Timeout, "timeout: the rows got no partitions of table %s, and were not stored: %s", t.Name, err)
+	}
+	return s.Catalog.Placed(ctx, t, 0), err
+}
+
+// partitionRows are the numbers of some rows of a block.
+type partitionRows struct {
+	*meta.Partition
+	rows []int32
+}
+
+// byPartition splits the rows of a block and keeps their order.
+func byPartition(t *meta.Table, epoch uint64, b *block.Block, order []int32) (out []partitionRows, _ error) {
+	if !t.Partitioned() {
+		return []partitionRows{{t.Partitions[0], order}}, nil
+	}
+	l, at := partition.NewLocator(t, epochOf(t, epoch)), map[*meta.Partition]int{}
+	for _, row := range order {
+		p := l.Find(b, int(row))
+		if p == nil {
+			return nil, doriserr.New(doriserr.DataQuality, "%s", l.Reason(b, int(row)))
+		}
+		i, ok := at[p]
+		if !ok {
+			i, at[p] = len(out), len(out)
+			out = append(out, partitionRows{Partition: p})
+		}
+		out[i].rows = append(out[i].rows, row)
+	}
+	return out, nil
+}

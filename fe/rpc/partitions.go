@@ -1,0 +1,27 @@
+package rpc
+
+import (
+	"context"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+// AddPartitions implements fepb.FrontendServer.
+func (s *Server) AddPartitions(ctx context.Context, r *fepb.AddPartitionsRequest) (*fepb.AddPartitionsReply, error) {
+	c, err := meta.DecodeCommand(r.Command)
+	add, ok := c.(*meta.AddPartitions)
+	if !ok {
+		return nil, doriserr.New(doriserr.Internal, "the request has no add_partitions: %v", err)
+	}
+	if err := s.lead(); err != nil {
+		return nil, err
+	}
+	if err := s.AddAutomatic(ctx, add); err != nil {
+		return nil, s.fail(err)
+	}
+	reply := &fepb.AddPartitionsReply{}
+	s.node.View(func(st *meta.State) { reply.Index = st.CatalogIndex() })
+	return reply, nil
+}

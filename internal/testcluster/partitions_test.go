@@ -1,0 +1,137 @@
+package testcluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync"
+	"testing"
+	"time"
+
+	behttp "dorisgo/be/http"
+	"dorisgo/block"
+	"dorisgo/meta"
+)
+
+func TestPartitions(t *testing.T) { runScript(t, "testdata/partitions.txt") }
+
+// The rows wait in the WAL of a dead backend while their partitions and their table come and go.
+func TestWALsFollowTheirPartitions(t *testing.T) {
+	t.Parallel() // it waits out the life of a group
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT", `UNIQUE KEY(k) AUTO PARTITION BY LIST(k) () DISTRIBUTED BY HASH(k) PROPERTIES ("group_commit_interval_ms" = "3600000")`)
+	s.exec("SET group_commit = async_mode")
+	s.exec("INSERT INTO t VALUES (1), (2), (3), (4)")
+	c.KillBackend(0)
+	s.exec("ALTER TABLE t DROP PARTITION p11")
+	s.exec("ALTER TABLE t DROP PARTITION p21 FORCE")
+	s.exec("ALTER TABLE t TRUNCATE PARTITION p31")
+	s.exec("DROP TABLE t")
+	if err := c.StartBackend(t.Context(), 0); err != nil {
+		t.Fatal(err)
+	}
+	s.exec("RECOVER TABLE t")
+	s.eventually(time.Minute, "SELECT k FROM t", "4")
+	s.exec("RECOVER PARTITION p11 FROM t")
+	s.want("SELECT k FROM t ORDER BY k", "1", "4")
+}
+
+func TestLoadsMakePartitionsWithoutOneBackend(t *testing.T) {
+	c := start(t, 1, 3)
+	s := connect(t, c, 0)
+	created(s, "d", "d DATE NOT NULL", `AUTO PARTITION BY RANGE(date_trunc(d, 'day')) () DISTRIBUTED BY RANDOM PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "5")`)
+	if err := c.StopBackend(t.Context(), 2); err != nil {
+		t.Fatal(err)
+	}
+	var wg sync.WaitGroup
+	for i := range 6 {
+		w := connect(t, c, 0)
+		w.exec("SET group_commit = " + []string{"off_mode", "sync_mode", "async_mode"}[i%3])
+		wg.Go(func() {
+			for day := range 4 {
+				if err := w.try(fmt.Sprintf("INSERT INTO d.t VALUES ('2024-01-1%d')", day)); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	s.eventually(time.Minute, "SELECT count(*) FROM t GROUP BY d", "6", "6", "6", "6")
+}
+
+func TestRetention(t *testing.T) {
+	c := start(t, 1, 1)
+	s, fe := connect(t, c, 0), c.FEs[0].Node.Exec
+	created(s, "d", "d DATE", `PARTITION BY RANGE(d) (PARTITION old VALUES LESS THAN ('2001-01-01')) DISTRIBUTED BY RANDOM
+		PROPERTIES ("dynamic_partition.time_unit" = "YEAR", "dynamic_partition.start" = "-1", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p")`)
+	s.exec("INSERT INTO t VALUES ('2000-01-01'), (curdate())")
+	expire := func() {
+		t.Helper()
+		if !poll(t, time.Minute, func() bool {
+			fe.KeepPartitions(t.Context(), time.Now())
+			return c.table(t, "d", "t").PartitionByName("old") == nil
+		}) {
+			t.Fatal("the old partition stays")
+		}
+		s.want("SELECT count(*) FROM t", "1")
+	}
+	expire()
+	s.exec("RECOVER PARTITION old FROM t")
+	fe.KeepPartitions(t.Context(), time.Now())
+	fe.KeepPartitions(t.Context(), time.Now().AddDate(50, 0, 0))
+	s.want("SELECT count(*) FROM t", "2")
+	if state, err := s.column("SHOW DYNAMIC PARTITION TABLES", "State"); state != "ERROR" {
+		t.Errorf("with a clock that is ahead: %s, %v", state, err)
+	}
+	s.exec(`ALTER TABLE t SET ("dynamic_partition.start" = "-2", "dynamic_partition.end" = "4")`)
+	expire()
+	s.exec("INSERT INTO t SELECT curdate() + INTERVAL 3 YEAR")
+	s.exec(fmt.Sprint("DROP CATALOG RECYCLE BIN WHERE 'TableId' = ", c.table(t, "d", "t").ID))
+	s.refused("RECOVER PARTITION old FROM t", "No partition named")
+}
+
+// streamOf is a load of one-row blocks. A number is a row, a text a statement that runs meanwhile.
+type streamOf struct {
+	s     *session
+	table *meta.Table
+	steps []any
+}
+
+func (o *streamOf) Next(context.Context) (*block.Block, error) {
+	for len(o.steps) > 0 {
+		step := o.steps[0]
+		o.steps = o.steps[1:]
+		if k, ok := step.(int); ok {
+			b := block.New(o.table.Types())
+			b.Col(0).AppendInt64(int64(k))
+			b.EndRow()
+			return b, nil
+		}
+		o.s.exec(step.(string))
+	}
+	return nil, io.EOF
+}
+
+func TestAStreamOutlastsADrop(t *testing.T) {
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT", "DUPLICATE KEY(k) AUTO PARTITION BY LIST(k) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2))")
+	load := func(id byte, steps ...any) error {
+		table := c.table(t, "d", "t")
+		_, err := c.BEs[0].Node.Loader().Normal(t.Context(), &behttp.NormalLoad{
+			Plan: &behttp.Plan{Table: table}, Label: fmt.Sprint(id), RequestID: [16]byte{id}, Timeout: time.Minute,
+			Blocks: &streamOf{s, table, steps}, Counts: func() (int64, int64) { return 0, 0 },
+		})
+		return err
+	}
+	if err := load(1, 1, "ALTER TABLE t DROP PARTITION a", 3, 1); err != nil {
+		t.Fatal(err)
+	}
+	if err := load(2, "ALTER TABLE t DROP PARTITION b FORCE", 4, 2); err == nil {
+		t.Error("a load succeeded with a row for an erased partition")
+	}
+	s.want("SELECT k FROM t", "3")
+	s.exec("RECOVER PARTITION a FROM t")
+	s.want("SELECT k FROM t ORDER BY k", "1", "1", "3")
+}

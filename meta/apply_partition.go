@@ -1,0 +1,218 @@
+package meta
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
+)
+
+// AddPartitions gives a table empty partitions, placed as those of CreateTable are.
+type AddPartitions struct {
+	TableID    int64
+	Partitions []*Partition
+	// IfNotExists leaves out those whose name is taken, IfFree also those whose bounds are.
+	IfNotExists, IfFree bool
+}
+
+func (*AddPartitions) name() string { return "add_partitions" }
+
+func (*AddPartitions) request() [16]byte { return [16]byte{} }
+
+func (*AddPartitions) stamp(int64) {}
+
+// Missing are the partitions that the command would add to t.
+func (c *AddPartitions) Missing(t *Table) []*Partition {
+	return slices.DeleteFunc(slices.Clone(c.Partitions), func(p *Partition) bool {
+		return (c.IfNotExists || c.IfFree) && t.PartitionByName(p.Name) != nil || c.IfFree && t.Covers(&p.Bounds)
+	})
+}
+
+// DropPartitions moves partitions to the recycle bin, or erases them if Force is set. It
+// raises the table's epoch to Result.Epoch.
+type DropPartitions struct {
+	TableID         int64
+	Names           []string
+	IfExists, Force bool
+	// ExpectModIndex is the Table.ModIndex that the drop was decided on, 0 for any.
+	ExpectModIndex uint64
+	WallMs         int64
+}
+
+func (*DropPartitions) name() string { return "drop_partitions" }
+
+func (*DropPartitions) request() [16]byte { return [16]byte{} }
+
+func (c *DropPartitions) stamp(ms int64) { setWall(&c.WallMs, ms) }
+
+// RecoverPartition is RecoverTable for a partition.
+type RecoverPartition struct {
+	TableID, ID int64
+	Name, As    string
+}
+
+func (*RecoverPartition) name() string { return "recover_partition" }
+
+func (*RecoverPartition) request() [16]byte { return [16]byte{} }
+
+func (*RecoverPartition) stamp(int64) {}
+
+func (s *State) partitionedTable(id int64) (*Table, error) {
+	t, err := s.liveTable(id)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.CheckPartitioned()
+}
+
+func (s *State) addPartitions(c *AddPartitions) (Result, error) {
+	t, err := s.partitionedTable(c.TableID)
+	if err != nil {
+		return Result{}, err
+	}
+	parts := c.Missing(t)
+	next, err := t.WithPartitions(parts...)
+	if err == nil {
+		err = cmp.Or(s.checkPlaced(t, parts), s.checkColocation(next))
+	}
+	if err != nil || len(parts) == 0 {
+		return Result{}, err
+	}
+	// A load of any epoch may have asked for them (docs/protocol.md, H101).
+	next.Partitions = slices.Concat(t.Partitions, s.newPartitions(parts, 0))
+	slices.SortFunc(next.Partitions, ByBounds)
+	next.ModIndex = s.index
+	s.putTable(next)
+	return Result{ID: t.ID, Count: len(parts)}, nil
+}
+
+func (s *State) dropPartitions(c *DropPartitions) (Result, error) {
+	t, err := s.partitionedTable(c.TableID)
+	if err != nil {
+		return Result{}, err
+	}
+	if c.ExpectModIndex != 0 && c.ExpectModIndex != t.ModIndex {
+		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
+	}
+	next := *t
+	next.Partitions, next.Dropped = slices.Clone(t.Partitions), slices.Clip(t.Dropped)
+	next.Epoch, next.ModIndex = t.Epoch+1, s.index
+	for _, name := range c.Names {
+		if p := next.PartitionByName(name); p != nil {
+			next.Partitions = slices.DeleteFunc(next.Partitions, func(o *Partition) bool { return o == p })
+			next.Dropped = append(next.Dropped, &DroppedPartition{p, next.Epoch, c.WallMs, s.book.Clock()})
+		} else if !c.IfExists {
+			return Result{}, doriserr.New(doriserr.Analysis, "Error in list of partitions to DROP: table %s has no partition %s", t.Name, name)
+		}
+	}
+	if len(next.Partitions) == len(t.Partitions) {
+		return Result{ID: t.ID}, nil
+	}
+	s.eraseDropped(&next, c.WallMs, func(d *DroppedPartition) bool { return c.Force && d.Until == next.Epoch })
+	s.putTable(&next)
+	return Result{ID: t.ID, Epoch: next.Epoch}, nil
+}
+
+// eraseDropped gives up the rows of some partitions in the bin of t, which is not in the State yet.
+func (s *State) eraseDropped(t *Table, wallMs int64, which func(*DroppedPartition) bool) {
+	t.Dropped = each(t.Dropped, func(d *DroppedPartition) *DroppedPartition {
+		if !d.InBin() || !which(d) {
+			return d
+		}
+		s.erasePartition(d.ID, wallMs)
+		return d.trace()
+	})
+}
+
+func (s *State) erasePartition(id, wallMs int64) {
+	s.book.DropPartition(id, wallMs, placement{s})
+	delete(s.places, id)
+}
+
+func (d *DroppedPartition) trace() *DroppedPartition {
+	return &DroppedPartition{Partition: &Partition{ID: d.ID, Name: d.Name, Bounds: d.Bounds}, Until: d.Until}
+}
+
+func (s *State) recoverPartition(c *RecoverPartition) (Result, error) {
+	t, err := s.partitionedTable(c.TableID)
+	if err != nil {
+		return Result{}, err
+	}
+	for i, d := range slices.Backward(t.Dropped) {
+		if !d.InBin() || !strings.EqualFold(d.Name, c.Name) || c.ID != 0 && d.ID != c.ID {
+			continue
+		}
+		p := *d.Partition
+		p.Name, p.Kept = cmp.Or(c.As, p.Name), true
+		next, err := t.WithPartitions(&p)
+		if err == nil {
+			err = s.checkColocation(next)
+		}
+		if err != nil {
+			return Result{}, err
+		}
+		next.Dropped, next.ModIndex = slices.Clone(t.Dropped), s.index
+		next.Dropped[i] = d.trace()
+		s.putTable(next)
+		return Result{ID: p.ID}, nil
+	}
+	return Result{}, doriserr.New(doriserr.Analysis, "No partition named '%s' of table %s is in the recycle bin: see SHOW CATALOG RECYCLE BIN", c.Name, t.Name)
+}
+
+// expiry is the FSM time at which a partition in the bin is erased, or its trace removed.
+// ok is false while a transaction needs the trace.
+func (s *State) expiry(t *Table, d *DroppedPartition) (ms int64, ok bool) {
+	if d.InBin() {
+		return d.DroppedFSM + s.trashMs(), true
+	}
+	return s.book.Clock(), !slices.ContainsFunc(s.book.Undecided(), func(x *txn.Txn) bool { return x.TableID == t.ID && x.TableEpoch < d.Until })
+}
+
+// sweepPartitions does what expiry says.
+func (s *State) sweepPartitions(wallMs int64) {
+	due := func(t *Table) func(*DroppedPartition) bool {
+		return func(d *DroppedPartition) bool {
+			at, ok := s.expiry(t, d)
+			return ok && at <= s.book.Clock()
+		}
+	}
+	var tables []*Table
+	for _, t := range s.tables {
+		if slices.ContainsFunc(t.Dropped, due(t)) {
+			tables = append(tables, t)
+		}
+	}
+	slices.SortFunc(tables, byNameThenID)
+	for _, t := range tables {
+		next := *t
+		s.eraseDropped(&next, wallMs, due(t))
+		next.Dropped = slices.DeleteFunc(next.Dropped, due(t))
+		next.ModIndex, s.catalogIndex = s.index, s.index
+		s.putTable(&next)
+	}
+}
+
+// replacePartition puts p in the place of the partition with its id. t is not in the State yet.
+func (t *Table) replacePartition(p *Partition) {
+	t.Partitions, t.Dropped = slices.Clone(t.Partitions), slices.Clone(t.Dropped)
+	if i := slices.IndexFunc(t.Partitions, func(o *Partition) bool { return o.ID == p.ID }); i >= 0 {
+		t.Partitions[i] = p
+	}
+	for i, d := range t.Dropped {
+		if d.ID == p.ID && d.InBin() {
+			t.Dropped[i] = &DroppedPartition{p, d.Until, d.DroppedMs, d.DroppedFSM}
+		}
+	}
+}
+
+// released is p as retention may drop it.
+func released(p *Partition) *Partition {
+	if !p.Kept {
+		return p
+	}
+	next := *p
+	next.Kept = false
+	return &next
+}

@@ -1,0 +1,209 @@
+package partition
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/meta/prop"
+	"dorisgo/value"
+)
+
+// calendar cuts time into periods. Columns have no zone, so its times are what a wall
+// clock shows, in UTC.
+type calendar struct {
+	unit                    meta.TimeUnit
+	weekOffset, monthOffset int
+}
+
+// start is the beginning of the period that a time lies in.
+func (c calendar) start(t time.Time) time.Time {
+	y, m, d := t.Date()
+	switch c.unit {
+	case meta.Hour:
+		return t.Truncate(time.Hour)
+	case meta.Week:
+		d -= (int(t.Weekday()) + 13 - c.weekOffset) % 7
+	case meta.Month:
+		if d <= c.monthOffset {
+			m--
+		}
+		d = 1 + c.monthOffset
+	case meta.Quarter:
+		m, d = m-(m-1)%3, 1
+	case meta.Year:
+		m, d = 1, 1
+	}
+	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
+}
+
+// add moves the beginning of a period by n periods.
+func (c calendar) add(t time.Time, n int) time.Time {
+	switch c.unit {
+	case meta.Hour:
+		return time.Unix(t.Unix()+int64(n)*3600, 0).UTC()
+	case meta.Week:
+		return t.AddDate(0, 0, 7*n)
+	case meta.Month:
+		return t.AddDate(0, n, 0)
+	case meta.Quarter:
+		return t.AddDate(0, 3*n, 0)
+	case meta.Year:
+		return t.AddDate(n, 0, 0)
+	}
+	return t.AddDate(0, 0, n)
+}
+
+func (c calendar) name(t time.Time) string {
+	switch c.unit {
+	case meta.Hour:
+		return t.Format("2006010215")
+	case meta.Week:
+		year, week := t.ISOWeek()
+		return fmt.Sprintf("%d_%02d", year, week)
+	case meta.Month, meta.Quarter:
+		return t.Format("200601")
+	case meta.Year:
+		return t.Format("2006")
+	}
+	return t.Format("20060102")
+}
+
+func firstType(t *meta.Table) value.Type { return t.Columns[t.Partitioning.Columns[0]].Type }
+
+// boundAt is a time as a bound. An integer column holds dates as yyyyMMdd.
+func boundAt(t *meta.Table, at time.Time) (meta.Tuple, error) {
+	if at.Year() < 0 {
+		return Parse(t)
+	}
+	layout := "20060102"
+	if firstType(t).Kind == value.DateTime {
+		layout = time.DateTime
+	} else if firstType(t).Kind == value.Date {
+		layout = time.DateOnly
+	}
+	return Parse(t, Literal{Text: at.Format(layout), Max: at.Year() > 9999})
+}
+
+func between(t *meta.Table, from, to time.Time) (meta.Bounds, error) {
+	lower, errLower := boundAt(t, from)
+	upper, errUpper := boundAt(t, to)
+	return meta.Bounds{Lower: lower, Upper: upper}, cmp.Or(errLower, errUpper)
+}
+
+// Series are the partitions of FROM (from) TO (to) INTERVAL step unit. Integers have no unit.
+func Series(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (parts []*meta.Partition, _ error) {
+	lower, errLower := Parse(t, from)
+	end, errEnd := Parse(t, to)
+	if err := cmp.Or(errLower, errEnd); err != nil {
+		return nil, err
+	}
+	if lower.Key >= end.Key || to.Max || step < 1 {
+		return nil, analysis("FROM ... TO needs a first value below the last, and an INTERVAL above 0")
+	}
+	next, err := stepper(t, from, to, step, unit)
+	for err == nil && lower.Key < end.Key {
+		if len(parts) == MaxAtOnce {
+			return nil, analysis("The number of Multi partitions too much, should not exceed:%d", MaxAtOnce)
+		}
+		p := &meta.Partition{Bounds: meta.Bounds{Lower: lower}}
+		if p.Name, p.Upper, err = next(); p.Upper.Key > end.Key {
+			p.Upper = end
+		}
+		parts, lower = append(parts, p), p.Upper
+	}
+	return parts, err
+}
+
+// stepper returns what gives the name and the end of each partition of a Series in turn.
+func stepper(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (func() (string, meta.Tuple, error), error) {
+	typ := firstType(t)
+	if unit != "" && (typ.Kind == value.DateTime || typ.Kind == value.Date && unit != meta.Hour) {
+		col, err := convert(typ, from)
+		if err != nil {
+			return nil, err
+		}
+		c := calendar{unit: unit}
+		at := c.start(timeAt(col, 0))
+		return func() (string, meta.Tuple, error) {
+			name := "p_" + c.name(at)
+			at = c.add(at, step)
+			end, err := boundAt(t, at)
+			return name, end, err
+		}, nil
+	}
+	at, errFrom := strconv.ParseInt(from.Text, 10, 64)
+	last, errTo := strconv.ParseInt(to.Text, 10, 64)
+	if unit != "" || typ.Kind == value.Date || typ.Kind == value.DateTime || errFrom != nil || errTo != nil {
+		return nil, analysis("the INTERVAL does not fit a column of type %s: dates need a unit that they can hold, integers of up to 64 bits none", typ)
+	}
+	return func() (string, meta.Tuple, error) {
+		first := at
+		at += int64(min(uint64(step), uint64(last-at)))
+		end, err := Parse(t, Literal{Text: strconv.FormatInt(at, 10)})
+		return fmt.Sprintf("p_%d_%d", first, at), end, err
+	}, nil
+}
+
+// Due are the partitions, without tablets, that a table's properties ask for at a time, and
+// the names of those that they give up. now's zone counts unless the table has its own.
+func Due(t *meta.Table, now time.Time) (add []*meta.Partition, drop []string, err error) {
+	d := &t.Props.Dynamic
+	if d.RetentionCount > 0 {
+		drop, err = expired(t, wall(now), nil)
+		return nil, drop[:max(0, len(drop)-int(d.RetentionCount))], err
+	}
+	if !d.Enable {
+		return nil, nil, nil
+	}
+	zone, errZone := value.ParseZone(d.Zone)
+	reserved, errReserved := prop.ReservedPeriods(d)
+	if err := cmp.Or(errZone, errReserved); err != nil {
+		return nil, nil, err
+	}
+	c := calendar{d.Unit, int(d.WeekOffset), int(d.MonthOffset)}
+	present := c.start(wall(now.In(zone)))
+	for n := -prop.HistoryOf(d); n <= int(d.End); n++ {
+		bounds, err := between(t, c.add(present, n), c.add(present, n+1))
+		if err != nil {
+			return nil, nil, err
+		}
+		if !t.Covers(&bounds) {
+			add = append(add, &meta.Partition{Name: freeName(t.Partitions, d.Prefix+c.name(c.add(present, n))), Bounds: bounds})
+		}
+	}
+	if d.Start < 0 {
+		drop, err = expired(t, c.add(present, int(d.Start)), reserved)
+	}
+	return add, drop, err
+}
+
+// expired names the partitions that end by a time and are not spared, oldest first.
+func expired(t *meta.Table, by time.Time, reserved [][2]time.Time) (names []string, _ error) {
+	end, err := boundAt(t, by)
+	if err != nil {
+		return nil, err
+	}
+	var spared []meta.Span
+	for _, period := range reserved {
+		b, err := between(t, period[0], period[1])
+		if err != nil {
+			return nil, err
+		}
+		spared = append(spared, meta.Span{From: b.Lower.Key, To: b.Upper.Key + meta.MaxKey})
+	}
+	for _, p := range t.Partitions {
+		if p.Upper.Key <= end.Key && !p.Kept && !slices.ContainsFunc(spared, p.Meets) {
+			names = append(names, p.Name)
+		}
+	}
+	return names, nil
+}
+
+func wall(t time.Time) time.Time {
+	_, offset := t.Zone()
+	return t.UTC().Add(time.Duration(offset) * time.Second)
+}

@@ -1,0 +1,124 @@
+package partition
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+)
+
+// Locator finds the partitions of rows. It belongs to one goroutine.
+type Locator struct {
+	// Columns are the indexes of the partition columns in the blocks: at first the table's.
+	Columns []int
+
+	table   *meta.Table
+	live    []*meta.Partition
+	dropped []*meta.DroppedPartition
+	key     []byte
+	// last and listed remember answers, for ranges and for lists.
+	last   *meta.Partition
+	listed map[string]*meta.Partition
+}
+
+// NewLocator returns the locator for the rows of a transaction that began in a table epoch,
+// which t must have reached.
+func NewLocator(t *meta.Table, epoch uint64) *Locator {
+	since := sort.Search(len(t.Dropped), func(i int) bool { return t.Dropped[i].Until > epoch })
+	return &Locator{Columns: t.Partitioning.Columns, table: t, live: t.Partitions, dropped: t.Dropped[since:]}
+}
+
+// Find is the partition of a row, nil if it has none. If that was dropped since the epoch
+// it is still the one (docs/protocol.md, H101), and has no tablets once it is erased.
+func (l *Locator) Find(b *block.Block, row int) *meta.Partition {
+	if !l.table.Partitioned() {
+		return l.live[0]
+	}
+	l.key = l.key[:0]
+	for _, i := range l.Columns {
+		l.key = b.Col(i).AppendKey(l.key, row)
+	}
+	for _, d := range l.dropped {
+		if !d.Contains(l.key) {
+			continue
+		}
+		if p := l.table.PartitionByID(d.ID); p != nil {
+			return p
+		}
+		return d.Partition
+	}
+	if l.table.Partitioning.Kind == meta.ByList {
+		return l.inList()
+	}
+	if l.last == nil || !l.last.Contains(l.key) {
+		i := l.above()
+		if i == len(l.live) || !l.live[i].Contains(l.key) {
+			return nil
+		}
+		l.last = l.live[i]
+	}
+	return l.last
+}
+
+// above is the index of the first range that ends after the key.
+func (l *Locator) above() int {
+	return sort.Search(len(l.live), func(i int) bool { return string(l.key) < l.live[i].Upper.Key })
+}
+
+func (l *Locator) inList() *meta.Partition {
+	if p := l.listed[string(l.key)]; p != nil {
+		return p
+	}
+	i := slices.IndexFunc(l.live, func(p *meta.Partition) bool { return p.Contains(l.key) })
+	if i < 0 {
+		return nil
+	}
+	if l.listed == nil {
+		l.listed = map[string]*meta.Partition{}
+	}
+	l.listed[string(l.key)] = l.live[i]
+	return l.live[i]
+}
+
+// Reason is Doris' text for a row that has no partition.
+func (l *Locator) Reason(b *block.Block, row int) string {
+	values := make([]string, len(l.Columns))
+	for i, at := range l.Columns {
+		values[i] = fmt.Sprintf("%s=%.128s", l.table.Columns[l.table.Partitioning.Columns[i]].Name, literalAt(b.Col(at), row))
+	}
+	return "no partition for this tuple. tuple=(" + strings.Join(values, ", ") + ")"
+}
+
+// Filter keeps rows without a partition out of a load. The zero value passes all. It belongs
+// to one goroutine.
+type Filter struct{ l *Locator }
+
+// NewFilter returns the filter of a load into the named partitions, or into any.
+func NewFilter(t *meta.Table, names []string) (Filter, error) {
+	parts, err := t.Named(names)
+	// Rows get their automatic ids later. One that has no partition then fails its load.
+	numbered := slices.Contains(t.Partitioning.Columns, t.AutoColumn())
+	switch {
+	case err != nil, !t.Partitioned(), len(names) == 0 && (t.Partitioning.Auto || numbered):
+		return Filter{}, err
+	case numbered:
+		return Filter{}, doriserr.New(doriserr.Unsupported, "naming the partitions of a load is not supported where an AUTO_INCREMENT column chooses them")
+	}
+	l := NewLocator(t, t.Epoch)
+	l.live = parts
+	return Filter{l}, nil
+}
+
+// Refuses gives the reason to filter the first of some rows that has no partition, or "".
+func (f Filter) Refuses(b *block.Block, first, rows int) string {
+	for row := first; f.l != nil && row < first+rows; row++ {
+		if f.l.Find(b, row) == nil {
+			return f.l.Reason(b, row)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,112 @@
+package partition
+
+import (
+	"strconv"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// Literal is a value in the definition of a partition.
+type Literal struct {
+	Text      string
+	Null, Max bool
+}
+
+func analysis(format string, args ...any) error {
+	return doriserr.New(doriserr.Analysis, format, args...)
+}
+
+// Parse reads a bound of a range, or an entry of a list. A bound may leave out the last
+// columns. Those, and last columns at their type's lowest value, lie even below NULL.
+func Parse(t *meta.Table, values ...Literal) (meta.Tuple, error) {
+	cols, ranged := t.Partitioning.Columns, t.Partitioning.Kind == meta.ByRange
+	if len(values) > len(cols) || !ranged && len(values) < len(cols) {
+		return meta.Tuple{}, analysis("partition key has %d values for %d partition columns", len(values), len(cols))
+	}
+	var out meta.Tuple
+	var key []byte
+	for i, at := range cols {
+		c := &t.Columns[at]
+		v := Literal{Text: lowest(c.Type)}
+		if i < len(values) {
+			v = values[i]
+		}
+		if v.Max && ranged {
+			return meta.Tuple{Key: string(key) + meta.MaxKey, Literals: append(out.Literals, "MAXVALUE")}, nil
+		}
+		if v.Max || v.Null && (ranged || !c.Nullable) {
+			return out, analysis("partition column %s: MAXVALUE is for ranges, and NULL for lists of a nullable column", c.Name)
+		}
+		col, err := convert(c.Type, v)
+		if err != nil {
+			return out, analysis("Invalid partition value for column %s: %s", c.Name, err)
+		}
+		v = literalAt(col, 0)
+		key, out.Literals = col.AppendKey(key, 0), append(out.Literals, v.String())
+		if !ranged || v.Text != lowest(c.Type) {
+			out.Key = string(key)
+		}
+	}
+	return out, nil
+}
+
+var escapes = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\x00", `\0`)
+
+// String spells a value in SQL.
+func (l Literal) String() string {
+	if l.Null {
+		return "NULL"
+	}
+	return `"` + escapes.Replace(l.Text) + `"`
+}
+
+// convert returns a column with the one value.
+func convert(t value.Type, v Literal) (*block.Column, error) {
+	col := block.New([]value.Type{t}).Col(0)
+	if v.Null {
+		col.AppendNull()
+		return col, nil
+	}
+	return col, col.AppendText([]byte(v.Text), &block.ConvertOptions{})
+}
+
+func literalAt(c *block.Column, row int) Literal {
+	if c.IsNull(row) {
+		return Literal{Null: true}
+	}
+	return Literal{Text: string(value.AppendText(nil, c.Type(), c.Raw(row)))}
+}
+
+func lowest(t value.Type) string {
+	switch t.Kind {
+	case value.Date:
+		return "0000-01-01"
+	case value.DateTime:
+		return strings.TrimSuffix("0000-01-01 00:00:00."+strings.Repeat("0", int(t.Scale)), ".")
+	case value.LargeInt:
+		return "-170141183460469231731687303715884105728"
+	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
+		least, _ := value.IntegerRange(t.Kind)
+		return strconv.FormatInt(least, 10)
+	}
+	return ""
+}
+
+// Text is what follows VALUES in the definition of a partition.
+func Text(b *meta.Bounds) string {
+	tuple := func(t meta.Tuple) string { return "(" + strings.Join(t.Literals, ", ") + ")" }
+	if b.Values == nil {
+		return "[" + tuple(b.Lower) + ", " + tuple(b.Upper) + ")"
+	}
+	texts := make([]string, len(b.Values))
+	for i, v := range b.Values {
+		if texts[i] = v.Literals[0]; len(v.Literals) > 1 {
+			texts[i] = tuple(v)
+		}
+	}
+	return "IN (" + strings.Join(texts, ",") + ")"
+}
