@@ -134,3 +134,19 @@ func TestRestoredMetadataSkipIDs(t *testing.T) {
 		t.Errorf("got %v, %v", ids, err)
 	}
 }
+
+// reelected loses the lead and wins it back whenever it checks that it leads.
+type reelected struct{ frontend }
+
+func (f reelected) ReadIndex(context.Context, bool) (uint64, error) {
+	f.term += 3
+	return f.index, nil
+}
+
+func TestNoIDsComeFromAnEarlierTerm(t *testing.T) {
+	w := newWorld(t, value.Int)
+	w.counters[0].Node = reelected{frontend{w, 0}}
+	if ids, err := w.fill(&Filler{Take: w.counters[0].Take}, 0); !doriserr.Is(err, doriserr.NotLeader) {
+		t.Errorf("got %v, %v", ids, err)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/sql/dml"
 )
 
@@ -165,5 +166,42 @@ func TestFoundRows(t *testing.T) {
 				t.Errorf("%+v, %v", c.Counts, c.err)
 			}
 		}
+	})
+}
+
+func TestABatchHasOneSchemaOfATable(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release, altered := w.occupy("t"), *w.tables["t"]
+		w.commit(w.count("t"))
+		altered.SchemaVersion++
+		w.tables["t"] = &altered
+		w.commit(w.count("t"))
+		if release(); w.commits != 3 {
+			t.Errorf("%d commits, want 3", w.commits)
+		}
+	})
+}
+
+func TestCheckedTablesStandStill(t *testing.T) {
+	w := newWorld(t, "n INT")
+	w.before = func(_ context.Context, turn Turn) error {
+		if !slices.Contains(turn.Read, w.tables["u"]) {
+			return errors.New("others may commit into u")
+		}
+		return nil
+	}
+	check := Check{Tables: []*meta.Table{w.tables["u"]}, Verify: func(context.Context) error { return nil }}
+	if _, _, err := w.batcher.Commit(t.Context(), Request{Steps: []*Step{w.count("t")}, Checks: []Check{check}}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNothingIsBuiltOnARowThatLosesBySequence(t *testing.T) {
+	inWorld(t, func(_ *testing.T, w *world) {
+		w.tables["t"].Props.SequenceCol = "n"
+		x := &Txn{Reader: w, Budget: w}
+		must(0, x.Insert(w.tables["t"], w.values("t", "(1, 5), (1, 3)")))
+		w.commit(append(x.Request().Steps, w.count("t"))...)
+		w.want("[1:6]", "[]")
 	})
 }
