@@ -98,6 +98,11 @@ func (n *Node) assigned() map[int64]storage.ReplicaInfo {
 // without them their table has no size. Their Through is 0, so they vouch for no version.
 func (n *Node) allReplicas() []storage.ReplicaInfo {
 	unwritten, stored := n.assigned(), n.Engine.Replicas()
+	// One that is being restored has a hole, and the report could arrive after its table.
+	stored = slices.DeleteFunc(stored, func(r storage.ReplicaInfo) bool {
+		_, known := unwritten[r.TabletID]
+		return !known && r.Hole != 0 && r.Versions == 0
+	})
 	for _, r := range stored {
 		delete(unwritten, r.TabletID)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+
+	"dorisgo/filestore/s3test"
 )
 
 // TestAdmin runs testdata/admin.txt, a day with a cluster of three frontends and two
@@ -28,6 +31,7 @@ func TestAdmin(t *testing.T) {
 	be2 := startBackend(t, t.TempDir(), "be2", fes[0].rpc)
 	dir := filepath.Dir(be1.root)
 	n := &names{}
+	n.port(int(netip.MustParseAddrPort(s3test.Start(t, nil).Endpoint).Port()), "s3:9000")
 	for i, f := range fes {
 		n.port(f.raft, fmt.Sprintf("fe%d:9010", i+1))
 		n.port(f.mysql, fmt.Sprintf("fe%d:9030", i+1))

@@ -17,6 +17,7 @@ import (
 	"dorisgo/autoid"
 	"dorisgo/doriserr"
 	"dorisgo/fe/backends"
+	"dorisgo/fe/backup"
 	"dorisgo/fe/exec"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
@@ -245,7 +246,8 @@ func (n *Node) wire(members *member.Members) {
 		Node: n.Raft, Changer: n.changer, Backends: n.Backends, Router: &n.router, Settings: cfg.Settings, Audit: cfg.Audit, Logger: n.log,
 		Limits: cfg.Limits, Self: exec.Self{ID: n.Raft.ID(), Host: cfg.Host, Version: cfg.Version},
 		Beats: n.newestBeats, Checks: checks{n}, Repairs: n.sched.Running, Members: members, Colleagues: colleagues{n}, Replica: n.replica,
-		Leader: func() peer.Caller { return n.changer.toLeader() },
+		Backups: &backup.Jobs{Node: n.Raft, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat},
+		Leader:  func() peer.Caller { return n.changer.toLeader() },
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err
@@ -328,6 +330,7 @@ func (n *Node) duties() {
 			settler := txnmgr.Settler{Node: n.Raft, Held: n.Backends, Logger: n.log}
 			wg.Go(func() { settler.Lead(term.Ctx, term.Term) })
 			wg.Go(func() { n.members.Load().Lead(term.Ctx) })
+			wg.Go(func() { n.Exec.Backups.Lead(term.Ctx) })
 			wg.Go(func() { n.comparer().lead(term.Ctx) })
 			wg.Go(func() {
 				(&levels{node: n.Raft, known: meta.FeatureLevel, after: n.cfg.LevelAfter, log: n.log}).lead(term.Ctx)

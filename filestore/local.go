@@ -160,11 +160,7 @@ func (d *localDraft) Publish(context.Context) error {
 		return localError("create", d.name, err)
 	}
 	d.current = d.name
-	dir, err := d.root.Open(path.Dir(d.name))
-	if err == nil {
-		err = errors.Join(dir.Sync(), dir.Close())
-	}
-	return localError("sync the directory of", d.name, err)
+	return localError("sync the directory of", d.name, directory{d.root}.syncParent(d.name))
 }
 
 func (d *localDraft) Discard(context.Context) error {

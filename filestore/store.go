@@ -20,6 +20,10 @@ type Store interface {
 	Open(ctx context.Context, name string) (File, error)
 	// Create starts a file that nobody sees yet.
 	Create(name string) (Draft, error)
+	// MakeFolder lets files be created in a folder.
+	MakeFolder(name string) error
+	// Remove removes a file durably, if it exists.
+	Remove(ctx context.Context, name string) error
 	Close() error
 	// list yields at least the files whose names start with prefix and have depth slashes.
 	list(ctx context.Context, prefix string, depth int) iter.Seq2[string, error]

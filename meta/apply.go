@@ -136,6 +136,18 @@ func (s *State) decideCatalog(c Command) (Result, error) {
 		return s.setGlobalVar(c)
 	case *SetConfig:
 		return s.setConfig(c)
+	case *CreateRepository:
+		return s.createRepository(c)
+	case *DropRepository:
+		return s.dropRepository(c)
+	case *BeginBackupJob:
+		return s.beginBackupJob(c)
+	case *EndBackupJob:
+		return s.endBackupJob(c)
+	case *StageRestore:
+		return s.stageRestore(c)
+	case *CommitRestore:
+		return s.commitRestore(c)
 	case *CreateUser:
 		return s.createUser(c)
 	case *DropUser:

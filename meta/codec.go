@@ -86,6 +86,20 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_SetGlobalVar{SetGlobalVar: &metapb.SetGlobalVar{Name: c.Name, Value: c.Value}}
 	case *SetConfig:
 		p.Body = &metapb.Command_SetConfig{SetConfig: &metapb.SetConfig{Key: c.Key, Value: c.Value}}
+	case *CreateRepository:
+		p.Body = &metapb.Command_CreateRepository{CreateRepository: repositoryToPB(&c.Repository)}
+	case *DropRepository:
+		p.Body = &metapb.Command_DropRepository{DropRepository: &metapb.DropRepository{Name: c.Name}}
+	case *BeginBackupJob:
+		p.Body = &metapb.Command_BeginBackupJob{BeginBackupJob: backupJobToPB(&c.Job)}
+	case *EndBackupJob:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_EndBackupJob{EndBackupJob: &metapb.EndBackupJob{JobId: c.JobID, Error: c.Error}}
+	case *StageRestore:
+		p.Body = &metapb.Command_StageRestore{StageRestore: &metapb.StageRestore{JobId: c.JobID, Ids: c.IDs}}
+	case *CommitRestore:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_CommitRestore{CommitRestore: &metapb.CommitRestore{JobId: c.JobID, FirstId: c.FirstID, Tables: each(c.Tables, tableToPB), Versions: c.Versions, Forgotten: c.Forgotten, BootEpochs: c.BootEpochs}}
 	case *CreateUser:
 		p.RequestId = idToPB(c.RequestID)
 		p.Body = &metapb.Command_CreateUser{CreateUser: &metapb.CreateUser{User: userToPB(&c.User), IfNotExists: c.IfNotExists}}
@@ -269,6 +283,19 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 	case *metapb.Command_SetConfig:
 		b := v.SetConfig
 		return &SetConfig{Key: b.GetKey(), Value: b.GetValue()}, nil
+	case *metapb.Command_CreateRepository:
+		return &CreateRepository{*repositoryFromPB(v.CreateRepository)}, nil
+	case *metapb.Command_DropRepository:
+		return &DropRepository{v.DropRepository.GetName()}, nil
+	case *metapb.Command_BeginBackupJob:
+		return &BeginBackupJob{*backupJobFromPB(v.BeginBackupJob)}, nil
+	case *metapb.Command_EndBackupJob:
+		return &EndBackupJob{JobID: v.EndBackupJob.GetJobId(), WallMs: p.GetWallMs(), Error: v.EndBackupJob.GetError()}, nil
+	case *metapb.Command_StageRestore:
+		return &StageRestore{JobID: v.StageRestore.GetJobId(), IDs: v.StageRestore.GetIds()}, nil
+	case *metapb.Command_CommitRestore:
+		b := v.CommitRestore
+		return &CommitRestore{JobID: b.GetJobId(), FirstID: b.GetFirstId(), WallMs: p.GetWallMs(), Tables: each(b.GetTables(), tableFromPB), Versions: b.GetVersions(), Forgotten: b.GetForgotten(), BootEpochs: b.GetBootEpochs()}, nil
 	case *metapb.Command_CreateUser:
 		b := v.CreateUser
 		return &CreateUser{RequestID: idFromPB(p.GetRequestId()), User: *userFromPB(b.GetUser()), IfNotExists: b.GetIfNotExists()}, nil
@@ -388,7 +415,7 @@ func newer(m protoreflect.Message) (found bool) {
 	}
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
-		case f.Message() == nil || f.IsMap(): // maps are of strings
+		case f.Message() == nil || f.IsMap(): // no map holds messages
 		case f.IsList():
 			for i := 0; i < v.List().Len() && !found; i++ {
 				found = newer(v.List().Get(i).Message())

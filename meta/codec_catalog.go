@@ -49,7 +49,7 @@ func EncodeRole(r *Role) ([]byte, error) { return marshal(roleToPB(r)) }
 // DecodeRole reads EncodeRole's form.
 func DecodeRole(b []byte) (*Role, error) { return decode(b, &metapb.Role{}, roleFromPB) }
 
-// marshal is deterministic: no message of ours has a map.
+// marshal is deterministic: maps are sorted.
 func marshal(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
 }

@@ -33,6 +33,42 @@ func (c *CreateTable) request() [16]byte { return c.RequestID }
 
 func (c *CreateTable) stamp(ms int64) { setWall(&c.WallMs, ms) }
 
+func (*CreateRepository) name() string { return "create_repository" }
+
+func (*CreateRepository) request() [16]byte { return [16]byte{} }
+
+func (c *CreateRepository) stamp(ms int64) { setWall(&c.Repository.CreatedMs, ms) }
+
+func (*DropRepository) name() string { return "drop_repository" }
+
+func (*DropRepository) request() [16]byte { return [16]byte{} }
+
+func (*DropRepository) stamp(int64) {}
+
+func (*BeginBackupJob) name() string { return "begin_backup_job" }
+
+func (*BeginBackupJob) request() [16]byte { return [16]byte{} }
+
+func (c *BeginBackupJob) stamp(ms int64) { setWall(&c.Job.CreatedMs, ms) }
+
+func (*EndBackupJob) name() string { return "end_backup_job" }
+
+func (*EndBackupJob) request() [16]byte { return [16]byte{} }
+
+func (c *EndBackupJob) stamp(ms int64) { setWall(&c.WallMs, ms) }
+
+func (*StageRestore) name() string { return "stage_restore" }
+
+func (*StageRestore) request() [16]byte { return [16]byte{} }
+
+func (*StageRestore) stamp(int64) {}
+
+func (*CommitRestore) name() string { return "commit_restore" }
+
+func (*CommitRestore) request() [16]byte { return [16]byte{} }
+
+func (c *CommitRestore) stamp(ms int64) { setWall(&c.WallMs, ms) }
+
 func (*PutView) name() string { return "put_view" }
 
 func (*PutView) request() [16]byte { return [16]byte{} }

@@ -31,7 +31,8 @@ func checkStatement(c Command) error {
 	case *CreateDatabase, *DropDatabase, *CreateTable, *DropTable, *RecoverTable, *AlterTableProps, *RaiseTableEpoch, *TruncateTable,
 		*AddPartitions, *DropPartitions, *RecoverPartition, *RecoverDatabase, *EraseRecycled,
 		*AlterTable, *RenameTables, *PutView, *DropView, *SetGlobalVar, *SetConfig, *CreateUser, *DropUser, *SetPassword, *SetGrants, *CreateRole, *DropRole, *SetRoles,
-		*DecommissionBackend, *ModifyBackend, *DropBackend, *AddFrontend, *DropFrontend, *CleanLabel, *ReleaseLost:
+		*DecommissionBackend, *ModifyBackend, *DropBackend, *AddFrontend, *DropFrontend, *CleanLabel, *ReleaseLost,
+		*CreateRepository, *DropRepository, *BeginBackupJob, *EndBackupJob:
 		return nil
 	}
 	return fmt.Errorf("no statement asks for %T", c)

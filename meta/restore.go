@@ -104,6 +104,10 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		s.vars[v.GlobalVar.GetName()] = v.GlobalVar.GetValue()
 	case *metapb.SnapshotRecord_Config:
 		s.config[v.Config.GetName()] = v.Config.GetValue()
+	case *metapb.SnapshotRecord_Repository:
+		s.repositories[v.Repository.GetName()] = repositoryFromPB(v.Repository)
+	case *metapb.SnapshotRecord_BackupJob:
+		s.backupJobs[v.BackupJob.GetId()] = backupJobFromPB(v.BackupJob)
 	case *metapb.SnapshotRecord_Answer:
 		s.answers.add(idFromPB(v.Answer.GetRequestId()), answerFromPB(v.Answer))
 	case *metapb.SnapshotRecord_Requests:

@@ -67,7 +67,7 @@ func samples() []Command {
 	commit := []txn.PartitionCommit{{PartitionID: 10004, Tablets: []txn.TabletCommit{
 		{TabletID: 10005, RowsetID: id(90), Rows: 7, Checksum: 0xdeadbeef, Backends: []int64{10001}},
 	}}}
-	return []Command{
+	return withBackupSamples([]Command{
 		&InitCluster{ClusterID: "c1", MetaEpoch: 1},
 		&RegisterBackend{
 			RequestID: id(1), UUID: "be-uuid", Host: "be.example", HTTPPort: 8040, RPCPort: 9060, HeartbeatPort: 9050, Version: "v1",
@@ -161,7 +161,7 @@ func samples() []Command {
 		&DropDatabase{Name: "bin2", WallMs: 33},
 		&CompareState{},
 		&CreateDatabase{RequestID: id(17), Name: "d"},
-	}
+	})
 }
 
 // applySamples applies the samples to a new State.

@@ -41,7 +41,9 @@ type Snapshot struct {
 	requests  []frontendRequests
 	txns      *txn.Image
 
-	recycledDBs []*RecycledDatabase
+	recycledDBs  []*RecycledDatabase
+	repositories []*Repository
+	backupJobs   []*BackupJob
 }
 
 type frontendRequests struct {
@@ -74,6 +76,7 @@ func (s *State) Snapshot() *Snapshot {
 		frontends: slices.Collect(maps.Values(s.frontends)), users: slices.Collect(maps.Values(s.users)),
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
 		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
+		repositories: s.Repositories(), backupJobs: s.BackupJobs(),
 	}
 }
 
@@ -132,6 +135,12 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(s.config)) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Config{Config: &metapb.Setting{Name: k, Value: s.config[k]}}})
+	}
+	for _, r := range s.repositories {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Repository{Repository: repositoryToPB(r)}})
+	}
+	for _, j := range s.backupJobs {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_BackupJob{BackupJob: backupJobToPB(j)}})
 	}
 	for _, a := range s.answers {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Answer{Answer: a.toPB()}})

@@ -44,6 +44,9 @@ type State struct {
 	answers   answers
 	requests  map[string]*requests // by FE
 	book      *txn.Book
+
+	repositories map[string]*Repository
+	backupJobs   map[int64]*BackupJob
 }
 
 type tableName struct {
@@ -71,7 +74,7 @@ const firstID = 10001
 // New is the State of a cluster in which nothing happened.
 func New() *State {
 	s := &State{
-		featureLevel: 1, nextID: firstID,
+		featureLevel: 1, nextID: firstID, repositories: map[string]*Repository{}, backupJobs: map[int64]*BackupJob{},
 		dbs: map[int64]*Database{}, dbNames: map[string]int64{}, tables: map[int64]*Table{}, names: map[tableName]int64{},
 		recycled: map[int64]*RecycledTable{}, places: map[int64]*partitionPlace{}, backends: map[int64]*Backend{},
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
@@ -167,7 +170,7 @@ func (s *State) PartitionTable(partitionID int64) *Table {
 // for good: ids are never used again. It does not know of ids that metadata may have
 // forgotten which went back.
 func (s *State) Erased(partitionID int64) bool {
-	return s.givenOut(partitionID) && s.places[partitionID] == nil
+	return s.givenOut(partitionID) && s.places[partitionID] == nil && !s.staged(partitionID)
 }
 
 // TableErased is Erased for a table.

@@ -38,7 +38,7 @@ type CloneSource struct {
 	state *tabletState
 	// pinned are the rowsets that are sent.
 	pinned []*tablet.Rowset
-	db     *pebble.Snapshot
+	db     pebble.Reader
 	index  *pk.Index // nil unless the tablet is UNIQUE
 }
 

@@ -83,6 +83,8 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 		return s.recover(ctx, st, w)
 	case *ddl.CreateTableAs:
 		return s.createTableAs(ctx, id, st, w)
+	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.CancelBackup:
+		return s.backupStatement(ctx, st, w)
 	case *ddl.PutView:
 		return s.putView(ctx, st, w)
 	case *ddl.AlterTable:

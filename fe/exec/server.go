@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/autoid"
 	"dorisgo/doriserr"
+	"dorisgo/fe/backup"
 	"dorisgo/fe/change"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/session"
@@ -88,6 +89,7 @@ type Config struct {
 	Backends Backends
 	Router   *router.Router
 	IDs      *autoid.Filler
+	Backups  *backup.Jobs
 	Settings Settings
 	Audit    Auditor
 	Logger   *slog.Logger

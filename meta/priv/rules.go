@@ -86,6 +86,17 @@ var rules = []Rule{
 	{"GRANT ON DATABASE", database, []Privilege{Grant}},
 	{"GRANT ON TABLE", table, []Privilege{Grant}},
 
+	{"CREATE REPOSITORY", cluster, []Privilege{Admin}},
+	{"DROP REPOSITORY", cluster, []Privilege{Admin}},
+	{"SHOW REPOSITORIES", cluster, []Privilege{Admin}},
+	{"SHOW CREATE REPOSITORY", cluster, []Privilege{Admin}},
+	{"SHOW SNAPSHOT", cluster, []Privilege{Admin}},
+	{"DROP SNAPSHOT", cluster, []Privilege{Admin}},
+	{"BACKUP", database, []Privilege{Load}}, // also to cancel one
+	{"SHOW BACKUP", database, []Privilege{Load}},
+	{"RESTORE", cluster, []Privilege{Admin}}, // it reads the snapshots of any database
+	{"SHOW RESTORE", database, []Privilege{Load}},
+
 	{"ALTER SYSTEM", cluster, []Privilege{Node}},
 	{"ADMIN SET CONFIG", cluster, []Privilege{Admin}},
 	{"ADMIN CHECK TABLET", cluster, []Privilege{Admin}},

@@ -77,3 +77,13 @@ func oneAllocation(props []Property) (used, unknown []Property) {
 func named(key, name string) bool { return strings.EqualFold(strings.TrimSpace(key), name) }
 
 func showAllocation(t *meta.Table) (string, bool) { return Allocation(t.Props.ReplicationNum), true }
+
+// Replicas reads the value of replication_num or replication_allocation.
+func Replicas(name, v string) (int32, error) {
+	c, parse := &context{p: &meta.Properties{}}, parseReplicationNum
+	if name == replicationAllocation {
+		parse = parseAllocation
+	}
+	err := parse(c, name, v)
+	return c.p.ReplicationNum, err
+}

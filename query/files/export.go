@@ -42,9 +42,9 @@ func (s *Service) Export(ctx context.Context, r *bepb.QueryRequest, query func(c
 	url := r.Outfile.Uri
 	if t.S3 == nil {
 		dir, start := filepath.Split(t.path)
-		rel, err := filepath.Rel(s.Directory, dir)
-		if err != nil || !filepath.IsLocal(rel) {
-			return doriserr.New(doriserr.Analysis, "%s is outside user_files_secure_path (%s) of backend %s", dir, s.Directory, s.Host)
+		rel, err := s.confine(dir)
+		if err != nil {
+			return err
 		}
 		e.prefix, url = rel+"/"+start, "file:///"+s.Host+t.path
 	}

@@ -2520,6 +2520,7 @@ func (x *FetchTabletChunk) GetData() []byte {
 	return nil
 }
 
+// FetchTabletPlan is stored in backups too (docs/format/backup.md).
 type FetchTabletPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keep          int64                  `protobuf:"varint,1,opt,name=keep,proto3" json:"keep,omitempty"`
@@ -4743,7 +4744,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\"\xc6\x03\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\"\xc6\x03\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -5161,7 +5162,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\xbc\b\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\xb2\n" +
+	"\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -5174,7 +5176,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aHasKeys\x12\x1c.dorisgo.bepb.HasKeysRequest\x1a\x1a.dorisgo.bepb.HasKeysReply\x12[\n" +
 	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12L\n" +
 	"\n" +
-	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12Q\n" +
+	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12O\n" +
+	"\rUseRepository\x12\x1f.dorisgo.bepb.RepositoryRequest\x1a\x1d.dorisgo.bepb.RepositoryReply\x12L\n" +
+	"\vSaveTablets\x12 .dorisgo.bepb.SaveTabletsRequest\x1a\x19.dorisgo.bepb.SavedTablet0\x01\x12U\n" +
+	"\rRestoreTablet\x12\".dorisgo.bepb.RestoreTabletRequest\x1a .dorisgo.bepb.RestoreTabletReply\x12Q\n" +
 	"\vStreamLoads\x12 .dorisgo.bepb.StreamLoadsRequest\x1a\x1e.dorisgo.bepb.StreamLoadsReply0\x01\x12D\n" +
 	"\x06Insert\x12\x1b.dorisgo.bepb.InsertRequest\x1a\x19.dorisgo.bepb.InsertReply(\x010\x01\x12J\n" +
 	"\bLoadData\x12\x1d.dorisgo.bepb.LoadDataRequest\x1a\x1b.dorisgo.bepb.LoadDataReply(\x010\x01B\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
@@ -5264,6 +5269,12 @@ var file_bepb_be_proto_goTypes = []any{
 	nil,                            // 68: dorisgo.bepb.FileScan.PropertiesEntry
 	nil,                            // 69: dorisgo.bepb.Outfile.PropertiesEntry
 	nil,                            // 70: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 71: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 72: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 73: dorisgo.bepb.RestoreTabletRequest
+	(*RepositoryReply)(nil),        // 74: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 75: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 76: dorisgo.bepb.RestoreTabletReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	11, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -5329,25 +5340,31 @@ var file_bepb_be_proto_depIdxs = []int32{
 	12, // 60: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
 	37, // 61: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
 	18, // 62: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	62, // 63: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 64: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 65: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	15, // 66: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	51, // 67: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	58, // 68: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	56, // 69: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	54, // 70: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	30, // 71: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	32, // 72: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	36, // 73: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	13, // 74: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	38, // 75: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	20, // 76: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	63, // 77: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 78: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 79: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	66, // [66:80] is the sub-list for method output_type
-	52, // [52:66] is the sub-list for method input_type
+	71, // 63: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	72, // 64: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	73, // 65: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	62, // 66: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 67: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 68: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	15, // 69: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	51, // 70: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	58, // 71: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	56, // 72: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	54, // 73: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	30, // 74: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	32, // 75: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	36, // 76: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	13, // 77: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	38, // 78: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	20, // 79: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	74, // 80: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	75, // 81: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	76, // 82: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	63, // 83: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 84: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 85: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	69, // [69:86] is the sub-list for method output_type
+	52, // [52:69] is the sub-list for method input_type
 	52, // [52:52] is the sub-list for extension type_name
 	52, // [52:52] is the sub-list for extension extendee
 	0,  // [0:52] is the sub-list for field type_name
@@ -5358,6 +5375,7 @@ func file_bepb_be_proto_init() {
 	if File_bepb_be_proto != nil {
 		return
 	}
+	file_bepb_backup_proto_init()
 	file_bepb_be_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

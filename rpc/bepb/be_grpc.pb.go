@@ -32,6 +32,9 @@ const (
 	Backend_HasKeys_FullMethodName         = "/dorisgo.bepb.Backend/HasKeys"
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
 	Backend_Partitions_FullMethodName      = "/dorisgo.bepb.Backend/Partitions"
+	Backend_UseRepository_FullMethodName   = "/dorisgo.bepb.Backend/UseRepository"
+	Backend_SaveTablets_FullMethodName     = "/dorisgo.bepb.Backend/SaveTablets"
+	Backend_RestoreTablet_FullMethodName   = "/dorisgo.bepb.Backend/RestoreTablet"
 	Backend_StreamLoads_FullMethodName     = "/dorisgo.bepb.Backend/StreamLoads"
 	Backend_Insert_FullMethodName          = "/dorisgo.bepb.Backend/Insert"
 	Backend_LoadData_FullMethodName        = "/dorisgo.bepb.Backend/LoadData"
@@ -63,6 +66,12 @@ type BackendClient interface {
 	DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error)
 	// Partitions says what this BE has of partitions whose metadata went back.
 	Partitions(ctx context.Context, in *PartitionsRequest, opts ...grpc.CallOption) (*PartitionsReply, error)
+	// UseRepository works on the snapshots of a repository, which FEs cannot reach.
+	UseRepository(ctx context.Context, in *RepositoryRequest, opts ...grpc.CallOption) (*RepositoryReply, error)
+	// SaveTablets copies tablets into a repository, and reports each when it is there.
+	SaveTablets(ctx context.Context, in *SaveTabletsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SavedTablet], error)
+	// RestoreTablet fills a replica of a new tablet from a repository, durably.
+	RestoreTablet(ctx context.Context, in *RestoreTabletRequest, opts ...grpc.CallOption) (*RestoreTabletReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error)
 	// Insert writes the result of a query into a table. The FE sends the job, the BE
@@ -213,9 +222,48 @@ func (c *backendClient) Partitions(ctx context.Context, in *PartitionsRequest, o
 	return out, nil
 }
 
+func (c *backendClient) UseRepository(ctx context.Context, in *RepositoryRequest, opts ...grpc.CallOption) (*RepositoryReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RepositoryReply)
+	err := c.cc.Invoke(ctx, Backend_UseRepository_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) SaveTablets(ctx context.Context, in *SaveTabletsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SavedTablet], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[3], Backend_SaveTablets_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[SaveTabletsRequest, SavedTablet]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_SaveTabletsClient = grpc.ServerStreamingClient[SavedTablet]
+
+func (c *backendClient) RestoreTablet(ctx context.Context, in *RestoreTabletRequest, opts ...grpc.CallOption) (*RestoreTabletReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RestoreTabletReply)
+	err := c.cc.Invoke(ctx, Backend_RestoreTablet_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *backendClient) StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[3], Backend_StreamLoads_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[4], Backend_StreamLoads_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +282,7 @@ type Backend_StreamLoadsClient = grpc.ServerStreamingClient[StreamLoadsReply]
 
 func (c *backendClient) Insert(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[InsertRequest, InsertReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[4], Backend_Insert_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[5], Backend_Insert_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -247,7 +295,7 @@ type Backend_InsertClient = grpc.BidiStreamingClient[InsertRequest, InsertReply]
 
 func (c *backendClient) LoadData(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[5], Backend_LoadData_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[6], Backend_LoadData_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -284,6 +332,12 @@ type BackendServer interface {
 	DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error)
 	// Partitions says what this BE has of partitions whose metadata went back.
 	Partitions(context.Context, *PartitionsRequest) (*PartitionsReply, error)
+	// UseRepository works on the snapshots of a repository, which FEs cannot reach.
+	UseRepository(context.Context, *RepositoryRequest) (*RepositoryReply, error)
+	// SaveTablets copies tablets into a repository, and reports each when it is there.
+	SaveTablets(*SaveTabletsRequest, grpc.ServerStreamingServer[SavedTablet]) error
+	// RestoreTablet fills a replica of a new tablet from a repository, durably.
+	RestoreTablet(context.Context, *RestoreTabletRequest) (*RestoreTabletReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error
 	// Insert writes the result of a query into a table. The FE sends the job, the BE
@@ -335,6 +389,15 @@ func (UnimplementedBackendServer) DistrustReplica(context.Context, *DistrustRepl
 }
 func (UnimplementedBackendServer) Partitions(context.Context, *PartitionsRequest) (*PartitionsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Partitions not implemented")
+}
+func (UnimplementedBackendServer) UseRepository(context.Context, *RepositoryRequest) (*RepositoryReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method UseRepository not implemented")
+}
+func (UnimplementedBackendServer) SaveTablets(*SaveTabletsRequest, grpc.ServerStreamingServer[SavedTablet]) error {
+	return status.Error(codes.Unimplemented, "method SaveTablets not implemented")
+}
+func (UnimplementedBackendServer) RestoreTablet(context.Context, *RestoreTabletRequest) (*RestoreTabletReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method RestoreTablet not implemented")
 }
 func (UnimplementedBackendServer) StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error {
 	return status.Error(codes.Unimplemented, "method StreamLoads not implemented")
@@ -539,6 +602,53 @@ func _Backend_Partitions_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_UseRepository_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RepositoryRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).UseRepository(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_UseRepository_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).UseRepository(ctx, req.(*RepositoryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_SaveTablets_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(SaveTabletsRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(BackendServer).SaveTablets(m, &grpc.GenericServerStream[SaveTabletsRequest, SavedTablet]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_SaveTabletsServer = grpc.ServerStreamingServer[SavedTablet]
+
+func _Backend_RestoreTablet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreTabletRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).RestoreTablet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_RestoreTablet_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).RestoreTablet(ctx, req.(*RestoreTabletRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Backend_StreamLoads_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(StreamLoadsRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -603,6 +713,14 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "Partitions",
 			Handler:    _Backend_Partitions_Handler,
 		},
+		{
+			MethodName: "UseRepository",
+			Handler:    _Backend_UseRepository_Handler,
+		},
+		{
+			MethodName: "RestoreTablet",
+			Handler:    _Backend_RestoreTablet_Handler,
+		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
@@ -618,6 +736,11 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "FetchTablet",
 			Handler:       _Backend_FetchTablet_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "SaveTablets",
+			Handler:       _Backend_SaveTablets_Handler,
 			ServerStreams: true,
 		},
 		{

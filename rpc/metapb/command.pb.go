@@ -88,6 +88,12 @@ type Command struct {
 	//	*Command_AlterTable
 	//	*Command_RenameTables
 	//	*Command_ReserveIds
+	//	*Command_CreateRepository
+	//	*Command_DropRepository
+	//	*Command_BeginBackupJob
+	//	*Command_EndBackupJob
+	//	*Command_StageRestore
+	//	*Command_CommitRestore
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -635,6 +641,60 @@ func (x *Command) GetReserveIds() *ReserveIDs {
 	return nil
 }
 
+func (x *Command) GetCreateRepository() *Repository {
+	if x != nil {
+		if x, ok := x.Body.(*Command_CreateRepository); ok {
+			return x.CreateRepository
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetDropRepository() *DropRepository {
+	if x != nil {
+		if x, ok := x.Body.(*Command_DropRepository); ok {
+			return x.DropRepository
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetBeginBackupJob() *BackupJob {
+	if x != nil {
+		if x, ok := x.Body.(*Command_BeginBackupJob); ok {
+			return x.BeginBackupJob
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetEndBackupJob() *EndBackupJob {
+	if x != nil {
+		if x, ok := x.Body.(*Command_EndBackupJob); ok {
+			return x.EndBackupJob
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetStageRestore() *StageRestore {
+	if x != nil {
+		if x, ok := x.Body.(*Command_StageRestore); ok {
+			return x.StageRestore
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetCommitRestore() *CommitRestore {
+	if x != nil {
+		if x, ok := x.Body.(*Command_CommitRestore); ok {
+			return x.CommitRestore
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -851,6 +911,30 @@ type Command_ReserveIds struct {
 	ReserveIds *ReserveIDs `protobuf:"bytes,92,opt,name=reserve_ids,json=reserveIds,proto3,oneof"`
 }
 
+type Command_CreateRepository struct {
+	CreateRepository *Repository `protobuf:"bytes,110,opt,name=create_repository,json=createRepository,proto3,oneof"`
+}
+
+type Command_DropRepository struct {
+	DropRepository *DropRepository `protobuf:"bytes,111,opt,name=drop_repository,json=dropRepository,proto3,oneof"`
+}
+
+type Command_BeginBackupJob struct {
+	BeginBackupJob *BackupJob `protobuf:"bytes,112,opt,name=begin_backup_job,json=beginBackupJob,proto3,oneof"`
+}
+
+type Command_EndBackupJob struct {
+	EndBackupJob *EndBackupJob `protobuf:"bytes,113,opt,name=end_backup_job,json=endBackupJob,proto3,oneof"`
+}
+
+type Command_StageRestore struct {
+	StageRestore *StageRestore `protobuf:"bytes,114,opt,name=stage_restore,json=stageRestore,proto3,oneof"`
+}
+
+type Command_CommitRestore struct {
+	CommitRestore *CommitRestore `protobuf:"bytes,115,opt,name=commit_restore,json=commitRestore,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -956,6 +1040,18 @@ func (*Command_AlterTable) isCommand_Body() {}
 func (*Command_RenameTables) isCommand_Body() {}
 
 func (*Command_ReserveIds) isCommand_Body() {}
+
+func (*Command_CreateRepository) isCommand_Body() {}
+
+func (*Command_DropRepository) isCommand_Body() {}
+
+func (*Command_BeginBackupJob) isCommand_Body() {}
+
+func (*Command_EndBackupJob) isCommand_Body() {}
+
+func (*Command_StageRestore) isCommand_Body() {}
+
+func (*Command_CommitRestore) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -4623,7 +4719,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xa2\x1d\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xd2 \n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -4693,7 +4789,13 @@ const file_metapb_command_proto_rawDesc = "" +
 	"alterTable\x12C\n" +
 	"\rrename_tables\x18[ \x01(\v2\x1c.dorisgo.metapb.RenameTablesH\x00R\frenameTables\x12=\n" +
 	"\vreserve_ids\x18\\ \x01(\v2\x1a.dorisgo.metapb.ReserveIDsH\x00R\n" +
-	"reserveIdsB\x06\n" +
+	"reserveIds\x12I\n" +
+	"\x11create_repository\x18n \x01(\v2\x1a.dorisgo.metapb.RepositoryH\x00R\x10createRepository\x12I\n" +
+	"\x0fdrop_repository\x18o \x01(\v2\x1e.dorisgo.metapb.DropRepositoryH\x00R\x0edropRepository\x12E\n" +
+	"\x10begin_backup_job\x18p \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\x0ebeginBackupJob\x12D\n" +
+	"\x0eend_backup_job\x18q \x01(\v2\x1c.dorisgo.metapb.EndBackupJobH\x00R\fendBackupJob\x12C\n" +
+	"\rstage_restore\x18r \x01(\v2\x1c.dorisgo.metapb.StageRestoreH\x00R\fstageRestore\x12F\n" +
+	"\x0ecommit_restore\x18s \x01(\v2\x1d.dorisgo.metapb.CommitRestoreH\x00R\rcommitRestoreB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -5063,19 +5165,25 @@ var file_metapb_command_proto_goTypes = []any{
 	(*CleanLabel)(nil),          // 57: dorisgo.metapb.CleanLabel
 	(*Result)(nil),              // 58: dorisgo.metapb.Result
 	nil,                         // 59: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Table)(nil),               // 60: dorisgo.metapb.Table
-	(*Partition)(nil),           // 61: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 62: dorisgo.metapb.Properties
-	(*User)(nil),                // 63: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 64: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 65: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 66: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 67: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 68: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 69: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 70: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 71: dorisgo.metapb.Base
-	(*Txn)(nil),                 // 72: dorisgo.metapb.Txn
+	(*Repository)(nil),          // 60: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 61: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 62: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 63: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 64: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 65: dorisgo.metapb.CommitRestore
+	(*Table)(nil),               // 66: dorisgo.metapb.Table
+	(*Partition)(nil),           // 67: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 68: dorisgo.metapb.Properties
+	(*User)(nil),                // 69: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 70: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 71: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 72: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 73: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 74: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 75: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 76: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 77: dorisgo.metapb.Base
+	(*Txn)(nil),                 // 78: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -5132,33 +5240,39 @@ var file_metapb_command_proto_depIdxs = []int32{
 	16, // 51: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
 	17, // 52: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
 	19, // 53: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	59, // 54: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	60, // 55: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	60, // 56: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	61, // 57: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	62, // 58: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	60, // 59: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	18, // 60: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	63, // 61: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	64, // 62: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	51, // 63: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	65, // 64: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	66, // 65: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	39, // 66: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	67, // 67: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	68, // 68: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	69, // 69: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	67, // 70: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	70, // 71: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	71, // 72: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	67, // 73: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	51, // 74: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	72, // 75: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	76, // [76:76] is the sub-list for method output_type
-	76, // [76:76] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	60, // 54: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	61, // 55: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	62, // 56: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	63, // 57: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	64, // 58: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	65, // 59: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	59, // 60: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	66, // 61: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	66, // 62: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	67, // 63: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	68, // 64: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	66, // 65: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	18, // 66: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	69, // 67: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	70, // 68: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	51, // 69: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	71, // 70: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	72, // 71: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	39, // 72: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	73, // 73: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	74, // 74: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	75, // 75: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	73, // 76: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	76, // 77: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	77, // 78: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	73, // 79: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	51, // 80: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	78, // 81: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	82, // [82:82] is the sub-list for method output_type
+	82, // [82:82] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -5166,6 +5280,7 @@ func file_metapb_command_proto_init() {
 	if File_metapb_command_proto != nil {
 		return
 	}
+	file_metapb_backup_proto_init()
 	file_metapb_catalog_proto_init()
 	file_metapb_txn_proto_init()
 	file_metapb_command_proto_msgTypes[0].OneofWrappers = []any{
@@ -5222,6 +5337,12 @@ func file_metapb_command_proto_init() {
 		(*Command_AlterTable)(nil),
 		(*Command_RenameTables)(nil),
 		(*Command_ReserveIds)(nil),
+		(*Command_CreateRepository)(nil),
+		(*Command_DropRepository)(nil),
+		(*Command_BeginBackupJob)(nil),
+		(*Command_EndBackupJob)(nil),
+		(*Command_StageRestore)(nil),
+		(*Command_CommitRestore)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -46,6 +46,8 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Requests
 	//	*SnapshotRecord_Role
 	//	*SnapshotRecord_View
+	//	*SnapshotRecord_Repository
+	//	*SnapshotRecord_BackupJob
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -250,6 +252,24 @@ func (x *SnapshotRecord) GetView() *Table {
 	return nil
 }
 
+func (x *SnapshotRecord) GetRepository() *Repository {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_Repository); ok {
+			return x.Repository
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetBackupJob() *BackupJob {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_BackupJob); ok {
+			return x.BackupJob
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -326,6 +346,14 @@ type SnapshotRecord_View struct {
 	View *Table `protobuf:"bytes,17,opt,name=view,proto3,oneof"`
 }
 
+type SnapshotRecord_Repository struct {
+	Repository *Repository `protobuf:"bytes,110,opt,name=repository,proto3,oneof"`
+}
+
+type SnapshotRecord_BackupJob struct {
+	BackupJob *BackupJob `protobuf:"bytes,111,opt,name=backup_job,json=backupJob,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -361,6 +389,10 @@ func (*SnapshotRecord_Requests) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_Role) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_View) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_Repository) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_BackupJob) isSnapshotRecord_Body() {}
 
 // SnapshotHead is the first record.
 type SnapshotHead struct {
@@ -1177,7 +1209,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\xdf\a\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\xd9\b\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1198,7 +1230,12 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\x03end\x18\x0e \x01(\v2\x1b.dorisgo.metapb.SnapshotEndH\x00R\x03end\x126\n" +
 	"\brequests\x18\x0f \x01(\v2\x18.dorisgo.metapb.RequestsH\x00R\brequests\x12*\n" +
 	"\x04role\x18\x10 \x01(\v2\x14.dorisgo.metapb.RoleH\x00R\x04role\x12+\n" +
-	"\x04view\x18\x11 \x01(\v2\x15.dorisgo.metapb.TableH\x00R\x04viewB\x06\n" +
+	"\x04view\x18\x11 \x01(\v2\x15.dorisgo.metapb.TableH\x00R\x04view\x12<\n" +
+	"\n" +
+	"repository\x18n \x01(\v2\x1a.dorisgo.metapb.RepositoryH\x00R\n" +
+	"repository\x12:\n" +
+	"\n" +
+	"backup_job\x18o \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\tbackupJobB\x06\n" +
 	"\x04body\"\x87\x03\n" +
 	"\fSnapshotHead\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
@@ -1305,7 +1342,9 @@ var file_metapb_snapshot_proto_goTypes = []any{
 	(*User)(nil),             // 18: dorisgo.metapb.User
 	(*Txn)(nil),              // 19: dorisgo.metapb.Txn
 	(*Role)(nil),             // 20: dorisgo.metapb.Role
-	(*Result)(nil),           // 21: dorisgo.metapb.Result
+	(*Repository)(nil),       // 21: dorisgo.metapb.Repository
+	(*BackupJob)(nil),        // 22: dorisgo.metapb.BackupJob
+	(*Result)(nil),           // 23: dorisgo.metapb.Result
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
@@ -1326,17 +1365,19 @@ var file_metapb_snapshot_proto_depIdxs = []int32{
 	6,  // 15: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
 	20, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
 	13, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
-	3,  // 18: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	2,  // 19: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	21, // 20: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	5,  // 21: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	9,  // 22: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	10, // 23: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	21, // 18: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
+	22, // 19: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
+	3,  // 20: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	2,  // 21: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	23, // 22: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	5,  // 23: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	9,  // 24: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	10, // 25: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1344,6 +1385,7 @@ func file_metapb_snapshot_proto_init() {
 	if File_metapb_snapshot_proto != nil {
 		return
 	}
+	file_metapb_backup_proto_init()
 	file_metapb_catalog_proto_init()
 	file_metapb_command_proto_init()
 	file_metapb_txn_proto_init()
@@ -1366,6 +1408,8 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_Requests)(nil),
 		(*SnapshotRecord_Role)(nil),
 		(*SnapshotRecord_View)(nil),
+		(*SnapshotRecord_Repository)(nil),
+		(*SnapshotRecord_BackupJob)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -51,6 +51,10 @@ func About(s Statement) (kind string, on TableName) {
 		return "CLEAN LABEL", TableName{DB: s.DB}
 	case *CancelLoad:
 		return "CANCEL LOAD", TableName{DB: s.DB}
+	case *Backup:
+		return backupKind(s.Job.Restore), TableName{DB: s.Job.DB}
+	case *CancelBackup:
+		return backupKind(s.Restore), TableName{DB: s.DB}
 	case *Use:
 		return "USE", TableName{DB: s.Database}
 	case *DescribeFunction:
@@ -69,6 +73,13 @@ func About(s Statement) (kind string, on TableName) {
 		return "GRANT ON TABLE", s.On
 	}
 	return others(s), TableName{}
+}
+
+func backupKind(restore bool) string {
+	if restore {
+		return "RESTORE"
+	}
+	return "BACKUP"
 }
 
 func aboutShow(s *Show) (kind string, on TableName) {
@@ -127,6 +138,12 @@ func others(s Statement) string {
 		return "DROP ROLE"
 	case *GrantRoles:
 		return "GRANT ROLE"
+	case *CreateRepository:
+		return "CREATE REPOSITORY"
+	case *DropRepository:
+		return "DROP REPOSITORY"
+	case *DropSnapshot:
+		return "DROP SNAPSHOT"
 	case *AlterSystem:
 		return "ALTER SYSTEM"
 	case *AdminSetConfig:

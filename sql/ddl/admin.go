@@ -111,6 +111,9 @@ func (p *parser) cancel() Statement {
 	if p.accept("LOAD") {
 		return p.cancelLoad()
 	}
+	if p.isWord("BACKUP", "RESTORE") {
+		return p.cancelBackup()
+	}
 	if !p.accept("DECOMMISSION", "BACKEND") {
 		p.refuse("CANCEL", "{'DECOMMISSION', 'LOAD'}")
 	}

@@ -15,6 +15,8 @@ func FuzzParse(f *testing.F) {
 		"create table if not exists d.t (a int(11) not null default 'x' comment 'c', index i (a) using inverted) engine=olap duplicate key(a) partition by range(a) () distributed by hash(a) buckets 3 properties ('a'='b')",
 		"show full columns from t from d where a = 1 and not (b like 'x' or c in (1,2)) order by a desc limit 1,2",
 		"set @@global.a = concat(1, (2)), names utf8 collate x, transaction isolation level read committed, @x := -1",
+		"restore snapshot d.s from r on (t partition (p) as u, v) properties (replication_allocation='tag.location.default: 1')",
+		"backup snapshot s to r exclude (t)", "create read only repository r with s3 on location 's3://b' properties (a=1)",
 		"grant select_priv, all on *.*.* to 'u'@'%'", "alter system add backend 'a:1' properties (a=1)",
 		"create user u@h identified by password '*A'", "explain verbose select 1", "begin with label l", "kill query 'x'",
 		"create table t (a, b) properties (a=1) as (select 1, 2)", "create table t like d.u",

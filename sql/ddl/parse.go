@@ -58,6 +58,8 @@ var firstWords = map[string]func(*parser) Statement{
 	"REVOKE":    func(p *parser) Statement { return p.grant(true) },
 	"ADMIN":     (*parser).admin,
 	"CANCEL":    (*parser).cancel,
+	"BACKUP":    func(p *parser) Statement { return p.backup("TO") },
+	"RESTORE":   func(p *parser) Statement { return p.backup("FROM") },
 	"CLEAN":     (*parser).clean,
 	"BEGIN":     (*parser).begin,
 	"START":     (*parser).start,
@@ -75,8 +77,8 @@ var firstWords = map[string]func(*parser) Statement{
 
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
-	"ANALYZE", "BACKUP", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
-	"OPTIMIZE", "PAUSE", "REFRESH", "REPLACE", "RESTORE",
+	"ANALYZE", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
+	"OPTIMIZE", "PAUSE", "REFRESH", "REPLACE",
 	"RESUME", "STOP", "UNINSTALL", "UNSET", "WARM",
 }
 
@@ -126,6 +128,8 @@ func (p *parser) create() Statement {
 		return s
 	case p.accept("USER"):
 		return p.createUser()
+	case p.isWord("REPOSITORY", "READ"):
+		return p.createRepository()
 	case p.accept("ROLE"):
 		s := &CreateRole{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.nameOrString()}
 		p.userOptions()
@@ -165,6 +169,10 @@ func (p *parser) drop() Statement {
 		return s
 	case p.accept("CATALOG", "RECYCLE", "BIN"):
 		return p.eraseRecycled()
+	case p.accept("REPOSITORY"):
+		return &DropRepository{Name: p.name()}
+	case p.accept("SNAPSHOT"):
+		return p.dropSnapshot()
 	case p.accept("VIEW"):
 		return &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
 	case p.accept("USER"):

@@ -197,7 +197,7 @@ func TestParseShow(t *testing.T) {
 // TestShowForms reads every form of the table in its shortest spelling.
 func TestShowForms(t *testing.T) {
 	object := map[showObject]string{
-		onTable: " FROM t", onPartitions: " FROM t", namedTable: " t", namedDatabase: " d", namedID: " 1", namedPath: " '/x'",
+		onTable: " FROM t", onPartitions: " FROM t", namedTable: " t", namedDatabase: " d", namedID: " 1", namedRepo: " r", namedPath: " '/x'",
 	}
 	for _, f := range showForms {
 		sql := "SHOW " + strings.Join(f.words, " ") + object[f.object]
@@ -346,7 +346,6 @@ func TestRefused(t *testing.T) {
 		"alter database d set quota 1":            "ALTER DATABASE is not supported",
 		"alter table t drop partition p force, q": "IF EXISTS or FORCE for only some of the partitions is not supported",
 		"use hive.d":                              "catalog hive is not supported",
-		"backup snapshot s to r":                  "statement BACKUP is not supported",
 		"load label l (x)":                        "LOAD LABEL is not supported",
 		"show routine load":                       "SHOW ROUTINE is not supported",
 		"admin check partition p":                 "ADMIN CHECK is not supported",

@@ -111,6 +111,8 @@ func (p *parser) showObject(o showObject, s *Show) {
 	case namedDatabase:
 		p.accept("IF", "NOT", "EXISTS")
 		s.Name = p.database()
+	case namedRepo:
+		s.Name = p.name()
 	case namedID:
 		s.Name = p.node()
 	case namedPath:

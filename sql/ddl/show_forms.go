@@ -46,6 +46,11 @@ const (
 	ShowAllGrants       ShowKind = "ALL GRANTS"
 	ShowRoles           ShowKind = "ROLES"
 	ShowPrivileges      ShowKind = "PRIVILEGES"
+	ShowBackup          ShowKind = "BACKUP"
+	ShowRestore         ShowKind = "RESTORE"
+	ShowRepositories    ShowKind = "REPOSITORIES"
+	ShowCreateRepo      ShowKind = "CREATE REPOSITORY"
+	ShowSnapshot        ShowKind = "SNAPSHOT"
 	ShowPlugins         ShowKind = "PLUGINS"
 	ShowTriggers        ShowKind = "TRIGGERS"
 	ShowEvents          ShowKind = "EVENTS"
@@ -74,6 +79,7 @@ const (
 	onPartitions             // FROM|IN table [PARTITION[S] (p, ...)]
 	namedTable               // table
 	namedDatabase            // db
+	namedRepo                // repository
 	namedID                  // number or 'host:port'
 	namedPath                // 'path'
 	maybePath                // ['path']
@@ -154,6 +160,11 @@ var showForms = []showForm{
 	form(ShowGrants, forUser, "GRANTS"),
 	form(ShowRoles, onNothing, "ROLES"),
 	form(ShowPrivileges, onNothing, "PRIVILEGES"),
+	form(ShowBackup, onDatabase, "BACKUP"),
+	form(ShowRestore, onDatabase, "RESTORE"),
+	form(ShowRepositories, onNothing, "REPOSITORIES"),
+	form(ShowCreateRepo, namedRepo, "CREATE", "REPOSITORY", "FOR"),
+	form(ShowSnapshot, namedRepo, "SNAPSHOT", "ON"),
 	form(ShowPlugins, onNothing, "PLUGINS"),
 	fullForm(ShowTriggers, onDatabase, "TRIGGERS"),
 	form(ShowEvents, onDatabase, "EVENTS"),

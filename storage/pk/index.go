@@ -140,7 +140,12 @@ func (x Index) Clear(b *pebble.Batch) error {
 }
 
 // Export writes the index as r has it and returns the number of bytes.
-func (x Index) Export(r pebble.Reader, w io.Writer) (n int64, err error) {
+func (x Index) Export(r pebble.Reader, w io.Writer) (int64, error) {
+	return x.export(w, func(emit func(k, v []byte) error) error { return scan(r, x.Prefix, x.key(0xff, nil), emit) })
+}
+
+// export writes the pairs that walk emits, in any order.
+func (x Index) export(w io.Writer, walk func(emit func(k, v []byte) error) error) (n int64, err error) {
 	out, sum := bufio.NewWriterSize(w, 64<<10), rowset.NewHash()
 	var buf []byte
 	pair := func(k, v []byte) error {
@@ -152,7 +157,7 @@ func (x Index) Export(r pebble.Reader, w io.Writer) (n int64, err error) {
 		_, err := out.Write(buf)
 		return err
 	}
-	if err := scan(r, x.Prefix, x.key(0xff, nil), func(k, v []byte) error { return pair(k[len(x.Prefix):], v) }); err != nil {
+	if err := walk(func(k, v []byte) error { return pair(k[len(x.Prefix):], v) }); err != nil {
 		return 0, err
 	}
 	err = errors.Join(pair(nil, sum.Sum(nil)), out.Flush())

@@ -60,22 +60,28 @@ func (v *View) Find(key []byte) (Hit, bool, error) {
 	return v.rewind(key, newest)
 }
 
-// rewind goes back from an encoded entry to the one that held the key at the version.
+// rewind is entryAt for readers, to whom a delete is no row.
 func (v *View) rewind(key, encoded []byte) (Hit, bool, error) {
+	e, err := v.entryAt(key, encoded)
+	return Hit{e.Row, key, e.stored}, err == nil && e.exists() && !e.deleted, err
+}
+
+// entryAt goes back from an encoded entry to the one that held the key at the version.
+func (v *View) entryAt(key, encoded []byte) (entry, error) {
 	for later := int64(math.MaxInt64); len(encoded) > 0; {
 		e, err := decodeEntry(encoded)
 		if err != nil || e.Version <= v.version {
-			return Hit{e.Row, key, e.stored}, err == nil && !e.deleted, err
+			return e, err
 		}
 		if e.Version >= later {
-			return Hit{}, false, doriserr.New(doriserr.Corrupt, "the history of key %.32x does not go back from version %d", key, later)
+			return entry{}, doriserr.New(doriserr.Corrupt, "the history of key %.32x does not go back from version %d", key, later)
 		}
 		later = e.Version
 		if encoded, err = get(v.it, v.x.historyKey(e.Version, key)); err != nil {
-			return Hit{}, false, err
+			return entry{}, err
 		}
 	}
-	return Hit{}, false, v.checkKept()
+	return entry{}, v.checkKept()
 }
 
 // checkKept makes sure that a missing entry means that there was none.

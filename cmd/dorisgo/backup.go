@@ -1,0 +1,45 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dorisgo/client"
+	"dorisgo/client/admin"
+)
+
+func backupCommand() *cobra.Command {
+	c := &cobra.Command{Use: "backup", Short: "Back up databases to a repository that CREATE REPOSITORY has set up, and restore them"}
+	c.AddCommand(backupJobCommand(&cobra.Command{
+		Use: "create REPOSITORY SNAPSHOT DATABASE [TABLE…]", Short: "Back up a database, or some of its tables, and wait for the end",
+		Example: "  dorisgo backup create vault monday shop -H db1",
+	}, admin.BackupOrder{}), backupJobCommand(&cobra.Command{
+		Use: "restore REPOSITORY SNAPSHOT DATABASE [TABLE[=NEW_NAME]…]", Short: "Restore a snapshot, or some of its tables, into a database, and wait for the end",
+		Example: "  dorisgo backup restore vault monday shop orders=old_orders -H db1",
+	}, admin.BackupOrder{Restore: true}), askCluster(&cobra.Command{
+		Use: "list REPOSITORY", Short: "List the snapshots of a repository, oldest first", Args: cobra.ExactArgs(1),
+		Example: "  dorisgo backup list vault -H db1",
+	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+		return found(admin.Snapshots(ctx, s, args[0]))
+	}, admin.Repositories), askCluster(&cobra.Command{
+		Use: "delete REPOSITORY SNAPSHOT", Short: "Delete a snapshot and the files that no other one needs, and list what is left", Args: cobra.ExactArgs(2),
+		Example: "  dorisgo backup delete vault monday -H db1",
+	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+		return found(admin.DropSnapshot(ctx, s, args[0], args[1]))
+	}, admin.Repositories))
+	return c
+}
+
+func backupJobCommand(c *cobra.Command, o admin.BackupOrder) *cobra.Command {
+	c.Args = cobra.MinimumNArgs(3)
+	c.Flags().DurationVar(&o.Timeout, "timeout", 24*time.Hour, "how long the job may take")
+	if o.Restore {
+		c.Flags().IntVar(&o.Replicas, "replication-num", 0, "replicas of each tablet; by default as many as there were")
+	}
+	return askCluster(c, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+		o.Repository, o.Snapshot, o.DB, o.Tables = args[0], args[1], args[2], args[3:]
+		return found(o.Run(ctx, s, c.ErrOrStderr()))
+	}, admin.Repositories)
+}

@@ -1,0 +1,177 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+)
+
+// choose returns copies of the tables and views that a job takes, under their aliases.
+func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err error) {
+	named := map[string]meta.BackupTable{}
+	for _, n := range job.Tables {
+		if _, twice := named[n.Name]; twice {
+			return nil, refuse("Duplicated table: %s", n.Name)
+		}
+		if !slices.ContainsFunc(all, func(t *meta.Table) bool { return t.Name == n.Name }) {
+			return nil, final{doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", n.Name)}
+		}
+		named[n.Name] = n
+	}
+	for _, original := range all {
+		n, ok := named[original.Name]
+		if len(named) > 0 && ok == job.Exclude {
+			continue
+		}
+		t := *original
+		if t.Partitions, err = t.Named(n.Partitions); err != nil {
+			return nil, final{err}
+		}
+		t.Name = cmp.Or(n.Alias, t.Name)
+		chosen = append(chosen, &t)
+	}
+	if len(chosen) == 0 {
+		return nil, refuse("there is no table to back up or restore")
+	}
+	return chosen, nil
+}
+
+func tablesToSave(st *meta.State, job *meta.BackupJob) ([]*meta.Table, error) {
+	db := st.DatabaseByName(job.DB)
+	if db == nil {
+		return nil, final{doriserr.New(doriserr.UnknownDatabase, "Unknown database '%s'", job.DB)}
+	}
+	return choose(job, st.Relations(db.ID))
+}
+
+// identity tells a job from those of all clusters.
+func identity(st *meta.State, job *meta.BackupJob) string {
+	return fmt.Sprintf("%s/%d/%d", st.ClusterID(), job.ID, job.CreatedMs)
+}
+
+// saved reports whether a job has written its snapshot.
+func (j *Jobs) saved(ctx context.Context, job *meta.BackupJob) (repo *meta.Repository, done bool, err error) {
+	if repo, err = j.writable(job.Repository); err != nil {
+		return nil, false, err
+	}
+	m, err := j.Manifest(ctx, repo, job.Snapshot)
+	j.Node.View(func(st *meta.State) { done = m.GetJob() == identity(st, job) })
+	if m != nil && !done {
+		err = refuse("Snapshot with name '%s' already exist in repository", job.Snapshot)
+	}
+	return repo, done, err
+}
+
+// CheckBackup refuses a backup that is bound to fail, and returns its tables and views.
+func (j *Jobs) CheckBackup(ctx context.Context, job *meta.BackupJob) (tables []*meta.Table, err error) {
+	if _, _, err = j.saved(ctx, job); err == nil {
+		j.Node.View(func(st *meta.State) { tables, err = tablesToSave(st, job) })
+	}
+	return tables, err
+}
+
+func (r *run) backup(ctx context.Context) error {
+	repo, done, err := r.saved(ctx, r.job)
+	if err != nil || done {
+		return err
+	}
+	var m *bepb.Manifest
+	var work map[*meta.Backend][]*bepb.TabletToSave
+	r.Node.View(func(st *meta.State) { m, work, err = r.moment(st) })
+	if err != nil {
+		return err
+	}
+	g, saving := errgroup.WithContext(ctx)
+	for be, tablets := range work {
+		r.note(func(p *Progress) { p.Total += len(tablets) })
+		g.Go(func() error {
+			return r.call(be, func(c bepb.BackendClient) error {
+				return r.save(saving, c, &bepb.SaveTabletsRequest{Repository: address(repo), Tablets: tablets}, m)
+			})
+		})
+	}
+	if err := g.Wait(); err != nil {
+		if e, ok := errors.AsType[backendError](err); ok {
+			r.failed[e.id]++
+		}
+		return err
+	}
+	_, err = r.use(ctx, repo, &bepb.RepositoryRequest{Action: bepb.RepositoryRequest_COMMIT, Snapshot: r.job.Snapshot, Manifest: m})
+	return err
+}
+
+// save adds a backend's tablets to the manifest.
+func (r *run) save(ctx context.Context, c bepb.BackendClient, q *bepb.SaveTabletsRequest, m *bepb.Manifest) error {
+	stream, err := c.SaveTablets(ctx, q)
+	if err != nil {
+		return err
+	}
+	for range q.Tablets {
+		saved, err := stream.Recv()
+		if err != nil {
+			return err
+		}
+		r.note(func(p *Progress) { p.Done, m.Tablets = p.Done+1, append(m.Tablets, saved) })
+	}
+	return nil
+}
+
+// moment takes all definitions and versions from one state, and deals out the tablets.
+func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.TabletToSave, error) {
+	tables, err := tablesToSave(st, r.job)
+	if err != nil {
+		return nil, nil, err
+	}
+	m := &bepb.Manifest{
+		Job: identity(st, r.job), FeatureLevel: st.FeatureLevel(), Database: r.job.DB, MomentMs: time.Now().UnixMilli(),
+		Versions: map[int64]int64{}, Forgotten: map[int64]int64{},
+	}
+	work := map[*meta.Backend][]*bepb.TabletToSave{}
+	for _, t := range tables {
+		encoded, err := meta.EncodeTable(t)
+		if err != nil {
+			return nil, nil, err
+		}
+		m.Tables = append(m.Tables, encoded)
+		for _, p := range t.Partitions {
+			v, _ := st.PartitionVersion(p.ID)
+			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.DeletesForgotten(p.ID)
+			if v.Visible == txn.FirstVersion {
+				continue
+			}
+			for _, tablet := range p.Tablets {
+				be := r.source(st, p.ID, tablet, v.Visible)
+				if be == nil {
+					return nil, nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no whole replica on a living backend", tablet.ID, t.Name)
+				}
+				work[be] = append(work[be], &bepb.TabletToSave{PartitionId: p.ID, TabletId: tablet.ID, Version: v.Visible})
+			}
+		}
+	}
+	return m, work, nil
+}
+
+// source chooses the first replica that can serve. Replicas keep the same rows in different
+// files, so backups are incremental only as long as they choose alike.
+func (r *run) source(st *meta.State, partitionID int64, t *meta.Tablet, version int64) (best *meta.Backend) {
+	for _, replica := range t.Replicas {
+		be := st.Backend(replica.BackendID)
+		if be == nil || !be.Alive || replica.Cloning || st.GapFree(partitionID, t.ID, be.ID) < version {
+			continue
+		}
+		if best == nil || r.failed[be.ID]/2 < r.failed[best.ID]/2 { // hence a second chance
+			best = be
+		}
+	}
+	return best
+}

@@ -1,0 +1,204 @@
+// Package backup runs BACKUP and RESTORE jobs on the leading frontend; backends do the
+// copying (be/backup). docs/backup.md has the user's view.
+//
+// A job is a series of attempts, each of which starts from the beginning and takes effect in
+// one step: a backup by writing its manifest, a restore by meta.CommitRestore. So nothing has
+// to be resumed or undone after a crash (docs/protocol.md, H110 to H114).
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+const (
+	// maxFailures is how many attempts may fail under one leader. Waiting does not count.
+	maxFailures = 6
+	// maxRunning is how many jobs run at a time; others are pending.
+	maxRunning = 4
+)
+
+// Node is the replicated state, as raftfsm.Node is.
+type Node interface {
+	View(f func(*meta.State))
+	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
+}
+
+// Jobs is safe for concurrent use.
+type Jobs struct {
+	Node   Node
+	Dial   func(*meta.Backend) (bepb.BackendClient, error)
+	Logger *slog.Logger
+	// Every is the pause between looks at the jobs, and the first one between attempts.
+	Every time.Duration
+
+	mu      sync.Mutex
+	running map[int64]*run
+}
+
+// Progress is what the leader knows of a running job.
+type Progress struct {
+	// Done and Total count the tablets of a backup, or the replicas of a restore.
+	Done, Total int
+	// Problem is why the last attempt failed.
+	Problem string
+}
+
+// run is a job under one leader.
+type run struct {
+	*Jobs
+	job      *meta.BackupJob
+	cancel   context.CancelFunc
+	progress Progress // guarded by mu
+	// failed counts the attempts that each backend has spoiled.
+	failed map[int64]int
+}
+
+// final is an error that another attempt would meet again.
+type final struct{ error }
+
+func (f final) Unwrap() error { return f.error }
+
+func refuse(format string, args ...any) error {
+	return final{doriserr.New(doriserr.Analysis, format, args...)}
+}
+
+// Progress is zero for a job that does not run here.
+func (j *Jobs) Progress(id int64) Progress {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if r := j.running[id]; r != nil {
+		return r.progress
+	}
+	return Progress{}
+}
+
+func (r *run) note(change func(*Progress)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.progress)
+}
+
+// Lead runs the jobs until ctx ends.
+func (j *Jobs) Lead(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	j.mu.Lock()
+	j.running = map[int64]*run{}
+	j.mu.Unlock()
+	for pause(ctx, j.Every) {
+		var jobs []*meta.BackupJob
+		j.mu.Lock() // first, or a job that has just ended would start again
+		j.Node.View(func(st *meta.State) { jobs = st.BackupJobs() })
+		jobs = slices.DeleteFunc(jobs, func(job *meta.BackupJob) bool { return job.Ended })
+		for id, r := range j.running {
+			if !slices.ContainsFunc(jobs, func(job *meta.BackupJob) bool { return job.ID == id }) {
+				r.cancel()
+			}
+		}
+		for _, job := range jobs {
+			if j.running[job.ID] == nil && len(j.running) < maxRunning {
+				ctx, cancel := context.WithCancel(ctx)
+				r := &run{Jobs: j, job: job, cancel: cancel, failed: map[int64]int{}}
+				j.running[job.ID] = r
+				wg.Go(func() { r.toEnd(ctx) })
+			}
+		}
+		j.mu.Unlock()
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// toEnd runs the job and records its outcome. If that fails, Lead starts it again.
+func (r *run) toEnd(ctx context.Context) {
+	defer func() {
+		r.cancel()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		delete(r.running, r.job.ID)
+	}()
+	log := r.Logger.With("job_id", r.job.ID, "restore", r.job.Restore, "db", r.job.DB, "snapshot", r.job.Snapshot)
+	end := &meta.EndBackupJob{JobID: r.job.ID}
+	switch err := r.attempts(ctx, log); {
+	case err == nil:
+		log.Info("a backup job finished")
+		if r.job.Restore {
+			return
+		}
+	case ctx.Err() != nil:
+		return
+	default:
+		log.Error("a backup job failed", "err", err)
+		end.Error = strings.ToValidUTF8(err.Error(), "?")
+	}
+	if _, err := r.Node.Propose(ctx, end); err != nil && ctx.Err() == nil {
+		log.Warn("cannot record the end of a backup job", "err", err)
+	}
+}
+
+func (r *run) attempts(ctx context.Context, log *slog.Logger) (err error) {
+	defer doriserr.Catch(log, &err)
+	ctx, cancel := context.WithDeadline(ctx, time.UnixMilli(r.job.CreatedMs+1000*r.job.TimeoutS))
+	defer cancel()
+	attempt := r.backup
+	if r.job.Restore {
+		attempt = r.restore
+	}
+	for failures, wait := 0, r.Every; ; wait = min(2*wait, 16*r.Every) {
+		err := attempt(ctx)
+		if waiting := doriserr.Is(err, doriserr.Blocked) || unanswered(err) && r.Progress(r.job.ID).Done == 0; !waiting {
+			failures++
+		}
+		if _, hopeless := errors.AsType[final](err); err == nil || hopeless || failures == maxFailures {
+			return err
+		}
+		r.note(func(p *Progress) { *p = Progress{Problem: err.Error()} })
+		if !pause(ctx, wait) {
+			return fmt.Errorf("timeout after %d s: %w", r.job.TimeoutS, err)
+		}
+		log.Warn("a backup job starts over", "err", err)
+	}
+}
+
+// backendError is a failure on a backend.
+type backendError struct {
+	id  int64
+	err error
+}
+
+func (e backendError) Error() string { return fmt.Sprintf("backend %d: %s", e.id, e.err) }
+
+func (e backendError) Unwrap() error { return e.err }
+
+func (j *Jobs) call(be *meta.Backend, f func(bepb.BackendClient) error) error {
+	c, err := j.Dial(be)
+	if err == nil {
+		err = doriserr.FromStatus(f(c))
+	}
+	if err != nil {
+		return backendError{be.ID, err}
+	}
+	return nil
+}
+
+// unanswered reports whether a call ended without the backend's verdict.
+func unanswered(err error) bool {
+	return slices.Contains([]doriserr.Kind{doriserr.Unknown, doriserr.Canceled, doriserr.Timeout, doriserr.NoBackend}, doriserr.KindOf(err))
+}

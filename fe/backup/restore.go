@@ -1,0 +1,211 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/placement"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+)
+
+const (
+	// downloads is how many replicas a backend fills at a time for one job.
+	downloads = 4
+	// downloadTries is how often it tries each.
+	downloadTries = 4
+)
+
+// restoration is the plan of one attempt.
+type restoration struct {
+	repo     *meta.Repository
+	manifest *bepb.Manifest
+	// tables are placed on backends. Until number, they have the snapshot's ids.
+	tables   []*meta.Table
+	backends map[int64]*meta.Backend
+	// ids is how many new ones they need.
+	ids int64
+}
+
+// CheckRestore refuses a restore that is bound to fail, and fills in its Timestamp.
+func (j *Jobs) CheckRestore(ctx context.Context, job *meta.BackupJob) error {
+	p, err := j.plan(ctx, job)
+	if err == nil {
+		job.Timestamp = Timestamp(p.manifest)
+	}
+	return err
+}
+
+func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, error) {
+	repo, err := j.Repository(job.Repository)
+	if err != nil {
+		return nil, err
+	}
+	m, err := j.Manifest(ctx, repo, job.Snapshot)
+	switch {
+	case err != nil:
+		return nil, err
+	case m == nil:
+		return nil, noSnapshot(job.Snapshot, repo)
+	case job.Timestamp != "" && job.Timestamp != Timestamp(m):
+		return nil, refuse("snapshot %s has the timestamp %s, not %s", job.Snapshot, Timestamp(m), job.Timestamp)
+	}
+	p := &restoration{repo: repo, manifest: m, backends: map[int64]*meta.Backend{}}
+	if p.tables, err = Tables(m); err == nil {
+		p.tables, err = choose(job, p.tables)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range p.tables {
+		renew(t, job)
+	}
+	j.Node.View(func(st *meta.State) { err = p.place(st, job.DB) })
+	return p, err
+}
+
+// renew makes a saved definition that of a new table.
+func renew(t *meta.Table, job *meta.BackupJob) {
+	if t.View != nil {
+		return
+	}
+	t.SchemaChanges, t.Dropped = nil, nil
+	t.Props.ReplicationNum = cmp.Or(job.ReplicationNum, t.Props.ReplicationNum)
+	if !t.Partitioned() {
+		t.Partitions[0].Name = t.Name
+	}
+	if !job.KeepDynamic { // retention might drop what was just restored
+		t.Props.Dynamic.Enable, t.Props.Dynamic.RetentionCount = false, 0
+	}
+}
+
+// place fits the tables into a cluster.
+func (p *restoration) place(st *meta.State, db string) error {
+	if p.manifest.FeatureLevel > st.FeatureLevel() {
+		return refuse("the snapshot needs feature level %d, and this cluster is at %d: finish its upgrade", p.manifest.FeatureLevel, st.FeatureLevel())
+	}
+	nodes, models := placement.Nodes(st), map[meta.Colocation]*meta.Partition{}
+	for group, tables := range st.Colocations() {
+		if len(tables[0].Partitions) > 0 {
+			models[group] = tables[0].Partitions[0]
+		}
+	}
+	for _, t := range p.tables {
+		p.ids++
+		t.DBID = cmp.Or(st.DatabaseByName(db), &meta.Database{}).ID
+		n, group := int(t.Props.ReplicationNum), t.Colocation()
+		if n > len(nodes) {
+			return doriserr.New(doriserr.NoBackend, "table %s needs %d backends, and %d are available: start more, or restore with a lower replication_num", t.Name, n, len(nodes))
+		}
+		for _, part := range t.Partitions {
+			p.ids += int64(1 + len(part.Tablets)*(1+n))
+			places := placement.Spread(nodes, len(part.Tablets), n)
+			if model := models[group]; model != nil && len(model.Tablets) == len(part.Tablets) {
+				places = placement.Beside(nodes, model, n)
+			} else if group.Name != "" {
+				models[group] = part
+			}
+			for i, tablet := range part.Tablets {
+				tablet.Replicas = nil
+				for _, id := range places[i] {
+					tablet.Replicas, p.backends[id] = append(tablet.Replicas, meta.Replica{BackendID: id}), st.Backend(id)
+					nodes[slices.IndexFunc(nodes, func(n placement.Node) bool { return n.ID == id })].Replicas++
+				}
+			}
+		}
+	}
+	if err := st.CheckRestore(db, p.tables); err != nil {
+		return final{err}
+	}
+	return nil
+}
+
+// number gives out the staged ids. It returns the work of each backend, and the command
+// that follows it.
+func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTabletRequest, *meta.CommitRestore) {
+	c := &meta.CommitRestore{JobID: jobID, FirstID: first, Tables: p.tables, Versions: map[int64]int64{}, Forgotten: map[int64]int64{}, BootEpochs: map[int64]uint64{}}
+	saved, work := map[int64]*bepb.SavedTablet{}, map[int64][]*bepb.RestoreTabletRequest{}
+	for _, t := range p.manifest.Tablets {
+		saved[t.Id] = t
+	}
+	next := first
+	renumber := func(id *int64) (old int64) {
+		old, *id, next = *id, next, next+1
+		return old
+	}
+	for _, t := range p.tables {
+		renumber(&t.ID)
+		for _, part := range t.Partitions {
+			old := renumber(&part.ID)
+			c.Versions[part.ID], c.Forgotten[part.ID] = p.manifest.Versions[old], p.manifest.Forgotten[old]
+			for _, tablet := range part.Tablets {
+				from := saved[renumber(&tablet.ID)]
+				for i := range tablet.Replicas {
+					r := &tablet.Replicas[i]
+					if renumber(&r.ID); c.Versions[part.ID] == txn.FirstVersion {
+						continue
+					}
+					c.BootEpochs[r.BackendID] = p.backends[r.BackendID].BootEpoch
+					work[r.BackendID] = append(work[r.BackendID], &bepb.RestoreTabletRequest{
+						Repository: address(p.repo), Saved: from, PartitionId: part.ID, TabletId: tablet.ID, ReplicaId: r.ID,
+					})
+				}
+			}
+		}
+	}
+	return work, c
+}
+
+func (r *run) restore(ctx context.Context) error {
+	p, err := r.plan(ctx, r.job)
+	if err != nil {
+		return err
+	}
+	staged, err := r.Node.Propose(ctx, &meta.StageRestore{JobID: r.job.ID, IDs: p.ids})
+	if err != nil {
+		return err
+	}
+	work, commit := p.number(r.job.ID, staged.ID)
+	g, filling := errgroup.WithContext(ctx)
+	for id, orders := range work {
+		r.note(func(p *Progress) { p.Total += len(orders) })
+		for lane := range downloads {
+			g.Go(func() (err error) {
+				for i := lane; i < len(orders) && err == nil; i += downloads {
+					err = r.fill(filling, p.backends[id], orders[i])
+				}
+				return err
+			})
+		}
+	}
+	if err := g.Wait(); err != nil {
+		return err
+	}
+	_, err = r.Node.Propose(ctx, commit)
+	return err
+}
+
+// fill has a backend fill a replica. It insists, because a new attempt copies everything again.
+func (r *run) fill(ctx context.Context, be *meta.Backend, q *bepb.RestoreTabletRequest) error {
+	for try := 1; ; try++ {
+		err := r.call(be, func(c bepb.BackendClient) error {
+			_, err := c.RestoreTablet(ctx, q)
+			return err
+		})
+		switch {
+		case err == nil:
+			r.note(func(p *Progress) { p.Done++ })
+			return nil
+		case try < downloadTries && pause(ctx, r.Every<<try):
+		case unanswered(err):
+			return err
+		default:
+			return final{err}
+		}
+	}
+}

@@ -1,0 +1,254 @@
+package meta
+
+import (
+	"maps"
+	"slices"
+
+	"dorisgo/doriserr"
+)
+
+// Repository is a place for backups.
+type Repository struct {
+	ID             int64
+	Name, Location string
+	// Properties include secrets.
+	Properties map[string]string
+	ReadOnly   bool
+	CreatedMs  int64
+}
+
+// BackupJob is a BACKUP or a RESTORE. It records the request and the outcome, but no
+// progress: a new leader starts it over.
+type BackupJob struct {
+	ID                       int64
+	Restore                  bool
+	DB, Snapshot, Repository string
+	// Tables are those to take or, with Exclude, to leave out. Without any, all are taken.
+	Tables  []BackupTable
+	Exclude bool
+	// Timestamp is that of the snapshot to restore.
+	Timestamp string
+	// ReplicationNum replaces that of restored tables, unless it is 0.
+	ReplicationNum int32
+	// KeepDynamic leaves the dynamic partitions of restored tables enabled.
+	KeepDynamic                  bool
+	TimeoutS, CreatedMs, EndedMs int64
+	Ended                        bool
+	// Error is empty unless the job failed or was cancelled.
+	Error string
+	// The ids from FirstID up to NextID belong to the current attempt of a restore.
+	FirstID, NextID int64
+}
+
+// BackupTable names a table or view, and some of its partitions or none for all.
+type BackupTable struct {
+	Name, Alias string
+	Partitions  []string
+}
+
+// CreateRepository registers a repository.
+type CreateRepository struct{ Repository Repository }
+
+// DropRepository forgets a repository; its files stay.
+type DropRepository struct{ Name string }
+
+// BeginBackupJob adds a job.
+type BeginBackupJob struct{ Job BackupJob }
+
+// EndBackupJob ends a job. Only CommitRestore ends a restore without an error.
+type EndBackupJob struct {
+	JobID, WallMs int64
+	Error         string
+}
+
+// StageRestore begins an attempt with some new ids, from the Result's on. It gives up what
+// earlier attempts wrote.
+type StageRestore struct{ JobID, IDs int64 }
+
+// CommitRestore adds the tables and views of an attempt, whose replicas are filled.
+type CommitRestore struct {
+	JobID, FirstID, WallMs int64
+	Tables                 []*Table
+	// Versions and Forgotten (see DeletesForgotten) are by partition.
+	Versions, Forgotten map[int64]int64
+	// BootEpochs are those that the backends had before they filled the replicas.
+	BootEpochs map[int64]uint64
+}
+
+// keptBackupJobs is how many ended jobs are remembered.
+const keptBackupJobs = 100
+
+// Repository finds a repository by name.
+func (s *State) Repository(name string) (*Repository, error) {
+	if r := s.repositories[name]; r != nil {
+		return r, nil
+	}
+	return nil, doriserr.New(doriserr.Analysis, "Repository %s does not exist", name)
+}
+
+// Repositories are all repositories, by name.
+func (s *State) Repositories() []*Repository {
+	return sortedBy(maps.Values(s.repositories), func(r *Repository) string { return r.Name })
+}
+
+// BackupJobs are the running jobs and the latest others, by id.
+func (s *State) BackupJobs() []*BackupJob {
+	return sortedBy(maps.Values(s.backupJobs), func(j *BackupJob) int64 { return j.ID })
+}
+
+// DeletesForgotten is the version through which a partition's deletes keep no row out.
+func (s *State) DeletesForgotten(partitionID int64) int64 {
+	return s.book.DeletesForgotten(partitionID)
+}
+
+// CheckRepositoryIdle fails while a job uses a repository.
+func (s *State) CheckRepositoryIdle(name string) error {
+	for _, j := range s.BackupJobs() {
+		if !j.Ended && j.Repository == name {
+			return doriserr.New(doriserr.Blocked, "job %d of database %s uses repository %s: wait for it or cancel it", j.ID, j.DB, name)
+		}
+	}
+	return nil
+}
+
+// staged reports whether an id belongs to a table that is being restored.
+func (s *State) staged(id int64) bool {
+	for _, j := range s.backupJobs {
+		if !j.Ended && id >= j.FirstID && id < j.NextID {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *State) createRepository(c *CreateRepository) (Result, error) {
+	r := c.Repository
+	if s.repositories[r.Name] != nil {
+		return Result{}, doriserr.New(doriserr.Analysis, "repository with same name already exist: %s", r.Name)
+	}
+	r.ID = s.newID()
+	s.repositories[r.Name] = &r
+	return Result{ID: r.ID}, nil
+}
+
+func (s *State) dropRepository(c *DropRepository) (Result, error) {
+	if _, err := s.Repository(c.Name); err != nil {
+		return Result{}, err
+	}
+	if err := s.CheckRepositoryIdle(c.Name); err != nil {
+		return Result{}, err
+	}
+	delete(s.repositories, c.Name)
+	return Result{}, nil
+}
+
+func (s *State) beginBackupJob(c *BeginBackupJob) (Result, error) {
+	j := c.Job
+	if _, err := s.Repository(j.Repository); err != nil {
+		return Result{}, err
+	}
+	var ended []*BackupJob
+	for _, o := range s.BackupJobs() {
+		if o.Ended {
+			ended = append(ended, o)
+		} else if o.DB == j.DB {
+			return Result{}, doriserr.New(doriserr.Blocked, "Can only run one backup or restore job of a database at same time: job %d is running", o.ID)
+		}
+	}
+	for _, o := range ended[:max(0, len(ended)-keptBackupJobs)] {
+		delete(s.backupJobs, o.ID)
+	}
+	j.ID = s.newID()
+	s.backupJobs[j.ID] = &j
+	return Result{ID: j.ID}, nil
+}
+
+// runningBackupJob returns a copy of a job that has not ended.
+func (s *State) runningBackupJob(id int64) (*BackupJob, error) {
+	if j := s.backupJobs[id]; j != nil && !j.Ended {
+		return new(*j), nil
+	}
+	return nil, doriserr.New(doriserr.Conflict, "job %d has already ended", id)
+}
+
+func (s *State) endBackupJob(c *EndBackupJob) (Result, error) {
+	j, err := s.runningBackupJob(c.JobID)
+	if err != nil {
+		return Result{}, err
+	}
+	j.Ended, j.EndedMs, j.Error = true, c.WallMs, c.Error
+	s.backupJobs[j.ID] = j
+	return Result{ID: j.ID}, nil
+}
+
+func (s *State) stageRestore(c *StageRestore) (Result, error) {
+	j, err := s.runningBackupJob(c.JobID)
+	if err != nil {
+		return Result{}, err
+	}
+	j.FirstID, j.NextID = s.nextID, s.nextID+max(c.IDs, 1)
+	s.backupJobs[j.ID], s.nextID = j, j.NextID
+	return Result{ID: j.FirstID}, nil
+}
+
+// CheckRestore refuses tables and views that cannot be added to a database, which need not
+// exist.
+func (s *State) CheckRestore(db string, tables []*Table) error {
+	names := map[string]bool{}
+	for _, given := range tables {
+		t := *given
+		t.ID, t.DBID = 0, s.dbNames[db]
+		if names[t.Name] || s.Relation(t.DBID, t.Name) != nil {
+			return doriserr.New(doriserr.TableExists, "Table '%s' already exists: restore it AS another name, or drop it first", t.Name)
+		}
+		names[t.Name] = true
+		if t.View != nil {
+			continue
+		}
+		if err := s.checkTable(&t); err != nil {
+			return err
+		}
+		if err := s.checkColocation(&t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *State) commitRestore(c *CommitRestore) (Result, error) {
+	j, err := s.runningBackupJob(c.JobID)
+	if err != nil {
+		return Result{}, err
+	}
+	if j.FirstID != c.FirstID {
+		return Result{}, doriserr.New(doriserr.StaleEpoch, "job %d has started over", j.ID)
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.BootEpochs)) {
+		// It may have come back without a disk, and its tablets would pass for empty ones.
+		if b := s.backends[id]; b == nil || b.BootEpoch != c.BootEpochs[id] {
+			return Result{}, doriserr.New(doriserr.NoBackend, "backend %d restarted during the restore", id)
+		}
+	}
+	if err := s.CheckRestore(j.DB, c.Tables); err != nil {
+		return Result{}, err
+	}
+	db, err := s.createDatabase(&CreateDatabase{Name: j.DB, IfNotExists: true})
+	if err != nil {
+		return Result{}, err
+	}
+	for _, given := range c.Tables {
+		t := *given
+		t.DBID, t.ModIndex, t.CreatedMs = db.ID, s.index, c.WallMs
+		if t.View != nil {
+			s.views[tableName{db.ID, t.Name}] = &t
+			continue
+		}
+		for _, p := range t.Partitions {
+			s.book.AddPartitionAt(p.ID, holdersOf(p), c.Versions[p.ID])
+			s.book.ForgetDeletes(p.ID, c.Forgotten[p.ID])
+		}
+		s.putTable(&t)
+		s.names[tableName{db.ID, t.Name}] = t.ID
+	}
+	return s.endBackupJob(&EndBackupJob{JobID: j.ID, WallMs: c.WallMs})
+}

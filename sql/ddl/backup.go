@@ -1,0 +1,167 @@
+package ddl
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/prop"
+)
+
+// CreateRepository is CREATE [READ ONLY] REPOSITORY. The keys of properties are in lower case.
+type CreateRepository struct{ Repository meta.Repository }
+
+// DropRepository is DROP REPOSITORY.
+type DropRepository struct{ Name string }
+
+// DropSnapshot is DROP SNAPSHOT [IF EXISTS] name ON repository.
+type DropSnapshot struct {
+	Name, Repository string
+	IfExists         bool
+}
+
+// Backup is BACKUP SNAPSHOT or RESTORE SNAPSHOT.
+type Backup struct{ Job meta.BackupJob }
+
+// CancelBackup is CANCEL BACKUP or CANCEL RESTORE.
+type CancelBackup struct {
+	DB      string
+	Restore bool
+}
+
+// backupName is safe as part of a file's name.
+var backupName = regexp.MustCompile(`^[-\w]{1,128}$`)
+
+func (p *parser) checkBackupName(name string) string {
+	if !backupName.MatchString(name) {
+		p.fail(doriserr.New(doriserr.Analysis, "invalid name %.140q: use up to 128 ASCII letters, digits, _ and -", name))
+	}
+	return name
+}
+
+func (p *parser) badProperty(format string, args ...any) {
+	p.fail(doriserr.New(doriserr.BadProperty, format, args...))
+}
+
+// distinctProperties reads an optional PROPERTIES clause, with its keys in lower case.
+func (p *parser) distinctProperties() []Property {
+	list, seen := p.optionalProperties(), map[string]bool{}
+	for i := range list {
+		key := strings.ToLower(list[i].Key)
+		if seen[key] {
+			p.badProperty("property %q is given twice", key)
+		}
+		list[i].Key, seen[key] = key, true
+	}
+	return list
+}
+
+func (p *parser) createRepository() Statement {
+	r := meta.Repository{ReadOnly: p.accept("READ", "ONLY"), Properties: map[string]string{}}
+	p.expect("REPOSITORY")
+	r.Name = p.checkBackupName(p.name())
+	p.expect("WITH")
+	kind := p.acceptOne("S3", "LOCAL")
+	if kind == "" {
+		p.refuse("a repository WITH", "{'S3', 'LOCAL'}")
+	}
+	p.expect("ON", "LOCATION")
+	if r.Location = p.str(); kind != RepositoryType(&r) {
+		p.badProperty("a location starts with s3:// for WITH S3, and with file:/// for WITH LOCAL")
+	}
+	for _, kv := range p.distinctProperties() {
+		r.Properties[kv.Key] = kv.Value
+	}
+	return &CreateRepository{r}
+}
+
+// RepositoryType is the word after WITH.
+func RepositoryType(r *meta.Repository) string {
+	if strings.HasPrefix(r.Location, "file:") {
+		return "LOCAL"
+	}
+	return "S3"
+}
+
+func (p *parser) dropSnapshot() Statement {
+	s := &DropSnapshot{IfExists: p.accept("IF", "EXISTS"), Name: p.name()}
+	p.expect("ON")
+	s.Repository = p.name()
+	return s
+}
+
+func (p *parser) cancelBackup() Statement {
+	s := &CancelBackup{Restore: p.acceptOne("BACKUP", "RESTORE") == "RESTORE"}
+	if p.acceptOne("FROM", "IN") != "" {
+		s.DB = p.database()
+	}
+	return s
+}
+
+// backup reads what follows BACKUP, whose direction is TO, or RESTORE.
+func (p *parser) backup(direction string) Statement {
+	p.expect("SNAPSHOT")
+	name := p.table()
+	p.expect(direction)
+	j := meta.BackupJob{Restore: direction == "FROM", DB: name.DB, Snapshot: p.checkBackupName(name.Table), Repository: p.name(), TimeoutS: 86400}
+	if word := p.acceptOne("ON", "EXCLUDE"); word != "" {
+		j.Exclude = word == "EXCLUDE"
+		p.expectSign('(')
+		for more := true; more; more = p.acceptSign(',') {
+			j.Tables = append(j.Tables, p.backupTable(&j))
+		}
+		p.expectSign(')')
+	}
+	p.backupProperties(&j)
+	return &Backup{j}
+}
+
+func (p *parser) backupTable(j *meta.BackupJob) meta.BackupTable {
+	t := meta.BackupTable{Name: p.name()}
+	if j.Exclude {
+		return t
+	}
+	if t.Partitions = p.partitionNames(); j.Restore && p.accept("AS") {
+		t.Alias = p.name()
+		if err := CheckTableName(t.Alias); err != nil {
+			p.fail(err)
+		}
+	}
+	return t
+}
+
+func (p *parser) backupProperties(j *meta.BackupJob) {
+	reserve := false
+	for _, kv := range p.distinctProperties() {
+		is := func(text string) bool { return strings.EqualFold(kv.Value, text) }
+		flag := is("true") || is("false")
+		var err error
+		switch key := kv.Key; {
+		case key == "timeout":
+			if j.TimeoutS, err = strconv.ParseInt(kv.Value, 10, 32); err != nil || j.TimeoutS < 1 {
+				p.badProperty("timeout must be a positive number of seconds")
+			}
+		case !j.Restore && (key == "type" && is("full") || key == "content" && is("all")):
+		case !j.Restore:
+			p.badProperty("BACKUP does not support %q = %q", key, kv.Value)
+		case key == "backup_timestamp":
+			j.Timestamp = kv.Value
+		case key == "replication_num", key == "replication_allocation":
+			if j.ReplicationNum, err = prop.Replicas(key, kv.Value); err != nil {
+				p.fail(err)
+			}
+		case key == "reserve_replica" && flag:
+			reserve = is("true")
+		case key == "reserve_dynamic_partition_enable" && flag:
+			j.KeepDynamic = is("true")
+		case (key == "atomic_restore" || key == "reserve_colocate") && is("true"): // both always hold
+		default:
+			p.badProperty("RESTORE does not support %q = %q", key, kv.Value)
+		}
+	}
+	if reserve {
+		j.ReplicationNum = 0
+	}
+}
