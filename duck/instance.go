@@ -21,6 +21,8 @@ type instance struct {
 	// tempDir is its own directory in Options.TempDir, made on first use: all instances
 	// give their spill files the same names. It is empty if Options.TempDir is.
 	tempDir string
+	// memory is Options.MemoryLimitBytes.
+	memory int64
 
 	mu     sync.Mutex
 	refs   int
@@ -56,7 +58,7 @@ func openInstance(o Options) (*instance, error) {
 	if mapping.OpenExt("", &db, cfg, &msg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
-	in := &instance{db: db, tempDir: o.TempDir, refs: 1, closed: make(chan struct{})}
+	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, refs: 1, closed: make(chan struct{})}
 	c, err := in.connect()
 	if err != nil {
 		in.release()

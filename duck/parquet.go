@@ -37,7 +37,7 @@ func (d *DB) WriteParquet(ctx context.Context, path string, cols []value.Column,
 		if info.Rows, err = c.fillTable(ctx, "rows", cols, blocks); err != nil {
 			return err
 		}
-		info.Bytes, err = c.copyTo(ctx, path, cols, selectSorted(cols, sortCols))
+		info.Bytes, err = c.copyTo(ctx, path, cols, sortCols, info.Rows)
 		return err
 	})
 	return info, err
@@ -62,7 +62,7 @@ func (d *DB) MergeParquet(ctx context.Context, path string, in TableInput, sortC
 		if info.Rows, err = c.bigint(ctx, `SELECT count(*) FROM "rows"`); err != nil {
 			return err
 		}
-		info.Bytes, err = c.copyTo(ctx, path, in.Columns, selectSorted(in.Columns, sortCols))
+		info.Bytes, err = c.copyTo(ctx, path, in.Columns, sortCols, info.Rows)
 		return err
 	})
 	return info, err
@@ -95,18 +95,44 @@ func selectSorted(cols []value.Column, sortCols []int) string {
 	return sb.String()
 }
 
-// rowGroups makes row groups small if rows are read from the file by key, since reading one
-// row unpacks its whole group.
-func rowGroups(cols []value.Column) string {
+const (
+	// scanGroupRows is DuckDB's size of a row group.
+	scanGroupRows = 122880
+	// lookupGroupRows is for files that are read by key, where one row unpacks its whole group.
+	lookupGroupRows = 16384
+	// groupsInMemory is how many row groups must fit into the memory limit. A writer holds its
+	// group several times over and cannot spill it, beside its sort and other writers.
+	groupsInMemory = 64
+)
+
+// groupRows chooses the size of row groups for the TEMP table "rows".
+func (c *conn) groupRows(ctx context.Context, cols []value.Column, rows int64) (int64, error) {
+	least, most := int64(vectorSize), int64(scanGroupRows)
 	unique := slices.ContainsFunc(cols, func(c value.Column) bool { return c.DeleteSign })
 	if unique && !slices.ContainsFunc(cols, func(c value.Column) bool { return c.RowStore }) {
-		return ", ROW_GROUP_SIZE 16384"
+		most = lookupGroupRows
 	}
-	return ""
+	if rows <= least {
+		return most, nil
+	}
+	width, lengths := 0, "0"
+	for _, col := range cols {
+		if !col.Type.IsVar() {
+			width += col.Type.Width()
+			continue
+		}
+		width, lengths = width+stringWidth, lengths+", sum(strlen("+quoteIdent(col.Name)+"))"
+	}
+	texts, err := c.bigint(ctx, `SELECT CAST(list_sum([`+lengths+`]) AS BIGINT) FROM "rows" LIMIT 1`)
+	return max(least, min(most, c.in.memory/groupsInMemory/(int64(width)+texts/rows))), err
 }
 
-// copyTo runs COPY to a temporary name and makes the file durable under path.
-func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, query string) (size int64, err error) {
+// copyTo copies the TEMP table "rows" to a temporary name and makes the file durable under path.
+func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, sortCols []int, rows int64) (size int64, err error) {
+	group, err := c.groupRows(ctx, cols, rows)
+	if err != nil {
+		return 0, err
+	}
 	dir := filepath.Dir(path)
 	tmp := filepath.Join(dir, rand.Text()+".tmp")
 	defer func() {
@@ -115,8 +141,8 @@ func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, que
 		}
 	}()
 	// The encodings of version 2 make smaller files, which are read faster.
-	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS %s%s)",
-		query, quoteString(tmp), fieldIDs(cols), rowGroups(cols))
+	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS %s, ROW_GROUP_SIZE %d)",
+		selectSorted(cols, sortCols), quoteString(tmp), fieldIDs(cols), group)
 	if err := c.exec(ctx, sql); err != nil {
 		return 0, err
 	}

@@ -316,3 +316,13 @@ func TestJoinsKnowSizes(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 }
+
+// A row group cannot be spilled, so it must be small when rows are wide.
+func TestFileOfWideRows(t *testing.T) {
+	d, dir := open(t, func(o *Options) { o.MemoryLimitBytes, o.Threads = 32<<20, 1 })
+	cols := []value.Column{{Name: "k", UniqueID: 1, Type: intT}, {Name: "s", UniqueID: 2, Type: stringT}}
+	b := strings2(30_000, func(i int) (int64, string) { return int64(i), fmt.Sprintf("%0800d", i) })
+	if _, err := d.WriteParquet(t.Context(), filepath.Join(dir, "a.parquet"), cols, sequence([]*block.Block{b}), nil); err != nil {
+		t.Fatal(err)
+	}
+}
