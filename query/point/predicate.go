@@ -7,11 +7,6 @@ import (
 	"dorisgo/value"
 )
 
-var termOps = [...]block.Op{
-	equal: block.In, unequal: block.NotIn, below: block.Less, atMost: block.LessEqual,
-	above: block.Greater, atLeast: block.GreaterEqual, isNull: block.IsNull, notNull: block.NotNull,
-}
-
 // Predicate reads a condition as Where does, for a table of any kind. It returns nil unless
 // it understands all of it, and no test has several columns.
 func Predicate(from From, cond []byte, loc *time.Location) (out block.Predicate) {
@@ -24,7 +19,7 @@ func Predicate(from From, cond []byte, loc *time.Location) (out block.Predicate)
 		if len(t.cols) > 1 {
 			return nil
 		}
-		term := block.Term{Column: cols[t.cols[0]], Op: termOps[t.op], Values: t.values}
+		term := block.Term{Column: cols[t.cols[0]], Op: t.op, Values: t.values}
 		if term.Values == nil {
 			term.Values = block.New([]value.Type{term.Column.Type})
 		}

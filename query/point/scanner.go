@@ -109,11 +109,12 @@ func (f *From) column(p path) int {
 // literal takes a literal and appends it to c, if it is exactly a value of c's type.
 func (s *scanner) literal(c *block.Column, loc *time.Location) bool {
 	defer s.next()
-	if c.Type().Kind == value.Boolean && s.at("TRUE", "FALSE") {
-		c.AppendBool(s.at("TRUE"))
-		return true
-	}
-	if s.tok.Kind != token.String {
+	switch {
+	case s.at("TRUE"):
+		return appendNumber(c, []byte("1"))
+	case s.at("FALSE"):
+		return appendNumber(c, []byte("0"))
+	case s.tok.Kind != token.String:
 		start := s.tok.Pos
 		s.sign("-")
 		return appendNumber(c, s.lex.Src[start:s.tok.End])

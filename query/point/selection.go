@@ -52,7 +52,7 @@ func (c *Condition) combinations(table *meta.Table, cols []int, most int) (_ *bl
 	useless := func(col int) bool { return !slices.Contains(cols, col) || listed[slices.Index(cols, col)] }
 	for i := range c.tests {
 		t := &c.tests[i]
-		if t.op != equal || rows*len(t.keys) > most || slices.ContainsFunc(t.cols, useless) {
+		if t.op != block.In || rows*len(t.keys) > most || slices.ContainsFunc(t.cols, useless) {
 			continue
 		}
 		lists, rows = append(lists, t), rows*len(t.keys)
@@ -100,15 +100,15 @@ func (c *Condition) selectRange(table *meta.Table) (used int) {
 		c.narrow(prefix, pk.After(prefix))
 	}
 	for _, t := range c.tests {
-		if t.cols[0] != keys[c.fixed()] || t.op < below || t.op > atLeast {
+		if t.cols[0] != keys[c.fixed()] || t.op < block.Less || t.op > block.GreaterEqual {
 			continue
 		}
 		used++
 		bound := slices.Concat(prefix, t.keys[0])
-		if t.op == atMost || t.op == above {
+		if t.op == block.LessEqual || t.op == block.Greater {
 			bound = pk.After(bound)
 		}
-		if t.op == below || t.op == atMost {
+		if t.op == block.Less || t.op == block.LessEqual {
 			c.narrow(slices.Concat(prefix, afterNull), bound)
 		} else {
 			c.narrow(bound, nil)

@@ -21,32 +21,22 @@ type Condition struct {
 	tests []test
 }
 
-// test compares a column, or for equal a tuple of columns, with literals.
+// test compares a column, or for block.In a tuple of columns, with literals.
 type test struct {
 	cols []int
-	op   operator
+	op   block.Op
 	// values are the literals, distinct and ascending; keys are their encodings.
 	values *block.Block
 	keys   [][]byte
 }
 
-type operator uint8
-
-const (
-	equal operator = iota // to any of the values
-	unequal
-	below
-	atMost
-	above
-	atLeast
-	isNull
-	notNull
-)
-
 var operators = []struct {
 	signs string
-	op    operator
-}{{"=", equal}, {"<=>", equal}, {"<>", unequal}, {"!=", unequal}, {"<=", atMost}, {">=", atLeast}, {"<", below}, {">", above}}
+	op    block.Op
+}{
+	{"=", block.In}, {"<=>", block.In}, {"<>", block.NotIn}, {"!=", block.NotIn},
+	{"<=", block.LessEqual}, {">=", block.GreaterEqual}, {"<", block.Less}, {">", block.Greater},
+}
 
 // Where reads the text behind the WHERE of a statement over a UNIQUE KEY table. Of the
 // parts that AND joins, it understands comparisons of columns with literals, BETWEEN, IN
@@ -79,7 +69,7 @@ func (c *Condition) Matches(rows *block.Block, cols []int, row int) bool {
 			null = null || rows.Col(col).IsNull(row)
 			key = pk.AppendKey(key, rows, []int{col}, row)
 		}
-		if null != (t.op == isNull) || !t.admits(key) {
+		if null != (t.op == block.IsNull) || !t.admits(key) {
 			return false
 		}
 	}
@@ -89,17 +79,17 @@ func (c *Condition) Matches(rows *block.Block, cols []int, row int) bool {
 func (t *test) admits(key []byte) bool {
 	smaller, found := slices.BinarySearchFunc(t.keys, key, bytes.Compare)
 	switch t.op {
-	case equal:
+	case block.In:
 		return found
-	case unequal:
+	case block.NotIn:
 		return !found
-	case below:
+	case block.Less:
 		return smaller == 0 && !found
-	case atMost:
+	case block.LessEqual:
 		return smaller == 0
-	case above:
+	case block.Greater:
 		return smaller > 0
-	case atLeast:
+	case block.GreaterEqual:
 		return smaller > 0 || found
 	}
 	return true
@@ -179,17 +169,17 @@ func (p *whereParser) comparison() bool {
 	case tuple && !p.sign(")"):
 		return false
 	case p.word("IN"):
-		return p.sign("(") && p.values(cols, equal, MaxRows) && p.sign(")")
+		return p.sign("(") && p.values(cols, block.In, MaxRows) && p.sign(")")
 	case len(cols) > 1:
-		return p.sign("=") && p.values(cols, equal, 1)
+		return p.sign("=") && p.values(cols, block.In, 1)
 	case p.word("NOT"):
-		return p.word("IN") && p.sign("(") && p.values(cols, unequal, MaxRows) && p.sign(")")
+		return p.word("IN") && p.sign("(") && p.values(cols, block.NotIn, MaxRows) && p.sign(")")
 	case p.word("BETWEEN"):
-		return p.values(cols, atLeast, 1) && p.word("AND") && p.values(cols, atMost, 1)
+		return p.values(cols, block.GreaterEqual, 1) && p.word("AND") && p.values(cols, block.LessEqual, 1)
 	case p.word("IS"):
-		t := test{cols: cols, op: isNull}
+		t := test{cols: cols, op: block.IsNull}
 		if p.word("NOT") {
-			t.op = notNull
+			t.op = block.NotNull
 		}
 		p.tests = append(p.tests, t)
 		return p.word("NULL")
@@ -203,7 +193,7 @@ func (p *whereParser) comparison() bool {
 }
 
 // values takes a list of literals, or of tuples, and adds their test.
-func (p *whereParser) values(cols []int, op operator, most int) bool {
+func (p *whereParser) values(cols []int, op block.Op, most int) bool {
 	types := make([]value.Type, len(cols))
 	for i, col := range cols {
 		types[i] = p.from.Table.Columns[col].Type

@@ -91,6 +91,8 @@ var conditions = []struct{ where, want string }{
 	{"b = 'x' 'y'", unknown},
 	{"b = 'xyz'", unknown},
 	{"true = 1", unknown},
+	{"b = TRUE", unknown},
+	{"a = TRUE AND b = 'y'", "plain 1 keys 1y"},
 	{"`true` = 1.55", unknown},
 	{"day = '2024-01-02 00:00:01'", unknown},
 	{"", unknown},
