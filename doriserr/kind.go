@@ -85,6 +85,10 @@ const (
 	DuplicateEntry
 	// Deadlock: a client's transaction lost to another one and was rolled back.
 	Deadlock
+	// ReadOnlyTxn: a change within START TRANSACTION READ ONLY.
+	ReadOnlyTxn
+	// UnsafeUpdate: sql_safe_updates forbids the statement.
+	UnsafeUpdate
 )
 
 type row struct {
@@ -158,6 +162,8 @@ var table = map[Kind]row{
 	InvalidView:         {"invalid_view", 1356, "HY000", "ANALYSIS_ERROR", false},
 	DuplicateEntry:      {"duplicate_entry", 1062, "23000", "ALREADY_EXIST", false},
 	Deadlock:            {"deadlock", 1213, "40001", "INTERNAL_ERROR", false},
+	ReadOnlyTxn:         {"read_only_txn", 1792, "25006", "ANALYSIS_ERROR", false},
+	UnsafeUpdate:        {"unsafe_update", 1175, "HY000", "ANALYSIS_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

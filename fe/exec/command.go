@@ -67,6 +67,9 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	case *ddl.Explain:
 		return s.explain(ctx, id, st, w)
 	}
+	if err := s.checkWritable(); err != nil {
+		return err
+	}
 	if err := s.commitOpen(ctx, w); err != nil {
 		return err
 	}

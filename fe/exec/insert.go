@@ -111,6 +111,9 @@ func (s *Session) load(ctx context.Context, h *insert.Header, st *statement, w *
 
 func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement, w *mysql.ResultWriter) (int64, error) {
 	c, err := s.plan(ctx, h)
+	if err == nil {
+		err = s.checkWritable()
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -121,7 +124,7 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 		return s.insertSelect(ctx, c, st, w)
 	}
 	rows := s.block(c.table)
-	res, expressions, err := s.decode(h, st, c, rows)
+	res, expressions, err := s.decode(ctx, h, st, c, rows)
 	if err == nil && res.Upsert > 0 {
 		err = s.parseUpsert(c, st, res.Upsert)
 	}
@@ -153,7 +156,10 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	if err := s.checkFiltered(&res); err != nil {
 		return 0, err
 	}
-	var err error
+	err := s.checkUniqueIndexes(c, st, rows)
+	if err != nil {
+		return 0, err
+	}
 	if res.FirstID, err = s.number(ctx, c.table, rows, w); err != nil {
 		return 0, err
 	}
@@ -269,7 +275,7 @@ func (s *Session) block(t *meta.Table) *block.Block {
 
 // decode reads the rows. Values that are expressions make the statement a
 // normal load.
-func (s *Session) decode(h *insert.Header, st *statement, c *cachedTarget, rows *block.Block) (insert.Result, bool, error) {
+func (s *Session) decode(ctx context.Context, h *insert.Header, st *statement, c *cachedTarget, rows *block.Block) (insert.Result, bool, error) {
 	s.decoder.NoBackslashEscapes = s.vars.NoBackslashEscapes()
 	run := func() (insert.Result, error) {
 		if st.params != nil {
@@ -281,7 +287,12 @@ func (s *Session) decode(h *insert.Header, st *statement, c *cachedTarget, rows 
 	res, err := run()
 	if _, ok := errors.AsType[*insert.ExpressionError](err); ok {
 		s.decoder.Expressions, s.decoder.LastInsertID = true, s.vars.Int("last_insert_id")
+		s.decoder.Compute = func(exprs [][]byte, now time.Time) ([]*block.Column, error) {
+			values, err := s.compute(s.bound(ctx, st, meta.OffMode), exprs, now)
+			return values, notStored(err)
+		}
 		res, err = run()
+		s.decoder.Compute = nil
 		return res, true, err
 	}
 	return res, false, err

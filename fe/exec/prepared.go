@@ -86,7 +86,7 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, w
 	st.reused = p.ran && s.target.target != nil
 	rows, err := s.load(ctx, p.Header, st, w)
 	s.target, p.target = p.target, s.target
-	p.ran = err == nil
+	p.ran, s.rowCount = err == nil, w.Affected()
 	s.audit(start, st.id, p.SQL, rows, true, err)
 	return err
 }

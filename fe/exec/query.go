@@ -172,7 +172,8 @@ func column(c *translate.Column, typ value.Type) mysql.Column {
 // env is what a statement depends on besides its text.
 func (s *Session) env() *translate.Env {
 	return &translate.Env{
-		DB: s.vars.DB, User: s.vars.User + "@" + s.vars.UserHost, ConnectionID: uint64(s.info.ID), FoundRows: s.foundRows, LastInsertID: s.vars.Int("last_insert_id"),
+		DB: s.vars.DB, User: s.vars.User + "@" + s.vars.UserHost, ConnectionID: uint64(s.info.ID),
+		FoundRows: s.foundRows, RowCount: s.rowCount, LastInsertID: s.vars.Int("last_insert_id"),
 		AnyGrouped: !s.vars.OnlyFullGroupBy(), Version: s.vars.Text("version"), Now: time.Now().In(s.vars.Location()),
 		Variable: func(name string, global bool) (any, error) {
 			get := s.vars.Get

@@ -58,7 +58,7 @@ func (s *Session) warnUnkept(name string) {
 		}
 	case "tx_read_only", "transaction_read_only":
 		if s.vars.Bool(name) {
-			s.warn("READ ONLY is not enforced: use an account without LOAD_PRIV")
+			s.warn("READ ONLY is not enforced: use START TRANSACTION READ ONLY, or an account without LOAD_PRIV")
 		}
 	}
 }

@@ -38,6 +38,8 @@ type Session struct {
 	points  points
 	// foundRows is how many rows the last SELECT returned.
 	foundRows int64
+	// rowCount is how many the last statement affected.
+	rowCount int64
 	// patience bounds INSERTs into groups.
 	patience patience
 	// warnings are those of the present statement, earlier those of the one before.
@@ -110,7 +112,7 @@ func (s *Session) use(db string) error {
 // Reset implements mysql.Session.
 func (s *Session) Reset(context.Context) error {
 	s.endTransaction()
-	s.foundRows = 0
+	s.foundRows, s.rowCount = 0, 0
 	s.vars.Reset(s.srv.Globals())
 	return nil
 }
@@ -159,6 +161,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 		err = s.command(ctx, id, sql, w)
 		sql = token.WithoutSecrets(sql)
 	}
+	s.rowCount = w.Affected()
 	s.audit(start, id, sql, rows, false, err)
 	return err
 }

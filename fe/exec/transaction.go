@@ -29,6 +29,7 @@ type transaction struct {
 	settled []int64
 	// savepoints are in the order in which they were set.
 	savepoints []savepoint
+	readOnly   bool
 }
 
 // terms say how a transaction is committed.
@@ -78,6 +79,7 @@ func (s *Session) begin(ctx context.Context, id [16]byte, st *ddl.Begin, w *mysq
 		return err
 	}
 	s.openTransaction(id, terms{named: st.Label})
+	s.txn.readOnly = st.ReadOnly
 	return w.OK(0, 0, s.txn.info())
 }
 

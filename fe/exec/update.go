@@ -53,7 +53,7 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 	switch _, u.table, err = s.srv.table(u.db, stmt.Table); {
 	case err != nil:
 	case s.vars.Bool("sql_safe_updates") && stmt.Limit == "" && !namesKey(u.table, stmt.Where):
-		err = doriserr.New(doriserr.Analysis, "You are using safe update mode: name a key column in WHERE, add a LIMIT, or SET sql_safe_updates = 0")
+		err = doriserr.New(doriserr.UnsafeUpdate, "You are using safe update mode: name a key column in WHERE, add a LIMIT, or SET sql_safe_updates = 0")
 	case u.table.Keys == meta.UniqueKeys:
 		err = s.translating(ctx, sql, func() (err error) {
 			u.Update, err = change.NewUpdate(env, u.db, u.table, stmt)
@@ -91,6 +91,9 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.
 	defer cancel()
 	for try := 1; ; try++ {
 		u, err := s.bindUpdate(ctx, sql)
+		if err == nil {
+			err = s.checkWritable()
+		}
 		if err != nil {
 			return 0, err
 		}

@@ -27,7 +27,11 @@ type ResultWriter struct {
 	state    resultState
 	cols     []Column
 	insertID uint64
+	affected int64
 }
+
+// Affected is the number of rows that the statement's OK reported, or -1 without an OK.
+func (w *ResultWriter) Affected() int64 { return w.affected }
 
 // SetInsertID sets the AUTO_INCREMENT id that the statement's OK reports.
 func (w *ResultWriter) SetInsertID(id int64) { w.insertID = uint64(id) }
@@ -50,7 +54,7 @@ const (
 
 func (w *ResultWriter) reset(binary, more bool) {
 	w.binary, w.more, w.state = binary, more, resultNone
-	w.cols, w.insertID = w.cols[:0], 0
+	w.cols, w.insertID, w.affected = w.cols[:0], 0, -1
 }
 
 // Binary reports whether rows go out in the binary protocol.
@@ -62,6 +66,7 @@ func (w *ResultWriter) OK(affected, warnings uint64, info string) error {
 	if err := w.step(resultNone, resultDone); err != nil {
 		return err
 	}
+	w.affected = int64(affected)
 	appendOK(w.c, 0x00, affected, w.insertID, warnings, info, w.more)
 	return w.c.w.end()
 }
@@ -71,6 +76,7 @@ func (w *ResultWriter) OKBytes(affected, warnings uint64, info []byte) error {
 	if err := w.step(resultNone, resultDone); err != nil {
 		return err
 	}
+	w.affected = int64(affected)
 	appendOK(w.c, 0x00, affected, w.insertID, warnings, info, w.more)
 	return w.c.w.end()
 }

@@ -183,16 +183,16 @@ func TestScopesAndReset(t *testing.T) {
 
 func TestTwins(t *testing.T) {
 	s := newSession(t, nil)
-	if err := s.SetTransaction("read  uncommitted"); err != nil {
+	if err := s.Set("transaction_isolation", String("read-uncommitted")); err != nil {
 		t.Fatal(err)
 	}
 	if s.Text("tx_isolation") != "READ-UNCOMMITTED" || s.Text("transaction_isolation") != "READ-UNCOMMITTED" {
 		t.Fatal("the two names of the isolation level differ")
 	}
-	if err := s.SetTransaction("READ ONLY"); err != nil || !s.Bool("tx_read_only") {
+	if err := s.Set("transaction_read_only", Bool(true)); err != nil || !s.Bool("tx_read_only") {
 		t.Fatal("READ ONLY is not shown", err)
 	}
-	if err := s.SetTransaction("READ SIDEWAYS"); err == nil {
+	if err := s.Set("tx_isolation", String("READ-SIDEWAYS")); err == nil {
 		t.Fatal("an unknown isolation level was taken")
 	}
 }

@@ -116,20 +116,6 @@ func (s *Session) SetNames(charset, collation string) error {
 	return s.Set("collation_connection", String(collation))
 }
 
-// SetTransaction is SET [SESSION] TRANSACTION: an isolation level such as "READ
-// COMMITTED", or an access mode ("READ ONLY", "READ WRITE"). It changes what
-// the variables show, not how statements run: every statement is atomic.
-func (s *Session) SetTransaction(characteristic string) error {
-	switch c := strings.ToUpper(strings.Join(strings.Fields(characteristic), " ")); c {
-	case "READ ONLY":
-		return s.Set("transaction_read_only", Bool(true))
-	case "READ WRITE":
-		return s.Set("transaction_read_only", Bool(false))
-	default:
-		return s.Set("transaction_isolation", String(strings.ReplaceAll(c, " ", "-")))
-	}
-}
-
 // maxUserVars and maxUserVarBytes bound what one client can make a session
 // keep.
 const (

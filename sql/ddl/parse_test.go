@@ -77,7 +77,8 @@ func TestParse(t *testing.T) {
 		{"clean label l1 from d", &CleanLabel{"l1", "d"}},
 		{"clean label from `d`", &CleanLabel{"", "d"}},
 		{"begin", &Begin{}},
-		{"BEGIN WITH LABEL `a-b`", &Begin{"a-b"}},
+		{"BEGIN WITH LABEL `a-b`", &Begin{Label: "a-b"}},
+		{"start transaction read only", &Begin{ReadOnly: true}},
 		{"start transaction with consistent snapshot, read write", &Begin{}},
 		{"commit work and no chain no release", &Commit{}},
 		{"rollback;", &Rollback{}},
@@ -354,7 +355,6 @@ func TestRefused(t *testing.T) {
 		"create user u password_expire default":   "user option PASSWORD_EXPIRE is not supported",
 		"grant usage_priv on resource 'r' to u":   "GRANT ON RESOURCE is not supported",
 		"clean profile":                           "CLEAN PROFILE is not supported",
-		"start transaction read only":             "START TRANSACTION READ ONLY is not supported",
 	} {
 		_, err := Parse(sql)
 		if !doriserr.Is(err, doriserr.Unsupported) || !strings.Contains(err.Error(), want) {

@@ -215,7 +215,10 @@ type CleanLabel struct{ Label, DB string }
 type CancelLoad struct{ DB, Label string }
 
 // Begin is BEGIN [WITH LABEL l] or START TRANSACTION.
-type Begin struct{ Label string }
+type Begin struct {
+	Label    string
+	ReadOnly bool
+}
 
 // Commit and Rollback end a transaction; Savepoint is a place in it.
 type (

@@ -14,20 +14,21 @@ func (p *parser) begin() Statement {
 	return s
 }
 
-// start reads START TRANSACTION and the characteristics that change nothing.
+// start reads START TRANSACTION and its characteristics.
 func (p *parser) start() Statement {
 	p.expect("TRANSACTION")
+	s := &Begin{}
 	for !p.atEnd() {
 		switch {
 		case p.accept("WITH", "CONSISTENT", "SNAPSHOT"), p.accept("READ", "WRITE"):
 		case p.accept("READ", "ONLY"):
-			p.unsupported("START TRANSACTION READ ONLY")
+			s.ReadOnly = true
 		default:
 			p.wrong(p.peek(), "<EOF>")
 		}
 		p.acceptSign(',')
 	}
-	return &Begin{}
+	return s
 }
 
 func (p *parser) commit() Statement {

@@ -3,6 +3,7 @@ package insert
 import (
 	"cmp"
 	"errors"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -21,6 +22,9 @@ type Decoder struct {
 	// Expressions makes values that are not literals be computed (constants
 	// and a few functions). Without it they end in an ExpressionError.
 	Expressions bool
+	// Compute, if it is set, gets all other expressions of a statement, with their
+	// parameters written in, and returns a column of one value for each.
+	Compute func(exprs [][]byte, now time.Time) ([]*block.Column, error)
 	// MaxBytes bounds the memory of one statement's rows, which defaults make
 	// many times larger than its text; 0 is 1 GiB.
 	MaxBytes int
@@ -36,6 +40,9 @@ type Decoder struct {
 	row, at int
 	res     Result
 	scratch []byte
+	// deferred are the expressions for Compute, computed their values that are yet to be used.
+	deferred [][]byte
+	computed []*block.Column
 }
 
 // defaultMaxBytes is what Decoder.MaxBytes is without a setting.
@@ -72,16 +79,20 @@ func (d *Decoder) Text(sql []byte, pos int, t *Target, b *block.Block) (Result, 
 // Binary is Text for a prepared statement: each question mark takes the next
 // value of p. Literals may stand beside them.
 func (d *Decoder) Binary(sql []byte, pos int, p *Params, t *Target, b *block.Block) (Result, error) {
-	p.rewind()
 	return d.run(sql, pos, p, t, b)
 }
 
 func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block) (Result, error) {
 	base := b.Rows()
-	d.src, d.pos, d.params, d.target, d.row = sql, pos, p, t, 0
-	d.res = Result{}
-	err := d.rows(b)
-	d.src, d.params, d.target = nil, nil, nil
+	d.src, d.params, d.target = sql, p, t
+	err := d.rows(pos, b)
+	if err == nil && d.deferred != nil {
+		b.Truncate(base)
+		if d.computed, err = d.Compute(d.deferred, t.now); err == nil {
+			err = d.rows(pos, b)
+		}
+	}
+	d.src, d.params, d.target, d.deferred, d.computed = nil, nil, nil, nil, nil
 	if err != nil {
 		b.Truncate(base)
 		if errors.Is(err, block.ErrFull) {
@@ -93,8 +104,12 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 	return d.res, nil
 }
 
-// rows reads (values), ... to the end of the statement.
-func (d *Decoder) rows(b *block.Block) error {
+// rows reads (values), ... from pos to the end of the statement.
+func (d *Decoder) rows(pos int, b *block.Block) error {
+	d.pos, d.row, d.res = pos, 0, Result{}
+	if d.params != nil {
+		d.params.rewind()
+	}
 	limit := d.MaxBytes
 	if limit == 0 {
 		limit = defaultMaxBytes

@@ -17,28 +17,82 @@ func (d *Decoder) expression(c *block.Column) error {
 		return &ExpressionError{Pos: d.pos, Row: d.row}
 	}
 	e := evaluator{d: d, lex: token.Lexer{Src: d.src, Pos: d.pos, NoBackslash: d.NoBackslashEscapes}}
+	start, params := e.lex, Params{}
+	if d.params != nil {
+		params = *d.params
+	}
 	o, err := e.sum()
+	if err == nil && !d.ends(e.lex.Pos) {
+		err = e.wrong(e.lex.Next(), "{')', ','}")
+	}
+	if err != nil && d.Compute != nil && notUnderstood(err) {
+		if d.params != nil {
+			*d.params = params
+		}
+		return d.delegate(c, start)
+	}
 	if err != nil {
 		return err
 	}
 	d.pos = e.lex.Pos
-	if !d.ends(d.pos) {
-		return d.syntax("{')', ','}")
-	}
 	if o.kind == nullOperand {
 		return d.null(c)
 	}
 	return d.text(c, o.appendText(nil))
 }
 
+// notUnderstood tells the limits of an evaluator from the faults of a value.
+func notUnderstood(err error) bool {
+	kind := doriserr.KindOf(err)
+	return kind == doriserr.Unsupported || kind == doriserr.UnknownColumn
+}
+
+// maxDeferred bounds the work that one statement gives to Compute.
+const maxDeferred = 100_000
+
+// delegate reads an expression for Compute. The first pass over the rows notes it, the
+// second one has its value.
+func (d *Decoder) delegate(c *block.Column, lex token.Lexer) (err error) {
+	expr := lex.Expression()
+	if d.pos = lex.Pos; len(expr) == 0 {
+		return d.syntax("expression")
+	}
+	if d.params != nil {
+		if expr, err = d.params.AppendSQL(nil, expr, d.NoBackslashEscapes); err != nil {
+			return err
+		}
+	}
+	if len(d.computed) > 0 {
+		src := d.computed[0]
+		d.computed = d.computed[1:]
+		return d.convert(c, src, 0)
+	}
+	if len(d.deferred) == maxDeferred {
+		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
+	}
+	d.deferred = append(d.deferred, expr)
+	c.AppendNull()
+	return nil
+}
+
 // maxExpressionDepth bounds nesting, and with it the stack.
 const maxExpressionDepth = 100
 
-// evaluator computes one constant expression while it reads it.
+// evaluator computes one constant expression while it reads it, which spares the
+// commonest ones a query.
 type evaluator struct {
 	d     *Decoder
 	lex   token.Lexer
 	depth int
+}
+
+// wrong is a syntax error. Finding its line takes a pass over the statement, too much for
+// each of many values that go to Compute.
+func (e *evaluator) wrong(t token.Token, expecting string) error {
+	if e.d.Compute != nil {
+		return unsupportedValue("the expression")
+	}
+	return token.SyntaxError(e.lex.Src, t, expecting)
 }
 
 // sum is product {+|- product}.
@@ -114,7 +168,7 @@ func (e *evaluator) primary() (operand, error) {
 		return operand{}, unsupportedValue(token.Shown(b))
 	}
 	if !t.Is(e.lex.Src, '(') {
-		return operand{}, token.SyntaxError(e.lex.Src, t, "expression")
+		return operand{}, e.wrong(t, "expression")
 	}
 	o, err := e.sum()
 	if err != nil {
@@ -133,7 +187,7 @@ func unsupportedValue(what string) error {
 
 func (e *evaluator) sign(c byte) error {
 	if t := e.lex.Next(); !t.Is(e.lex.Src, c) {
-		return token.SyntaxError(e.lex.Src, t, "'"+string(c)+"'")
+		return e.wrong(t, "'"+string(c)+"'")
 	}
 	return nil
 }

@@ -1,9 +1,12 @@
 package insert
 
 import (
+	"errors"
 	"strings"
 	"testing"
+	"time"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 )
 
@@ -73,5 +76,15 @@ func TestExpressionErrors(t *testing.T) {
 		if !doriserr.Is(err, c.kind) || !strings.Contains(err.Error(), c.want) || b.Rows() != 0 {
 			t.Errorf("%.40s: %v (%s), want %s", c.in, err, doriserr.KindOf(err), c.want)
 		}
+	}
+}
+
+func TestDeferredExpressionsAreBounded(t *testing.T) {
+	d := Decoder{Expressions: true, Compute: func([][]byte, time.Time) ([]*block.Column, error) {
+		return nil, errors.New("computed")
+	}}
+	b, _, err := load(t, &d, wide, []string{"i"}, strings.Repeat("(1<2),", maxDeferred)+"(@x)")
+	if !doriserr.Is(err, doriserr.ExceededLimit) || b.Rows() != 0 {
+		t.Errorf("%d rows, %v", b.Rows(), err)
 	}
 }

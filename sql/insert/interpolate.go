@@ -6,11 +6,9 @@ import (
 	"dorisgo/value"
 )
 
-// AppendSQL appends sql with each question mark replaced by its parameter as a
-// literal: how statements that are not plain INSERT ... VALUES are executed.
+// AppendSQL appends sql with each question mark replaced by the next parameter as a literal.
 // noBackslash is the SQL mode NO_BACKSLASH_ESCAPES in which sql is read.
 func (p *Params) AppendSQL(dst, sql []byte, noBackslash bool) ([]byte, error) {
-	p.rewind()
 	l := token.Lexer{Src: sql, NoBackslash: noBackslash}
 	done := 0
 	for {

@@ -39,7 +39,7 @@ func (c *Converter) Assign(dst *block.Column, at int, src *block.Column, row int
 	if src.IsNull(row) && !c.d.target.table.Columns[at].Nullable {
 		return c.d.valueError(nil)
 	}
-	if err := c.value(dst, src, row); err != nil {
+	if err := c.d.convert(dst, src, row); err != nil {
 		return c.d.rejected(dst, err, new(bool))
 	}
 	return nil
@@ -79,7 +79,7 @@ func (c *Converter) row(dst, src *block.Block, row int) error {
 	d.row++
 	for i, at := range d.target.cols {
 		d.at = at
-		if err := c.value(dst.Col(at), src.Col(i), row); err != nil {
+		if err := d.convert(dst.Col(at), src.Col(i), row); err != nil {
 			if err = d.rejected(dst.Col(at), err, &bad); err != nil {
 				return err
 			}
@@ -88,8 +88,8 @@ func (c *Converter) row(dst, src *block.Block, row int) error {
 	return d.endRow(dst, bad)
 }
 
-func (c *Converter) value(dst, src *block.Column, row int) error {
-	d := &c.d
+// convert appends a computed value as if it were a literal.
+func (d *Decoder) convert(dst, src *block.Column, row int) error {
 	switch t := src.Type(); {
 	case src.IsNull(row):
 		return d.null(dst)

@@ -33,6 +33,7 @@ var sessionFuncs = map[string]function{
 	"connection_id":   {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.ConnectionID) }},
 	"current_catalog": {0, 0, func(*translator, []expr) (expr, error) { return stringLiteral("internal") }},
 	"found_rows":      {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.FoundRows) }},
+	"row_count":       {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.RowCount) }},
 	"sleep":           {1, 1, sleep},
 	"last_insert_id":  {0, 0, func(t *translator, _ []expr) (expr, error) { return constantExpr(t.env.LastInsertID) }},
 }

@@ -39,6 +39,8 @@ type Env struct {
 	ConnectionID uint64
 	// FoundRows is how many rows the session's previous SELECT returned.
 	FoundRows int64
+	// RowCount is how many its previous statement affected.
+	RowCount int64
 	// LastInsertID is the first id of the session's last statement that generated any.
 	LastInsertID int64
 	// Client is nil unless the rows go to the client.

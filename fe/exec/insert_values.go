@@ -1,0 +1,71 @@
+package exec
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/fe/change"
+	"dorisgo/sql/token"
+	"dorisgo/sql/translate"
+)
+
+// computedAtOnce is the number of expressions in one SELECT. Planning a wider one takes
+// longer for each of them.
+const computedAtOnce = 250
+
+// compute evaluates expressions of VALUES as a SELECT would.
+func (s *Session) compute(ctx context.Context, exprs [][]byte, now time.Time) (values []*block.Column, err error) {
+	env, taken := s.env(), 0
+	env.Now = now.In(s.vars.Location())
+	defer func() { s.info.Budget.Give(taken) }()
+	for some := range slices.Chunk(exprs, computedAtOnce) {
+		tr, err := s.translateValues(ctx, some, env)
+		if err != nil {
+			return nil, err
+		}
+		out := &keeper{maxRows: 1, maxBytes: change.MaxBytes - taken, budget: s.info.Budget}
+		if tr.Constant != nil {
+			out.rows = block.New(tr.Constant.Types())
+			err = out.block(tr.Constant)
+		} else {
+			err = s.withReading(ctx, s.newID(), tr, func(r *reading) error { return s.srv.read(ctx, r, out) })
+		}
+		if taken += out.taken; err != nil {
+			return nil, err
+		}
+		if out.rows.Rows() != 1 || out.rows.NumCols() != len(some) {
+			return nil, doriserr.New(doriserr.Parse, "an expression in VALUES is not a single value")
+		}
+		for i := range some {
+			values = append(values, out.rows.Col(i))
+		}
+	}
+	return values, nil
+}
+
+// translateValues translates a SELECT of expressions. A syntax error quotes its expression,
+// since a position in that SELECT would mean nothing to the client.
+func (s *Session) translateValues(ctx context.Context, exprs [][]byte, env *translate.Env) (*translate.Translated, error) {
+	sql := fmt.Appendf(nil, "SELECT (%s)", bytes.Join(exprs, []byte("), (")))
+	if err := s.checkModes(sql); err != nil {
+		return nil, err
+	}
+	tr, err := s.translate(ctx, s.withEscapes(sql), env)
+	if !doriserr.Is(err, doriserr.Parse) {
+		return tr, err
+	}
+	if len(exprs) == 1 {
+		return nil, doriserr.New(doriserr.Parse, "syntax error in VALUES, in the expression %s", token.Shown(exprs[0]))
+	}
+	for one := range slices.Chunk(exprs, 1) {
+		if _, err := s.translateValues(ctx, one, env); err != nil {
+			return nil, err
+		}
+	}
+	return nil, err
+}
