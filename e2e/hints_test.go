@@ -39,6 +39,19 @@ func TestFirstExamples(t *testing.T) {
 		if def := s.column("SHOW CREATE TABLE dt", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "200"`) {
 			t.Errorf("%s: the INSERT waits long: %s", name, def)
 		}
+		if name == "README" {
+			_, text, _ = strings.Cut(string(readme), "## Change rows")
+			_, text, _ = strings.Cut(text, "```sql")
+			text, _, _ = strings.Cut(text, "```")
+			parts := strings.Split(text, ";")
+			n := len(parts) - 2 // the SELECT, whose answer follows as a comment
+			for _, stmt := range parts[:n] {
+				s.run(stmt)
+			}
+			if got := s.column(parts[n], "n"); "-- "+got != strings.TrimSpace(parts[n+1]) {
+				t.Errorf("README: the read by key gives %s", got)
+			}
+		}
 		s.run("DROP DATABASE db FORCE")
 	}
 }
