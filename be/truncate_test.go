@@ -31,7 +31,9 @@ func TestALoadRightAfterTruncate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			l := &Loader{loads: new(*n.loads)}
+			from := n.loads
+			l := &Loader{loads: &loads{id: from.id, catalog: from.catalog, groups: from.groups, sink: from.sink,
+				settler: from.settler, inflight: from.inflight, publishWait: from.publishWait, wait: from.wait}}
 			switch way {
 			case "late catalog":
 				l.catalog = catalog.New()
