@@ -107,18 +107,26 @@ func (w *write) add(ctx context.Context, rows *block.Block) error {
 	return nil
 }
 
-// checkWhole fails a load that has rows for an erased partition. A group goes on without
-// them, since it holds other clients' rows too.
+// checkWhole fails a load that has rows for an erased or truncated partition. A group goes on
+// without them, since it holds other clients' rows too.
 func (w *write) checkWhole(rows *block.Block, built []builtRowset) error {
-	left := int64(rows.Rows())
+	if !w.t.Partitioned() {
+		return nil
+	}
+	_, group := txn.GroupID(w.tx.Label)
+	alone, left := !group || w.stream, int64(rows.Rows())
 	for _, b := range built {
+		// The commit would leave these rows out, and keep those of partitions made since.
+		if epoch := epochOf(w.t, w.tx.TableEpoch); alone && epoch < w.t.Epoch && epoch < w.t.PartitionByID(b.rowset.PartitionId).Epoch {
+			continue
+		}
 		left -= b.rowset.Rows
 	}
 	if left == 0 {
 		return nil
 	}
-	if _, group := txn.GroupID(w.tx.Label); !group || w.stream {
-		return doriserr.New(doriserr.SchemaChanged, "a partition of table %s was dropped during the load, which has rows for it: load again", w.t.Name)
+	if alone {
+		return doriserr.New(doriserr.SchemaChanged, "a partition of table %s was dropped or truncated during the load, which has rows for it: load again", w.t.Name)
 	}
 	w.s.log.Warn("rows of a group are left out: their partition was erased", "table_id", w.t.ID, "label", w.tx.Label, "rows", left)
 	return nil

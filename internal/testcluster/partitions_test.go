@@ -134,4 +134,8 @@ func TestAStreamOutlastsADrop(t *testing.T) {
 	s.want("SELECT k FROM t", "3")
 	s.exec("RECOVER PARTITION a FROM t")
 	s.want("SELECT k FROM t ORDER BY k", "1", "1", "3")
+	if err := load(3, "TRUNCATE TABLE t", 5, 1); err == nil {
+		t.Error("a load succeeded in part, with a row for a truncated partition")
+	}
+	s.want("SELECT k FROM t")
 }
