@@ -33,7 +33,7 @@ func dynamicEntry(name string, parse func(d *meta.Dynamic, name, v string) error
 		},
 		show: func(t *meta.Table) (string, bool) {
 			v := show(&t.Props.Dynamic)
-			return v, v != "" && t.Props.Dynamic.Unit != ""
+			return v, v != "" && t.Props.Dynamic.Zone != ""
 		},
 	}
 }
@@ -131,6 +131,9 @@ func ReservedPeriods(d *meta.Dynamic) (periods [][2]time.Time, _ error) {
 		from, to, _ := strings.Cut(period, ",")
 		first, errFirst := value.ParseDateTime([]byte(strings.TrimSpace(from)), 0, time.UTC)
 		last, errLast := value.ParseDateTime([]byte(strings.TrimSpace(to)), 0, time.UTC)
+		if len(strings.TrimSpace(to)) <= len(time.DateOnly) { // the whole day
+			last += (24*time.Hour - time.Second).Microseconds()
+		}
 		if !opened || !closed || errFirst != nil || errLast != nil || first > last {
 			return nil, bad("Invalid %sreserved_history_periods: %s, must be like [2024-01-01,2024-01-31],[...]", dynamic, d.Reserved)
 		}
@@ -170,7 +173,9 @@ func checkDynamic(c *context) error {
 	case d.RetentionCount != 0 && (by.Unit == "" || d.Enable):
 		return bad("%s needs an AUTO PARTITION BY RANGE table without dynamic partitions", retentionCount)
 	case d.Unit == "" && !d.Enable:
-		*d = meta.Dynamic{RetentionCount: d.RetentionCount}
+		if by.Kind != meta.ByRange { // else the rest may follow, and must not switch retention on
+			*d = meta.Dynamic{}
+		}
 		return nil
 	case by.Kind != meta.ByRange || len(by.Columns) != 1:
 		return bad("Dynamic partition only support single-column range partition")

@@ -65,6 +65,17 @@ func TestNeeded(t *testing.T) {
 	}
 }
 
+func TestAReservedDayKeepsAllItsHours(t *testing.T) {
+	table := tableOf(meta.ByRange, value.DateTime)
+	table.Partitions = must(Series(table, Literal{Text: "2024-01-31 22:00:00"}, Literal{Text: "2024-02-01 01:00:00"}, 1, meta.Hour))
+	for last, want := range map[string]string{"2024-01-31": "[p_2024020100]", "2024-01-31 22:00:00": "[p_2024013123 p_2024020100]"} {
+		table.Props.Dynamic = meta.Dynamic{Enable: true, Unit: meta.Hour, Zone: "UTC", Start: -1, Reserved: "[2024-01-01," + last + "]"}
+		if _, drop, err := Due(table, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)); err != nil || fmt.Sprint(drop) != want {
+			t.Errorf("through %s: %v, %v", last, drop, err)
+		}
+	}
+}
+
 func TestDue(t *testing.T) {
 	now := time.Date(2024, 2, 29, 20, 30, 0, 0, time.UTC) // a Thursday; in the table's zone it is March
 	for _, tt := range []struct {
