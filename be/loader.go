@@ -132,7 +132,7 @@ func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupL
 		if t == g.Plan.Table || err != nil {
 			return b, err
 		}
-		return b.Project(g.Plan.Table.Stored(), t.Stored())
+		return sink.Convert(b, g.Plan.Table.Stored(), t.Stored())
 	}
 	var used atomic.Bool
 	if g.Own != nil {
@@ -151,6 +151,9 @@ func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupL
 	}
 	load.Async = g.Async && !l.wait()
 	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, rows), rows.Rows(), int64(rows.Bytes())
+	if err := checkFits(t, load.Encoded); err != nil {
+		return ack, false, err
+	}
 	load.Joined = func() {
 		used.Store(true)
 		load.Encoded, g.Block = nil, nil // no budget counts these copies, and the commit may take long

@@ -127,6 +127,9 @@ func (l *loads) tryJoin(item *bepb.LoadItem) (j groupcommit.Joined, ok bool) {
 	if !known || t.SchemaVersion != item.SchemaVersion || meta.CommitMode(item.Mode) != meta.AsyncMode || l.wait() || len(item.RequestId) != 16 {
 		return j, false
 	}
+	if checkFits(t, item.Block) != nil {
+		return j, false
+	}
 	if t.Partitioned() {
 		rows, err := rowsOf(t, item)
 		if err != nil {
@@ -168,6 +171,9 @@ func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRepl
 	}
 	if meta.CommitMode(item.Mode) == meta.OffMode {
 		return l.normal(ctx, t, item)
+	}
+	if err := checkFits(t, item.Block); err != nil {
+		return nil, err
 	}
 	if t, err = l.covered(ctx, t, item); err != nil {
 		return nil, err
@@ -262,7 +268,7 @@ func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label str
 	return tx, err
 }
 
-// newer is t as it is now, if err refused a load only because of a TRUNCATE or a light schema
+// newer is t as it is now, if err refused a load only because of a TRUNCATE or a schema
 // change since it was planned. Otherwise it is nil.
 func (l *loads) newer(ctx context.Context, t *meta.Table, err error) *meta.Table {
 	if doriserr.Is(err, doriserr.SchemaChanged) && l.catchUp(ctx) == nil {

@@ -374,6 +374,7 @@ func (n *Node) serve() error {
 	n.executor = server.Exec
 	server.ObeySince(n.identity.MetaEpoch, n.term)
 	server.ServeInsert, server.ServeLoadData = newInserter(n.loads, server.Exec.Query).serve, n.loadData
+	server.Copy = newCopier(n.loads, n.Engine).copyTablet
 	server.Register(n.rpc)
 	n.catchUp.since = time.Now()
 	n.run("gRPC", func() error { return n.rpc.Serve(cfg.RPC) })

@@ -63,6 +63,8 @@ type Config struct {
 	// LevelAfter is how long all nodes must know a feature level before the cluster uses
 	// it, ten minutes by default.
 	LevelAfter time.Duration
+	// BeforeRewriteStep is txnmgr.Rewriter.Before.
+	BeforeRewriteStep func(context.Context, meta.RewriteStep)
 	// Heartbeat is the pause between looks at heartbeats, DeadAfter the
 	// silence after which a BE counts as dead.
 	Heartbeat, DeadAfter time.Duration
@@ -327,6 +329,8 @@ func (n *Node) duties() {
 			wg.Go(func() { n.keepPartitions(term.Ctx) })
 			wg.Go(func() { n.sched.Lead(term.Ctx, term.Term) })
 			wg.Go(func() { n.checker.Lead(term.Ctx, term.Term) })
+			rewriter := txnmgr.Rewriter{Txns: n.txns, Place: n.Exec.PlaceShadow, Copy: n.Backends.CopyTablet, Before: n.cfg.BeforeRewriteStep}
+			wg.Go(func() { rewriter.Lead(term.Ctx) })
 			settler := txnmgr.Settler{Node: n.Raft, Held: n.Backends, Logger: n.log}
 			wg.Go(func() { settler.Lead(term.Ctx, term.Term) })
 			wg.Go(func() { n.members.Load().Lead(term.Ctx) })

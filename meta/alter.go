@@ -11,12 +11,17 @@ import (
 	"dorisgo/value"
 )
 
-// AlterTable is a light schema change: one that leaves all stored rows valid.
+// AlterTable changes a table's definition: at once if all stored rows stay valid, otherwise by
+// a Rewrite. Then Result.Count is 1, and Result.ID the job's.
 type AlterTable struct {
 	// Table is the new definition, with the ID and ModIndex of the one it was made from.
 	// Its placement, versions and counters are ignored.
-	Table  *Table
-	WallMs int64
+	Table *Table
+	// Distributed also takes DistCols and Buckets from it.
+	Distributed bool
+	// TimeoutMs bounds a job; 0 is the default.
+	TimeoutMs int64
+	WallMs    int64
 }
 
 func (*AlterTable) name() string { return "alter_table" }
@@ -41,6 +46,9 @@ func (*RenameTables) stamp(int64) {}
 type SchemaChange struct {
 	ID, WallMs    int64
 	SchemaVersion int32
+	// StartMs and TimeoutMs are those of a Rewrite. Failure says why it was cancelled.
+	StartMs, TimeoutMs int64
+	Failure            string
 }
 
 // keptSchemaChanges is how many changes a table remembers.
@@ -55,6 +63,9 @@ func (s *State) alterTable(c *AlterTable) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	if err := t.checkNoRewrite(); err != nil {
+		return Result{}, err
+	}
 	if def.ModIndex != t.ModIndex {
 		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
 	}
@@ -65,33 +76,38 @@ func (s *State) alterTable(c *AlterTable) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	if c.Distributed || t.NeedsRewrite(next) {
+		return s.beginRewrite(t, next, c)
+	}
 	if err := s.checkColocation(next); err != nil {
 		return Result{}, err
 	}
 	if next.SchemaVersion != t.SchemaVersion {
-		kept := t.SchemaChanges[max(0, len(t.SchemaChanges)+1-keptSchemaChanges):]
-		next.SchemaChanges = append(slices.Clip(kept), SchemaChange{ID: int64(s.index), WallMs: c.WallMs, SchemaVersion: next.SchemaVersion})
+		next.record(SchemaChange{ID: int64(s.index), WallMs: c.WallMs, SchemaVersion: next.SchemaVersion})
 	}
 	s.putAs(next, def.Name)
 	return Result{ID: t.ID}, nil
 }
 
+func (t *Table) record(c SchemaChange) {
+	kept := t.SchemaChanges[max(0, len(t.SchemaChanges)+1-keptSchemaChanges):]
+	t.SchemaChanges = append(slices.Clip(kept), c)
+}
+
+func (t *Table) define(def *Table) {
+	t.Columns, t.NextColumnID, t.Indexes = slices.Clone(def.Columns), def.NextColumnID, def.Indexes
+	t.Comment, t.Props, t.AutoStart = def.Comment, def.Props, def.AutoStart
+}
+
 // Altered is the table with the columns, indexes, comment and properties of def. It
-// refuses a change that would have to rewrite rows.
+// refuses what not even a Rewrite can do.
 func (t *Table) Altered(def *Table) (*Table, error) {
 	next := *t
-	next.Columns, next.NextColumnID, next.Indexes = slices.Clone(def.Columns), def.NextColumnID, def.Indexes
-	next.Comment, next.Props, next.AutoStart = def.Comment, def.Props, def.AutoStart
+	next.define(def)
 	if reflect.DeepEqual(t.Columns, next.Columns) {
 		return &next, nil
 	}
 	next.SchemaVersion++
-	if !t.Props.LightSchemaChange {
-		return nil, heavy("changing columns while light_schema_change is false")
-	}
-	if !slices.EqualFunc(t.KeyColumns(), next.KeyColumns(), func(a, b int) bool { return t.Columns[a].UniqueID == next.Columns[b].UniqueID }) {
-		return nil, heavy("adding, dropping or reordering key columns")
-	}
 	var err error
 	if next.Partitioning, err = t.partitioningOf(&next); err != nil {
 		return nil, err
@@ -105,7 +121,7 @@ func (t *Table) Altered(def *Table) (*Table, error) {
 		next.DistCols = append(next.DistCols, at)
 	}
 	for i := range next.Columns {
-		if err := t.checkLight(&next.Columns[i]); err != nil {
+		if err := t.checkColumn(&next.Columns[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -113,13 +129,16 @@ func (t *Table) Altered(def *Table) (*Table, error) {
 }
 
 // PlacedAs is a later state of the table with the columns of t, for rows that were decoded
-// before a light schema change.
+// before a schema change. After a heavy one they must be converted for its Successor.
 func (t *Table) PlacedAs(now *Table) *Table {
 	if now.SchemaVersion == t.SchemaVersion {
 		return now
 	}
 	out := *t
 	out.Partitions, out.Dropped, out.Epoch, out.ModIndex = now.Partitions, now.Dropped, now.Epoch, now.ModIndex
+	if out.Rewrite = now.Rewrite; t.SchemaVersion < now.Rewritten {
+		out.Rewrite, out.Successor = nil, now
+	}
 	return &out
 }
 
@@ -145,31 +164,48 @@ func (t *Table) ColumnByID(id int32) int {
 	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.UniqueID == id })
 }
 
-func heavy(format string, args ...any) error {
-	return doriserr.New(doriserr.Unsupported, format+" would rewrite the table, which is not supported: "+
+func needsNewTable(format string, args ...any) error {
+	return doriserr.New(doriserr.Unsupported, format+" is not supported: "+
 		"fill a new table by INSERT ... SELECT, and swap the two by RENAME TABLE", args...)
 }
 
-// checkLight refuses a column that the table's stored rows cannot be read as.
-func (t *Table) checkLight(c *Column) error {
+// checkColumn refuses a column that the table's rows cannot be given, or under which other
+// rows would win.
+func (t *Table) checkColumn(c *Column) error {
 	i := t.ColumnByID(c.UniqueID)
 	if c.AutoIncrement && (i < 0 || !t.Columns[i].AutoIncrement) {
-		return heavy("adding AUTO_INCREMENT to column %s", c.Name)
+		return needsNewTable("adding AUTO_INCREMENT to column %s", c.Name)
 	}
 	if i < 0 {
 		return nil
 	}
-	was := &t.Columns[i]
-	switch {
+	switch was := &t.Columns[i]; {
 	case was.Nullable && !c.Nullable:
 		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s", c.Name)
-	case was.Type == c.Type:
-	case !widens(was.Type, c.Type), (was.Key || was.Name == t.Sequence()) && !sameKeyBytes(was.Type, c.Type):
-		return heavy("changing column %s from %s to %s", c.Name, was.Type, c.Type)
-	case slices.Contains(t.DistCols, i) && !was.Type.IsVar() && (t.Partitioned() || t.Buckets > 1):
-		return heavy("changing the type of distribution column %s", c.Name)
+	case was.Key != c.Key && t.Keys != DuplicateKeys:
+		return needsNewTable("making column %s a part of the key", c.Name)
+	case was.Name == t.Sequence() && was.Type != c.Type && !widens(was.Type, c.Type):
+		return needsNewTable("changing sequence column %s from %s to %s", c.Name, was.Type, c.Type)
 	}
 	return nil
+}
+
+// NeedsRewrite reports whether the stored rows cannot serve next, a result of Altered.
+func (t *Table) NeedsRewrite(next *Table) bool {
+	if next.SchemaVersion == t.SchemaVersion {
+		return false
+	}
+	sameKey := slices.EqualFunc(t.KeyColumns(), next.KeyColumns(), func(a, b int) bool { return t.Columns[a].UniqueID == next.Columns[b].UniqueID })
+	return !t.Props.LightSchemaChange || !sameKey || slices.ContainsFunc(next.Columns, func(c Column) bool {
+		i := t.ColumnByID(c.UniqueID)
+		if i < 0 || t.Columns[i].Type == c.Type {
+			return false
+		}
+		was := &t.Columns[i]
+		indexed := was.Key || was.Name == t.Sequence()
+		hashed := slices.Contains(t.DistCols, i) && (t.Partitioned() || t.Buckets > 1)
+		return !widens(was.Type, c.Type) || indexed && !sameKeyBytes(was.Type, c.Type) || hashed && !was.Type.IsVar()
+	})
 }
 
 // widens reports whether every value of one type is exactly a value of the other.
@@ -241,9 +277,9 @@ func renameToPB(r Rename) *metapb.Rename { return &metapb.Rename{Db: r.DB, From:
 func renameFromPB(p *metapb.Rename) Rename { return Rename{p.GetDb(), p.GetFrom(), p.GetTo()} }
 
 func schemaChangeToPB(c SchemaChange) *metapb.SchemaChange {
-	return &metapb.SchemaChange{Id: c.ID, WallMs: c.WallMs, SchemaVersion: c.SchemaVersion}
+	return &metapb.SchemaChange{Id: c.ID, WallMs: c.WallMs, SchemaVersion: c.SchemaVersion, StartMs: c.StartMs, TimeoutMs: c.TimeoutMs, Failure: c.Failure}
 }
 
 func schemaChangeFromPB(p *metapb.SchemaChange) SchemaChange {
-	return SchemaChange{ID: p.GetId(), WallMs: p.GetWallMs(), SchemaVersion: p.GetSchemaVersion()}
+	return SchemaChange{ID: p.GetId(), WallMs: p.GetWallMs(), SchemaVersion: p.GetSchemaVersion(), StartMs: p.GetStartMs(), TimeoutMs: p.GetTimeoutMs(), Failure: p.GetFailure()}
 }

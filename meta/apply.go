@@ -106,6 +106,10 @@ func (s *State) decideCatalog(c Command) (Result, error) {
 		return s.dropTable(c)
 	case *AlterTable:
 		return s.alterTable(c)
+	case *AdvanceRewrite:
+		return s.advanceRewrite(c)
+	case *CancelRewrite:
+		return s.cancelRewrite(c)
 	case *RenameTables:
 		return s.renameTables(c)
 	case *ReserveIDs:

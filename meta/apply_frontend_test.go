@@ -135,7 +135,7 @@ func TestAnswersOfStatements(t *testing.T) {
 // checkStatement has to know, or belongs here.
 func TestOnlyStatementsCommands(t *testing.T) {
 	others := map[string]bool{
-		"init_cluster": true, "register_backend": true, "set_backend_alive": true, "register_frontend": true, "raise_feature_level": true, "tick": true,
+		"init_cluster": true, "advance_rewrite": true, "register_backend": true, "set_backend_alive": true, "register_frontend": true, "raise_feature_level": true, "tick": true,
 		"begin_txn": true, "commit_txn": true, "finish_two_phase": true, "abort_txn": true, "take_over": true, "publish_done": true, "release_groups": true,
 		"report_durable": true, "report_replica": true, "compare_state": true, "add_replica": true, "settle_partition": true, "drop_replica": true, "reserve_ids": true,
 		"stage_restore": true, "commit_restore": true,

@@ -205,6 +205,9 @@ func (t *Table) replacePartition(p *Partition) {
 			t.Dropped[i] = &DroppedPartition{p, d.Until, d.DroppedMs, d.DroppedFSM}
 		}
 	}
+	if t.Rewrite.Shadow(p.ID) != nil {
+		t.ownRewrite().Shadow(p.ID).Partition = p
+	}
 }
 
 // released is p as retention may drop it.

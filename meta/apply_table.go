@@ -30,7 +30,7 @@ func (s *State) createTable(c *CreateTable) (Result, error) {
 		return Result{}, err
 	}
 	t.ID, t.Epoch, t.ModIndex, t.CreatedMs = s.newID(), 1, s.index, c.WallMs
-	t.Columns = slices.Clone(t.Columns)
+	t.Columns, t.Rewrite, t.Rewritten = slices.Clone(t.Columns), nil, 0
 	if t.NextColumnID == 0 {
 		for i := range t.Columns {
 			t.Columns[i].UniqueID = int32(i) + 1
@@ -133,6 +133,10 @@ func (s *State) dropTable(c *DropTable) (Result, error) {
 // is erased, so that committed versions are still published and RECOVER finds
 // them (docs/protocol.md, scenarios H27 and H38).
 func (s *State) recycle(t *Table, dbName string, force bool, wallMs int64) {
+	if t.Rewrite != nil {
+		t = new(*t)
+		s.endRewrite(t, "the table was dropped", wallMs)
+	}
 	delete(s.tables, t.ID)
 	delete(s.names, tableName{t.DBID, t.Name})
 	r := &RecycledTable{Table: t, DatabaseName: dbName, DroppedMs: wallMs, DroppedFSM: s.book.Clock()}
@@ -214,6 +218,9 @@ func (s *State) alterTableProps(c *AlterTableProps) (Result, error) {
 	}
 	if c.ExpectModIndex != 0 && c.ExpectModIndex != t.ModIndex {
 		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
+	}
+	if err := t.checkNoRewrite(); err != nil {
+		return Result{}, err
 	}
 	next := *t
 	next.Props, next.ModIndex = c.Props, s.index

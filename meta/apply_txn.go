@@ -83,6 +83,10 @@ func (s *State) commitTxn(c *CommitTxn) (Result, error) {
 			return Result{Txn: s.book.Get(c.TxnID)}, err
 		}
 	}
+	if t := s.book.Get(c.TxnID); t != nil && t.State == txn.Prepare && c.Copied.ShadowID != 0 {
+		t, err := s.commitCopy(t, c)
+		return txnResult(t), err
+	}
 	var targets map[int64]txn.Target
 	if t := s.book.Get(c.TxnID); t != nil && t.IsTurn() && t.State == txn.Prepare {
 		var err error
@@ -136,6 +140,8 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 			return Result{ID: t.ID, Txn: t}, doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 		}
 		c.Ordered, c.Sequenced = table.Ordered(), table.Sequence() != ""
+		t, err = s.commitShadowed(t, c)
+		return txnResult(t), err
 	}
 	t, err := s.book.Commit(c, placement{s})
 	return txnResult(t), err

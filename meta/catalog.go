@@ -53,8 +53,8 @@ type Table struct {
 	// Dropped are in the order of their drops.
 	Dropped       []*DroppedPartition
 	SchemaVersion int32
-	// Epoch is the table epoch (docs/protocol.md): raised by TRUNCATE, DROP
-	// PARTITION and heavy schema switches.
+	// Epoch is the table epoch (docs/protocol.md): raised by TRUNCATE and DROP
+	// PARTITION.
 	Epoch uint64
 	Props Properties
 	// NextColumnID is the unique id of the next column to be added.
@@ -73,6 +73,11 @@ type Table struct {
 	AutoStart, AutoReserved int64
 	// SchemaChanges are the latest ones, oldest first.
 	SchemaChanges []SchemaChange
+	// Rewrite is the heavy change under way, Rewritten the schema version that the last one began.
+	Rewrite   *Rewrite
+	Rewritten int32
+	// Successor is never set in a State: see PlacedAs.
+	Successor *Table
 }
 
 // KeyColumns are the indexes of the key's columns. Those of a PRIMARY KEY need not be the first.

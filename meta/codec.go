@@ -47,7 +47,13 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_DropTable{DropTable: &metapb.DropTable{Db: c.DB, Name: c.Name, TableId: c.TableID, IfExists: c.IfExists, Force: c.Force}}
 	case *AlterTable:
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_AlterTable{AlterTable: &metapb.AlterTable{Table: tablePB(c.Table)}}
+		p.Body = &metapb.Command_AlterTable{AlterTable: &metapb.AlterTable{Table: tablePB(c.Table), Distributed: c.Distributed, TimeoutMs: c.TimeoutMs}}
+	case *AdvanceRewrite:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_AdvanceRewrite{AdvanceRewrite: advanceToPB(c)}
+	case *CancelRewrite:
+		p.WallMs = c.WallMs
+		p.Body = &metapb.Command_CancelRewrite{CancelRewrite: &metapb.CancelRewrite{TableId: c.TableID, JobId: c.JobID, Reason: c.Reason}}
 	case *RenameTables:
 		p.Body = &metapb.Command_RenameTables{RenameTables: &metapb.RenameTables{Renames: each(c.Renames, renameToPB)}}
 	case *ReserveIDs:
@@ -155,7 +161,8 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_BeginTxn{BeginTxn: &metapb.BeginTxn{DbId: c.DBID, TableId: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion, Label: c.Label, Owner: ownerToPB(c.Owner), Group: groupToPB(c.Group), TimeoutMs: c.TimeoutMs, Source: uint32(c.Source), Coordinator: c.Coordinator, Uses: each(c.Uses, useToPB), Barrier: c.Barrier}}
 	case *CommitTxn:
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_CommitTxn{CommitTxn: &metapb.CommitTxn{TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase, PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB)}}
+		p.Body = &metapb.Command_CommitTxn{CommitTxn: &metapb.CommitTxn{TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase, PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
+			CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More}}
 	case *FinishTwoPhase:
 		p.WallMs = c.WallMs
 		p.RequestId = idToPB(c.RequestID)
@@ -240,7 +247,12 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		b := v.DropTable
 		return &DropTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Name: b.GetName(), TableID: b.GetTableId(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
 	case *metapb.Command_AlterTable:
-		return &AlterTable{WallMs: p.GetWallMs(), Table: tableOrNil(v.AlterTable.GetTable())}, nil
+		return &AlterTable{WallMs: p.GetWallMs(), Table: tableOrNil(v.AlterTable.GetTable()), Distributed: v.AlterTable.GetDistributed(), TimeoutMs: v.AlterTable.GetTimeoutMs()}, nil
+	case *metapb.Command_AdvanceRewrite:
+		return advanceFromPB(v.AdvanceRewrite, p.GetWallMs()), nil
+	case *metapb.Command_CancelRewrite:
+		b := v.CancelRewrite
+		return &CancelRewrite{WallMs: p.GetWallMs(), TableID: b.GetTableId(), JobID: b.GetJobId(), Reason: b.GetReason()}, nil
 	case *metapb.Command_RenameTables:
 		return &RenameTables{Renames: each(v.RenameTables.GetRenames(), renameFromPB)}, nil
 	case *metapb.Command_ReserveIds:
@@ -365,7 +377,8 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		return &BeginTxn{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DBID: b.GetDbId(), TableID: b.GetTableId(), TableEpoch: b.GetTableEpoch(), SchemaVersion: b.GetSchemaVersion(), Label: b.GetLabel(), Owner: ownerFromPB(b.GetOwner()), Group: groupFromPB(b.GetGroup()), TimeoutMs: b.GetTimeoutMs(), Source: txn.Source(b.GetSource()), Coordinator: b.GetCoordinator(), Uses: each(b.GetUses(), useFromPB), Barrier: b.GetBarrier()}, nil
 	case *metapb.Command_CommitTxn:
 		b := v.CommitTxn
-		return &CommitTxn{WallMs: p.GetWallMs(), TxnID: b.GetTxnId(), Owner: ownerFromPB(b.GetOwner()), Partitions: each(b.GetPartitions(), partCommitFromPB), LoadedRows: b.GetLoadedRows(), FilteredRows: b.GetFilteredRows(), TwoPhase: b.GetTwoPhase(), PrecommitTimeoutMs: b.GetPrecommitTimeoutMs(), Lost: b.GetLost(), Bases: each(b.GetBases(), baseFromPB)}, nil
+		return &CommitTxn{WallMs: p.GetWallMs(), TxnID: b.GetTxnId(), Owner: ownerFromPB(b.GetOwner()), Partitions: each(b.GetPartitions(), partCommitFromPB), LoadedRows: b.GetLoadedRows(), FilteredRows: b.GetFilteredRows(), TwoPhase: b.GetTwoPhase(), PrecommitTimeoutMs: b.GetPrecommitTimeoutMs(), Lost: b.GetLost(), Bases: each(b.GetBases(), baseFromPB),
+			Copied: Copied{b.GetCopiedShadow(), b.GetCopiedTablet(), b.GetCopiedMore()}}, nil
 	case *metapb.Command_FinishTwoPhase:
 		b := v.FinishTwoPhase
 		return &FinishTwoPhase{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DBID: b.GetDbId(), TxnID: b.GetTxnId(), Label: b.GetLabel(), Commit: b.GetCommit()}, nil

@@ -89,7 +89,7 @@ func tableToPB(t *Table) *metapb.Table {
 		Partitions: each(t.Partitions, partitionToPB), SchemaVersion: t.SchemaVersion, Epoch: t.Epoch,
 		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex, CreatedMs: t.CreatedMs, View: viewToPB(t.View),
 		Mysql: t.MySQL, Indexes: each(t.Indexes, indexToPB), AutoStart: t.AutoStart, AutoReserved: t.AutoReserved,
-		SchemaChanges: each(t.SchemaChanges, schemaChangeToPB),
+		SchemaChanges: each(t.SchemaChanges, schemaChangeToPB), Rewrite: rewriteToPB(t.Rewrite), Rewritten: t.Rewritten,
 	}
 }
 
@@ -102,7 +102,7 @@ func tableFromPB(p *metapb.Table) *Table {
 		Partitions: each(p.GetPartitions(), partitionFromPB), SchemaVersion: p.GetSchemaVersion(), Epoch: p.GetEpoch(),
 		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(), CreatedMs: p.GetCreatedMs(), View: viewFromPB(p.GetView()),
 		MySQL: p.GetMysql(), Indexes: each(p.GetIndexes(), indexFromPB), AutoStart: p.GetAutoStart(), AutoReserved: p.GetAutoReserved(),
-		SchemaChanges: each(p.GetSchemaChanges(), schemaChangeFromPB),
+		SchemaChanges: each(p.GetSchemaChanges(), schemaChangeFromPB), Rewrite: rewriteFromPB(p.GetRewrite()), Rewritten: p.GetRewritten(),
 	}
 }
 

@@ -60,7 +60,7 @@ func groupFromPB(p *metapb.GroupRecord) *txn.GroupRecord {
 
 func partCommitToPB(p txn.PartitionCommit) *metapb.PartitionCommit {
 	return &metapb.PartitionCommit{
-		PartitionId: p.PartitionID, Version: p.Version, CountsAs: p.CountsAs, Forget: p.Forget,
+		PartitionId: p.PartitionID, Version: p.Version, CountsAs: p.CountsAs, Forget: p.Forget, Mirrors: p.Mirrors,
 		Tablets: each(p.Tablets, func(t txn.TabletCommit) *metapb.TabletCommit {
 			return &metapb.TabletCommit{TabletId: t.TabletID, RowsetId: idToPB(t.RowsetID), Parts: t.Parts, Rows: t.Rows, Checksum: t.Checksum, Backends: t.Backends, Replicas: t.Replicas}
 		}),
@@ -69,7 +69,7 @@ func partCommitToPB(p txn.PartitionCommit) *metapb.PartitionCommit {
 
 func partCommitFromPB(p *metapb.PartitionCommit) txn.PartitionCommit {
 	return txn.PartitionCommit{
-		PartitionID: p.GetPartitionId(), Version: p.GetVersion(), CountsAs: p.GetCountsAs(), Forget: p.GetForget(),
+		PartitionID: p.GetPartitionId(), Version: p.GetVersion(), CountsAs: p.GetCountsAs(), Forget: p.GetForget(), Mirrors: p.GetMirrors(),
 		Tablets: each(p.GetTablets(), func(t *metapb.TabletCommit) txn.TabletCommit {
 			return txn.TabletCommit{TabletID: t.GetTabletId(), RowsetID: idFromPB(t.GetRowsetId()), Parts: t.GetParts(), Rows: t.GetRows(), Checksum: t.GetChecksum(), Backends: t.GetBackends(), Replicas: t.GetReplicas()}
 		}),

@@ -361,6 +361,8 @@ type CommitTxn struct {
 	WallMs int64
 	// Bases are State.Bases when a turn read its tables.
 	Bases []txn.Base
+	// Copied is zero for a load.
+	Copied Copied
 }
 
 // FinishTwoPhase commits or aborts a PRECOMMITTED transaction, by id or, if

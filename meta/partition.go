@@ -143,8 +143,19 @@ func (d *DroppedPartition) InBin() bool { return d.Tablets != nil }
 // Partitioned reports whether the table has a PARTITION BY clause.
 func (t *Table) Partitioned() bool { return t.Partitioning.Kind != "" }
 
-// AllPartitions are those with tablets: the table's own and those in the recycle bin.
+// AllPartitions are those with tablets: KeptPartitions and their shadows.
 func (t *Table) AllPartitions() []*Partition {
+	all := t.KeptPartitions()
+	if t.Rewrite != nil {
+		for _, sh := range t.Rewrite.Shadows {
+			all = append(all, sh.Partition)
+		}
+	}
+	return all
+}
+
+// KeptPartitions are the table's own and those in the recycle bin.
+func (t *Table) KeptPartitions() []*Partition {
 	all := slices.Clip(t.Partitions)
 	for _, d := range t.Dropped {
 		if d.InBin() {
@@ -154,7 +165,7 @@ func (t *Table) AllPartitions() []*Partition {
 	return all
 }
 
-// PartitionByID finds one of AllPartitions, or returns nil.
+// PartitionByID finds one of KeptPartitions, or returns nil.
 func (t *Table) PartitionByID(id int64) *Partition {
 	for _, p := range t.Partitions {
 		if p.ID == id {
@@ -198,7 +209,7 @@ func (t *Table) Named(names []string) ([]*Partition, error) {
 // TruncatedEpoch is the table epoch of whose predecessors no partition takes rows.
 func (t *Table) TruncatedEpoch() uint64 {
 	epoch := t.Epoch
-	for _, p := range t.AllPartitions() {
+	for _, p := range t.KeptPartitions() {
 		epoch = min(epoch, p.Epoch)
 	}
 	return epoch

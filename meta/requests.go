@@ -30,7 +30,7 @@ func checkStatement(c Command) error {
 	switch c.(type) {
 	case *CreateDatabase, *DropDatabase, *CreateTable, *DropTable, *RecoverTable, *AlterTableProps, *RaiseTableEpoch, *TruncateTable,
 		*AddPartitions, *DropPartitions, *RecoverPartition, *RecoverDatabase, *EraseRecycled,
-		*AlterTable, *RenameTables, *PutView, *DropView, *SetGlobalVar, *SetConfig, *CreateUser, *DropUser, *SetPassword, *SetGrants, *CreateRole, *DropRole, *SetRoles,
+		*AlterTable, *CancelRewrite, *RenameTables, *PutView, *DropView, *SetGlobalVar, *SetConfig, *CreateUser, *DropUser, *SetPassword, *SetGrants, *CreateRole, *DropRole, *SetRoles,
 		*DecommissionBackend, *ModifyBackend, *DropBackend, *AddFrontend, *DropFrontend, *CleanLabel, *ReleaseLost,
 		*CreateRepository, *DropRepository, *BeginBackupJob, *EndBackupJob:
 		return nil

@@ -17,7 +17,7 @@ func sampleTable(name string, backend int64) *Table {
 			{Name: "t", Type: value.Type{Kind: value.DateTime, Scale: 3}, Default: &Default{Kind: DefaultCurrentTimestamp, Scale: 3}, OnUpdate: true},
 			{Name: "v", Type: value.Type{Kind: value.VarChar, Length: 50}, Nullable: true, Default: &Default{Kind: DefaultNull}, Initial: new("")},
 		},
-		MySQL: true, AutoStart: 5, AutoReserved: 4, SchemaChanges: []SchemaChange{{1, 2, 3}},
+		MySQL: true, AutoStart: 5, AutoReserved: 4, SchemaChanges: []SchemaChange{{ID: 1, WallMs: 2, SchemaVersion: 3}},
 		Indexes: []Index{{Name: "c", Kind: Check, Detail: "(k > 0)"}, {Name: "f", Kind: ForeignKey, Columns: []string{"k"}, References: &Reference{"db", "u", []string{"id"}, "CASCADE", "SET NULL"}}},
 		Props: Properties{
 			ReplicationNum: 1, GroupCommitIntervalMs: 200, GroupCommitDataBytes: 1 << 20, GroupCommitMode: "async_mode", LightSchemaChange: true,
@@ -55,6 +55,15 @@ func samplePartitioned() *Table {
 
 func samplePartition(name string, b Bounds) *Partition {
 	return &Partition{Name: name, Bounds: b, Tablets: []*Tablet{{Replicas: []Replica{{BackendID: 10001}}}}}
+}
+
+// sampleJob is the index of the sample with sampleRebucketed, which follows its table's creation.
+const sampleJob = 74
+
+func sampleRebucketed() *Table {
+	t := sampleAltered()
+	t.ID, t.Name, t.ModIndex, t.Buckets = sampleParted, "p", sampleJob-1, 3
+	return t
 }
 
 // sampleOwner is the owner that samples name.
@@ -151,6 +160,9 @@ func samples() []Command {
 		&DropView{DB: "d", Name: "w", IfExists: true},
 		&CreateDatabase{Name: "bin"},
 		&CreateTable{DB: "bin", Table: samplePartitioned(), WallMs: 28},
+		&AlterTable{Table: sampleRebucketed(), Distributed: true, TimeoutMs: 9, WallMs: 28},
+		&AdvanceRewrite{TableID: sampleParted, JobID: sampleJob, Step: AddShadow, Source: sampleParted + 1, Shadow: samplePartition("a", Bounds{}), WallMs: 28},
+		&CancelRewrite{TableID: sampleParted, JobID: sampleJob, Reason: "enough", WallMs: 28},
 		&AddPartitions{TableID: sampleParted, Partitions: []*Partition{samplePartition("b", Bounds{Values: []Tuple{{"\x81\x05", []string{`"5"`}}}})}, IfNotExists: true, IfFree: true},
 		&TruncateTable{TableID: sampleParted, Partitions: []string{"a"}, WallMs: 29},
 		&DropPartitions{TableID: sampleParted, Names: []string{"a", "b"}, IfExists: true, WallMs: 30},

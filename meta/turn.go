@@ -95,9 +95,9 @@ func (s *State) turnTargets(t *txn.Txn, c *CommitTxn) (map[int64]txn.Target, err
 		return nil, doriserr.New(doriserr.Conflict, "a table changed after transaction [%d] read it, try again", t.ID)
 	}
 	targets := map[int64]txn.Target{}
-	for _, pc := range c.Partitions {
+	for _, pc := range s.choose(c.Partitions, false) {
 		p := s.places[pc.PartitionID]
-		if p == nil || !slices.ContainsFunc(t.Uses, func(u txn.Use) bool { return u.TableID == p.tableID }) || !slices.Contains(s.tables[p.tableID].Partitions, p.of) {
+		if p == nil || !slices.ContainsFunc(t.Uses, func(u txn.Use) bool { return u.TableID == p.tableID }) || pc.Mirrors == 0 && !slices.Contains(s.tables[p.tableID].Partitions, p.of) {
 			return nil, doriserr.New(doriserr.Conflict, "transaction [%d] wrote into partition %d, which its tables no longer have, try again", t.ID, pc.PartitionID)
 		}
 		table := s.tables[p.tableID]

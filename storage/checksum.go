@@ -67,11 +67,7 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 
 // as is the rowset's data with other columns.
 func (in InlineRowset) as(cols []value.Column) ([]byte, error) {
-	b := block.New(value.Types(in.Columns))
-	if _, err := block.DecodeAppend(b, in.Data); err != nil {
-		return nil, err
-	}
-	b, err := b.Project(in.Columns, cols)
+	b, err := decodeAs(in.Data, in.Columns, cols)
 	if err != nil {
 		return nil, err
 	}

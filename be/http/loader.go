@@ -31,7 +31,7 @@ type Loader interface {
 	Serves(host string, port int) bool
 	// GroupCommit adds one complete load to a group and returns when it may be
 	// acknowledged: async after its WAL record is on disk, sync after the group
-	// is visible. It refuses a blocked table with a Blocked error.
+	// is visible.
 	// Ownership of the blocks passes to the callee.
 	GroupCommit(ctx context.Context, l *GroupLoad) (GroupResult, error)
 
@@ -68,9 +68,6 @@ type Plan struct {
 	// Location is the cluster's time_zone: that of a load without a timezone
 	// header. Nil means UTC.
 	Location *time.Location
-	// Blocked says that a schema change blocks new groups of this table: a
-	// group commit load is refused with BlockedText before its body is read.
-	Blocked bool
 }
 
 // Blocks is a pull source of blocks in the order of the body. Next is called by

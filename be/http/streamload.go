@@ -194,9 +194,6 @@ func (l *request) load(ctx context.Context) (err error) {
 		return err
 	}
 	way := modeOf(l.head, p, l.length)
-	if way.group && p.Blocked {
-		return doriserr.New(doriserr.Blocked, "insert table %d is blocked on schema change", p.Table.ID)
-	}
 	if l.head.label == "" {
 		l.head.label = txn.StreamLabel(l.id)
 	}

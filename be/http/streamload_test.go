@@ -498,13 +498,6 @@ func TestLoaderErrors(t *testing.T) {
 			t.Errorf("%v: %s", tt.err, rep.text)
 		}
 	}
-	r.f.plan = func(p *Plan) { p.Blocked = true }
-	if rep := r.put("1,a,2\n", "group_commit", "sync_mode"); rep.load.Message != "[ANALYSIS_ERROR]TStatus: errCode = 2, detailMessage = insert table 10 is blocked on schema change" {
-		t.Errorf("%s", rep.text)
-	}
-	if rep := r.put("1,a,2\n"); rep.load.Status != statusSuccess {
-		t.Errorf("a block stops a normal load: %s", rep.text)
-	}
 }
 
 // TestWaitingBodiesShareMemory: a load that gets no part of the budget is

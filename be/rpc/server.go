@@ -28,6 +28,8 @@ type Server struct {
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
 	Files         *files.Service
+	// Copy runs CopyTablet.
+	Copy func(context.Context, *bepb.CopyTabletRequest) error
 	// SealThrough seals the async groups of a table up to a transaction.
 	SealThrough func(tableID, txnID int64)
 	// CatalogReached waits until the copy of the catalog has reached an index.
@@ -68,6 +70,11 @@ func (o *orders) check(metaEpoch, term uint64) error {
 // registered this BE: it may have forgotten whom it obeyed in its last life.
 func (s *Server) ObeySince(metaEpoch, term uint64) {
 	s.orders.metaEpoch, s.orders.term = metaEpoch, term
+}
+
+// CopyTablet implements bepb.BackendServer. The log, not the term, decides whether a copy counts.
+func (s *Server) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (*bepb.CopyTabletReply, error) {
+	return &bepb.CopyTabletReply{}, doriserr.ToStatus(s.Copy(ctx, r))
 }
 
 // Register makes a server offer what s does.

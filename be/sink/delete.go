@@ -28,7 +28,10 @@ func (s *Sink) AwaitEarlier(ctx context.Context, tx Txn, wait time.Duration) (ma
 // WriteDelete is Write for the encoded predicate of a DELETE, which every tablet of some
 // partitions gets.
 func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*meta.Partition, predicate []byte) (*Written, error) {
-	w, none := newWrite(s, tx, t, false), block.New(t.Types())
+	w, none := newWrite(s, tx, t, false, false), block.New(t.Types())
+	if err := w.withoutMirror(); err != nil {
+		return nil, err
+	}
 	var built []builtRowset
 	for _, part := range parts {
 		for _, tablet := range part.Tablets {
@@ -38,7 +41,7 @@ func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*
 			}
 			rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID, Delete: predicate}
 			encode(rs, none, nil)
-			built = append(built, builtRowset{tablet, rs})
+			built = append(built, builtRowset{tablet, rs, nil})
 		}
 	}
 	w.send(ctx, built)

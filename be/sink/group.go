@@ -111,6 +111,10 @@ func (g Groups) Convert(ctx context.Context, h *wal.Header, rows *block.Block) (
 	if err != nil {
 		return nil, nil, fmt.Errorf("table %d: %w", h.TableID, err)
 	}
-	out, err := rows.Project(h.Columns, t.Stored())
+	convert := (*block.Block).Project
+	if h.SchemaVersion < t.Rewritten {
+		convert = Convert
+	}
+	out, err := convert(rows, h.Columns, t.Stored())
 	return t, out, err
 }

@@ -23,6 +23,8 @@ type Written struct {
 	Partitions []*fepb.PartitionWrite
 	// Rows and Bytes are how many rows there are, and their size in memory.
 	Rows, Bytes int64
+	// Copied is set by the copy of a heavy schema change.
+	Copied *fepb.Copied
 }
 
 // builtRowset is a tablet's part of a block: the same bytes for all of its
@@ -30,6 +32,8 @@ type Written struct {
 type builtRowset struct {
 	tablet *meta.Tablet
 	rowset *bepb.Rowset
+	// rows are the numbers of its rows in the block.
+	rows []int32
 }
 
 // manyRows is from how many rows on a block's rowsets are built by several
@@ -50,7 +54,7 @@ func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, builtRowset{to.Tablet, &bepb.Rowset{Id: id[:], TabletId: to.Tablet.ID, PartitionId: to.PartitionID, Rows: int64(len(to.Rows))}})
+		out = append(out, builtRowset{to.Tablet, &bepb.Rowset{Id: id[:], TabletId: to.Tablet.ID, PartitionId: to.PartitionID, Rows: int64(len(to.Rows))}, to.Rows})
 	}
 	if b.Rows() < manyRows {
 		workers = 1
@@ -69,6 +73,9 @@ type TabletRows struct {
 // Distribute finds the tablets that get rows of a block, in a transaction with a TableEpoch.
 // It leaves out the rows of partitions that were erased since.
 func Distribute(t *meta.Table, epoch uint64, b *block.Block) (out []TabletRows, _ error) {
+	if t.Successor != nil {
+		return nil, errRewritten
+	}
 	parts, err := byPartition(t, epoch, b, b.SortPermutation(t.KeyColumns()))
 	for _, part := range parts {
 		for bucket, rows := range split(t, part.Partition, b, part.rows) {

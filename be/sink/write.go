@@ -27,7 +27,7 @@ import (
 // definite, never Unknown: without a commit nothing of it can become visible.
 // replay says that the rows were acknowledged earlier.
 func (s *Sink) Write(ctx context.Context, tx Txn, t *meta.Table, rows *block.Block, replay bool) (*Written, error) {
-	w := newWrite(s, tx, t, replay)
+	w := newWrite(s, tx, t, replay, false)
 	if err := w.add(ctx, rows); err != nil {
 		return nil, err
 	}
@@ -49,6 +49,10 @@ type write struct {
 	// failed are the backends that refused a rowset: they have holes, and get
 	// nothing more of this transaction.
 	failed map[int64]error
+	// mirror writes the rows in the form that a heavy schema change gives them. job stays as it
+	// was at the first block, so that a shadow gets all rows of its source or none.
+	mirror *write
+	job    *meta.Rewrite
 }
 
 // tabletWrite is what a tablet got so far.
@@ -60,11 +64,15 @@ type tabletWrite struct {
 	sums      []byte // the checksums of all parts, if there are several
 }
 
-func newWrite(s *Sink, tx Txn, t *meta.Table, replay bool) *write {
-	return &write{
-		s: s, tx: tx, t: t, replay: replay, columns: schema.ToPB(t.Stored()),
+func newWrite(s *Sink, tx Txn, t *meta.Table, replay, stream bool) *write {
+	w := &write{
+		s: s, tx: tx, t: t, replay: replay, stream: stream, columns: schema.ToPB(t.Stored()),
 		tablets: map[int64]*tabletWrite{}, failed: map[int64]error{},
 	}
+	if job := t.Rewrite; job != nil && tx.ID >= job.Since {
+		w.job, w.mirror = job, newWrite(s, tx, job.To, replay, stream)
+	}
+	return w
 }
 
 // add writes a block as one more rowset of each tablet that it has rows for.
@@ -73,28 +81,29 @@ func newWrite(s *Sink, tx Txn, t *meta.Table, replay bool) *write {
 func (w *write) add(ctx context.Context, rows *block.Block) error {
 	if rows.NumCols() > len(w.columns) {
 		w.columns = schema.ToPB(append(slices.Clip(w.t.Stored()), rowset.GivenColumn))
+		if err := w.withoutMirror(); err != nil {
+			return err
+		}
 	}
 	t, err := w.s.Cover(ctx, w.t, w.tx.TableEpoch, rows)
 	if err != nil {
 		return err
 	}
 	w.t = t
-	start := time.Now()
-	built, err := w.build(ctx, rows)
-	if err == nil {
-		err = w.checkWhole(rows, built)
-	}
-	if err != nil {
-		return err
-	}
-	w.s.observe("build", start)
+	w.rows += int64(rows.Rows())
+	w.bytes += int64(rows.Bytes())
+	return w.route(ctx, rows)
+}
+
+// store brings rowsets to their replicas, and notes them for the commit.
+func (w *write) store(ctx context.Context, built []builtRowset) error {
 	for i := range built {
 		// A replica that came during the load lacks its earlier rowsets.
 		if tw := w.tablets[built[i].tablet.ID]; tw != nil {
 			built[i].tablet = tw.tablet
 		}
 	}
-	start = time.Now()
+	start := time.Now()
 	w.send(ctx, built)
 	w.s.observe("write", start)
 	for i := range built {
@@ -102,8 +111,6 @@ func (w *write) add(ctx context.Context, rows *block.Block) error {
 			return err
 		}
 	}
-	w.rows += int64(rows.Rows())
-	w.bytes += int64(rows.Bytes())
 	return nil
 }
 
@@ -132,7 +139,8 @@ func (w *write) checkWhole(rows *block.Block, built []builtRowset) error {
 	return nil
 }
 
-func (w *write) build(ctx context.Context, rows *block.Block) (built []builtRowset, err error) {
+func (w *write) build(ctx context.Context, t *meta.Table, rows *block.Block) (built []builtRowset, err error) {
+	defer w.s.observe("build", time.Now())
 	defer doriserr.Catch(w.s.log, &err)
 	workers := runtime.GOMAXPROCS(0)
 	if w.stream {
@@ -142,7 +150,7 @@ func (w *write) build(ctx context.Context, rows *block.Block) (built []builtRows
 		}
 		defer w.s.builds.Release(1)
 	}
-	return build(w.t, w.tx.TableEpoch, rows, workers, w.partID)
+	return build(t, w.tx.TableEpoch, rows, workers, w.partID)
 }
 
 // partID is the id of the next rowset of a tablet.
@@ -197,7 +205,7 @@ func (tw *tabletWrite) sort() {
 
 // written is what the commit names, tablets in the order of their ids.
 func (w *write) written() *Written {
-	out := &Written{Rows: w.rows, Bytes: w.bytes}
+	out := &Written{Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored()}
 	byPartition := map[int64]*fepb.PartitionWrite{}
 	for _, tw := range w.tablets {
 		tw.sort()

@@ -144,6 +144,16 @@ func (b *Backends) AwaitCatalog(ctx context.Context, be *meta.Backend, index uin
 	return doriserr.FromStatus(err)
 }
 
+// CopyTablet is txnmgr.Rewriter.Copy.
+func (b *Backends) CopyTablet(ctx context.Context, be *meta.Backend, r *bepb.CopyTabletRequest) error {
+	c, err := b.client(be)
+	if err != nil {
+		return err
+	}
+	_, err = c.CopyTablet(ctx, r)
+	return doriserr.FromStatus(err)
+}
+
 // Seal asks a BE to commit groups now.
 func (b *Backends) Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error {
 	c, err := b.client(be)

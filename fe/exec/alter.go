@@ -13,7 +13,7 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-// alterDefinition runs a light schema change. If the table changes meanwhile, the statement
+// alterDefinition runs a schema change, or starts its job. If the table changes meanwhile, the statement
 // applies to the newer one.
 func (s *Session) alterDefinition(ctx context.Context, st *ddl.AlterTable, w *mysql.ResultWriter) error {
 	if st.NewName.Table != "" {
@@ -21,7 +21,7 @@ func (s *Session) alterDefinition(ctx context.Context, st *ddl.AlterTable, w *my
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	change, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
 		_, t, err := s.tableOf(st.Name)
@@ -32,9 +32,15 @@ func (s *Session) alterDefinition(ctx context.Context, st *ddl.AlterTable, w *my
 		if err != nil {
 			return err
 		}
-		_, err = s.srv.Changer.Change(ctx, &meta.AlterTable{Table: def})
-		if doriserr.Is(err, doriserr.Conflict) && ctx.Err() == nil && s.catchUp(ctx) == nil {
+		if most := s.srv.Limits().MaxBuckets; st.Distribution != nil && most > 0 && def.Buckets > most {
+			return doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", def.Buckets, most)
+		}
+		res, err := s.srv.Changer.Change(change, &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds()})
+		if doriserr.Is(err, doriserr.Conflict) && change.Err() == nil && s.catchUp(change) == nil {
 			continue
+		}
+		if err == nil && res.Count > 0 && t.MySQL {
+			err = s.awaitRewrite(ctx, t.ID, res.ID)
 		}
 		if err != nil {
 			return err
@@ -115,20 +121,4 @@ func (s *Session) altered(ctx context.Context, t *meta.Table, err error) (now *m
 		return nil
 	}
 	return now
-}
-
-// showAlterColumn lists light schema changes, which are finished as soon as they exist.
-func showAlterColumn(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
-	_, tables, err := s.tablesOf(st.DB)
-	r := &result{columns: []string{"JobId", "TableName", "CreateTime", "FinishTime", "IndexName", "IndexId", "OriginIndexId",
-		"SchemaVersion", "TransactionId", "State", "Msg", "Progress", "Timeout"}}
-	for _, t := range tables {
-		for _, c := range t.SchemaChanges {
-			// With milliseconds, since clients find their job by the newest time.
-			at := time.UnixMilli(c.WallMs).In(s.vars.Location()).Format(time.DateTime + ".000")
-			r.rows = append(r.rows, []string{itoa(c.ID), t.Name, at, at, t.Name, itoa(t.ID), itoa(t.ID),
-				itoa(c.SchemaVersion) + ":0", "-1", "FINISHED", "", mysql.NullText, itoa(int(changeTimeout.Seconds()))})
-		}
-	}
-	return r, err
 }

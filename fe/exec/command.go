@@ -92,6 +92,8 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 		return s.putView(ctx, st, w)
 	case *ddl.AlterTable:
 		return s.alterDefinition(ctx, st, w)
+	case *ddl.CancelAlter:
+		return s.cancelAlter(ctx, st, w)
 	case *ddl.RenameTables:
 		return s.renameTables(ctx, st, w)
 	}

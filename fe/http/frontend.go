@@ -83,7 +83,6 @@ type Credentials struct {
 type TableState struct {
 	DatabaseExists bool
 	TableExists    bool
-	Blocked        bool
 	Props          meta.Properties
 }
 

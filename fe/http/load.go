@@ -59,8 +59,6 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 			return because("database is invalid for dbName: " + db)
 		case !t.TableExists:
 			return because("table is invalid: " + table)
-		case t.Blocked && mode == meta.AsyncMode:
-			return because("insert table " + table + " is blocked on schema change")
 		}
 	}
 	if mode != meta.OffMode {

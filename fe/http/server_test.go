@@ -232,42 +232,38 @@ func TestLoadChecks(t *testing.T) {
 	for _, tt := range []struct {
 		name, path, user string
 		headers          []string
-		blocked          bool
 		route            error
 		status           int
 		body             string
 	}{
-		{"a bad mode goes before the login", "/api/db/t3/_stream_load", "", []string{"group_commit", "x"}, false, nil, 200, "{\"status\":\"FAILED\",\"msg\":\"Header `group_commit` can only be `sync_mode`, `async_mode` or `off_mode`.\"}"},
-		{"async: no login, no names", "/api/no/t3/_stream_load", "", []string{"group_commit", "async_mode"}, false, nil, 401, unauthorized},
-		{"async: unknown database", "/api/no/t3/_stream_load", "root", []string{"group_commit", "async_mode"}, false, nil, 200, `{"status":"FAILED","msg":"database is invalid for dbName: no"}`},
-		{"async: unknown table", "/api/db/none/_stream_load", "root", []string{"group_commit", "ASYNC_MODE"}, false, nil, 200, `{"status":"FAILED","msg":"table is invalid: none"}`},
-		{"async: blocked", "/api/db/t3/_stream_load", "root", []string{"group_commit", "async_mode"}, true, nil, 200, `{"status":"FAILED","msg":"insert table t3 is blocked on schema change"}`},
-		{"no login", "/api/db/t3/_stream_load", "", nil, false, nil, 401, unauthorized + `Need auth information.","count":0}`},
-		{"a bad login", "/api/db/t3/_stream_load", "nobody", nil, false, nil, 401, unauthorized + "Access denied for user"},
-		{"a bad token", "/api/db/t3/_stream_load", "", []string{"token", "x"}, false, nil, 401, unauthorized + "Invalid token: "},
-		{"no privilege", "/api/db/secret/_stream_load", "u", nil, false, nil, 200, unauthorized + "LOAD command denied to user 'u'@'127.0.0.1' for table 'db.secret'"},
-		{"no database", "/api/%20/t3/_stream_load", "root", nil, false, nil, 200, `{"status":"FAILED","msg":"No database selected."}`},
-		{"no table", "/api/db/%20/_stream_load", "root", nil, false, nil, 200, `{"status":"FAILED","msg":"No table selected."}`},
-		{"sync: unknown database", "/api/no/t3/_stream_load", "root", []string{"group_commit", "sync_mode"}, false, nil, 200, `{"status":"FAILED","msg":"Database not found."}`},
-		{"sync: unknown table", "/api/db/none/_stream_load", "root", []string{"group_commit", "sync_mode"}, false, nil, 200, `{"status":"FAILED","msg":"OlapTable not found."}`},
-		{"no group: the BE reports an unknown table", "/api/db/none/_stream_load", "root", nil, false, nil, 307, ""},
-		{"no backend", "/api/db/t3/_stream_load", "root", nil, false, doriserr.New(doriserr.NoBackend, "No alive backend"), 200, `{"status":"FAILED","msg":"No alive backend"}`},
-		{"a token", "/api/db/t3/_stream_load", "", []string{"token", "secret-token"}, false, nil, 307, ""},
-		{"without Expect", "/api/db/t3/_stream_load", "u", nil, false, nil, 307, ""},
-		{"stream: no statement", "/api/_http_stream", "root", nil, false, nil, 200, `{"status":"FAILED","msg":"parse db and tb with wrong sql:"}`},
-		{"stream: no database", "/api/_http_stream", "root", []string{"sql", "insert into t3 select c1 from http_stream()"}, false, nil, 200, `{"status":"FAILED","msg":"parse db and tb with wrong sql:insert into t3 select c1 from http_stream()"}`},
-		{"stream, async: unknown table", "/api/_http_stream", "root", []string{"sql", "insert into db.none(id) select c1", "group_commit", "async_mode"}, false, nil, 200, `{"status":"FAILED","msg":"table is invalid: none"}`},
-		{"stream, sync: unknown database", "/api/_http_stream", "root", []string{"sql", "insert into no.t3 select c1", "group_commit", "sync_mode"}, false, nil, 200, `{"status":"FAILED","msg":"database is invalid for dbName: no"}`},
-		{"stream, async: blocked", "/api/_http_stream", "root", []string{"sql", "insert into db.t3 select c1", "group_commit", "async_mode"}, true, nil, 200, `{"status":"FAILED","msg":"insert table t3 is blocked on schema change"}`},
-		{"stream, sync: blocked is for the backend to say", "/api/_http_stream", "root", []string{"sql", "insert into db.t3 select c1", "group_commit", "sync_mode"}, true, nil, 307, ""},
-		{"stream: a bad mode", "/api/_http_stream", "", []string{"sql", "insert into db.t3 select c1", "group_commit", "x"}, false, nil, 200, "{\"status\":\"FAILED\",\"msg\":\"Header `group_commit` can only be"},
-		{"stream: no login", "/api/_http_stream", "", []string{"sql", "insert into db.t3 select c1"}, false, nil, 401, unauthorized},
-		{"stream: no privilege", "/api/_http_stream", "u", []string{"sql", "insert into db.secret select c1"}, false, nil, 200, unauthorized + "LOAD command denied to user 'u'@'127.0.0.1' for table 'db.secret'"},
-		{"stream", "/api/_http_stream", "root", []string{"sql", "insert into `db`.`t3` (id) select c1 from http_stream('format'='csv')"}, false, nil, 307, ""},
-		{"off mode", "/api/db/t3/_stream_load", "root", []string{"group_commit", "off_mode"}, true, nil, 307, ""},
+		{"a bad mode goes before the login", "/api/db/t3/_stream_load", "", []string{"group_commit", "x"}, nil, 200, "{\"status\":\"FAILED\",\"msg\":\"Header `group_commit` can only be `sync_mode`, `async_mode` or `off_mode`.\"}"},
+		{"async: no login, no names", "/api/no/t3/_stream_load", "", []string{"group_commit", "async_mode"}, nil, 401, unauthorized},
+		{"async: unknown database", "/api/no/t3/_stream_load", "root", []string{"group_commit", "async_mode"}, nil, 200, `{"status":"FAILED","msg":"database is invalid for dbName: no"}`},
+		{"async: unknown table", "/api/db/none/_stream_load", "root", []string{"group_commit", "ASYNC_MODE"}, nil, 200, `{"status":"FAILED","msg":"table is invalid: none"}`},
+		{"no login", "/api/db/t3/_stream_load", "", nil, nil, 401, unauthorized + `Need auth information.","count":0}`},
+		{"a bad login", "/api/db/t3/_stream_load", "nobody", nil, nil, 401, unauthorized + "Access denied for user"},
+		{"a bad token", "/api/db/t3/_stream_load", "", []string{"token", "x"}, nil, 401, unauthorized + "Invalid token: "},
+		{"no privilege", "/api/db/secret/_stream_load", "u", nil, nil, 200, unauthorized + "LOAD command denied to user 'u'@'127.0.0.1' for table 'db.secret'"},
+		{"no database", "/api/%20/t3/_stream_load", "root", nil, nil, 200, `{"status":"FAILED","msg":"No database selected."}`},
+		{"no table", "/api/db/%20/_stream_load", "root", nil, nil, 200, `{"status":"FAILED","msg":"No table selected."}`},
+		{"sync: unknown database", "/api/no/t3/_stream_load", "root", []string{"group_commit", "sync_mode"}, nil, 200, `{"status":"FAILED","msg":"Database not found."}`},
+		{"sync: unknown table", "/api/db/none/_stream_load", "root", []string{"group_commit", "sync_mode"}, nil, 200, `{"status":"FAILED","msg":"OlapTable not found."}`},
+		{"no group: the BE reports an unknown table", "/api/db/none/_stream_load", "root", nil, nil, 307, ""},
+		{"no backend", "/api/db/t3/_stream_load", "root", nil, doriserr.New(doriserr.NoBackend, "No alive backend"), 200, `{"status":"FAILED","msg":"No alive backend"}`},
+		{"a token", "/api/db/t3/_stream_load", "", []string{"token", "secret-token"}, nil, 307, ""},
+		{"without Expect", "/api/db/t3/_stream_load", "u", nil, nil, 307, ""},
+		{"stream: no statement", "/api/_http_stream", "root", nil, nil, 200, `{"status":"FAILED","msg":"parse db and tb with wrong sql:"}`},
+		{"stream: no database", "/api/_http_stream", "root", []string{"sql", "insert into t3 select c1 from http_stream()"}, nil, 200, `{"status":"FAILED","msg":"parse db and tb with wrong sql:insert into t3 select c1 from http_stream()"}`},
+		{"stream, async: unknown table", "/api/_http_stream", "root", []string{"sql", "insert into db.none(id) select c1", "group_commit", "async_mode"}, nil, 200, `{"status":"FAILED","msg":"table is invalid: none"}`},
+		{"stream, sync: unknown database", "/api/_http_stream", "root", []string{"sql", "insert into no.t3 select c1", "group_commit", "sync_mode"}, nil, 200, `{"status":"FAILED","msg":"database is invalid for dbName: no"}`},
+		{"stream: a bad mode", "/api/_http_stream", "", []string{"sql", "insert into db.t3 select c1", "group_commit", "x"}, nil, 200, "{\"status\":\"FAILED\",\"msg\":\"Header `group_commit` can only be"},
+		{"stream: no login", "/api/_http_stream", "", []string{"sql", "insert into db.t3 select c1"}, nil, 401, unauthorized},
+		{"stream: no privilege", "/api/_http_stream", "u", []string{"sql", "insert into db.secret select c1"}, nil, 200, unauthorized + "LOAD command denied to user 'u'@'127.0.0.1' for table 'db.secret'"},
+		{"stream", "/api/_http_stream", "root", []string{"sql", "insert into `db`.`t3` (id) select c1 from http_stream('format'='csv')"}, nil, 307, ""},
+		{"off mode", "/api/db/t3/_stream_load", "root", []string{"group_commit", "off_mode"}, nil, 307, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			addr := start(t, &fakeFrontend{t: TableState{Blocked: tt.blocked}, route: tt.route}, 1<<30)
+			addr := start(t, &fakeFrontend{route: tt.route}, 1<<30)
 			password := map[string]string{"u": "p@:/%25#é", "nobody": "x"}[tt.user]
 			res, body := ask(t, "PUT", "http://"+addr+tt.path, tt.user, password, strings.NewReader("1,a,2\n"), tt.headers...)
 			if res.StatusCode != tt.status || !strings.HasPrefix(body, tt.body) {

@@ -403,6 +403,7 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 	out, err := s.txns.Commit(ctx, &meta.CommitTxn{
 		TxnID: r.TxnId, Owner: owner(r.Owner), Partitions: partitions(r.Partitions), LoadedRows: r.LoadedRows, FilteredRows: r.FilteredRows,
 		TwoPhase: r.TwoPhase, Lost: r.Lost, Bases: bases,
+		Copied: meta.Copied{ShadowID: r.Copied.GetShadowId(), TabletID: r.Copied.GetTabletId(), More: r.Copied.GetMore()},
 	}, time.Duration(r.WaitVisibleMs)*time.Millisecond)
 	if err != nil {
 		return nil, s.fail(err)
@@ -417,7 +418,7 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 func partitions(in []*fepb.PartitionWrite) []txn.PartitionCommit {
 	out := make([]txn.PartitionCommit, len(in))
 	for i, p := range in {
-		out[i] = txn.PartitionCommit{PartitionID: p.PartitionId, Tablets: make([]txn.TabletCommit, len(p.Tablets))}
+		out[i] = txn.PartitionCommit{PartitionID: p.PartitionId, Mirrors: p.Mirrors, Tablets: make([]txn.TabletCommit, len(p.Tablets))}
 		for j, t := range p.Tablets {
 			out[i].Tablets[j] = txn.TabletCommit{
 				TabletID: t.TabletId, RowsetID: requestID(t.RowsetId), Parts: t.Parts, Rows: t.Rows, Checksum: t.Checksum, Backends: t.Backends,

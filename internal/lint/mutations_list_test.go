@@ -118,7 +118,7 @@ var mutations = []mutation{
 
 	{"H34: one backend acknowledges async rows", "meta/txn/order.go", `g.Owner.BackendID != backendID &&`, `false &&`, "groupcommit", "TestRandomOrder"},
 	{"H34: a group that takes loads is not passed", "meta/txn/order.go", `g.Closes() <= b.clock`, `true`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
-	{"H34: a late group counts as older", "meta/txn/order.go", `= t.countsAs(pc.PartitionID),`, `= 0,`, "groupcommit", "TestRandomOrder"},
+	{"H34: a late group counts as older", "meta/txn/order.go", `= t.CountsAs(pc.PartitionID),`, `= 0,`, "groupcommit", "TestRandomOrder"},
 	{"H34: the barrier is that of the commit", "meta/txn/order.go", `next.Barrier = b.nextID`, `next.Barrier = t.ID`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
 	{"H34: and does not move", "meta/txn/order.go", `if t.Barrier == 0 {`, `if true {`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
 	{"H34: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},

@@ -10,7 +10,7 @@ var partitionMutations = []mutation{
 	{"H101: a trace outlives older groups", "meta/apply_partition.go", `x.TableEpoch < d.Until`, `false`, "sql/partition", "TestModel"},
 	{"H103: another drop loses no rows", "meta/state_txn.go", `return t.TruncatedEpoch()`, `return t.Epoch`, "sql/partition", "TestModel"},
 	{"H104: passed in one partition is passed in all", "meta/txn/order.go", ` || len(g.Group.Passed) > 0`, ``, "sql/partition", "TestModel"},
-	{"H104: equal ranks commit in order", "meta/txn/order.go", `g.countsAs(pc.PartitionID) == version`, `false`, "sql/partition", "TestModel"},
+	{"H104: equal ranks commit in order", "meta/txn/order.go", `g.CountsAs(pc.PartitionID) == version`, `false`, "sql/partition", "TestModel"},
 	{"H105: one clock drops nothing", "fe/exec/upkeep.go", `2*agree <= all`, `false`, "internal/testcluster", "TestRetention"},
 	{"H105: what was recovered stays", "sql/partition/calendar.go", ` && !p.Kept`, ``, "sql/partition", "TestDue"},
 }

@@ -25,6 +25,11 @@ type Commit struct {
 	// Targets take their place in a turn, by partition id. The caller has checked that
 	// the partitions exist.
 	Targets map[int64]Target
+	// Choose, if set, returns those of the written partitions that count (rule 17).
+	Choose func([]PartitionCommit) []PartitionCommit
+	// Oldest ranks the rows before all others. KeepDeletes forgets no more deletes, since
+	// such rows may still come (H123).
+	Oldest, KeepDeletes bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	WallMs int64
@@ -105,6 +110,9 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 			return t, err
 		}
 		next.Partitions, next.LoadedRows, next.FilteredRows = parts, r.LoadedRows, r.FilteredRows
+	}
+	if r.Choose != nil {
+		next.Partitions = r.Choose(next.Partitions)
 	}
 	kept, dropped, err := present(next.Partitions, t, place)
 	if err != nil {

@@ -24,8 +24,8 @@ type Deletes struct {
 // sequence value.
 const DeleteKeepMs = 3 * 24 * 3600 * 1000
 
-// countsAs is the version at which a group was passed in a partition, 0 if it was not.
-func (t *Txn) countsAs(partitionID int64) int64 {
+// CountsAs is the version at which a group was passed in a partition, 0 if it was not.
+func (t *Txn) CountsAs(partitionID int64) int64 {
 	if t.Group != nil {
 		for _, p := range t.Group.Passed {
 			if p.PartitionID == partitionID {
@@ -96,13 +96,13 @@ func (b *Book) checkOrder(t *Txn, r *Commit) (*Txn, error) {
 // partitions: between those the later commit wins (H104).
 func (b *Book) checkTies(t *Txn, place CommitPlacement) error {
 	for _, pc := range t.Partitions {
-		version := t.countsAs(pc.PartitionID)
+		version := t.CountsAs(pc.PartitionID)
 		if version == 0 {
 			continue
 		}
 		epoch, _ := place.PartitionEpoch(t.TableID, pc.PartitionID)
 		for _, g := range b.uncommitted(t.TableID) {
-			if g.ID < t.ID && !g.Group.Lost && g.TableEpoch >= epoch && g.countsAs(pc.PartitionID) == version {
+			if g.ID < t.ID && !g.Group.Lost && g.TableEpoch >= epoch && g.CountsAs(pc.PartitionID) == version {
 				return waitsFor(t, g)
 			}
 		}
@@ -124,9 +124,14 @@ func (b *Book) rank(t *Txn, r *Commit) {
 		}
 		switch {
 		case into.Ordered:
-			pc.CountsAs, pc.Forget = t.countsAs(pc.PartitionID), b.pass(t, into.TableID, pc)
-		case into.Sequenced:
+			pc.CountsAs, pc.Forget = t.CountsAs(pc.PartitionID), b.pass(t, into.TableID, pc)
+		case into.Sequenced && !r.KeepDeletes:
 			pc.Forget = b.ageDeletes(into.TableID, pc)
+		case r.Oldest:
+			pc.CountsAs = FirstVersion
+		}
+		if r.KeepDeletes {
+			pc.Forget = b.Forgotten(pc.PartitionID)
 		}
 	}
 }
@@ -139,7 +144,7 @@ func (b *Book) pass(t *Txn, tableID int64, pc *PartitionCommit) (lowest int64) {
 		// An async group overtakes only those that were passed before it began, and lost
 		// ones of its own backend.
 		earlier := g.ID < t.Barrier || g.ID < t.ID && t.HasWAL() && (g.Owner.BackendID == t.Owner.BackendID || len(g.Group.Passed) > 0)
-		if v := g.countsAs(pc.PartitionID); v != 0 {
+		if v := g.CountsAs(pc.PartitionID); v != 0 {
 			lowest = min(lowest, v)
 		} else if earlier {
 			b.setGroup(g, func(r *GroupRecord) { r.Passed = append(slices.Clip(r.Passed), Passed{pc.PartitionID, pc.Version - 1}) })
@@ -161,6 +166,9 @@ func (b *Book) ageDeletes(tableID int64, pc *PartitionCommit) int64 {
 	}
 	return d.Forgotten
 }
+
+// Forgotten is Deletes.Forgotten of a partition, which must exist.
+func (b *Book) Forgotten(partitionID int64) int64 { return b.parts[partitionID].deletes.Forgotten }
 
 // ForgetDeletes records what replicas forgot before the metadata went back: some of
 // them may have removed those deletes already.

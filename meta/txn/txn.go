@@ -92,6 +92,8 @@ type PartitionCommit struct {
 	// In a UNIQUE KEY table the rows rank just above those of version CountsAs, if it is
 	// not 0, and deletes through version Forget no longer keep rows out (rule 14).
 	CountsAs, Forget int64
+	// Mirrors is the partition of which this one was the shadow when the rows were written, or 0 (rule 17).
+	Mirrors int64
 	// Tablets are those with rows, sorted by tablet id. A tablet that is not
 	// named got none.
 	Tablets []TabletCommit

@@ -93,6 +93,9 @@ func (r *reader) table(i int) error {
 			return err
 		}
 	}
+	if err := t.CheckLayout(ref.Table); err != nil {
+		return err
+	}
 	t = ref.Table.PlacedAs(t)
 	for _, id := range ref.Tablets {
 		has := func(p *meta.Partition) bool {

@@ -92,6 +92,9 @@ func (rt *router) route(st *meta.State, q *plan.Query, at Versions, r *Read) err
 	if t == nil {
 		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", r.Table.Name)
 	}
+	if err := t.CheckLayout(r.Table); err != nil {
+		return err
+	}
 	for i := 0; i < len(r.Columns) && t.SchemaVersion != r.Table.SchemaVersion; i++ {
 		if err := t.CheckReadable(r.Columns[i]); err != nil {
 			return err

@@ -1159,6 +1159,127 @@ func (x *HasKeysReply) GetFound() []bool {
 	return nil
 }
 
+type CopyTabletRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	TableId     int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	PartitionId int64                  `protobuf:"varint,2,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId    int64                  `protobuf:"varint,3,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	Version     int64                  `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	ShadowId    int64                  `protobuf:"varint,5,opt,name=shadow_id,json=shadowId,proto3" json:"shadow_id,omitempty"`
+	// Deletes through this version are not copied.
+	Forgotten     int64 `protobuf:"varint,6,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyTabletRequest) Reset() {
+	*x = CopyTabletRequest{}
+	mi := &file_bepb_be_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyTabletRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyTabletRequest) ProtoMessage() {}
+
+func (x *CopyTabletRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyTabletRequest.ProtoReflect.Descriptor instead.
+func (*CopyTabletRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *CopyTabletRequest) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *CopyTabletRequest) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *CopyTabletRequest) GetTabletId() int64 {
+	if x != nil {
+		return x.TabletId
+	}
+	return 0
+}
+
+func (x *CopyTabletRequest) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *CopyTabletRequest) GetShadowId() int64 {
+	if x != nil {
+		return x.ShadowId
+	}
+	return 0
+}
+
+func (x *CopyTabletRequest) GetForgotten() int64 {
+	if x != nil {
+		return x.Forgotten
+	}
+	return 0
+}
+
+type CopyTabletReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyTabletReply) Reset() {
+	*x = CopyTabletReply{}
+	mi := &file_bepb_be_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyTabletReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyTabletReply) ProtoMessage() {}
+
+func (x *CopyTabletReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyTabletReply.ProtoReflect.Descriptor instead.
+func (*CopyTabletReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{15}
+}
+
 type WriteRowsetsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TxnId         int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
@@ -1179,7 +1300,7 @@ type WriteRowsetsRequest struct {
 
 func (x *WriteRowsetsRequest) Reset() {
 	*x = WriteRowsetsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1312,7 @@ func (x *WriteRowsetsRequest) String() string {
 func (*WriteRowsetsRequest) ProtoMessage() {}
 
 func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1325,7 @@ func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsRequest.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{14}
+	return file_bepb_be_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WriteRowsetsRequest) GetTxnId() int64 {
@@ -1271,7 +1392,7 @@ type WriteRowsetsReply struct {
 
 func (x *WriteRowsetsReply) Reset() {
 	*x = WriteRowsetsReply{}
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1404,7 @@ func (x *WriteRowsetsReply) String() string {
 func (*WriteRowsetsReply) ProtoMessage() {}
 
 func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1417,7 @@ func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsReply.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{15}
+	return file_bepb_be_proto_rawDescGZIP(), []int{17}
 }
 
 // TabletReplica is a BE's replica of a tablet.
@@ -1315,7 +1436,7 @@ type TabletReplica struct {
 
 func (x *TabletReplica) Reset() {
 	*x = TabletReplica{}
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1448,7 @@ func (x *TabletReplica) String() string {
 func (*TabletReplica) ProtoMessage() {}
 
 func (x *TabletReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1461,7 @@ func (x *TabletReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletReplica.ProtoReflect.Descriptor instead.
 func (*TabletReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{16}
+	return file_bepb_be_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TabletReplica) GetTabletId() int64 {
@@ -1386,7 +1507,7 @@ type PublishTablet struct {
 
 func (x *PublishTablet) Reset() {
 	*x = PublishTablet{}
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1519,7 @@ func (x *PublishTablet) String() string {
 func (*PublishTablet) ProtoMessage() {}
 
 func (x *PublishTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1532,7 @@ func (x *PublishTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishTablet.ProtoReflect.Descriptor instead.
 func (*PublishTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{17}
+	return file_bepb_be_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PublishTablet) GetTabletId() int64 {
@@ -1463,7 +1584,7 @@ type PartitionsRequest struct {
 
 func (x *PartitionsRequest) Reset() {
 	*x = PartitionsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1596,7 @@ func (x *PartitionsRequest) String() string {
 func (*PartitionsRequest) ProtoMessage() {}
 
 func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1609,7 @@ func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsRequest.ProtoReflect.Descriptor instead.
 func (*PartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{18}
+	return file_bepb_be_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PartitionsRequest) GetMetaEpoch() uint64 {
@@ -1531,7 +1652,7 @@ type PartitionTxns struct {
 
 func (x *PartitionTxns) Reset() {
 	*x = PartitionTxns{}
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1664,7 @@ func (x *PartitionTxns) String() string {
 func (*PartitionTxns) ProtoMessage() {}
 
 func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1677,7 @@ func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTxns.ProtoReflect.Descriptor instead.
 func (*PartitionTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{19}
+	return file_bepb_be_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PartitionTxns) GetPartitionId() int64 {
@@ -1593,7 +1714,7 @@ type PartitionsReply struct {
 
 func (x *PartitionsReply) Reset() {
 	*x = PartitionsReply{}
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1726,7 @@ func (x *PartitionsReply) String() string {
 func (*PartitionsReply) ProtoMessage() {}
 
 func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1739,7 @@ func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReply.ProtoReflect.Descriptor instead.
 func (*PartitionsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{20}
+	return file_bepb_be_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PartitionsReply) GetReplicas() []*HeldReplica {
@@ -1658,7 +1779,7 @@ type PublishedTxns struct {
 
 func (x *PublishedTxns) Reset() {
 	*x = PublishedTxns{}
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1791,7 @@ func (x *PublishedTxns) String() string {
 func (*PublishedTxns) ProtoMessage() {}
 
 func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1804,7 @@ func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedTxns.ProtoReflect.Descriptor instead.
 func (*PublishedTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{21}
+	return file_bepb_be_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PublishedTxns) GetTxns() *PartitionTxns {
@@ -1736,7 +1857,7 @@ type WrittenRowsets struct {
 
 func (x *WrittenRowsets) Reset() {
 	*x = WrittenRowsets{}
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1748,7 +1869,7 @@ func (x *WrittenRowsets) String() string {
 func (*WrittenRowsets) ProtoMessage() {}
 
 func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1761,7 +1882,7 @@ func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WrittenRowsets.ProtoReflect.Descriptor instead.
 func (*WrittenRowsets) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{22}
+	return file_bepb_be_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WrittenRowsets) GetPartitionId() int64 {
@@ -1812,7 +1933,7 @@ type HeldReplica struct {
 
 func (x *HeldReplica) Reset() {
 	*x = HeldReplica{}
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1945,7 @@ func (x *HeldReplica) String() string {
 func (*HeldReplica) ProtoMessage() {}
 
 func (x *HeldReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1958,7 @@ func (x *HeldReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldReplica.ProtoReflect.Descriptor instead.
 func (*HeldReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{23}
+	return file_bepb_be_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HeldReplica) GetTabletId() int64 {
@@ -1882,7 +2003,7 @@ type PartitionBase struct {
 
 func (x *PartitionBase) Reset() {
 	*x = PartitionBase{}
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +2015,7 @@ func (x *PartitionBase) String() string {
 func (*PartitionBase) ProtoMessage() {}
 
 func (x *PartitionBase) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +2028,7 @@ func (x *PartitionBase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionBase.ProtoReflect.Descriptor instead.
 func (*PartitionBase) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{24}
+	return file_bepb_be_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PartitionBase) GetPartitionId() int64 {
@@ -1945,7 +2066,7 @@ type TabletHole struct {
 
 func (x *TabletHole) Reset() {
 	*x = TabletHole{}
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2078,7 @@ func (x *TabletHole) String() string {
 func (*TabletHole) ProtoMessage() {}
 
 func (x *TabletHole) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2091,7 @@ func (x *TabletHole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletHole.ProtoReflect.Descriptor instead.
 func (*TabletHole) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{25}
+	return file_bepb_be_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TabletHole) GetPartitionId() int64 {
@@ -2018,7 +2139,7 @@ type PublishVersion struct {
 
 func (x *PublishVersion) Reset() {
 	*x = PublishVersion{}
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2151,7 @@ func (x *PublishVersion) String() string {
 func (*PublishVersion) ProtoMessage() {}
 
 func (x *PublishVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2164,7 @@ func (x *PublishVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishVersion.ProtoReflect.Descriptor instead.
 func (*PublishVersion) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{26}
+	return file_bepb_be_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PublishVersion) GetTxnId() int64 {
@@ -2110,7 +2231,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2243,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2256,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{27}
+	return file_bepb_be_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PublishRequest) GetMetaEpoch() uint64 {
@@ -2187,7 +2308,7 @@ type PublishReply struct {
 
 func (x *PublishReply) Reset() {
 	*x = PublishReply{}
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2199,7 +2320,7 @@ func (x *PublishReply) String() string {
 func (*PublishReply) ProtoMessage() {}
 
 func (x *PublishReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2212,7 +2333,7 @@ func (x *PublishReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishReply.ProtoReflect.Descriptor instead.
 func (*PublishReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{28}
+	return file_bepb_be_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PublishReply) GetDoneTxnIds() []int64 {
@@ -2255,7 +2376,7 @@ type CloneTabletRequest struct {
 
 func (x *CloneTabletRequest) Reset() {
 	*x = CloneTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2388,7 @@ func (x *CloneTabletRequest) String() string {
 func (*CloneTabletRequest) ProtoMessage() {}
 
 func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2401,7 @@ func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletRequest.ProtoReflect.Descriptor instead.
 func (*CloneTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{29}
+	return file_bepb_be_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CloneTabletRequest) GetMetaEpoch() uint64 {
@@ -2345,7 +2466,7 @@ type CloneTabletReply struct {
 
 func (x *CloneTabletReply) Reset() {
 	*x = CloneTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2478,7 @@ func (x *CloneTabletReply) String() string {
 func (*CloneTabletReply) ProtoMessage() {}
 
 func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2491,7 @@ func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletReply.ProtoReflect.Descriptor instead.
 func (*CloneTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{30}
+	return file_bepb_be_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CloneTabletReply) GetThrough() int64 {
@@ -2409,7 +2530,7 @@ type FetchTabletRequest struct {
 
 func (x *FetchTabletRequest) Reset() {
 	*x = FetchTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2542,7 @@ func (x *FetchTabletRequest) String() string {
 func (*FetchTabletRequest) ProtoMessage() {}
 
 func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2555,7 @@ func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletRequest.ProtoReflect.Descriptor instead.
 func (*FetchTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+	return file_bepb_be_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FetchTabletRequest) GetPartitionId() int64 {
@@ -2478,7 +2599,7 @@ type FetchTabletChunk struct {
 
 func (x *FetchTabletChunk) Reset() {
 	*x = FetchTabletChunk{}
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2611,7 @@ func (x *FetchTabletChunk) String() string {
 func (*FetchTabletChunk) ProtoMessage() {}
 
 func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2624,7 @@ func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletChunk.ProtoReflect.Descriptor instead.
 func (*FetchTabletChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{32}
+	return file_bepb_be_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FetchTabletChunk) GetPlan() *FetchTabletPlan {
@@ -2532,7 +2653,7 @@ type FetchTabletPlan struct {
 
 func (x *FetchTabletPlan) Reset() {
 	*x = FetchTabletPlan{}
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2665,7 @@ func (x *FetchTabletPlan) String() string {
 func (*FetchTabletPlan) ProtoMessage() {}
 
 func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2678,7 @@ func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletPlan.ProtoReflect.Descriptor instead.
 func (*FetchTabletPlan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{33}
+	return file_bepb_be_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FetchTabletPlan) GetKeep() int64 {
@@ -2594,7 +2715,7 @@ type FetchRowset struct {
 
 func (x *FetchRowset) Reset() {
 	*x = FetchRowset{}
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +2727,7 @@ func (x *FetchRowset) String() string {
 func (*FetchRowset) ProtoMessage() {}
 
 func (x *FetchRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +2740,7 @@ func (x *FetchRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRowset.ProtoReflect.Descriptor instead.
 func (*FetchRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{34}
+	return file_bepb_be_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FetchRowset) GetRecord() []byte {
@@ -2655,7 +2776,7 @@ type CheckTabletRequest struct {
 
 func (x *CheckTabletRequest) Reset() {
 	*x = CheckTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2788,7 @@ func (x *CheckTabletRequest) String() string {
 func (*CheckTabletRequest) ProtoMessage() {}
 
 func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2801,7 @@ func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletRequest.ProtoReflect.Descriptor instead.
 func (*CheckTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{35}
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CheckTabletRequest) GetPartitionId() int64 {
@@ -2722,7 +2843,7 @@ type CheckTabletReply struct {
 
 func (x *CheckTabletReply) Reset() {
 	*x = CheckTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2734,7 +2855,7 @@ func (x *CheckTabletReply) String() string {
 func (*CheckTabletReply) ProtoMessage() {}
 
 func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2747,7 +2868,7 @@ func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletReply.ProtoReflect.Descriptor instead.
 func (*CheckTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{36}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CheckTabletReply) GetSum() uint64 {
@@ -2778,7 +2899,7 @@ type DistrustReplicaRequest struct {
 
 func (x *DistrustReplicaRequest) Reset() {
 	*x = DistrustReplicaRequest{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2911,7 @@ func (x *DistrustReplicaRequest) String() string {
 func (*DistrustReplicaRequest) ProtoMessage() {}
 
 func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2924,7 @@ func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaRequest.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DistrustReplicaRequest) GetMetaEpoch() uint64 {
@@ -2856,7 +2977,7 @@ type DistrustReplicaReply struct {
 
 func (x *DistrustReplicaReply) Reset() {
 	*x = DistrustReplicaReply{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +2989,7 @@ func (x *DistrustReplicaReply) String() string {
 func (*DistrustReplicaReply) ProtoMessage() {}
 
 func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +3002,7 @@ func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaReply.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
 }
 
 type ScanTablet struct {
@@ -2899,7 +3020,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3032,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3045,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -2974,7 +3095,7 @@ type LookupRequest struct {
 
 func (x *LookupRequest) Reset() {
 	*x = LookupRequest{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2986,7 +3107,7 @@ func (x *LookupRequest) String() string {
 func (*LookupRequest) ProtoMessage() {}
 
 func (x *LookupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2999,7 +3120,7 @@ func (x *LookupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
 func (*LookupRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LookupRequest) GetReads() []*TableLookup {
@@ -3035,7 +3156,7 @@ type TableLookup struct {
 
 func (x *TableLookup) Reset() {
 	*x = TableLookup{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3047,7 +3168,7 @@ func (x *TableLookup) String() string {
 func (*TableLookup) ProtoMessage() {}
 
 func (x *TableLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3060,7 +3181,7 @@ func (x *TableLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
 func (*TableLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TableLookup) GetColumns() []*ColumnDesc {
@@ -3129,7 +3250,7 @@ type TabletLookup struct {
 
 func (x *TabletLookup) Reset() {
 	*x = TabletLookup{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3262,7 @@ func (x *TabletLookup) String() string {
 func (*TabletLookup) ProtoMessage() {}
 
 func (x *TabletLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3275,7 @@ func (x *TabletLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
 func (*TabletLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TabletLookup) GetTablet() *ScanTablet {
@@ -3180,7 +3301,7 @@ type LookupReply struct {
 
 func (x *LookupReply) Reset() {
 	*x = LookupReply{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3313,7 @@ func (x *LookupReply) String() string {
 func (*LookupReply) ProtoMessage() {}
 
 func (x *LookupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3326,7 @@ func (x *LookupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
 func (*LookupReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LookupReply) GetReads() []*LookupRows {
@@ -3226,7 +3347,7 @@ type LookupRows struct {
 
 func (x *LookupRows) Reset() {
 	*x = LookupRows{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3238,7 +3359,7 @@ func (x *LookupRows) String() string {
 func (*LookupRows) ProtoMessage() {}
 
 func (x *LookupRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3251,7 +3372,7 @@ func (x *LookupRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
 func (*LookupRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LookupRows) GetBlocks() []byte {
@@ -3287,7 +3408,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3420,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3433,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *QueryTable) GetName() string {
@@ -3369,7 +3490,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3502,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3515,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -3421,7 +3542,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3554,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3567,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -3491,7 +3612,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3503,7 +3624,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3516,7 +3637,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -3621,7 +3742,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3633,7 +3754,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3646,7 +3767,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -3706,7 +3827,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3839,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3852,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Outfile) GetUri() string {
@@ -3774,7 +3895,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3786,7 +3907,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3799,7 +3920,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -3843,7 +3964,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +3976,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +3989,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -3945,7 +4066,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3957,7 +4078,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3970,7 +4091,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -3995,7 +4116,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4128,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4141,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 type AwaitCatalogRequest struct {
@@ -4032,7 +4153,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4044,7 +4165,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4057,7 +4178,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -4075,7 +4196,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4208,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4221,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 type StatusRequest struct {
@@ -4113,7 +4234,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4246,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4259,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{57}
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -4162,7 +4283,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4295,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4308,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{58}
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -4226,7 +4347,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4238,7 +4359,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4251,7 +4372,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -4305,7 +4426,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4317,7 +4438,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4330,7 +4451,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -4395,7 +4516,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4407,7 +4528,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4541,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -4465,7 +4586,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4477,7 +4598,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4490,7 +4611,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -4523,7 +4644,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4535,7 +4656,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4548,7 +4669,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -4586,7 +4707,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4598,7 +4719,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4611,7 +4732,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -4847,7 +4968,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rleast_version\x18\x03 \x01(\x03R\fleastVersion\x12\x12\n" +
 	"\x04keys\x18\x04 \x03(\fR\x04keys\"$\n" +
 	"\fHasKeysReply\x12\x14\n" +
-	"\x05found\x18\x01 \x03(\bR\x05found\"\xc4\x02\n" +
+	"\x05found\x18\x01 \x03(\bR\x05found\"\xc3\x01\n" +
+	"\x11CopyTabletRequest\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12!\n" +
+	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\x12\x1b\n" +
+	"\ttablet_id\x18\x03 \x01(\x03R\btabletId\x12\x18\n" +
+	"\aversion\x18\x04 \x01(\x03R\aversion\x12\x1b\n" +
+	"\tshadow_id\x18\x05 \x01(\x03R\bshadowId\x12\x1c\n" +
+	"\tforgotten\x18\x06 \x01(\x03R\tforgotten\"\x11\n" +
+	"\x0fCopyTabletReply\"\xc4\x02\n" +
 	"\x13WriteRowsetsRequest\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x1f\n" +
 	"\vowner_epoch\x18\x02 \x01(\x04R\n" +
@@ -5162,8 +5291,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\xb2\n" +
-	"\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\x80\v\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -5173,7 +5301,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vCloneTablet\x12 .dorisgo.bepb.CloneTabletRequest\x1a\x1e.dorisgo.bepb.CloneTabletReply\x12Q\n" +
 	"\vFetchTablet\x12 .dorisgo.bepb.FetchTabletRequest\x1a\x1e.dorisgo.bepb.FetchTabletChunk0\x01\x12O\n" +
 	"\vCheckTablet\x12 .dorisgo.bepb.CheckTabletRequest\x1a\x1e.dorisgo.bepb.CheckTabletReply\x12C\n" +
-	"\aHasKeys\x12\x1c.dorisgo.bepb.HasKeysRequest\x1a\x1a.dorisgo.bepb.HasKeysReply\x12[\n" +
+	"\aHasKeys\x12\x1c.dorisgo.bepb.HasKeysRequest\x1a\x1a.dorisgo.bepb.HasKeysReply\x12L\n" +
+	"\n" +
+	"CopyTablet\x12\x1f.dorisgo.bepb.CopyTabletRequest\x1a\x1d.dorisgo.bepb.CopyTabletReply\x12[\n" +
 	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12L\n" +
 	"\n" +
 	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12O\n" +
@@ -5196,7 +5326,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Turn)(nil),                   // 1: dorisgo.bepb.Turn
@@ -5212,159 +5342,163 @@ var file_bepb_be_proto_goTypes = []any{
 	(*PartialUpdate)(nil),          // 11: dorisgo.bepb.PartialUpdate
 	(*HasKeysRequest)(nil),         // 12: dorisgo.bepb.HasKeysRequest
 	(*HasKeysReply)(nil),           // 13: dorisgo.bepb.HasKeysReply
-	(*WriteRowsetsRequest)(nil),    // 14: dorisgo.bepb.WriteRowsetsRequest
-	(*WriteRowsetsReply)(nil),      // 15: dorisgo.bepb.WriteRowsetsReply
-	(*TabletReplica)(nil),          // 16: dorisgo.bepb.TabletReplica
-	(*PublishTablet)(nil),          // 17: dorisgo.bepb.PublishTablet
-	(*PartitionsRequest)(nil),      // 18: dorisgo.bepb.PartitionsRequest
-	(*PartitionTxns)(nil),          // 19: dorisgo.bepb.PartitionTxns
-	(*PartitionsReply)(nil),        // 20: dorisgo.bepb.PartitionsReply
-	(*PublishedTxns)(nil),          // 21: dorisgo.bepb.PublishedTxns
-	(*WrittenRowsets)(nil),         // 22: dorisgo.bepb.WrittenRowsets
-	(*HeldReplica)(nil),            // 23: dorisgo.bepb.HeldReplica
-	(*PartitionBase)(nil),          // 24: dorisgo.bepb.PartitionBase
-	(*TabletHole)(nil),             // 25: dorisgo.bepb.TabletHole
-	(*PublishVersion)(nil),         // 26: dorisgo.bepb.PublishVersion
-	(*PublishRequest)(nil),         // 27: dorisgo.bepb.PublishRequest
-	(*PublishReply)(nil),           // 28: dorisgo.bepb.PublishReply
-	(*CloneTabletRequest)(nil),     // 29: dorisgo.bepb.CloneTabletRequest
-	(*CloneTabletReply)(nil),       // 30: dorisgo.bepb.CloneTabletReply
-	(*FetchTabletRequest)(nil),     // 31: dorisgo.bepb.FetchTabletRequest
-	(*FetchTabletChunk)(nil),       // 32: dorisgo.bepb.FetchTabletChunk
-	(*FetchTabletPlan)(nil),        // 33: dorisgo.bepb.FetchTabletPlan
-	(*FetchRowset)(nil),            // 34: dorisgo.bepb.FetchRowset
-	(*CheckTabletRequest)(nil),     // 35: dorisgo.bepb.CheckTabletRequest
-	(*CheckTabletReply)(nil),       // 36: dorisgo.bepb.CheckTabletReply
-	(*DistrustReplicaRequest)(nil), // 37: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 38: dorisgo.bepb.DistrustReplicaReply
-	(*ScanTablet)(nil),             // 39: dorisgo.bepb.ScanTablet
-	(*LookupRequest)(nil),          // 40: dorisgo.bepb.LookupRequest
-	(*TableLookup)(nil),            // 41: dorisgo.bepb.TableLookup
-	(*TabletLookup)(nil),           // 42: dorisgo.bepb.TabletLookup
-	(*LookupReply)(nil),            // 43: dorisgo.bepb.LookupReply
-	(*LookupRows)(nil),             // 44: dorisgo.bepb.LookupRows
-	(*QueryTable)(nil),             // 45: dorisgo.bepb.QueryTable
-	(*SharedQuery)(nil),            // 46: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 47: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 48: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 49: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 50: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 51: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 52: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 53: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 54: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 55: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 56: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 57: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 58: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 59: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 60: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 61: dorisgo.bepb.LoadSecond
-	(*StreamLoadsRequest)(nil),     // 62: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 63: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 64: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 65: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 66: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 67: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 68: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 69: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 70: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 71: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 72: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 73: dorisgo.bepb.RestoreTabletRequest
-	(*RepositoryReply)(nil),        // 74: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 75: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 76: dorisgo.bepb.RestoreTabletReply
+	(*CopyTabletRequest)(nil),      // 14: dorisgo.bepb.CopyTabletRequest
+	(*CopyTabletReply)(nil),        // 15: dorisgo.bepb.CopyTabletReply
+	(*WriteRowsetsRequest)(nil),    // 16: dorisgo.bepb.WriteRowsetsRequest
+	(*WriteRowsetsReply)(nil),      // 17: dorisgo.bepb.WriteRowsetsReply
+	(*TabletReplica)(nil),          // 18: dorisgo.bepb.TabletReplica
+	(*PublishTablet)(nil),          // 19: dorisgo.bepb.PublishTablet
+	(*PartitionsRequest)(nil),      // 20: dorisgo.bepb.PartitionsRequest
+	(*PartitionTxns)(nil),          // 21: dorisgo.bepb.PartitionTxns
+	(*PartitionsReply)(nil),        // 22: dorisgo.bepb.PartitionsReply
+	(*PublishedTxns)(nil),          // 23: dorisgo.bepb.PublishedTxns
+	(*WrittenRowsets)(nil),         // 24: dorisgo.bepb.WrittenRowsets
+	(*HeldReplica)(nil),            // 25: dorisgo.bepb.HeldReplica
+	(*PartitionBase)(nil),          // 26: dorisgo.bepb.PartitionBase
+	(*TabletHole)(nil),             // 27: dorisgo.bepb.TabletHole
+	(*PublishVersion)(nil),         // 28: dorisgo.bepb.PublishVersion
+	(*PublishRequest)(nil),         // 29: dorisgo.bepb.PublishRequest
+	(*PublishReply)(nil),           // 30: dorisgo.bepb.PublishReply
+	(*CloneTabletRequest)(nil),     // 31: dorisgo.bepb.CloneTabletRequest
+	(*CloneTabletReply)(nil),       // 32: dorisgo.bepb.CloneTabletReply
+	(*FetchTabletRequest)(nil),     // 33: dorisgo.bepb.FetchTabletRequest
+	(*FetchTabletChunk)(nil),       // 34: dorisgo.bepb.FetchTabletChunk
+	(*FetchTabletPlan)(nil),        // 35: dorisgo.bepb.FetchTabletPlan
+	(*FetchRowset)(nil),            // 36: dorisgo.bepb.FetchRowset
+	(*CheckTabletRequest)(nil),     // 37: dorisgo.bepb.CheckTabletRequest
+	(*CheckTabletReply)(nil),       // 38: dorisgo.bepb.CheckTabletReply
+	(*DistrustReplicaRequest)(nil), // 39: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 40: dorisgo.bepb.DistrustReplicaReply
+	(*ScanTablet)(nil),             // 41: dorisgo.bepb.ScanTablet
+	(*LookupRequest)(nil),          // 42: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 43: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 44: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 45: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 46: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 47: dorisgo.bepb.QueryTable
+	(*SharedQuery)(nil),            // 48: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 49: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 50: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 51: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 52: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 53: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 54: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 55: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 56: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 57: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 58: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 59: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 60: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 61: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 62: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 63: dorisgo.bepb.LoadSecond
+	(*StreamLoadsRequest)(nil),     // 64: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 65: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 66: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 67: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 68: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 69: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 70: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 71: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 72: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 73: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 74: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 75: dorisgo.bepb.RestoreTabletRequest
+	(*RepositoryReply)(nil),        // 76: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 77: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 78: dorisgo.bepb.RestoreTabletReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	11, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
 	1,  // 1: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
 	4,  // 2: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	48, // 3: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	50, // 3: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	0,  // 4: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	2,  // 5: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	7,  // 6: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	65, // 7: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	67, // 7: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	9,  // 8: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	10, // 9: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	16, // 10: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	66, // 11: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	19, // 12: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	23, // 13: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	21, // 14: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	22, // 15: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	19, // 16: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	16, // 17: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	17, // 18: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	26, // 19: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	24, // 20: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	67, // 21: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	25, // 22: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	16, // 23: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	24, // 24: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	33, // 25: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	34, // 26: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	41, // 27: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	18, // 10: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	68, // 11: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	21, // 12: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	25, // 13: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	23, // 14: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	24, // 15: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	21, // 16: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	18, // 17: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	19, // 18: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	28, // 19: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	26, // 20: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	69, // 21: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	27, // 22: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	18, // 23: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	26, // 24: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	35, // 25: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	36, // 26: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	43, // 27: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	9,  // 28: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	42, // 29: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	39, // 30: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	44, // 31: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	44, // 29: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	41, // 30: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	46, // 31: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
 	9,  // 32: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	39, // 33: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	47, // 34: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	48, // 35: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	48, // 36: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	46, // 37: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	45, // 38: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	41, // 33: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	49, // 34: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	50, // 35: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	50, // 36: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	48, // 37: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	47, // 38: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
 	9,  // 39: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	49, // 40: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	50, // 41: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	68, // 42: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	51, // 40: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	52, // 41: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	70, // 42: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	9,  // 43: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	69, // 44: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	71, // 44: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	9,  // 45: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	52, // 46: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	70, // 47: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	59, // 48: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	61, // 49: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	60, // 50: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	64, // 51: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	14, // 52: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	48, // 53: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	57, // 54: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	55, // 55: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	53, // 56: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	29, // 57: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	31, // 58: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	35, // 59: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	54, // 46: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	72, // 47: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	61, // 48: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	63, // 49: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	62, // 50: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	66, // 51: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	16, // 52: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	50, // 53: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	59, // 54: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	57, // 55: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	55, // 56: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	31, // 57: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	33, // 58: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	37, // 59: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
 	12, // 60: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	37, // 61: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	18, // 62: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	71, // 63: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	72, // 64: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	73, // 65: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	62, // 66: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	3,  // 67: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	6,  // 68: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	15, // 69: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	51, // 70: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	58, // 71: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	56, // 72: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	54, // 73: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	30, // 74: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	32, // 75: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	36, // 76: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	13, // 77: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	38, // 78: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	20, // 79: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	74, // 80: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	75, // 81: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	76, // 82: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	63, // 83: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	5,  // 84: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	8,  // 85: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	69, // [69:86] is the sub-list for method output_type
-	52, // [52:69] is the sub-list for method input_type
+	14, // 61: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	39, // 62: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	20, // 63: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	73, // 64: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	74, // 65: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	75, // 66: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	64, // 67: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	3,  // 68: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	6,  // 69: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	17, // 70: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	53, // 71: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	60, // 72: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	58, // 73: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	56, // 74: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	32, // 75: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	34, // 76: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	38, // 77: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	13, // 78: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	15, // 79: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	40, // 80: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	22, // 81: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	76, // 82: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	77, // 83: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	78, // 84: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	65, // 85: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	5,  // 86: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	8,  // 87: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	70, // [70:88] is the sub-list for method output_type
+	52, // [52:70] is the sub-list for method input_type
 	52, // [52:52] is the sub-list for extension type_name
 	52, // [52:52] is the sub-list for extension extendee
 	0,  // [0:52] is the sub-list for field type_name
@@ -5383,7 +5517,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   71,
+			NumMessages:   73,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

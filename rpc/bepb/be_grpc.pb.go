@@ -30,6 +30,7 @@ const (
 	Backend_FetchTablet_FullMethodName     = "/dorisgo.bepb.Backend/FetchTablet"
 	Backend_CheckTablet_FullMethodName     = "/dorisgo.bepb.Backend/CheckTablet"
 	Backend_HasKeys_FullMethodName         = "/dorisgo.bepb.Backend/HasKeys"
+	Backend_CopyTablet_FullMethodName      = "/dorisgo.bepb.Backend/CopyTablet"
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
 	Backend_Partitions_FullMethodName      = "/dorisgo.bepb.Backend/Partitions"
 	Backend_UseRepository_FullMethodName   = "/dorisgo.bepb.Backend/UseRepository"
@@ -61,6 +62,8 @@ type BackendClient interface {
 	CheckTablet(ctx context.Context, in *CheckTabletRequest, opts ...grpc.CallOption) (*CheckTabletReply, error)
 	// HasKeys tells which keys have a row at the last version that a replica published.
 	HasKeys(ctx context.Context, in *HasKeysRequest, opts ...grpc.CallOption) (*HasKeysReply, error)
+	// CopyTablet converts a tablet for a heavy schema change, and commits it into a shadow.
+	CopyTablet(ctx context.Context, in *CopyTabletRequest, opts ...grpc.CallOption) (*CopyTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error)
@@ -202,6 +205,16 @@ func (c *backendClient) HasKeys(ctx context.Context, in *HasKeysRequest, opts ..
 	return out, nil
 }
 
+func (c *backendClient) CopyTablet(ctx context.Context, in *CopyTabletRequest, opts ...grpc.CallOption) (*CopyTabletReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CopyTabletReply)
+	err := c.cc.Invoke(ctx, Backend_CopyTablet_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *backendClient) DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DistrustReplicaReply)
@@ -327,6 +340,8 @@ type BackendServer interface {
 	CheckTablet(context.Context, *CheckTabletRequest) (*CheckTabletReply, error)
 	// HasKeys tells which keys have a row at the last version that a replica published.
 	HasKeys(context.Context, *HasKeysRequest) (*HasKeysReply, error)
+	// CopyTablet converts a tablet for a heavy schema change, and commits it into a shadow.
+	CopyTablet(context.Context, *CopyTabletRequest) (*CopyTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error)
@@ -383,6 +398,9 @@ func (UnimplementedBackendServer) CheckTablet(context.Context, *CheckTabletReque
 }
 func (UnimplementedBackendServer) HasKeys(context.Context, *HasKeysRequest) (*HasKeysReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method HasKeys not implemented")
+}
+func (UnimplementedBackendServer) CopyTablet(context.Context, *CopyTabletRequest) (*CopyTabletReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CopyTablet not implemented")
 }
 func (UnimplementedBackendServer) DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method DistrustReplica not implemented")
@@ -566,6 +584,24 @@ func _Backend_HasKeys_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_CopyTablet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CopyTabletRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).CopyTablet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_CopyTablet_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).CopyTablet(ctx, req.(*CopyTabletRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Backend_DistrustReplica_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DistrustReplicaRequest)
 	if err := dec(in); err != nil {
@@ -704,6 +740,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "HasKeys",
 			Handler:    _Backend_HasKeys_Handler,
+		},
+		{
+			MethodName: "CopyTablet",
+			Handler:    _Backend_CopyTablet_Handler,
 		},
 		{
 			MethodName: "DistrustReplica",

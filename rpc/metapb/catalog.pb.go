@@ -420,18 +420,221 @@ func (x *Reference) GetOnUpdate() string {
 	return ""
 }
 
+type Rewrite struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	To            *Table                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Distributed   bool                   `protobuf:"varint,3,opt,name=distributed,proto3" json:"distributed,omitempty"`
+	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	Shadows       []*Shadow              `protobuf:"bytes,5,rep,name=shadows,proto3" json:"shadows,omitempty"`
+	Setbacks      int32                  `protobuf:"varint,6,opt,name=setbacks,proto3" json:"setbacks,omitempty"`
+	StartMs       int64                  `protobuf:"varint,7,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
+	TimeoutMs     int64                  `protobuf:"varint,8,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	MetaEpoch     uint64                 `protobuf:"varint,9,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rewrite) Reset() {
+	*x = Rewrite{}
+	mi := &file_metapb_catalog_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rewrite) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rewrite) ProtoMessage() {}
+
+func (x *Rewrite) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rewrite.ProtoReflect.Descriptor instead.
+func (*Rewrite) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Rewrite) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Rewrite) GetTo() *Table {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *Rewrite) GetDistributed() bool {
+	if x != nil {
+		return x.Distributed
+	}
+	return false
+}
+
+func (x *Rewrite) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *Rewrite) GetShadows() []*Shadow {
+	if x != nil {
+		return x.Shadows
+	}
+	return nil
+}
+
+func (x *Rewrite) GetSetbacks() int32 {
+	if x != nil {
+		return x.Setbacks
+	}
+	return 0
+}
+
+func (x *Rewrite) GetStartMs() int64 {
+	if x != nil {
+		return x.StartMs
+	}
+	return 0
+}
+
+func (x *Rewrite) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *Rewrite) GetMetaEpoch() uint64 {
+	if x != nil {
+		return x.MetaEpoch
+	}
+	return 0
+}
+
+type Shadow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     *Partition             `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Source        int64                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`
+	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Cut           int64                  `protobuf:"varint,4,opt,name=cut,proto3" json:"cut,omitempty"`
+	Left          []int64                `protobuf:"varint,5,rep,packed,name=left,proto3" json:"left,omitempty"`
+	Filled        int64                  `protobuf:"varint,6,opt,name=filled,proto3" json:"filled,omitempty"`
+	Spoiled       bool                   `protobuf:"varint,7,opt,name=spoiled,proto3" json:"spoiled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Shadow) Reset() {
+	*x = Shadow{}
+	mi := &file_metapb_catalog_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Shadow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Shadow) ProtoMessage() {}
+
+func (x *Shadow) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Shadow.ProtoReflect.Descriptor instead.
+func (*Shadow) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Shadow) GetPartition() *Partition {
+	if x != nil {
+		return x.Partition
+	}
+	return nil
+}
+
+func (x *Shadow) GetSource() int64 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *Shadow) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *Shadow) GetCut() int64 {
+	if x != nil {
+		return x.Cut
+	}
+	return 0
+}
+
+func (x *Shadow) GetLeft() []int64 {
+	if x != nil {
+		return x.Left
+	}
+	return nil
+}
+
+func (x *Shadow) GetFilled() int64 {
+	if x != nil {
+		return x.Filled
+	}
+	return 0
+}
+
+func (x *Shadow) GetSpoiled() bool {
+	if x != nil {
+		return x.Spoiled
+	}
+	return false
+}
+
 type SchemaChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	WallMs        int64                  `protobuf:"varint,2,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
 	SchemaVersion int32                  `protobuf:"varint,3,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
+	StartMs       int64                  `protobuf:"varint,4,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
+	TimeoutMs     int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Failure       string                 `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SchemaChange) Reset() {
 	*x = SchemaChange{}
-	mi := &file_metapb_catalog_proto_msgTypes[5]
+	mi := &file_metapb_catalog_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +646,7 @@ func (x *SchemaChange) String() string {
 func (*SchemaChange) ProtoMessage() {}
 
 func (x *SchemaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[5]
+	mi := &file_metapb_catalog_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +659,7 @@ func (x *SchemaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaChange.ProtoReflect.Descriptor instead.
 func (*SchemaChange) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{5}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SchemaChange) GetId() int64 {
@@ -480,6 +683,27 @@ func (x *SchemaChange) GetSchemaVersion() int32 {
 	return 0
 }
 
+func (x *SchemaChange) GetStartMs() int64 {
+	if x != nil {
+		return x.StartMs
+	}
+	return 0
+}
+
+func (x *SchemaChange) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *SchemaChange) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
 type DefaultValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -491,7 +715,7 @@ type DefaultValue struct {
 
 func (x *DefaultValue) Reset() {
 	*x = DefaultValue{}
-	mi := &file_metapb_catalog_proto_msgTypes[6]
+	mi := &file_metapb_catalog_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +727,7 @@ func (x *DefaultValue) String() string {
 func (*DefaultValue) ProtoMessage() {}
 
 func (x *DefaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[6]
+	mi := &file_metapb_catalog_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +740,7 @@ func (x *DefaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefaultValue.ProtoReflect.Descriptor instead.
 func (*DefaultValue) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{6}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DefaultValue) GetKind() uint32 {
@@ -573,7 +797,7 @@ type Properties struct {
 
 func (x *Properties) Reset() {
 	*x = Properties{}
-	mi := &file_metapb_catalog_proto_msgTypes[7]
+	mi := &file_metapb_catalog_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -585,7 +809,7 @@ func (x *Properties) String() string {
 func (*Properties) ProtoMessage() {}
 
 func (x *Properties) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[7]
+	mi := &file_metapb_catalog_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -598,7 +822,7 @@ func (x *Properties) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Properties.ProtoReflect.Descriptor instead.
 func (*Properties) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{7}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Properties) GetReplicationNum() int32 {
@@ -787,7 +1011,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_metapb_catalog_proto_msgTypes[8]
+	mi := &file_metapb_catalog_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -799,7 +1023,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[8]
+	mi := &file_metapb_catalog_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -812,7 +1036,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{8}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Replica) GetId() int64 {
@@ -847,7 +1071,7 @@ type Tablet struct {
 
 func (x *Tablet) Reset() {
 	*x = Tablet{}
-	mi := &file_metapb_catalog_proto_msgTypes[9]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -859,7 +1083,7 @@ func (x *Tablet) String() string {
 func (*Tablet) ProtoMessage() {}
 
 func (x *Tablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[9]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -872,7 +1096,7 @@ func (x *Tablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tablet.ProtoReflect.Descriptor instead.
 func (*Tablet) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{9}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Tablet) GetId() int64 {
@@ -908,7 +1132,7 @@ type Partitioning struct {
 
 func (x *Partitioning) Reset() {
 	*x = Partitioning{}
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -920,7 +1144,7 @@ func (x *Partitioning) String() string {
 func (*Partitioning) ProtoMessage() {}
 
 func (x *Partitioning) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -933,7 +1157,7 @@ func (x *Partitioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partitioning.ProtoReflect.Descriptor instead.
 func (*Partitioning) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Partitioning) GetKind() string {
@@ -974,7 +1198,7 @@ type Tuple struct {
 
 func (x *Tuple) Reset() {
 	*x = Tuple{}
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1210,7 @@ func (x *Tuple) String() string {
 func (*Tuple) ProtoMessage() {}
 
 func (x *Tuple) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1223,7 @@ func (x *Tuple) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tuple.ProtoReflect.Descriptor instead.
 func (*Tuple) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Tuple) GetKey() []byte {
@@ -1037,7 +1261,7 @@ type Dynamic struct {
 
 func (x *Dynamic) Reset() {
 	*x = Dynamic{}
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1273,7 @@ func (x *Dynamic) String() string {
 func (*Dynamic) ProtoMessage() {}
 
 func (x *Dynamic) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1286,7 @@ func (x *Dynamic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dynamic.ProtoReflect.Descriptor instead.
 func (*Dynamic) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Dynamic) GetEnable() bool {
@@ -1168,7 +1392,7 @@ type DroppedPartition struct {
 
 func (x *DroppedPartition) Reset() {
 	*x = DroppedPartition{}
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1404,7 @@ func (x *DroppedPartition) String() string {
 func (*DroppedPartition) ProtoMessage() {}
 
 func (x *DroppedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1417,7 @@ func (x *DroppedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DroppedPartition.ProtoReflect.Descriptor instead.
 func (*DroppedPartition) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DroppedPartition) GetPartition() *Partition {
@@ -1240,7 +1464,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1476,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1489,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Partition) GetId() int64 {
@@ -1351,13 +1575,15 @@ type Table struct {
 	SchemaChanges []*SchemaChange     `protobuf:"bytes,23,rep,name=schema_changes,json=schemaChanges,proto3" json:"schema_changes,omitempty"`
 	Partitioning  *Partitioning       `protobuf:"bytes,100,opt,name=partitioning,proto3" json:"partitioning,omitempty"`
 	Dropped       []*DroppedPartition `protobuf:"bytes,101,rep,name=dropped,proto3" json:"dropped,omitempty"`
+	Rewrite       *Rewrite            `protobuf:"bytes,120,opt,name=rewrite,proto3" json:"rewrite,omitempty"`
+	Rewritten     int32               `protobuf:"varint,121,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1369,7 +1595,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1382,7 +1608,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Table) GetId() int64 {
@@ -1553,6 +1779,20 @@ func (x *Table) GetDropped() []*DroppedPartition {
 	return nil
 }
 
+func (x *Table) GetRewrite() *Rewrite {
+	if x != nil {
+		return x.Rewrite
+	}
+	return nil
+}
+
+func (x *Table) GetRewritten() int32 {
+	if x != nil {
+		return x.Rewritten
+	}
+	return 0
+}
+
 type View struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Query         string                 `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
@@ -1564,7 +1804,7 @@ type View struct {
 
 func (x *View) Reset() {
 	*x = View{}
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1576,7 +1816,7 @@ func (x *View) String() string {
 func (*View) ProtoMessage() {}
 
 func (x *View) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1829,7 @@ func (x *View) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use View.ProtoReflect.Descriptor instead.
 func (*View) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *View) GetQuery() string {
@@ -1626,7 +1866,7 @@ type RecycledDatabase struct {
 
 func (x *RecycledDatabase) Reset() {
 	*x = RecycledDatabase{}
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1878,7 @@ func (x *RecycledDatabase) String() string {
 func (*RecycledDatabase) ProtoMessage() {}
 
 func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1891,7 @@ func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
 func (*RecycledDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RecycledDatabase) GetDatabase() *Database {
@@ -1702,7 +1942,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[18]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1954,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[18]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1967,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -1777,7 +2017,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[19]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +2029,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[19]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +2042,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -1859,7 +2099,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +2111,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +2124,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Backend) GetId() int64 {
@@ -2016,7 +2256,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[21]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2268,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[21]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2281,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Tag) GetKey() string {
@@ -2083,7 +2323,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[22]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2095,7 +2335,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[22]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2348,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Frontend) GetId() string {
@@ -2211,7 +2451,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2463,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2476,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *User) GetName() string {
@@ -2291,7 +2531,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2543,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2556,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Role) GetName() string {
@@ -2345,7 +2585,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2597,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2610,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Grant) GetDb() string {
@@ -2435,11 +2675,35 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x18\n" +
 	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x1b\n" +
 	"\ton_delete\x18\x04 \x01(\tR\bonDelete\x12\x1b\n" +
-	"\ton_update\x18\x05 \x01(\tR\bonUpdate\"^\n" +
+	"\ton_update\x18\x05 \x01(\tR\bonUpdate\"\x9f\x02\n" +
+	"\aRewrite\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x03R\x02id\x12%\n" +
+	"\x02to\x18\x02 \x01(\v2\x15.dorisgo.metapb.TableR\x02to\x12 \n" +
+	"\vdistributed\x18\x03 \x01(\bR\vdistributed\x12\x14\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\x120\n" +
+	"\ashadows\x18\x05 \x03(\v2\x16.dorisgo.metapb.ShadowR\ashadows\x12\x1a\n" +
+	"\bsetbacks\x18\x06 \x01(\x05R\bsetbacks\x12\x19\n" +
+	"\bstart_ms\x18\a \x01(\x03R\astartMs\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\b \x01(\x03R\ttimeoutMs\x12\x1d\n" +
+	"\n" +
+	"meta_epoch\x18\t \x01(\x04R\tmetaEpoch\"\xc7\x01\n" +
+	"\x06Shadow\x127\n" +
+	"\tpartition\x18\x01 \x01(\v2\x19.dorisgo.metapb.PartitionR\tpartition\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\x03R\x06source\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x10\n" +
+	"\x03cut\x18\x04 \x01(\x03R\x03cut\x12\x12\n" +
+	"\x04left\x18\x05 \x03(\x03R\x04left\x12\x16\n" +
+	"\x06filled\x18\x06 \x01(\x03R\x06filled\x12\x18\n" +
+	"\aspoiled\x18\a \x01(\bR\aspoiled\"\xb2\x01\n" +
 	"\fSchemaChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12%\n" +
-	"\x0eschema_version\x18\x03 \x01(\x05R\rschemaVersion\"L\n" +
+	"\x0eschema_version\x18\x03 \x01(\x05R\rschemaVersion\x12\x19\n" +
+	"\bstart_ms\x18\x04 \x01(\x03R\astartMs\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x18\n" +
+	"\afailure\x18\x06 \x01(\tR\afailure\"L\n" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
@@ -2522,7 +2786,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\x84\a\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\xd5\a\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -2552,7 +2816,9 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\rauto_reserved\x18\x16 \x01(\x03R\fautoReserved\x12C\n" +
 	"\x0eschema_changes\x18\x17 \x03(\v2\x1c.dorisgo.metapb.SchemaChangeR\rschemaChanges\x12@\n" +
 	"\fpartitioning\x18d \x01(\v2\x1c.dorisgo.metapb.PartitioningR\fpartitioning\x12:\n" +
-	"\adropped\x18e \x03(\v2 .dorisgo.metapb.DroppedPartitionR\adroppedJ\x04\b\x05\x10\x06\"P\n" +
+	"\adropped\x18e \x03(\v2 .dorisgo.metapb.DroppedPartitionR\adropped\x121\n" +
+	"\arewrite\x18x \x01(\v2\x17.dorisgo.metapb.RewriteR\arewrite\x12\x1c\n" +
+	"\trewritten\x18y \x01(\x05R\trewrittenJ\x04\b\x05\x10\x06\"P\n" +
 	"\x04View\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
@@ -2649,66 +2915,72 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
 	(*Column)(nil),           // 2: dorisgo.metapb.Column
 	(*Index)(nil),            // 3: dorisgo.metapb.Index
 	(*Reference)(nil),        // 4: dorisgo.metapb.Reference
-	(*SchemaChange)(nil),     // 5: dorisgo.metapb.SchemaChange
-	(*DefaultValue)(nil),     // 6: dorisgo.metapb.DefaultValue
-	(*Properties)(nil),       // 7: dorisgo.metapb.Properties
-	(*Replica)(nil),          // 8: dorisgo.metapb.Replica
-	(*Tablet)(nil),           // 9: dorisgo.metapb.Tablet
-	(*Partitioning)(nil),     // 10: dorisgo.metapb.Partitioning
-	(*Tuple)(nil),            // 11: dorisgo.metapb.Tuple
-	(*Dynamic)(nil),          // 12: dorisgo.metapb.Dynamic
-	(*DroppedPartition)(nil), // 13: dorisgo.metapb.DroppedPartition
-	(*Partition)(nil),        // 14: dorisgo.metapb.Partition
-	(*Table)(nil),            // 15: dorisgo.metapb.Table
-	(*View)(nil),             // 16: dorisgo.metapb.View
-	(*RecycledDatabase)(nil), // 17: dorisgo.metapb.RecycledDatabase
-	(*RecycledTable)(nil),    // 18: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),       // 19: dorisgo.metapb.BackendDir
-	(*Backend)(nil),          // 20: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 21: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 22: dorisgo.metapb.Frontend
-	(*User)(nil),             // 23: dorisgo.metapb.User
-	(*Role)(nil),             // 24: dorisgo.metapb.Role
-	(*Grant)(nil),            // 25: dorisgo.metapb.Grant
+	(*Rewrite)(nil),          // 5: dorisgo.metapb.Rewrite
+	(*Shadow)(nil),           // 6: dorisgo.metapb.Shadow
+	(*SchemaChange)(nil),     // 7: dorisgo.metapb.SchemaChange
+	(*DefaultValue)(nil),     // 8: dorisgo.metapb.DefaultValue
+	(*Properties)(nil),       // 9: dorisgo.metapb.Properties
+	(*Replica)(nil),          // 10: dorisgo.metapb.Replica
+	(*Tablet)(nil),           // 11: dorisgo.metapb.Tablet
+	(*Partitioning)(nil),     // 12: dorisgo.metapb.Partitioning
+	(*Tuple)(nil),            // 13: dorisgo.metapb.Tuple
+	(*Dynamic)(nil),          // 14: dorisgo.metapb.Dynamic
+	(*DroppedPartition)(nil), // 15: dorisgo.metapb.DroppedPartition
+	(*Partition)(nil),        // 16: dorisgo.metapb.Partition
+	(*Table)(nil),            // 17: dorisgo.metapb.Table
+	(*View)(nil),             // 18: dorisgo.metapb.View
+	(*RecycledDatabase)(nil), // 19: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 20: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 21: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 22: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 23: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 24: dorisgo.metapb.Frontend
+	(*User)(nil),             // 25: dorisgo.metapb.User
+	(*Role)(nil),             // 26: dorisgo.metapb.Role
+	(*Grant)(nil),            // 27: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
-	6,  // 1: dorisgo.metapb.Column.default:type_name -> dorisgo.metapb.DefaultValue
+	8,  // 1: dorisgo.metapb.Column.default:type_name -> dorisgo.metapb.DefaultValue
 	4,  // 2: dorisgo.metapb.Index.references:type_name -> dorisgo.metapb.Reference
-	12, // 3: dorisgo.metapb.Properties.dynamic:type_name -> dorisgo.metapb.Dynamic
-	8,  // 4: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
-	14, // 5: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
-	9,  // 6: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
-	11, // 7: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
-	11, // 8: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
-	11, // 9: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
-	2,  // 10: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
-	14, // 11: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
-	7,  // 12: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	16, // 13: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
-	3,  // 14: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
-	5,  // 15: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
-	10, // 16: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
-	13, // 17: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
-	0,  // 18: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
-	15, // 19: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
-	15, // 20: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	19, // 21: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	21, // 22: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	25, // 23: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	25, // 24: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	17, // 3: dorisgo.metapb.Rewrite.to:type_name -> dorisgo.metapb.Table
+	6,  // 4: dorisgo.metapb.Rewrite.shadows:type_name -> dorisgo.metapb.Shadow
+	16, // 5: dorisgo.metapb.Shadow.partition:type_name -> dorisgo.metapb.Partition
+	14, // 6: dorisgo.metapb.Properties.dynamic:type_name -> dorisgo.metapb.Dynamic
+	10, // 7: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
+	16, // 8: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
+	11, // 9: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
+	13, // 10: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
+	13, // 11: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
+	13, // 12: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
+	2,  // 13: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
+	16, // 14: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
+	9,  // 15: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
+	18, // 16: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	3,  // 17: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
+	7,  // 18: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
+	12, // 19: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
+	15, // 20: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
+	5,  // 21: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
+	0,  // 22: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	17, // 23: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	17, // 24: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	21, // 25: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	23, // 26: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	27, // 27: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	27, // 28: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -2723,7 +2995,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -86,6 +86,8 @@ type Command struct {
 	//	*Command_PutView
 	//	*Command_DropView
 	//	*Command_AlterTable
+	//	*Command_AdvanceRewrite
+	//	*Command_CancelRewrite
 	//	*Command_RenameTables
 	//	*Command_ReserveIds
 	//	*Command_CreateRepository
@@ -623,6 +625,24 @@ func (x *Command) GetAlterTable() *AlterTable {
 	return nil
 }
 
+func (x *Command) GetAdvanceRewrite() *AdvanceRewrite {
+	if x != nil {
+		if x, ok := x.Body.(*Command_AdvanceRewrite); ok {
+			return x.AdvanceRewrite
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetCancelRewrite() *CancelRewrite {
+	if x != nil {
+		if x, ok := x.Body.(*Command_CancelRewrite); ok {
+			return x.CancelRewrite
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetRenameTables() *RenameTables {
 	if x != nil {
 		if x, ok := x.Body.(*Command_RenameTables); ok {
@@ -903,6 +923,14 @@ type Command_AlterTable struct {
 	AlterTable *AlterTable `protobuf:"bytes,90,opt,name=alter_table,json=alterTable,proto3,oneof"`
 }
 
+type Command_AdvanceRewrite struct {
+	AdvanceRewrite *AdvanceRewrite `protobuf:"bytes,120,opt,name=advance_rewrite,json=advanceRewrite,proto3,oneof"`
+}
+
+type Command_CancelRewrite struct {
+	CancelRewrite *CancelRewrite `protobuf:"bytes,121,opt,name=cancel_rewrite,json=cancelRewrite,proto3,oneof"`
+}
+
 type Command_RenameTables struct {
 	RenameTables *RenameTables `protobuf:"bytes,91,opt,name=rename_tables,json=renameTables,proto3,oneof"`
 }
@@ -1036,6 +1064,10 @@ func (*Command_PutView) isCommand_Body() {}
 func (*Command_DropView) isCommand_Body() {}
 
 func (*Command_AlterTable) isCommand_Body() {}
+
+func (*Command_AdvanceRewrite) isCommand_Body() {}
+
+func (*Command_CancelRewrite) isCommand_Body() {}
 
 func (*Command_RenameTables) isCommand_Body() {}
 
@@ -2018,6 +2050,8 @@ func (x *AlterTableProps) GetExpectModIndex() uint64 {
 type AlterTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	Distributed   bool                   `protobuf:"varint,2,opt,name=distributed,proto3" json:"distributed,omitempty"`
+	TimeoutMs     int64                  `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2059,6 +2093,156 @@ func (x *AlterTable) GetTable() *Table {
 	return nil
 }
 
+func (x *AlterTable) GetDistributed() bool {
+	if x != nil {
+		return x.Distributed
+	}
+	return false
+}
+
+func (x *AlterTable) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+type AdvanceRewrite struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	JobId         int64                  `protobuf:"varint,2,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	Step          string                 `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
+	Source        int64                  `protobuf:"varint,4,opt,name=source,proto3" json:"source,omitempty"`
+	Shadow        *Partition             `protobuf:"bytes,5,opt,name=shadow,proto3" json:"shadow,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdvanceRewrite) Reset() {
+	*x = AdvanceRewrite{}
+	mi := &file_metapb_command_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdvanceRewrite) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdvanceRewrite) ProtoMessage() {}
+
+func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdvanceRewrite.ProtoReflect.Descriptor instead.
+func (*AdvanceRewrite) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *AdvanceRewrite) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *AdvanceRewrite) GetJobId() int64 {
+	if x != nil {
+		return x.JobId
+	}
+	return 0
+}
+
+func (x *AdvanceRewrite) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *AdvanceRewrite) GetSource() int64 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *AdvanceRewrite) GetShadow() *Partition {
+	if x != nil {
+		return x.Shadow
+	}
+	return nil
+}
+
+type CancelRewrite struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	JobId         int64                  `protobuf:"varint,2,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelRewrite) Reset() {
+	*x = CancelRewrite{}
+	mi := &file_metapb_command_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelRewrite) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelRewrite) ProtoMessage() {}
+
+func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelRewrite.ProtoReflect.Descriptor instead.
+func (*CancelRewrite) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *CancelRewrite) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *CancelRewrite) GetJobId() int64 {
+	if x != nil {
+		return x.JobId
+	}
+	return 0
+}
+
+func (x *CancelRewrite) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type RenameTables struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Renames       []*Rename              `protobuf:"bytes,1,rep,name=renames,proto3" json:"renames,omitempty"`
@@ -2068,7 +2252,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2264,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2277,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -2114,7 +2298,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2126,7 +2310,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2139,7 +2323,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Rename) GetDb() string {
@@ -2173,7 +2357,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2369,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2382,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -2224,7 +2408,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2420,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2433,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -2270,7 +2454,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2466,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2479,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -2329,7 +2513,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2525,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2538,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -2381,7 +2565,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2393,7 +2577,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2406,7 +2590,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -2433,7 +2617,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2629,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2642,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -2485,7 +2669,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2497,7 +2681,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2510,7 +2694,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DropUser) GetName() string {
@@ -2538,7 +2722,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2734,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2747,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetPassword) GetName() string {
@@ -2604,7 +2788,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2800,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2813,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SetGrants) GetName() string {
@@ -2684,7 +2868,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2880,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2893,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CreateRole) GetName() string {
@@ -2736,7 +2920,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +2932,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +2945,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DropRole) GetName() string {
@@ -2790,7 +2974,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2802,7 +2986,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2815,7 +2999,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -2869,7 +3053,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +3065,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +3078,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -3021,7 +3205,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3033,7 +3217,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3046,7 +3230,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -3087,7 +3271,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3099,7 +3283,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3112,7 +3296,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -3140,7 +3324,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3152,7 +3336,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3165,7 +3349,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -3192,7 +3376,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3204,7 +3388,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3401,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -3243,7 +3427,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3439,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3452,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -3288,7 +3472,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3300,7 +3484,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3313,7 +3497,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -3346,7 +3530,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +3542,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +3555,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -3426,7 +3610,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3622,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3635,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -3477,7 +3661,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3673,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3686,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -3521,7 +3705,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3717,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3730,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -3565,7 +3749,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3761,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3774,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 type BeginTxn struct {
@@ -3613,7 +3797,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3625,7 +3809,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3638,7 +3822,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -3736,13 +3920,16 @@ type CommitTxn struct {
 	PrecommitTimeoutMs int64                  `protobuf:"varint,7,opt,name=precommit_timeout_ms,json=precommitTimeoutMs,proto3" json:"precommit_timeout_ms,omitempty"`
 	Lost               string                 `protobuf:"bytes,8,opt,name=lost,proto3" json:"lost,omitempty"`
 	Bases              []*Base                `protobuf:"bytes,40,rep,name=bases,proto3" json:"bases,omitempty"`
+	CopiedShadow       int64                  `protobuf:"varint,120,opt,name=copied_shadow,json=copiedShadow,proto3" json:"copied_shadow,omitempty"`
+	CopiedTablet       int64                  `protobuf:"varint,121,opt,name=copied_tablet,json=copiedTablet,proto3" json:"copied_tablet,omitempty"`
+	CopiedMore         bool                   `protobuf:"varint,122,opt,name=copied_more,json=copiedMore,proto3" json:"copied_more,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +3941,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +3954,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -3833,6 +4020,27 @@ func (x *CommitTxn) GetBases() []*Base {
 	return nil
 }
 
+func (x *CommitTxn) GetCopiedShadow() int64 {
+	if x != nil {
+		return x.CopiedShadow
+	}
+	return 0
+}
+
+func (x *CommitTxn) GetCopiedTablet() int64 {
+	if x != nil {
+		return x.CopiedTablet
+	}
+	return 0
+}
+
+func (x *CommitTxn) GetCopiedMore() bool {
+	if x != nil {
+		return x.CopiedMore
+	}
+	return false
+}
+
 type FinishTwoPhase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DbId          int64                  `protobuf:"varint,1,opt,name=db_id,json=dbId,proto3" json:"db_id,omitempty"`
@@ -3845,7 +4053,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +4065,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +4078,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -3913,7 +4121,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +4133,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4146,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -3982,7 +4190,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3994,7 +4202,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4007,7 +4215,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -4048,7 +4256,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4268,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4073,7 +4281,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -4101,7 +4309,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4113,7 +4321,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4126,7 +4334,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -4159,7 +4367,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4379,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4392,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -4204,7 +4412,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4216,7 +4424,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4229,7 +4437,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -4258,7 +4466,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4270,7 +4478,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4283,7 +4491,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -4330,7 +4538,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4550,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4563,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -4424,7 +4632,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4644,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4657,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -4476,7 +4684,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4488,7 +4696,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4501,7 +4709,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -4528,7 +4736,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4748,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4761,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -4580,7 +4788,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +4800,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +4813,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -4638,7 +4846,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4650,7 +4858,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4663,7 +4871,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4719,7 +4927,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xd2 \n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xe5!\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -4786,7 +4994,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\bput_view\x18< \x01(\v2\x17.dorisgo.metapb.PutViewH\x00R\aputView\x127\n" +
 	"\tdrop_view\x18= \x01(\v2\x18.dorisgo.metapb.DropViewH\x00R\bdropView\x12=\n" +
 	"\valter_table\x18Z \x01(\v2\x1a.dorisgo.metapb.AlterTableH\x00R\n" +
-	"alterTable\x12C\n" +
+	"alterTable\x12I\n" +
+	"\x0fadvance_rewrite\x18x \x01(\v2\x1e.dorisgo.metapb.AdvanceRewriteH\x00R\x0eadvanceRewrite\x12F\n" +
+	"\x0ecancel_rewrite\x18y \x01(\v2\x1d.dorisgo.metapb.CancelRewriteH\x00R\rcancelRewrite\x12C\n" +
 	"\rrename_tables\x18[ \x01(\v2\x1c.dorisgo.metapb.RenameTablesH\x00R\frenameTables\x12=\n" +
 	"\vreserve_ids\x18\\ \x01(\v2\x1a.dorisgo.metapb.ReserveIDsH\x00R\n" +
 	"reserveIds\x12I\n" +
@@ -4872,10 +5082,23 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x0fAlterTableProps\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x120\n" +
 	"\x05props\x18\x02 \x01(\v2\x1a.dorisgo.metapb.PropertiesR\x05props\x12(\n" +
-	"\x10expect_mod_index\x18\x03 \x01(\x04R\x0eexpectModIndex\"9\n" +
+	"\x10expect_mod_index\x18\x03 \x01(\x04R\x0eexpectModIndex\"z\n" +
 	"\n" +
 	"AlterTable\x12+\n" +
-	"\x05table\x18\x01 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\"@\n" +
+	"\x05table\x18\x01 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\x12 \n" +
+	"\vdistributed\x18\x02 \x01(\bR\vdistributed\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\"\xa1\x01\n" +
+	"\x0eAdvanceRewrite\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
+	"\x06job_id\x18\x02 \x01(\x03R\x05jobId\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\tR\x04step\x12\x16\n" +
+	"\x06source\x18\x04 \x01(\x03R\x06source\x121\n" +
+	"\x06shadow\x18\x05 \x01(\v2\x19.dorisgo.metapb.PartitionR\x06shadow\"Y\n" +
+	"\rCancelRewrite\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
+	"\x06job_id\x18\x02 \x01(\x03R\x05jobId\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"@\n" +
 	"\fRenameTables\x120\n" +
 	"\arenames\x18\x01 \x03(\v2\x16.dorisgo.metapb.RenameR\arenames\"<\n" +
 	"\x06Rename\x12\x0e\n" +
@@ -5000,7 +5223,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\vcoordinator\x18\n" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
-	"\abarrier\x18) \x01(\x03R\abarrier\"\xe5\x02\n" +
+	"\abarrier\x18) \x01(\x03R\abarrier\"\xd0\x03\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -5013,7 +5236,11 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\ttwo_phase\x18\x06 \x01(\bR\btwoPhase\x120\n" +
 	"\x14precommit_timeout_ms\x18\a \x01(\x03R\x12precommitTimeoutMs\x12\x12\n" +
 	"\x04lost\x18\b \x01(\tR\x04lost\x12*\n" +
-	"\x05bases\x18( \x03(\v2\x14.dorisgo.metapb.BaseR\x05bases\"j\n" +
+	"\x05bases\x18( \x03(\v2\x14.dorisgo.metapb.BaseR\x05bases\x12#\n" +
+	"\rcopied_shadow\x18x \x01(\x03R\fcopiedShadow\x12#\n" +
+	"\rcopied_tablet\x18y \x01(\x03R\fcopiedTablet\x12\x1f\n" +
+	"\vcopied_more\x18z \x01(\bR\n" +
+	"copiedMore\"j\n" +
 	"\x0eFinishTwoPhase\x12\x13\n" +
 	"\x05db_id\x18\x01 \x01(\x03R\x04dbId\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
@@ -5103,7 +5330,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -5122,68 +5349,70 @@ var file_metapb_command_proto_goTypes = []any{
 	(*RecoverTable)(nil),        // 14: dorisgo.metapb.RecoverTable
 	(*AlterTableProps)(nil),     // 15: dorisgo.metapb.AlterTableProps
 	(*AlterTable)(nil),          // 16: dorisgo.metapb.AlterTable
-	(*RenameTables)(nil),        // 17: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 18: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 19: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 20: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 21: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 22: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 23: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 24: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 25: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 26: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 27: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 28: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 29: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 30: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 31: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 32: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 33: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 34: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 35: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 36: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 37: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 38: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 39: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 40: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 41: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 42: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 43: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 44: dorisgo.metapb.CommitTxn
-	(*FinishTwoPhase)(nil),      // 45: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 46: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 47: dorisgo.metapb.TakeOver
-	(*PublishDone)(nil),         // 48: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 49: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 50: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 51: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 52: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 53: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 54: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 55: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 56: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 57: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 58: dorisgo.metapb.Result
-	nil,                         // 59: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Repository)(nil),          // 60: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 61: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 62: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 63: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 64: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 65: dorisgo.metapb.CommitRestore
-	(*Table)(nil),               // 66: dorisgo.metapb.Table
-	(*Partition)(nil),           // 67: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 68: dorisgo.metapb.Properties
-	(*User)(nil),                // 69: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 70: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 71: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 72: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 73: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 74: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 75: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 76: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 77: dorisgo.metapb.Base
-	(*Txn)(nil),                 // 78: dorisgo.metapb.Txn
+	(*AdvanceRewrite)(nil),      // 17: dorisgo.metapb.AdvanceRewrite
+	(*CancelRewrite)(nil),       // 18: dorisgo.metapb.CancelRewrite
+	(*RenameTables)(nil),        // 19: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 20: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 21: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 22: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 23: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 24: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 25: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 26: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 27: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 28: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 29: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 30: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 31: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 32: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 33: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 34: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 35: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 36: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 37: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 38: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 39: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 40: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 41: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 42: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 43: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 44: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 45: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 46: dorisgo.metapb.CommitTxn
+	(*FinishTwoPhase)(nil),      // 47: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 48: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 49: dorisgo.metapb.TakeOver
+	(*PublishDone)(nil),         // 50: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 51: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 52: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 53: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 54: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 55: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 56: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 57: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 58: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 59: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 60: dorisgo.metapb.Result
+	nil,                         // 61: dorisgo.metapb.InitCluster.ConfigEntry
+	(*Repository)(nil),          // 62: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 63: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 64: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 65: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 66: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 67: dorisgo.metapb.CommitRestore
+	(*Table)(nil),               // 68: dorisgo.metapb.Table
+	(*Partition)(nil),           // 69: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 70: dorisgo.metapb.Properties
+	(*User)(nil),                // 71: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 72: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 73: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 74: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 75: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 76: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 77: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 78: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 79: dorisgo.metapb.Base
+	(*Txn)(nil),                 // 80: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -5194,85 +5423,88 @@ var file_metapb_command_proto_depIdxs = []int32{
 	6,  // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
 	14, // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
 	15, // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	20, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	21, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	22, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	23, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
 	9,  // 10: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
 	10, // 11: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
 	11, // 12: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
 	12, // 13: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
 	13, // 14: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	22, // 15: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	23, // 16: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	24, // 17: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	25, // 18: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	26, // 19: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	27, // 20: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	31, // 21: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	32, // 22: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	33, // 23: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	35, // 24: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	36, // 25: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	40, // 26: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	41, // 27: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	43, // 28: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	44, // 29: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	45, // 30: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	46, // 31: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	47, // 32: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	48, // 33: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	49, // 34: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	50, // 35: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	52, // 36: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	53, // 37: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	56, // 38: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	57, // 39: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	34, // 40: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	54, // 41: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	55, // 42: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	28, // 43: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	29, // 44: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	30, // 45: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	37, // 46: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	42, // 47: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	38, // 48: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	24, // 15: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	25, // 16: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	26, // 17: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	27, // 18: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	28, // 19: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	29, // 20: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	33, // 21: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	34, // 22: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	35, // 23: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	37, // 24: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	38, // 25: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	42, // 26: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	43, // 27: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	45, // 28: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	46, // 29: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	47, // 30: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	48, // 31: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	49, // 32: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	50, // 33: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	51, // 34: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	52, // 35: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	54, // 36: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	55, // 37: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	58, // 38: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	59, // 39: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	36, // 40: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	56, // 41: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	57, // 42: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	30, // 43: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	31, // 44: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	32, // 45: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	39, // 46: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	44, // 47: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	40, // 48: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
 	7,  // 49: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
 	8,  // 50: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
 	16, // 51: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	17, // 52: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	19, // 53: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	60, // 54: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	61, // 55: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	62, // 56: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	63, // 57: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	64, // 58: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	65, // 59: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	59, // 60: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	66, // 61: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	66, // 62: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	67, // 63: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	68, // 64: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	66, // 65: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	18, // 66: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	69, // 67: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	70, // 68: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	51, // 69: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	71, // 70: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	72, // 71: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	39, // 72: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	73, // 73: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	74, // 74: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	75, // 75: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	73, // 76: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	76, // 77: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	77, // 78: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	73, // 79: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	51, // 80: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	78, // 81: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	82, // [82:82] is the sub-list for method output_type
-	82, // [82:82] is the sub-list for method input_type
-	82, // [82:82] is the sub-list for extension type_name
-	82, // [82:82] is the sub-list for extension extendee
-	0,  // [0:82] is the sub-list for field type_name
+	17, // 52: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	18, // 53: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	19, // 54: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	21, // 55: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	62, // 56: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	63, // 57: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	64, // 58: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	65, // 59: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	66, // 60: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	67, // 61: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	61, // 62: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	68, // 63: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	68, // 64: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	69, // 65: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	70, // 66: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	68, // 67: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	69, // 68: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	20, // 69: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	71, // 70: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	72, // 71: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	53, // 72: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	73, // 73: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	74, // 74: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	41, // 75: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	75, // 76: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	76, // 77: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	77, // 78: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	75, // 79: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	78, // 80: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	79, // 81: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	75, // 82: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	53, // 83: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	80, // 84: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -5335,6 +5567,8 @@ func file_metapb_command_proto_init() {
 		(*Command_PutView)(nil),
 		(*Command_DropView)(nil),
 		(*Command_AlterTable)(nil),
+		(*Command_AdvanceRewrite)(nil),
+		(*Command_CancelRewrite)(nil),
 		(*Command_RenameTables)(nil),
 		(*Command_ReserveIds)(nil),
 		(*Command_CreateRepository)(nil),
@@ -5350,7 +5584,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   60,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

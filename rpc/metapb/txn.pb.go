@@ -347,6 +347,7 @@ type PartitionCommit struct {
 	Tablets       []*TabletCommit        `protobuf:"bytes,3,rep,name=tablets,proto3" json:"tablets,omitempty"`
 	CountsAs      int64                  `protobuf:"varint,4,opt,name=counts_as,json=countsAs,proto3" json:"counts_as,omitempty"`
 	Forget        int64                  `protobuf:"varint,5,opt,name=forget,proto3" json:"forget,omitempty"`
+	Mirrors       int64                  `protobuf:"varint,120,opt,name=mirrors,proto3" json:"mirrors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -412,6 +413,13 @@ func (x *PartitionCommit) GetCountsAs() int64 {
 func (x *PartitionCommit) GetForget() int64 {
 	if x != nil {
 		return x.Forget
+	}
+	return 0
+}
+
+func (x *PartitionCommit) GetMirrors() int64 {
+	if x != nil {
+		return x.Mirrors
 	}
 	return 0
 }
@@ -823,13 +831,14 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\bchecksum\x18\x04 \x01(\aR\bchecksum\x12\x1a\n" +
 	"\bbackends\x18\x05 \x03(\x03R\bbackends\x12\x14\n" +
 	"\x05parts\x18\x06 \x01(\rR\x05parts\x12\x1a\n" +
-	"\breplicas\x18\a \x03(\x03R\breplicas\"\xbb\x01\n" +
+	"\breplicas\x18\a \x03(\x03R\breplicas\"\xd5\x01\n" +
 	"\x0fPartitionCommit\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x126\n" +
 	"\atablets\x18\x03 \x03(\v2\x1c.dorisgo.metapb.TabletCommitR\atablets\x12\x1b\n" +
 	"\tcounts_as\x18\x04 \x01(\x03R\bcountsAs\x12\x16\n" +
-	"\x06forget\x18\x05 \x01(\x03R\x06forget\"\x99\a\n" +
+	"\x06forget\x18\x05 \x01(\x03R\x06forget\x12\x18\n" +
+	"\amirrors\x18x \x01(\x03R\amirrors\"\x99\a\n" +
 	"\x03Txn\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x19\n" +

@@ -43,6 +43,8 @@ func About(s Statement) (kind string, on TableName) {
 		return "ALTER TABLE", s.Name
 	case *RenameTables:
 		return "ALTER TABLE", s.From[0]
+	case *CancelAlter:
+		return "ALTER TABLE", s.Name
 	case *AlterTable:
 		return "ALTER TABLE", s.Name
 	case *AlterTableKeys:

@@ -114,8 +114,11 @@ func (p *parser) cancel() Statement {
 	if p.isWord("BACKUP", "RESTORE") {
 		return p.cancelBackup()
 	}
+	if p.accept("ALTER", "TABLE", "COLUMN") {
+		return p.cancelAlter()
+	}
 	if !p.accept("DECOMMISSION", "BACKEND") {
-		p.refuse("CANCEL", "{'DECOMMISSION', 'LOAD'}")
+		p.refuse("CANCEL", "{'ALTER', 'DECOMMISSION', 'LOAD'}")
 	}
 	return p.nodes(CancelDecommission)
 }

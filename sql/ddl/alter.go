@@ -2,6 +2,8 @@ package ddl
 
 import (
 	"slices"
+	"strconv"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -13,7 +15,29 @@ type AlterTable struct {
 	Name TableName
 	// NewName is set if the table is renamed.
 	NewName TableName
+	// Distribution is set if the rows are dealt into new buckets.
+	Distribution *Distribution
+	// Timeout bounds a job; 0 is the default.
+	Timeout time.Duration
 	changes []change
+}
+
+// CancelAlter is CANCEL ALTER TABLE COLUMN FROM table [(job, ...)].
+type CancelAlter struct {
+	Name TableName
+	Jobs []int64
+}
+
+func (p *parser) cancelAlter() Statement {
+	p.expect("FROM")
+	s := &CancelAlter{Name: p.table()}
+	if p.acceptSign('(') {
+		for more := true; more; more = p.acceptSign(',') {
+			s.Jobs = append(s.Jobs, p.integer())
+		}
+		p.expectSign(')')
+	}
+	return s
 }
 
 // change is one clause of ALTER TABLE.
@@ -47,15 +71,20 @@ func (p *parser) alterDefinition(name TableName) Statement {
 			p.unsupported("ROLLUP")
 		}
 		for _, kv := range p.optionalProperties() {
-			if kv.Key != "timeout" { // bounds a job, and there is none
+			if kv.Key != "timeout" {
 				p.unsupported("property " + token.Shown([]byte(kv.Key)) + " of a schema change")
 			}
+			seconds, err := strconv.ParseInt(kv.Value, 10, 32)
+			if err != nil || seconds < 1 {
+				p.fail(doriserr.New(doriserr.BadProperty, "Invalid timeout format: %s is not a positive number of seconds", token.Shown([]byte(kv.Value))))
+			}
+			s.Timeout = time.Duration(seconds) * time.Second
 		}
 	}
 	return s
 }
 
-// alterHint reads ALGORITHM or LOCK. Every change is instant and locks nothing.
+// alterHint reads ALGORITHM or LOCK. No change locks the table.
 func (p *parser) alterHint() bool {
 	if p.acceptOne("ALGORITHM", "LOCK") == "" {
 		return false
@@ -102,6 +131,10 @@ func (p *parser) alterClause(s *AlterTable) change {
 		p.acceptSign('=')
 		if name := upper([]byte(p.nameOrString())); name != "OLAP" && !slices.Contains(mysqlEngines, name) {
 			p.unsupported("ENGINE=" + token.Shown([]byte(name)))
+		}
+	case p.accept("DISTRIBUTED"):
+		if s.Distribution = p.distribution(); s.Distribution.Buckets == 0 {
+			p.fail(analysis("ALTER TABLE ... DISTRIBUTED BY needs a number of BUCKETS"))
 		}
 	case p.alterHint():
 	case p.accept("CONVERT", "TO") && p.textOption(&lost), p.ignoredOption(&lost):
@@ -161,7 +194,7 @@ func (p *parser) alterAdd() change {
 	}
 }
 
-var errPrimaryKey error = doriserr.New(doriserr.Unsupported, "changing the PRIMARY KEY would rewrite the table, which is not supported: declare it in CREATE TABLE")
+var errPrimaryKey error = doriserr.New(doriserr.Unsupported, "changing the PRIMARY KEY is not supported: declare it in CREATE TABLE")
 
 func (p *parser) alterDrop() change {
 	switch {

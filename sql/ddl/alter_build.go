@@ -17,7 +17,7 @@ import (
 func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warnings []string, err error) {
 	next := *t
 	next.Columns, next.Indexes, next.Partitions = slices.Clone(t.Visible()), slices.Clone(t.Indexes), nil
-	next.Dropped = nil
+	next.Dropped, next.Rewrite = nil, nil
 	b := &builder{t: &next, now: now}
 	for _, i := range t.DistCols {
 		b.hashed = append(b.hashed, t.Columns[i].UniqueID)
@@ -32,6 +32,19 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 	}
 	if keys := next.KeyColumns(); !hasPrimaryKey(&next) && len(keys) > 0 && keys[len(keys)-1] >= len(keys) {
 		return nil, nil, analysis("Invalid column order. value should be after key. table[%s]", t.Name)
+	}
+	if a.Distribution != nil {
+		b.c, next.DistCols, next.Props.AutoBucket = &CreateTable{Distribution: a.Distribution}, nil, false
+		if err := b.distribution(BuildOptions{}); err != nil {
+			return nil, nil, err
+		}
+	}
+	keys := len(next.KeyColumns())
+	if hasPrimaryKey(t) && keys != len(t.KeyColumns()) {
+		return nil, nil, errPrimaryKey
+	}
+	if keys == 0 && len(t.KeyColumns()) > 0 {
+		return nil, nil, analysis("No key column left. table[%s]", t.Name)
 	}
 	next.Columns = append(next.Columns, t.Columns[len(t.Visible()):]...)
 	return &next, b.warnings(), b.model()
@@ -118,8 +131,8 @@ func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 	was := b.t.Columns[i]
 	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
 	c.Nullable = c.Nullable && !(c.Key && hasPrimaryKey(b.t))
-	if c.Type.Kind == value.String && slices.Contains(b.hashed, c.UniqueID) {
-		return analysis("String Type should not be used in distribution column[%s].", c.Name)
+	if err := hashTypeError(&c); err != nil && slices.Contains(b.hashed, c.UniqueID) {
+		return err
 	}
 	b.t.Columns = slices.Delete(b.t.Columns, i, i+1)
 	return cmp.Or(checkDefault(&c), b.place(c, d, at, i))

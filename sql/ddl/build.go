@@ -319,6 +319,11 @@ func (b *builder) distributionColumn(i int) error {
 	case !c.Key && b.t.Keys != meta.DuplicateKeys:
 		return analysis("Distribution column[%s] is not key column", c.Name)
 	}
+	return hashTypeError(c)
+}
+
+// hashTypeError says why the column's type cannot choose a bucket.
+func hashTypeError(c *meta.Column) error {
 	switch c.Type.Kind {
 	case value.Float, value.Double:
 		return analysis("Floating point type should not be used in distribution column[%s].", c.Name)

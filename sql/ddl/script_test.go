@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -18,7 +19,9 @@ func define(t *meta.Table, sql string) (next *meta.Table, warnings []string, err
 		if next, warnings, err = s.Build(t, time.Date(2026, 1, 2, 3, 4, 5, 678900000, time.UTC)); err != nil {
 			return nil, nil, err
 		}
-		next, err = t.Altered(next)
+		if next, err = t.Altered(next); err == nil && t.NeedsRewrite(next) {
+			return nil, nil, errors.New("only a job can do this")
+		}
 		return next, warnings, err
 	case *CreateTable:
 		if t, err = s.Build(BuildOptions{Warn: func(text string) { warnings = append(warnings, text) }}); err != nil {

@@ -99,7 +99,26 @@ func (v *View) checkKept() error {
 
 // Walk visits the live rows of a range in its order, as long as more says so. That is
 // asked at deleted keys too, of which there may be many.
-func (v *View) Walk(r Range, more func() bool, visit func(Hit) error) (err error) {
+func (v *View) Walk(r Range, more func() bool, visit func(Hit) error) error {
+	return v.walk(r, more, func(key []byte, e entry) error {
+		if !e.live() {
+			return nil
+		}
+		return visit(Hit{e.Row, key, e.stored})
+	})
+}
+
+// Deletes visits the keys that a delete above a version holds, with its encoded sequence value.
+func (v *View) Deletes(above int64, visit func(key, sequence []byte) error) error {
+	return v.walk(Range{}, func() bool { return true }, func(key []byte, e entry) error {
+		if !e.deleted || e.Version <= above {
+			return nil
+		}
+		return visit(key, e.sequence)
+	})
+}
+
+func (v *View) walk(r Range, more func() bool, visit func(key []byte, e entry) error) (err error) {
 	from, to := v.x.key(sectionKeys, r.From), v.x.key(sectionKeys, r.To)
 	if len(r.To) == 0 {
 		to = After(to)
@@ -122,9 +141,10 @@ func (v *View) Walk(r Range, more func() bool, visit func(Hit) error) (err error
 		if err != nil {
 			return err
 		}
-		hit, live, err := v.rewind(it.Key()[len(v.x.Prefix)+1:], newest)
-		if live {
-			err = visit(hit)
+		key := it.Key()[len(v.x.Prefix)+1:]
+		e, err := v.entryAt(key, newest)
+		if err == nil {
+			err = visit(key, e)
 		}
 		if err != nil {
 			return err

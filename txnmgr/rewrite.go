@@ -1,0 +1,239 @@
+package txnmgr
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+)
+
+const (
+	// shadowsAhead is how many partitions have a shadow before their turn. They share one wait
+	// for older transactions, at the price of rows that are written twice in vain.
+	shadowsAhead = 16
+	// rewritePause lies between two looks at a job. After errors it grows to rewriteBackoff.
+	rewritePause, rewriteBackoff = 50 * time.Millisecond, 10 * time.Second
+)
+
+// Rewriter drives heavy schema changes on the leader (docs/protocol.md, rule 17). All
+// progress is in the log, which also refuses a step that is not due.
+type Rewriter struct {
+	Txns *Manager
+	// Place chooses the backends for an empty partition of a table.
+	Place func(t *meta.Table, buckets int) (*meta.Partition, error)
+	// Copy returns when a backend has committed a tablet's older rows.
+	Copy func(ctx context.Context, be *meta.Backend, r *bepb.CopyTabletRequest) error
+	// Before, if set, is called before each step. Tests hold a job up in it.
+	Before func(ctx context.Context, step meta.RewriteStep)
+}
+
+// CopyStep is what Before hears for each tablet.
+const CopyStep meta.RewriteStep = "copy"
+
+// Lead works until the term ends.
+func (r *Rewriter) Lead(ctx context.Context) {
+	var jobs sync.WaitGroup
+	defer jobs.Wait()
+	for seen := uint64(0); rest(ctx, 2*rewritePause); {
+		r.Txns.cfg.Node.View(func(s *meta.State) {
+			if s.CatalogIndex() == seen {
+				return
+			}
+			for _, t := range s.Tables(0) {
+				if t.Rewrite != nil && uint64(t.Rewrite.ID) > seen { // the id is the index of its ALTER
+					jobs.Go(func() { (&rewrite{r, t.ID, t.Rewrite.ID}).run(ctx) })
+				}
+			}
+			seen = s.CatalogIndex()
+		})
+	}
+}
+
+func rest(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// rewrite is one job.
+type rewrite struct {
+	*Rewriter
+	tableID, id int64
+}
+
+// view calls f unless the job has ended.
+func (j *rewrite) view(f func(*meta.State, *meta.Table)) (running bool) {
+	j.Txns.cfg.Node.View(func(s *meta.State) {
+		t := s.Table(j.tableID)
+		if running = t != nil && t.Rewrite != nil && t.Rewrite.ID == j.id; running {
+			f(s, t)
+		}
+	})
+	return running
+}
+
+func (j *rewrite) run(ctx context.Context) {
+	var step func(context.Context) error
+	for wait := time.Duration(0); rest(ctx, wait) && j.view(func(s *meta.State, t *meta.Table) { step = j.next(s, t) }); {
+		if err := step(ctx); err == nil || ctx.Err() != nil {
+			wait = 0
+		} else {
+			wait = min(max(2*wait, rewritePause), rewriteBackoff)
+			j.Txns.cfg.Logger.Warn("a step of a schema change failed, trying again", "table_id", j.tableID, "job_id", j.id, "err", err)
+		}
+	}
+}
+
+func overdue(t *meta.Table) bool {
+	return time.Now().UnixMilli()-t.Rewrite.StartMs > t.Rewrite.TimeoutMs
+}
+
+// next chooses the step that is due. Partitions are cut and copied one at a time.
+func (j *rewrite) next(s *meta.State, t *meta.Table) func(context.Context) error {
+	if s.UnsettledTable(t.ID) { // if the switch was forgotten, the shadows hold the only rows
+		return j.await(nil)
+	}
+	if t.Rewrite.MetaEpoch != s.MetaEpoch() {
+		return func(ctx context.Context) error { return j.cancel(ctx, "the metadata were restored") }
+	}
+	if overdue(t) {
+		return func(ctx context.Context) error { return j.cancel(ctx, "Timeout") }
+	}
+	if s.MaySwitch(t) {
+		return func(ctx context.Context) error { return j.advance(ctx, meta.SwitchShadows, 0, nil) }
+	}
+	todo := slices.DeleteFunc(slices.Clone(t.KeptPartitions()), func(p *meta.Partition) bool { return t.Rewrite.ShadowOf(p.ID).Whole() })
+	for _, p := range todo[:min(len(todo), shadowsAhead)] {
+		if sh := t.Rewrite.ShadowOf(p.ID); sh == nil || sh.Spoiled {
+			return func(ctx context.Context) error { return j.addShadow(ctx, t, p) }
+		}
+	}
+	if len(todo) > 0 {
+		p, sh := todo[0], t.Rewrite.ShadowOf(todo[0].ID)
+		if s.MayCut(t, sh) {
+			return func(ctx context.Context) error { return j.advance(ctx, meta.CutShadow, p.ID, nil) }
+		}
+		if v, _ := s.PartitionVersion(p.ID); sh.Cut != 0 && v.Visible >= sh.Cut {
+			return func(ctx context.Context) error { return j.fill(ctx, t, p, sh) }
+		}
+	}
+	return j.await(s.RewriteAwaits(t))
+}
+
+// await is the step of a job that waits for transactions. It has their groups sealed.
+func (j *rewrite) await(txns []*txn.Txn) func(context.Context) error {
+	groups := slices.DeleteFunc(txns, func(x *txn.Txn) bool { return !x.HasWAL() })
+	return func(ctx context.Context) error {
+		j.Txns.seal(ctx, groups)
+		rest(ctx, rewritePause)
+		return nil
+	}
+}
+
+func (j *rewrite) before(ctx context.Context, step meta.RewriteStep) {
+	if j.Before != nil {
+		j.Before(ctx, step)
+	}
+}
+
+func (j *rewrite) advance(ctx context.Context, step meta.RewriteStep, source int64, shadow *meta.Partition) error {
+	j.before(ctx, step)
+	defer j.Txns.bump() // commits no longer wait for a partition that is erased
+	_, err := j.Txns.cfg.Node.Propose(ctx, &meta.AdvanceRewrite{TableID: j.tableID, JobID: j.id, Step: step, Source: source, Shadow: shadow})
+	return err
+}
+
+func (j *rewrite) cancel(ctx context.Context, reason string) error {
+	defer j.Txns.bump()
+	_, err := j.Txns.cfg.Node.Propose(ctx, &meta.CancelRewrite{TableID: j.tableID, JobID: j.id, Reason: reason})
+	return err
+}
+
+func (j *rewrite) addShadow(ctx context.Context, t *meta.Table, source *meta.Partition) error {
+	shadow, err := j.Place(t.Rewrite.To, t.Rewrite.BucketsFor(source))
+	if err != nil {
+		return err
+	}
+	return j.advance(ctx, meta.AddShadow, source.ID, shadow)
+}
+
+// fill has the tablets of a partition copied. It asks for all at once, so that their backends
+// pin the cut before merges take it away.
+func (j *rewrite) fill(ctx context.Context, t *meta.Table, source *meta.Partition, sh *meta.Shadow) error {
+	needed, stop := context.WithCancel(ctx)
+	defer stop()
+	g, copying := errgroup.WithContext(needed)
+	for _, tablet := range sh.Left {
+		r := &bepb.CopyTabletRequest{TableId: t.ID, PartitionId: source.ID, TabletId: tablet, Version: sh.Cut, ShadowId: sh.ID}
+		g.Go(func() error { return j.copyTablet(copying, r) })
+	}
+	for wanted := true; wanted && rest(copying, rewritePause/5); {
+		wanted = false
+		j.view(func(s *meta.State, t *meta.Table) {
+			now := t.Rewrite.Shadow(sh.ID)
+			wanted = now != nil && !now.Spoiled && !now.Whole() && s.Partition(source.ID) != nil && !overdue(t)
+		})
+	}
+	stop()
+	switch err := g.Wait(); {
+	case doriserr.Is(err, doriserr.DataQuality):
+		return j.cancel(ctx, err.Error())
+	case err != nil:
+		return cmp.Or(j.addShadow(ctx, t, source), fmt.Errorf("partition %s starts over: %w", source.Name, err))
+	}
+	return nil
+}
+
+// copyTablet tries the replicas until the tablet is copied or ctx ends. It fails only if a row
+// does not fit, or none of them has the version any more.
+func (j *rewrite) copyTablet(ctx context.Context, r *bepb.CopyTabletRequest) error {
+	j.before(ctx, CopyStep)
+	for wait := time.Duration(0); rest(ctx, wait); wait = min(max(2*wait, rewritePause), rewriteBackoff) {
+		var backends []*meta.Backend
+		j.view(func(s *meta.State, t *meta.Table) {
+			if sh := t.Rewrite.Shadow(r.ShadowId); sh != nil && slices.Contains(sh.Left, r.TabletId) && s.Partition(r.PartitionId) != nil {
+				backends, r.Forgotten = copiers(s, r), s.ForgottenDeletes(r.PartitionId)
+			}
+		})
+		var errs []error
+		for _, be := range backends {
+			err := j.Copy(ctx, be, r)
+			if err == nil || doriserr.Is(err, doriserr.DataQuality) {
+				return err
+			}
+			errs = append(errs, err)
+		}
+		if len(errs) == 0 || ctx.Err() != nil {
+			continue
+		}
+		if !slices.ContainsFunc(errs, func(err error) bool { return !doriserr.Is(err, doriserr.VersionGone) }) {
+			return errs[0]
+		}
+		j.Txns.cfg.Logger.Warn("cannot copy a tablet for a schema change, trying again", "job_id", j.id, "tablet_id", r.TabletId, "err", errors.Join(errs...))
+	}
+	return nil
+}
+
+// copiers are the living backends that have all rows of a copy.
+func copiers(s *meta.State, r *bepb.CopyTabletRequest) (backends []*meta.Backend) {
+	tablets := s.Partition(r.PartitionId).Tablets
+	for _, replica := range tablets[slices.IndexFunc(tablets, func(t *meta.Tablet) bool { return t.ID == r.TabletId })].Replicas {
+		if be := s.Backend(replica.BackendID); be != nil && be.Alive && !replica.Cloning && s.GapFree(r.PartitionId, r.TabletId, be.ID) >= r.Version {
+			backends = append(backends, be)
+		}
+	}
+	return backends
+}
