@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"dorisgo/be/sink"
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/partition"
 )
 
 // deleteWhere is finish for a DELETE in a DUPLICATE KEY table.
@@ -36,5 +38,9 @@ func (l *loads) writeDelete(ctx context.Context, tx sink.Txn, t *meta.Table, ite
 	if err != nil {
 		return nil, err
 	}
-	return l.sink.WriteDelete(ctx, tx, t, parts, item.Delete)
+	predicate, err := block.DecodePredicate(item.Delete)
+	if err != nil {
+		return nil, err
+	}
+	return l.sink.WriteDelete(ctx, tx, t, partition.Matching(t, parts, predicate), item.Delete)
 }

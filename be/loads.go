@@ -172,20 +172,22 @@ func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRepl
 	if meta.CommitMode(item.Mode) == meta.OffMode {
 		return l.normal(ctx, t, item)
 	}
-	if err := checkFits(t, item.Block); err != nil {
-		return nil, err
+	for {
+		if err := checkFits(t, item.Block); err != nil {
+			return nil, err
+		}
+		if t, err = l.covered(ctx, t, item); err != nil {
+			return nil, err
+		}
+		ack, err := l.groups.Add(ctx, l.groupLoad(t, item))
+		if err == nil {
+			return groupReply(&ack), nil
+		}
+		// A new epoch alone is no reason for the FE to plan again.
+		if t = l.newer(ctx, t, err); t == nil || t.SchemaVersion != item.SchemaVersion {
+			return nil, err
+		}
 	}
-	if t, err = l.covered(ctx, t, item); err != nil {
-		return nil, err
-	}
-	ack, err := l.groups.Add(ctx, l.groupLoad(t, item))
-	if doriserr.Is(err, doriserr.SchemaChanged) {
-		_ = l.catchUp(ctx) // for the FE's next try
-	}
-	if err != nil {
-		return nil, err
-	}
-	return groupReply(&ack), nil
 }
 
 func (l *loads) groupLoad(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {

@@ -327,12 +327,12 @@ func acceptedRoots(list []string) (ids []storage.UUID) {
 	return ids
 }
 
-// interval is a table's group_commit_interval_ms as it is now.
+// interval is a table's group_commit_interval_ms as it is now, or more after a wide group.
 func (n *Node) interval(t *meta.Table) time.Duration {
 	if now, ok := n.Catalog.TableByID(t.ID); ok {
 		t = now
 	}
-	return t.GroupInterval()
+	return max(t.GroupInterval(), n.sink.Pace(t.ID))
 }
 
 // serve starts everything that answers.
@@ -344,7 +344,7 @@ func (n *Node) serve() error {
 	n.Metrics = bemetrics.New(n.Engine, n.WALs)
 	n.sink.Observe = n.Metrics.Step
 	g := cfg.Groups
-	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.sink, Catalog: n.Catalog, TimeoutMultiplier: 10, OldWALs: n.identity.OldWALs}, n.log
+	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.sink, TimeoutMultiplier: 10, OldWALs: n.identity.OldWALs}, n.log
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Committed = n.Metrics.Committed
 	g.Interval = n.interval

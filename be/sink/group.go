@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/be/catalog"
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -23,7 +22,6 @@ const groupTimeout = 600 * time.Second
 // Groups is a Sink for package groupcommit.
 type Groups struct {
 	*Sink
-	Catalog *catalog.Catalog
 	// TimeoutMultiplier is group_commit_timeout_multipler.
 	TimeoutMultiplier int64
 	// OldWALs has the labels of groups whose WALs may be of an older copy of the
@@ -48,7 +46,11 @@ func (g Groups) Begin(ctx context.Context, r groupcommit.BeginRequest) (groupcom
 func (g Groups) Write(ctx context.Context, t groupcommit.Txn, table *meta.Table, rows *block.Block) (groupcommit.Written, error) {
 	// Placement may have changed since the group opened.
 	table = g.Catalog.Placed(ctx, table, t.TableIndex)
-	return g.Sink.Write(ctx, t, table, rows, t.Replay)
+	w, err := g.Sink.Write(ctx, t, table, rows, t.Replay)
+	if err == nil && table.Partitioned() {
+		g.notePace(table.ID, w)
+	}
+	return w, err
 }
 
 // Commit implements groupcommit.Sink.

@@ -136,7 +136,8 @@ func TestGroupWrite(t *testing.T) {
 		want int64
 	}{{planned, 1}, {moved, 2}, {later, 3}} {
 		w := &writer{}
-		g := Groups{Sink: newSink(nil, w), Catalog: catalogOf(t, tc.now)}
+		g := Groups{Sink: newSink(nil, w)}
+		g.Catalog = catalogOf(t, tc.now)
 		if _, err := g.Write(t.Context(), groupcommit.Txn{ID: 9}, planned, blockOf(planned, row{key(1), "a"})); err != nil {
 			t.Fatal(err)
 		}
@@ -159,7 +160,7 @@ func TestConvert(t *testing.T) {
 	h := &wal.Header{TableID: 7, Columns: []value.Column{{UniqueID: 0, Name: "k", Type: value.Type{Kind: value.Int}, Nullable: true}, {UniqueID: 3, Name: "s", Type: value.Type{Kind: value.VarChar, Length: 20}, Nullable: true}}}
 	old := table(meta.DuplicateKeys, []int{0}, []int64{1})
 	rows := blockOf(old, row{key(1), "a"}, row{nil, "b"})
-	g := Groups{Catalog: catalogOf(t, now)}
+	g := Groups{Sink: &Sink{Catalog: catalogOf(t, now)}}
 	tb, out, err := g.Convert(t.Context(), h, rows)
 	if err != nil {
 		t.Fatal(err)
@@ -193,7 +194,7 @@ func TestConvertWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		g := Groups{Catalog: catalogOf(t)}
+		g := Groups{Sink: &Sink{Catalog: catalogOf(t)}}
 		if _, _, err := g.Convert(ctx, &wal.Header{TableID: 7}, nil); err == nil {
 			t.Error("rows of an unknown table were converted")
 		}

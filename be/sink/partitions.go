@@ -66,6 +66,31 @@ func (s *Sink) grown(ctx context.Context, t *meta.Table, parts []*meta.Partition
 	return s.Catalog.Placed(ctx, t, 0), err
 }
 
+// Each tablet of a commit takes room in the log, which all tables share (docs/protocol.md, H106).
+const (
+	freeTablets   = 256
+	pacePerTablet = 100 * time.Microsecond
+)
+
+// Pace is how long a table's next group should at least collect loads.
+func (s *Sink) Pace(table int64) time.Duration {
+	v, _ := s.paces.Load(table)
+	pace, _ := v.(time.Duration)
+	return pace
+}
+
+func (s *Sink) notePace(table int64, w *Written) {
+	tablets := 0
+	for _, p := range w.Partitions {
+		tablets += len(p.Tablets)
+	}
+	if tablets <= freeTablets {
+		s.paces.Delete(table)
+	} else {
+		s.paces.Store(table, time.Duration(tablets)*pacePerTablet)
+	}
+}
+
 // partitionRows are the numbers of some rows of a block.
 type partitionRows struct {
 	*meta.Partition

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -49,7 +50,7 @@ type Sink struct {
 	// builds bounds those that are sorted and encoded at the same time, so that
 	// small groups find a processor.
 	builds *semaphore.Weighted
-	// Catalog is needed for partitioned tables.
+	// Catalog is needed for groups and partitioned tables.
 	Catalog *catalog.Catalog
 	// VisibleWait is how long a commit waits for VISIBLE before it is reported
 	// as committed.
@@ -59,6 +60,8 @@ type Sink struct {
 	// VISIBLE included if it is waited for). It may be nil.
 	Observe func(step string, took time.Duration)
 	late    *lateness
+	// paces maps a table's id to its Pace, unless that is 0.
+	paces sync.Map
 }
 
 // New returns the sink of one life of a BE.

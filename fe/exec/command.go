@@ -191,6 +191,13 @@ func (s *Session) truncate(ctx context.Context, st *ddl.TruncateTable, w *mysql.
 		if err == nil {
 			return w.OK(0, 0, "")
 		}
+		if doriserr.Is(err, doriserr.Conflict) && s.catchUp(ctx) == nil {
+			// Another statement, or retention, has raised the epoch further: that one serves too.
+			if now, _ := s.srv.tableByID(t.ID); now != nil && now.Epoch > raised.Epoch {
+				raised.Epoch = now.Epoch
+				continue
+			}
+		}
 		if !doriserr.Is(err, doriserr.Blocked) {
 			return err
 		}

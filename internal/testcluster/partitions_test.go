@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -41,10 +42,25 @@ func TestLoadsMakePartitionsWithoutOneBackend(t *testing.T) {
 	c := start(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", "d DATE NOT NULL", `AUTO PARTITION BY RANGE(date_trunc(d, 'day')) () DISTRIBUTED BY RANDOM PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "5")`)
+	dead := &meta.SetBackendAlive{ID: c.BEs[2].Node.ID, BootEpoch: c.BEs[2].Node.Epoch}
 	if err := c.StopBackend(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := c.FEs[0].Node.Raft.Propose(t.Context(), dead); err != nil {
+		t.Fatal(err)
+	}
 	var wg sync.WaitGroup
+	// Statements about other partitions fail neither the loads nor each other.
+	for i := range 2 {
+		w := connect(t, c, 0)
+		wg.Go(func() {
+			for _, clause := range []string{"ADD PARTITION p# VALUES [('200#-01-01'), ('200#-02-01'))", "TRUNCATE PARTITION p#", "DROP PARTITION p#"} {
+				if err := w.try("ALTER TABLE d.t " + strings.ReplaceAll(clause, "#", fmt.Sprint(i))); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
 	for i := range 6 {
 		w := connect(t, c, 0)
 		w.exec("SET group_commit = " + []string{"off_mode", "sync_mode", "async_mode"}[i%3])

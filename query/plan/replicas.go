@@ -109,12 +109,9 @@ func (r *reader) table(i int) error {
 	if err != nil {
 		return err
 	}
+	byCount := map[int][]int32{}
 	// The conditions name columns as the statement saw them.
-	spans, byCount := partition.Spans(ref.Table, ref.Among, ref.Limits), map[int][]int32{}
-	for n, part := range parts {
-		if t.Partitioned() && !slices.ContainsFunc(spans, part.Meets) {
-			continue
-		}
+	for n, part := range partition.Prune(ref.Table, parts, ref.Among, ref.Limits) {
 		buckets, known := byCount[len(part.Tablets)]
 		if !known {
 			buckets = bucketsOf(ref.Table, len(part.Tablets), ref.Among)

@@ -112,6 +112,18 @@ func TestDue(t *testing.T) {
 	}
 }
 
+func TestMatching(t *testing.T) {
+	table := tableOf(meta.ByList, value.Int)
+	parts := must(Needed(table, 0, rowsOf(table, "1", "2", "3")))
+	for op, want := range map[block.Op][]*meta.Partition{
+		block.In: parts[1:2], block.NotIn: parts, block.Less: parts[:1], block.LessEqual: parts[:2], block.Greater: parts[2:], block.GreaterEqual: parts[1:],
+	} {
+		if got := Matching(table, parts, block.Predicate{{Op: op, Values: rowsOf(table, "2")}}); !slices.Equal(got, want) {
+			t.Errorf("operator %d: %s", op, outline(got))
+		}
+	}
+}
+
 // FuzzRanges: each row gets a partition, which no condition that the row meets prunes.
 func FuzzRanges(f *testing.F) {
 	for _, row := range []string{"0000-01-01", "2024-01-09", "2024-01-10", "2024-01-11", "9999-12-31"} {
@@ -131,7 +143,7 @@ func FuzzRanges(f *testing.F) {
 			table = must(table.WithPartitions(must(Needed(table, 0, b))...))
 			order := timeAt(b.Col(0), 0).Compare(at.Truncate(time.Microsecond))
 			l := Limit{Text: at.Format(time.DateTime + ".999999"), Lower: order > 0, Strict: order != 0}
-			if p := NewLocator(table, 0).Find(b, 0); p == nil || !slices.ContainsFunc(Spans(table, nil, map[int][]Limit{0: {l}}), p.Meets) {
+			if p := NewLocator(table, 0).Find(b, 0); !slices.Contains(Prune(table, table.Partitions, nil, map[int][]Limit{0: {l}}), p) {
 				t.Errorf("%s is lost to %+v", row, l)
 			}
 		}

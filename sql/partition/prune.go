@@ -1,25 +1,31 @@
 package partition
 
 import (
+	"slices"
 	"strings"
 
+	"dorisgo/block"
 	"dorisgo/meta"
 	"dorisgo/value"
 )
 
-// Limit says that a number or a date is at most Text, or at least if Lower is set. Strict
+// Limit says that a value is at most Text, or at least if Lower is set. Strict
 // rules out Text itself.
 type Limit struct {
 	Text          string
 	Lower, Strict bool
 }
 
-// maxSpans bounds the combinations of values that Spans tells apart.
+// maxSpans bounds the combinations of values that Prune tells apart.
 const maxSpans = 1024
 
-// Spans contain the keys of all rows whose columns, by their indexes, have one of the values
-// in among and are within limits. They may contain more.
-func Spans(t *meta.Table, among map[int][]string, limits map[int][]Limit) (spans []meta.Span) {
+// Prune returns those of a table's partitions that may have rows whose columns, by their
+// indexes, have one of the values in among and are within limits.
+func Prune(t *meta.Table, parts []*meta.Partition, among map[int][]string, limits map[int][]Limit) []*meta.Partition {
+	if !t.Partitioned() {
+		return parts
+	}
+	var spans []meta.Span
 	prefixes, rest := []string{""}, meta.Span{To: meta.MaxKey}
 	for _, col := range t.Partitioning.Columns {
 		longer := extend(prefixes, t.Columns[col].Type, among[col])
@@ -32,7 +38,7 @@ func Spans(t *meta.Table, among map[int][]string, limits map[int][]Limit) (spans
 	for _, p := range prefixes {
 		spans = append(spans, meta.Span{From: p + rest.From, To: p + rest.To})
 	}
-	return spans
+	return slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool { return !slices.ContainsFunc(spans, p.Meets) })
 }
 
 // extend follows each prefix with each value, or returns nil.
@@ -69,4 +75,21 @@ func within(t value.Type, limits []Limit) meta.Span {
 		}
 	}
 	return s
+}
+
+// Matching are those of a table's partitions in which a predicate may match rows.
+func Matching(t *meta.Table, parts []*meta.Partition, p block.Predicate) []*meta.Partition {
+	among, limits := map[int][]string{}, map[int][]Limit{}
+	for _, term := range p {
+		switch col := t.ColumnByID(term.Column.UniqueID); {
+		case !slices.Contains(t.Partitioning.Columns, col):
+		case term.Op == block.In:
+			for row := range term.Values.Rows() {
+				among[col] = append(among[col], literalAt(term.Values.Col(0), row).Text)
+			}
+		case block.Less <= term.Op && term.Op <= block.GreaterEqual:
+			limits[col] = append(limits[col], Limit{literalAt(term.Values.Col(0), 0).Text, term.Op >= block.Greater, term.Op == block.Less || term.Op == block.Greater})
+		}
+	}
+	return Prune(t, parts, among, limits)
 }
