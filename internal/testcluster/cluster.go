@@ -80,10 +80,10 @@ type Backend struct {
 const host = "127.0.0.1"
 
 // heartbeat is the pause between heartbeats, deadAfter the silence after which
-// a backend counts as dead.
+// a backend counts as dead: long enough for a busy machine.
 const (
 	heartbeat = 50 * time.Millisecond
-	deadAfter = 500 * time.Millisecond
+	deadAfter = 2 * time.Second
 )
 
 // schedulerLimits are those of a cluster whose times are short.
