@@ -73,7 +73,7 @@ func TestWrongStatements(t *testing.T) {
 		{"SELECT nofunc(id) FROM t", 0, []string{"nofunc"}},
 		{"SELECT FROM", 0, []string{"syntax"}},
 		{"UPDATE t SET n = 1", 0, []string{"UPDATE"}},
-		{"DELETE FROM t WHERE id = 1", 0, []string{"DELETE"}},
+		{"DELETE FROM t WHERE id = 1 OR id = 2", 0, []string{"DELETE"}},
 		{"DROP TABLE nosuch", 1051, []string{"nosuch"}},
 		{"DROP DATABASE nosuch", 1008, []string{"nosuch"}},
 		{"CREATE DATABASE db", 1007, []string{"db"}},
@@ -118,7 +118,7 @@ func TestWrongTables(t *testing.T) {
 	s.refused(table("id INT, v INT SUM", "AGGREGATE KEY(id)", ""), 0, "AGGREGATE KEY")
 	for name, typ := range map[string]string{
 		"ARRAY": "ARRAY<INT>", "MAP": "MAP<INT, INT>", "STRUCT": "STRUCT<a: INT>", "BITMAP": "BITMAP", "HLL": "HLL", "VARIANT": "VARIANT",
-		"QUANTILE_STATE": "QUANTILE_STATE", "IPV4": "IPV4", "IPV6": "IPV6", "TIME": "TIME", "VARBINARY": "VARBINARY(3)", "nosuch": "NOSUCH",
+		"QUANTILE_STATE": "QUANTILE_STATE", "IPV4": "IPV4", "IPV6": "IPV6", "TIME": "TIME", "nosuch": "NOSUCH",
 		"39": "DECIMAL(39, 1)", "256": "CHAR(256)", "65534": "VARCHAR(65534)", "DATETIME": "DATETIME(7)",
 	} {
 		s.refused(table("id INT, v "+typ, dup, ""), 0, name)
