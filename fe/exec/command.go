@@ -131,7 +131,7 @@ func (s *Session) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		db, err := s.dbOf(st.Name)
 		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
 	case *ddl.EraseRecycled:
-		return &meta.EraseRecycled{ID: st.ID}, nil
+		return &meta.EraseRecycled{ID: st.ID}, s.checkErase(st)
 	case *ddl.AlterTableKeys:
 		_, _, err := s.tableOf(st.Name)
 		return nil, err

@@ -103,6 +103,8 @@ func TestRetention(t *testing.T) {
 	s.exec(`ALTER TABLE t SET ("dynamic_partition.start" = "-2", "dynamic_partition.end" = "4")`)
 	expire()
 	s.exec("INSERT INTO t SELECT curdate() + INTERVAL 3 YEAR")
+	s.refused(fmt.Sprint("DROP CATALOG RECYCLE BIN WHERE 'PartitionId' = ", c.table(t, "d", "t").ID), "is a TableId")
+	s.refused(fmt.Sprint("DROP CATALOG RECYCLE BIN WHERE 'TableId' = ", c.table(t, "d", "t").DBID), "is a DbId")
 	s.exec(fmt.Sprint("DROP CATALOG RECYCLE BIN WHERE 'TableId' = ", c.table(t, "d", "t").ID))
 	s.refused("RECOVER PARTITION old FROM t", "No partition named")
 }

@@ -53,7 +53,10 @@ type Recover struct {
 }
 
 // EraseRecycled is DROP CATALOG RECYCLE BIN.
-type EraseRecycled struct{ ID int64 }
+type EraseRecycled struct {
+	Kind string // dbid, tableid or partitionid
+	ID   int64
+}
 
 func (p *parser) partitionBy() *PartitionBy {
 	by := &PartitionBy{Auto: p.accept("AUTO")}
@@ -247,13 +250,14 @@ func (p *parser) recover() Statement {
 	return s
 }
 
-// eraseRecycled reads WHERE 'DbId' = id. No two objects of any kind share an id.
+// eraseRecycled reads WHERE 'DbId' = id.
 func (p *parser) eraseRecycled() Statement {
 	p.expect("WHERE")
 	t := p.peek()
-	if column := strings.ToLower(p.nameOrString()); column != "dbid" && column != "tableid" && column != "partitionid" {
+	kind := strings.ToLower(p.nameOrString())
+	if kind != "dbid" && kind != "tableid" && kind != "partitionid" {
 		p.wrong(t, "{'DbId', 'PartitionId', 'TableId'}")
 	}
 	p.expectSign('=')
-	return &EraseRecycled{ID: p.integer()}
+	return &EraseRecycled{Kind: kind, ID: p.integer()}
 }
