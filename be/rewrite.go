@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"time"
@@ -88,7 +87,8 @@ func (c *copier) commitSome(ctx context.Context, r *bepb.CopyTabletRequest, rows
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	job := rows.table.Rewrite
-	tx, err := c.begin(ctx, rows.table, id, fmt.Sprintf("schema_change_%d_%x", job.ID, id), time.Duration(job.TimeoutMs)*time.Millisecond, txn.BackendStreaming)
+	// Any other label would count as a client's, and push theirs out.
+	tx, err := c.begin(ctx, rows.table, id, txn.StreamLabel(id), time.Duration(job.TimeoutMs)*time.Millisecond, txn.BackendStreaming)
 	if err != nil {
 		return err
 	}

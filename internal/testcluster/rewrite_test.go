@@ -16,6 +16,7 @@ import (
 	"dorisgo/fe"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
+	"dorisgo/meta/txn"
 	"dorisgo/txnmgr"
 )
 
@@ -420,4 +421,19 @@ func (r *rewriting) keepLoading() func() []string {
 	}
 	r.t.Cleanup(func() { end() })
 	return end
+}
+
+// A database remembers only so many labels of clients, and their retries depend on them.
+func TestRewriteUsesNoClientLabels(t *testing.T) {
+	r := startRewriting(t, 1, 1)
+	r.runTo(jobEnd, "CREATE DATABASE d", "USE d", "CREATE TABLE t (k INT) DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1",
+		"INSERT INTO t VALUES (1)", "ALTER TABLE t DISTRIBUTED BY HASH(k) BUCKETS 2")
+	db := r.c.table(t, "d", "t").DBID
+	r.c.FEs[0].Node.Raft.View(func(st *meta.State) {
+		for _, x := range st.Txns(db) {
+			if x.Label != txn.InsertLabel(x.RequestID) && x.Label != txn.StreamLabel(x.RequestID) {
+				t.Errorf("%s counts as a client's label", x.Label)
+			}
+		}
+	})
 }
