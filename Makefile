@@ -39,7 +39,7 @@ test: compiler
 ## race: the same tests under the race detector, but for those that run the real
 ## binary, which is built without it.
 race: compiler
-	go test -race -short $$(go list ./... | grep -v '/e2e$$')
+	go test -race -short -timeout 20m $$(go list ./... | grep -v '/e2e$$')
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build

@@ -13,7 +13,7 @@ import (
 	"dorisgo/doriserr"
 )
 
-// Script is statements of a user who has proved elsewhere who he is.
+// Script is statements of a user who has signed in elsewhere.
 type Script struct {
 	User, DB, SQL string
 	Remote        net.Addr

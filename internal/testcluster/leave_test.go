@@ -58,7 +58,8 @@ func TestFrontendsLeave(t *testing.T) {
 		s := connect(t, c, i)
 		s.exec("USE d")
 		s.exec("SET group_commit = sync_mode")
-		go func() { inserts <- s.try("INSERT INTO t VALUES (?, 'a', 1)", i) }()
+		// As text: between PREPARE and EXECUTE the connection is idle, and would be closed.
+		go func() { inserts <- s.try(fmt.Sprintf("INSERT INTO t VALUES (%d, 'a', 1)", i)) }()
 	}
 	if !poll(t, 20*time.Second, func() bool {
 		list, err := connect(t, c, 2).rows("SHOW PROCESSLIST")
