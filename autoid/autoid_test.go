@@ -21,7 +21,7 @@ type world struct {
 	counters    [3]Counters
 }
 
-// frontend hears of a term only when it leads, as one that is cut off.
+// frontend learns of a term only when it leads, as if it were cut off.
 type frontend struct {
 	*world
 	number uint64

@@ -183,7 +183,7 @@ func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRepl
 		if err == nil {
 			return groupReply(&ack), nil
 		}
-		// A new epoch alone is no reason for the FE to plan again.
+		// A new epoch alone does not make the FE plan again.
 		if t = l.newer(ctx, t, err); t == nil || t.SchemaVersion != item.SchemaVersion {
 			return nil, err
 		}

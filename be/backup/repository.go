@@ -220,7 +220,7 @@ func content(data []byte) func(context.Context, io.Writer) error {
 	}
 }
 
-// write makes a file. It is no error if another writer was first.
+// write makes a file. It is not an error if another writer was first.
 func (r Repository) write(ctx context.Context, name string, fill func(context.Context, io.Writer) error) error {
 	d, err := r.Store.Create(name)
 	if err != nil {

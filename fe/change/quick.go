@@ -70,7 +70,7 @@ func parseQuick(expr string, t *meta.Table, alias string, now time.Time) (q quic
 	return q, max(wholeDigits(a), wholeDigits(b))+q.typ.Scale < value.MaxDecimalPrecision
 }
 
-// wholeDigits bounds the digits before the point; too many for what is no exact number.
+// wholeDigits bounds the digits before the point; too many for anything but an exact number.
 func wholeDigits(t value.Type) uint8 {
 	switch t.Kind {
 	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:

@@ -16,7 +16,7 @@ import (
 )
 
 // Viewer looks at the cluster for a user of the web page, with the privileges that the
-// user has at each call. It changes nothing, is no connection and is not audited. It
+// user has at each call. It changes nothing, is not a connection and is not audited. It
 // belongs to one goroutine.
 type Viewer struct{ s *Session }
 

@@ -19,7 +19,7 @@ func (w *ResultWriter) Position() Position { return Position{w.c.count.Load(), l
 
 // Following yields the statements that have arrived behind the present one, in order and
 // each with its Position, so that a session can work on them together. It never waits, and
-// ends before the first command that is no statement, or whose text it cannot tell. A text
+// ends before the first command that is not a statement, or whose text it cannot tell. A text
 // is valid until the next one. Each statement still has its own turn, or fails before it.
 func (w *ResultWriter) Following(yield func(Position, []byte) bool) {
 	c, command := w.c, w.Position().command

@@ -63,7 +63,7 @@ func (s *scanner) sign(signs string) bool {
 	return ok
 }
 
-// valueWords are no names unless they are quoted, even if a column is called so.
+// valueWords are not names unless they are quoted, even if a column is called so.
 var valueWords = []string{"NULL", "TRUE", "FALSE", "CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP", "CURRENT_USER",
 	"LOCALTIME", "LOCALTIMESTAMP", "UTC_DATE", "UTC_TIME", "UTC_TIMESTAMP"}
 

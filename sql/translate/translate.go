@@ -207,7 +207,7 @@ func newTranslator(env *Env) *translator {
 
 // translator is the state of one Select.
 type translator struct {
-	// dates are the values of constant dates that are no literals, by their SQL.
+	// dates are the values of constant dates that are not literals, by their SQL.
 	dates  map[string]time.Time
 	env    *Env
 	tables []*tableRef

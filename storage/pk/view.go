@@ -60,7 +60,7 @@ func (v *View) Find(key []byte) (Hit, bool, error) {
 	return v.rewind(key, newest)
 }
 
-// rewind is entryAt for readers, to whom a delete is no row.
+// rewind is entryAt for readers, to whom a delete is not a row.
 func (v *View) rewind(key, encoded []byte) (Hit, bool, error) {
 	e, err := v.entryAt(key, encoded)
 	return Hit{e.Row, key, e.stored}, err == nil && e.exists() && !e.deleted, err

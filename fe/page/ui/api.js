@@ -6,7 +6,7 @@ export async function signIn(user, password) {
   sessionStorage.setItem('session', await (await call('sign-in', {user, password})).text());
 }
 
-// signOut loads the page anew, which leaves nothing of what the user saw.
+// signOut reloads the page, which leaves nothing of what the user saw.
 export function signOut(why = '') {
   sessionStorage.clear();
   sessionStorage.setItem('farewell', why);
