@@ -327,12 +327,12 @@ func acceptedRoots(list []string) (ids []storage.UUID) {
 	return ids
 }
 
-// interval is a table's group_commit_interval_ms as it is now, or more after a wide group.
-func (n *Node) interval(t *meta.Table) time.Duration {
+// present is a table as it is now, unless it was dropped.
+func (n *Node) present(t *meta.Table) *meta.Table {
 	if now, ok := n.Catalog.TableByID(t.ID); ok {
-		t = now
+		return now
 	}
-	return max(t.GroupInterval(), n.sink.Pace(t.ID))
+	return t
 }
 
 // serve starts everything that answers.
@@ -347,7 +347,7 @@ func (n *Node) serve() error {
 	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.sink, TimeoutMultiplier: 10, OldWALs: n.identity.OldWALs}, n.log
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Committed = n.Metrics.Committed
-	g.Interval = n.interval
+	g.Present, g.Pace = n.present, n.sink.Pace
 	var err error
 	if n.Groups, err = groupcommit.New(g); err != nil {
 		return err
@@ -364,7 +364,7 @@ func (n *Node) serve() error {
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.handle)
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, Activity: n.activity, StreamLoadRecords: n.recorded, Fetch: peers.Fetch, Files: n.files,
-		SealThrough: n.Groups.SealThrough, CatalogReached: n.Catalog.Wait,
+		SealThrough: n.Groups.SealThrough, Want: n.Groups.Want, CatalogReached: n.Catalog.Wait,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},

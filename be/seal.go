@@ -20,7 +20,7 @@ type sealer struct {
 type tableState struct {
 	epoch      uint64
 	schema     int32
-	intervalMs int32
+	intervalMs int32 // meta.AutoIntervalMs is below all others
 }
 
 func (now tableState) ends(was tableState) bool {

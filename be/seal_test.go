@@ -34,6 +34,7 @@ func TestTablesThatChangeAreSealed(t *testing.T) {
 		{"new tables", &fepb.CatalogEvent{Snapshot: true, Index: 1}, []*meta.Table{{ID: 1, Name: "a", Epoch: 1}, {ID: 2, Name: "b", Epoch: 1}, {ID: 3, Name: "c"}}, nil},
 		{"a longer interval", &fepb.CatalogEvent{Index: 2}, []*meta.Table{{ID: 1, Name: "a", Epoch: 1, Props: meta.Properties{GroupCommitIntervalMs: 5}}}, nil},
 		{"a shorter interval", &fepb.CatalogEvent{Index: 2}, []*meta.Table{{ID: 1, Name: "a", Epoch: 1, Props: meta.Properties{GroupCommitIntervalMs: 4}}}, []int64{1}},
+		{"an automatic one", &fepb.CatalogEvent{Index: 2}, []*meta.Table{{ID: 1, Name: "a", Epoch: 1, Props: meta.Properties{GroupCommitIntervalMs: meta.AutoIntervalMs}}}, []int64{1}},
 		{"epoch", &fepb.CatalogEvent{Index: 3}, []*meta.Table{{ID: 1, Name: "a", Epoch: 2}}, []int64{1}},
 		{"schema", &fepb.CatalogEvent{Index: 4}, []*meta.Table{{ID: 2, Name: "b", Epoch: 1, SchemaVersion: 1}}, []int64{2}},
 		{"dropped", &fepb.CatalogEvent{Index: 5, DroppedTables: []int64{3}}, nil, []int64{3}},

@@ -36,7 +36,7 @@ func TestFirstExamples(t *testing.T) {
 		if rows := s.run(strings.TrimSuffix(last, ";")); len(rows) != 2 {
 			t.Errorf("%s: rows %v after the INSERT", name, rows)
 		}
-		if def := s.column("SHOW CREATE TABLE dt", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "200"`) {
+		if def := s.column("SHOW CREATE TABLE dt", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "auto"`) {
 			t.Errorf("%s: the INSERT waits long: %s", name, def)
 		}
 		if name == "README" {

@@ -83,7 +83,9 @@ func TestShorterInterval(t *testing.T) {
 		var interval atomic.Int64
 		interval.Store(int64(time.Hour))
 		n := start(t, vfs.NewMem(), f, func(_ *node, o *Options) {
-			o.Interval = func(*meta.Table) time.Duration { return time.Duration(interval.Load()) }
+			o.Present = func(*meta.Table) *meta.Table {
+				return &meta.Table{Props: meta.Properties{GroupCommitIntervalMs: int32(time.Duration(interval.Load()).Milliseconds())}}
+			}
 		})
 		defer n.end()
 		tb := testTable(1)

@@ -173,8 +173,10 @@ func (g *group) askCommit(t Txn, w Written, rows int64) (Outcome, error) {
 	maybe, begin := false, time.Now() // whether an earlier call may have committed
 	for b := newBackoff(); ; {
 		ctx, cancel := context.WithTimeout(m.ctx, m.opts.CommitTimeout)
+		asked := time.Now()
 		out, err := m.sink.Commit(ctx, t, w, rows)
 		cancel()
+		m.commitTime.add(time.Since(asked))
 		if maybe && (doriserr.Is(err, doriserr.StaleEpoch) || doriserr.Is(err, doriserr.TxnNotFound)) {
 			// It may have been committed, and taken over or forgotten since.
 			return out, doriserr.Wrap(doriserr.Unknown, err, "the outcome is that of label %s", t.Label)

@@ -3,7 +3,7 @@
 // one group, one transaction, one version.
 //
 //	Add -> open group: rows to the block, record to the WAL -> ack (async)
-//	seal (bytes, interval, memory, schema, stop) -> Write -> Commit -> ack (sync)
+//	seal (bytes, interval, reader, memory, schema, stop) -> Write -> Commit -> ack (sync)
 //	-> WAL unlinked -> group record released
 //
 // A group is an opening until its transaction has begun (open.go), then a queue that
@@ -53,4 +53,7 @@
 //     nothing running: TestNoPlace, TestStop, and goleak in TestMain.
 //  13. No load joins a group whose life is over, whatever this backend hears from the
 //     cluster: TestTruncateWaitsForACutOffBackend, TestRandomTruncate.
+//  14. A seal for a reader or by the automatic interval (early.go) makes no writer wait,
+//     and a backend makes at most 100 a second of either kind: TestReadersShareASeal,
+//     TestAutomaticInterval, TestRationsOfSeals.
 package groupcommit

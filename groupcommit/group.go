@@ -26,6 +26,8 @@ type group struct {
 	// seen has the request ids of its loads, under its number.
 	seen   *requests
 	number int
+	// inLane says that its lane counts it as committing; table.mu guards it.
+	inLane bool
 
 	done    chan struct{} // closed when the others are known
 	outcome Outcome
@@ -69,6 +71,7 @@ func (g *group) committed(out Outcome, rows int64, sealed SealReason, sealedAt t
 	g.settle(out, nil)
 	g.turn.prev = nil
 	shut(g.turn.decided)
+	g.leaveLane()
 }
 
 // abort ends the transaction of a group in which nothing was acknowledged. The

@@ -50,9 +50,11 @@ type Options struct {
 	// released together, and so the least time that a request id is
 	// remembered: 3 s.
 	ReleaseDelay time.Duration
-	// Interval is the present interval of a table, which may have changed since a load
-	// was planned. Whoever lowers it calls Seal afterwards. nil means the load's.
-	Interval func(*meta.Table) time.Duration
+	// Present is a table as it is now: its interval may have changed since a load was
+	// planned. Whoever lowers that calls Seal afterwards. nil means the load's.
+	Present func(*meta.Table) *meta.Table
+	// Pace (may be nil) is the least time between two groups of a table that are not full.
+	Pace func(tableID int64) time.Duration
 	// Rand draws request ids of begins, concurrently, and never fails; nil means
 	// crypto/rand.
 	Rand io.Reader
@@ -68,8 +70,11 @@ func (o *Options) setDefaults() {
 	if o.Committed == nil {
 		o.Committed = func(SealReason, time.Duration) {}
 	}
-	if o.Interval == nil {
-		o.Interval = (*meta.Table).GroupInterval
+	if o.Present == nil {
+		o.Present = func(t *meta.Table) *meta.Table { return t }
+	}
+	if o.Pace == nil {
+		o.Pace = func(int64) time.Duration { return 0 }
 	}
 	o.MemLimit = cmp.Or(o.MemLimit, 64<<20)
 	o.MaxWALsPerTable = cmp.Or(o.MaxWALsPerTable, 10)
@@ -95,6 +100,9 @@ type Manager struct {
 	// replayMem bounds the rows that replays hold.
 	replayMem budget
 	maxWALs   atomic.Int64
+	// Readers and automatic intervals each have a ration, so that neither holds up the other.
+	readerSeals, autoSeals ration
+	commitTime             commitTime
 
 	// ctx ends when Stop's time is up: then everything ends.
 	ctx    context.Context

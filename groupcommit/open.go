@@ -68,6 +68,7 @@ func (t *table) launch(tb *meta.Table, k key) *opening {
 		if wanted && o.err == nil {
 			t.addSpare(k, o)
 		}
+		t.sealEarly()
 		t.mu.Unlock()
 		close(o.ready)
 		switch {

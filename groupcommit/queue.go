@@ -26,6 +26,7 @@ type queue struct {
 	// timer seals it: at the end of its life or, once it has a load, of its interval.
 	timer   *time.Timer
 	hurried bool
+	early
 }
 
 // leadTime is the least time that the next group has to begin, if the interval is as
@@ -60,7 +61,11 @@ func (q *queue) seal(reason SealReason) {
 	}
 	q.timer.Stop()
 	q.reason, q.sealedAt = reason, time.Now()
-	q.t.m.wg.Go(q.run)
+	q.enterLane()
+	q.t.m.wg.Go(func() {
+		q.run()
+		q.leaveLane()
+	})
 }
 
 // append gives the load its place in the block and the WAL. t.mu is held. On error
@@ -105,6 +110,8 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		q.seal(SealMemory)
 	case q.loads > 1 && (!now.Before(q.next) || q.bytes >= min(q.maxBytes, share)/2) && q.t.spare[q.key] == nil && q.t.opening[q.key] == nil:
 		q.t.launch(q.tbl, q.key)
+	case q.loads == 1:
+		q.started()
 	}
 	return p, nil
 }

@@ -12,6 +12,8 @@ type SealReason string
 const (
 	SealBytes    SealReason = "bytes"
 	SealInterval SealReason = "interval"
+	SealAuto     SealReason = "auto"   // the automatic interval
+	SealReader   SealReason = "reader" // a reader waits for its rows
 	SealMemory   SealReason = "memory"
 	SealSchema   SealReason = "schema"
 	SealOrder    SealReason = "order"
@@ -55,7 +57,8 @@ type OpenGroup struct {
 	Async                 bool
 	Loads                 int
 	Rows, Bytes, MaxBytes int64
-	// First is when its first load came. It is sealed at Due, or earlier if it fills.
+	// First is when its first load came. It is sealed at Due, or earlier if it fills, a reader
+	// waits for it, or its interval is automatic.
 	First, Due time.Time
 }
 

@@ -32,6 +32,8 @@ type table struct {
 	// at most one group for each key.
 	open, spare map[key]*queue
 	opening     map[key]*opening
+	// asyncLane and syncLane pace early seals.
+	asyncLane, syncLane lane
 	// seen are the request ids of all groups that are not yet released, oldest first.
 	seen []*requests
 	// parked wait for replay, by transaction id.
@@ -74,7 +76,9 @@ func (t *table) queueFor(tb *meta.Table, async bool, now time.Time) (*queue, *op
 	if q := t.spare[k]; q != nil && q.alive(now) {
 		delete(t.spare, k)
 		t.open[k] = q
-		q.interval, q.maxBytes = t.m.opts.Interval(tb), int64(tb.Props.GroupCommitDataBytes)
+		present := t.m.opts.Present(tb)
+		q.interval, q.auto = max(present.GroupInterval(), t.m.opts.Pace(t.id)), present.AutoInterval()
+		q.maxBytes = int64(tb.Props.GroupCommitDataBytes)
 		return q, nil
 	}
 	if o := t.opening[k]; o != nil {

@@ -14,8 +14,18 @@ const (
 	SequenceColumn   = "__DORIS_SEQUENCE_COL__"
 )
 
-// GroupInterval is how long a group of the table collects loads.
+// AutoIntervalMs is Properties.GroupCommitIntervalMs for "auto": the backend decides when
+// a group is committed.
+const AutoIntervalMs = -1
+
+// AutoInterval reports whether the table's interval is automatic.
+func (t *Table) AutoInterval() bool { return t.Props.GroupCommitIntervalMs == AutoIntervalMs }
+
+// GroupInterval is how long a group of the table collects loads at most.
 func (t *Table) GroupInterval() time.Duration {
+	if t.AutoInterval() {
+		return 10 * time.Second
+	}
 	return time.Duration(t.Props.GroupCommitIntervalMs) * time.Millisecond
 }
 

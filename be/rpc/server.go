@@ -30,8 +30,9 @@ type Server struct {
 	Files         *files.Service
 	// Copy runs CopyTablet.
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
-	// SealThrough seals the async groups of a table up to a transaction.
-	SealThrough func(tableID, txnID int64)
+	// SealThrough seals the async groups of a table up to a transaction; Want does so
+	// once that holds up no writer.
+	SealThrough, Want func(tableID, txnID int64)
 	// CatalogReached waits until the copy of the catalog has reached an index.
 	CatalogReached func(ctx context.Context, index uint64) error
 	// WALs counts the WAL files of each table.
@@ -205,7 +206,11 @@ func (s *Server) AwaitCatalog(ctx context.Context, r *bepb.AwaitCatalogRequest) 
 
 // Seal implements bepb.BackendServer. An early seal is harmless, whoever asks for it.
 func (s *Server) Seal(_ context.Context, r *bepb.SealRequest) (*bepb.SealReply, error) {
-	s.SealThrough(r.TableId, r.Through)
+	if r.Reader {
+		s.Want(r.TableId, r.Through)
+	} else {
+		s.SealThrough(r.TableId, r.Through)
+	}
 	return &bepb.SealReply{}, nil
 }
 

@@ -172,7 +172,7 @@ and paste:
     CREATE DATABASE db; USE db;
     CREATE TABLE dt (id int(11) NOT NULL, name varchar(50) NULL, score int(11) NULL) ENGINE=OLAP
       DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1
-      PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "200");
+      PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "auto");
     SET group_commit = sync_mode;
     INSERT INTO dt VALUES (1, 'Bob', 90), (2, 'Alice', 99);
     SELECT * FROM dt;

@@ -59,7 +59,7 @@ func (s *Server) notePressure(t *txn.Txn, bytes int64) {
 	var table *meta.Table
 	s.node.View(func(st *meta.State) { table = st.Table(t.TableID) })
 	if table != nil {
-		s.pressure.Add(table.ID, bytes, table.Props.GroupCommitIntervalMs, table.Props.GroupCommitDataBytes, time.Now())
+		s.pressure.Add(table.ID, bytes, int32(table.GroupInterval().Milliseconds()), table.Props.GroupCommitDataBytes, time.Now())
 	}
 }
 

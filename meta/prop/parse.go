@@ -212,6 +212,10 @@ func parseGroupNumber(c *context, name, v string) (int32, error) {
 }
 
 func parseInterval(c *context, name, v string) error {
+	if strings.EqualFold(v, autoInterval) {
+		c.p.GroupCommitIntervalMs = meta.AutoIntervalMs
+		return nil
+	}
 	n, err := parseGroupNumber(c, name, v)
 	if err == nil {
 		c.p.GroupCommitIntervalMs = n

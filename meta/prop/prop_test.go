@@ -2,8 +2,10 @@ package prop
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -35,6 +37,8 @@ func TestTexts(t *testing.T) {
 	}{
 		{meta.DuplicateKeys, false, "group_commit_interval_ms", "x", "parse group_commit_interval_ms format error"},
 		{meta.DuplicateKeys, false, "group_commit_data_bytes", "2147483648", "parse group_commit_interval_ms format error"},
+		{meta.DuplicateKeys, false, "group_commit_interval_ms", "-1", "group_commit_interval_ms must be greater than 0"},
+		{meta.DuplicateKeys, true, "group_commit_data_bytes", "auto", "Invalid group_commit_data_bytes format: auto"},
 		{meta.DuplicateKeys, false, "group_commit_interval_ms", "0", "group_commit_interval_ms must be greater than 0"},
 		{meta.DuplicateKeys, true, "group_commit_data_bytes", "-1", "group_commit_data_bytes must be greater than 0"},
 		{meta.DuplicateKeys, true, "group_commit_interval_ms", "1.5", "Invalid group_commit_interval_ms format: 1.5"},
@@ -158,6 +162,23 @@ func TestShowIsReadAgain(t *testing.T) {
 		again, err := Create(target, Show(&meta.Table{Keys: keys, Props: p}))
 		if err != nil || again != p {
 			t.Errorf("read again: %+v, %v, want %+v", again, err, p)
+		}
+	}
+}
+
+func TestAutomaticInterval(t *testing.T) {
+	target := &Target{Keys: meta.DuplicateKeys, Columns: columns}
+	table := &meta.Table{Props: Defaults(target)}
+	for _, tc := range []struct {
+		value, shown string
+		longest      time.Duration
+	}{{"AUTO", "auto", 10 * time.Second}, {"50", "50", 50 * time.Millisecond}} {
+		var err error
+		if table.Props, err = Alter(target, table.Props, []Property{{"group_commit_interval_ms", tc.value}}); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Contains(Show(table), Property{"group_commit_interval_ms", tc.shown}) || table.GroupInterval() != tc.longest || table.AutoInterval() != (tc.shown == "auto") {
+			t.Errorf("%s: at most %v, shown as %v", tc.value, table.GroupInterval(), Show(table))
 		}
 	}
 }

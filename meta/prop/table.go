@@ -72,7 +72,7 @@ var table = []entry{
 	{name: "time_series_compaction_time_threshold_seconds", mutable: true, parse: parseTimeThreshold, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesTimeThresholdS })},
 	{name: "disable_auto_compaction", mutable: true, parse: parseDisableCompaction, show: boolShown(func(p *meta.Properties) bool { return p.DisableAutoCompaction })},
 	{name: "enable_single_replica_compaction", parse: oneOf("false"), show: always("false")},
-	{name: "group_commit_interval_ms", mutable: true, parse: parseInterval, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitIntervalMs })},
+	{name: "group_commit_interval_ms", mutable: true, parse: parseInterval, show: showInterval},
 	{name: "group_commit_data_bytes", mutable: true, parse: parseDataBytes, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitDataBytes })},
 	{name: "group_commit_mode", mutable: true, parse: parseMode, show: showMode},
 	{name: "enable_unique_key_skip_bitmap_column", parse: oneOf("true", "false")},
@@ -127,6 +127,16 @@ func showLightSchemaChange(t *meta.Table) (string, bool) {
 
 func showPolicy(t *meta.Table) (string, bool) {
 	return t.Props.CompactionPolicy, t.Props.CompactionPolicy != sizeBased
+}
+
+// autoInterval is the value of group_commit_interval_ms that stands for meta.AutoIntervalMs.
+const autoInterval = "auto"
+
+func showInterval(t *meta.Table) (string, bool) {
+	if t.AutoInterval() {
+		return autoInterval, true
+	}
+	return strconv.Itoa(int(t.Props.GroupCommitIntervalMs)), true
 }
 
 func showMode(t *meta.Table) (string, bool) {

@@ -4059,7 +4059,9 @@ type SealRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	// The async groups up to this transaction id are meant.
-	Through       int64 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	Through int64 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	// A reader waits for them: they are sealed once that holds up no writer.
+	Reader        bool `protobuf:"varint,3,opt,name=reader,proto3" json:"reader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4106,6 +4108,13 @@ func (x *SealRequest) GetThrough() int64 {
 		return x.Through
 	}
 	return 0
+}
+
+func (x *SealRequest) GetReader() bool {
+	if x != nil {
+		return x.Reader
+	}
+	return false
 }
 
 type SealReply struct {
@@ -5223,10 +5232,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rbytes_shipped\x18\a \x01(\x03R\fbytesShipped\x12\x1b\n" +
 	"\tqueued_us\x18\b \x01(\x03R\bqueuedUs\x12\x1d\n" +
 	"\n" +
-	"elapsed_us\x18\t \x01(\x03R\telapsedUs\"B\n" +
+	"elapsed_us\x18\t \x01(\x03R\telapsedUs\"Z\n" +
 	"\vSealRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x03R\athrough\"\v\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x16\n" +
+	"\x06reader\x18\x03 \x01(\bR\x06reader\"\v\n" +
 	"\tSealReply\"+\n" +
 	"\x13AwaitCatalogRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"\x13\n" +

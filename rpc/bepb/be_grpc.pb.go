@@ -53,7 +53,7 @@ type BackendClient interface {
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
 	// AwaitCatalog returns when the backend's copy of the catalog has reached an index.
 	AwaitCatalog(ctx context.Context, in *AwaitCatalogRequest, opts ...grpc.CallOption) (*AwaitCatalogReply, error)
-	// Seal has groups commit now, because another transaction waits for them.
+	// Seal has groups commit now, because another transaction or a reader waits for them.
 	Seal(ctx context.Context, in *SealRequest, opts ...grpc.CallOption) (*SealReply, error)
 	CloneTablet(ctx context.Context, in *CloneTabletRequest, opts ...grpc.CallOption) (*CloneTabletReply, error)
 	// FetchTablet streams a tablet's rowsets to a BE that clones it.
@@ -331,7 +331,7 @@ type BackendServer interface {
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
 	// AwaitCatalog returns when the backend's copy of the catalog has reached an index.
 	AwaitCatalog(context.Context, *AwaitCatalogRequest) (*AwaitCatalogReply, error)
-	// Seal has groups commit now, because another transaction waits for them.
+	// Seal has groups commit now, because another transaction or a reader waits for them.
 	Seal(context.Context, *SealRequest) (*SealReply, error)
 	CloneTablet(context.Context, *CloneTabletRequest) (*CloneTabletReply, error)
 	// FetchTablet streams a tablet's rowsets to a BE that clones it.

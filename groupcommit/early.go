@@ -1,0 +1,200 @@
+package groupcommit
+
+import (
+	"sync"
+	"time"
+)
+
+// A group is sealed before its interval ends if a reader waits for it, or if the interval
+// is automatic. This file keeps that from costing the writers much (docs/protocol.md, rule 18).
+
+const (
+	// A backend seals one group in sealSpacing for readers, and one for automatic
+	// intervals. Either ration saves up sealBurst seals.
+	sealSpacing = 10 * time.Millisecond
+	sealBurst   = 10
+	// commitsPerPause is the automatic interval under load, in commit calls.
+	commitsPerPause = 5
+	// parkedPause is the least time between two early seals for each WAL of the table
+	// that waits for its replay: loads are refused once there are ten of those.
+	parkedPause = time.Second
+	// pauseCheck is how often a long pause is computed again.
+	pauseCheck = 100 * time.Millisecond
+)
+
+// lane is what a table's groups of one mode, which follow each other, have in common.
+// table.mu guards it.
+type lane struct {
+	// committing counts those that are sealed, and neither committed nor parked.
+	committing int
+	// sealed is when the last one was sealed, read whether a reader wanted it.
+	sealed time.Time
+	read   bool
+}
+
+func (t *table) lane(async bool) *lane {
+	if async {
+		return &t.asyncLane
+	}
+	return &t.syncLane
+}
+
+// early is a queue's state on the way to an early seal.
+type early struct {
+	// auto: the interval is automatic. wanted: a reader waits.
+	auto, wanted bool
+	// followed says that the next group was asked for.
+	followed bool
+	// slot is when its ration lets it seal; zero until it has asked.
+	slot time.Time
+	// retry calls sealEarly again.
+	retry *time.Timer
+}
+
+// Want has a table's open async groups up to a transaction id committed soon, because
+// a reader waits for their rows. It does not wait, and a repeat changes nothing.
+func (m *Manager) Want(tableID, txnID int64) {
+	found, ok := m.tables.Load(tableID)
+	if !ok {
+		return
+	}
+	t := found.(*table)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, q := range t.open {
+		if q.async && q.txn.ID <= txnID && !q.wanted {
+			q.wanted, q.slot = true, time.Time{}
+			q.sealEarly()
+		}
+	}
+}
+
+// started is called after the queue's first load. t.mu is held.
+func (q *queue) started() {
+	if q.t.lane(q.async).read && q.t.open[q.key] == q {
+		q.follow() // a reader is likely to come again, and would wait for this begin
+	}
+	q.sealEarly()
+}
+
+// follow begins the next group, once. t.mu is held.
+func (q *queue) follow() {
+	if t := q.t; !q.followed && t.spare[q.key] == nil && t.opening[q.key] == nil {
+		t.launch(q.tbl, q.key)
+	}
+	q.followed = true
+}
+
+// sealEarly seals q if it is time, and otherwise sees to it that it is called again.
+// t.mu is held.
+func (q *queue) sealEarly() {
+	t, m, lane := q.t, q.t.m, q.t.lane(q.async)
+	if !q.auto && !q.wanted || q.loads == 0 || t.open[q.key] != q {
+		return
+	}
+	// Writers must not wait for the next group's begin. If that fails, waiting helps nobody.
+	if q.follow(); t.opening[q.key] != nil {
+		return
+	}
+	if lane.committing > 0 {
+		return
+	}
+	reason, seals := SealReader, &m.readerSeals
+	pause := max(m.opts.Pace(t.id), time.Duration(t.waiting())*parkedPause)
+	if !q.wanted {
+		reason, seals = SealAuto, &m.autoSeals
+		pause = max(pause, sealSpacing, commitsPerPause*m.commitTime.get())
+	}
+	now := time.Now()
+	wait := min(lane.sealed.Add(pause).Sub(now), pauseCheck)
+	if wait <= 0 {
+		if q.slot.IsZero() {
+			q.slot = seals.take(now, q.due)
+		}
+		wait = q.slot.Sub(now)
+	}
+	switch {
+	case wait <= 0:
+		q.seal(reason)
+	case q.retry != nil:
+		q.retry.Reset(wait)
+	default:
+		q.retry = time.AfterFunc(wait, func() {
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			q.sealEarly()
+		})
+	}
+}
+
+// sealEarly looks at the open queues again, after a begin or a commit. t.mu is held.
+func (t *table) sealEarly() {
+	for _, q := range t.open {
+		q.sealEarly()
+	}
+}
+
+// enterLane notes that q is sealed, for whatever reason. t.mu is held.
+func (q *queue) enterLane() {
+	if q.retry != nil {
+		q.retry.Stop()
+	}
+	if lane := q.t.lane(q.async); q.loads > 0 {
+		lane.committing++
+		lane.sealed, lane.read, q.inLane = q.sealedAt, q.wanted, true
+	}
+}
+
+// leaveLane notes that the group's commit is no longer under way. It may be repeated.
+func (g *group) leaveLane() {
+	t := g.t
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if g.inLane {
+		g.inLane = false
+		t.lane(g.async).committing--
+		t.sealEarly()
+	}
+}
+
+// ration hands out the times of early seals, first come, first served.
+type ration struct {
+	mu   sync.Mutex
+	next time.Time
+}
+
+// take reserves the next seal and returns its time, which may be past. If there is none
+// before due, it reserves nothing and returns due.
+func (r *ration) take(now, due time.Time) time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	at := now.Add(-(sealBurst - 1) * sealSpacing)
+	if r.next.After(at) {
+		at = r.next
+	}
+	if !at.Before(due) {
+		return due
+	}
+	r.next = at.Add(sealSpacing)
+	return at
+}
+
+// commitTime is the smoothed duration of a backend's commit calls. It leaves out the
+// write of the rows: that grows with the interval, and would drive it up (H131).
+type commitTime struct {
+	mu   sync.Mutex
+	mean time.Duration
+}
+
+func (c *commitTime) add(took time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// A commit may wait minutes for its table, which says nothing about the others.
+	c.mean += (min(took, 2*c.mean+sealSpacing) - c.mean) / 8
+}
+
+func (c *commitTime) get() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.mean
+}

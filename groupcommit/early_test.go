@@ -1,0 +1,275 @@
+package groupcommit
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+)
+
+const ms = time.Millisecond
+
+// paced is a backend whose calls take time, and which counts its commits.
+type paced struct {
+	*node
+	f *fsm
+
+	mu sync.Mutex
+	// takes is the duration of each kind of call, refuses its error.
+	takes   map[string]time.Duration
+	refuses map[string]error
+	sealed  map[SealReason]int
+}
+
+// startPaced starts one whose begins take 2 ms, its writes 1 ms and its commits 3 ms.
+func startPaced(t *testing.T, setup func(*Options)) *paced {
+	p := &paced{
+		f: newFSM(t), takes: map[string]time.Duration{"Begin": 2 * ms, "Write": ms, "Commit": 3 * ms},
+		refuses: map[string]error{}, sealed: map[SealReason]int{},
+	}
+	p.node = start(t, vfs.NewMem(), p.f, func(n *node, o *Options) {
+		o.Committed = func(reason SealReason, _ time.Duration) { p.with(func() { p.sealed[reason]++ }) }
+		n.sink.before = func(_ context.Context, op string, _ Txn) (err error) {
+			var d time.Duration
+			p.with(func() { d, err = p.takes[op], p.refuses[op] })
+			time.Sleep(d)
+			return err
+		}
+		if setup != nil {
+			setup(o)
+		}
+	})
+	return p
+}
+
+func (p *paced) with(f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f()
+}
+
+func (p *paced) seals(reason SealReason) (n int) {
+	p.with(func() { n = p.sealed[reason] })
+	return n
+}
+
+// untilCommitted is how long it takes from now until a group is committed, to the millisecond.
+func (p *paced) untilCommitted(ack Ack) time.Duration {
+	begin := time.Now()
+	for synctest.Wait(); p.f.open(ack.TxnID); synctest.Wait() {
+		time.Sleep(ms)
+	}
+	return time.Since(begin)
+}
+
+// stream adds a row every millisecond from row first on, and fails if one has to wait.
+func (p *paced) stream(tb *meta.Table, first int64, d time.Duration, each func(Ack)) (last Ack) {
+	p.t.Helper()
+	for i := range int64(d / ms) {
+		before := time.Now()
+		last = p.mustAdd(newLoad(tb, true, first+i, 1))
+		if took := time.Since(before); took > 0 && first+i > 0 {
+			p.t.Fatalf("load %d waited %v", first+i, took)
+		}
+		if each != nil {
+			each(last)
+		}
+		time.Sleep(ms)
+	}
+	return last
+}
+
+func tableWithInterval(id int64, intervalMs int32) *meta.Table {
+	tb := testTable(id)
+	tb.Props.GroupCommitIntervalMs = intervalMs
+	return tb
+}
+
+// TestAutomaticInterval: a row after a pause is committed at once, and under load a group
+// takes five commit calls, however long the writes of its rows are.
+func TestAutomaticInterval(t *testing.T) {
+	for _, tc := range []struct {
+		name                string
+		write, commit, pace time.Duration
+		want                time.Duration
+	}{
+		{"usual", ms, 3 * ms, 0, 15 * ms},
+		{"quick commits", 0, ms / 10, 0, 10 * ms},
+		{"slow commits", ms, 10 * ms, 0, 50 * ms},
+		{"slow writes", 10 * ms, 3 * ms, 0, 15 * ms},
+		{"one commit at a time", 37 * ms, 3 * ms, 0, 40 * ms},
+		{"wide groups", ms, 3 * ms, 250 * ms, 250 * ms},
+	} {
+		bubble(t, func(t *testing.T) {
+			p := startPaced(t, func(o *Options) { o.Pace = func(int64) time.Duration { return tc.pace } })
+			defer p.end()
+			p.with(func() { p.takes["Write"], p.takes["Commit"] = tc.write, tc.commit })
+			tb := tableWithInterval(1, meta.AutoIntervalMs)
+			p.stream(tb, 0, 1500*ms, nil)
+			before := p.seals(SealAuto)
+			p.stream(tb, 1500, time.Second, nil)
+			if got, want := p.seals(SealAuto)-before, int(time.Second/tc.want); got < want-1 || got > want+1 {
+				t.Errorf("%s: %d groups in a second, want %d", tc.name, got, want)
+			}
+			for i, async := range []bool{true, false} {
+				time.Sleep(time.Second)
+				begin := time.Now()
+				p.untilCommitted(p.mustAdd(newLoad(tb, async, 2500+int64(i), 1)))
+				if took := time.Since(begin); took > 5*ms+tc.write+tc.commit {
+					t.Errorf("%s: a row after a pause took %v", tc.name, took)
+				}
+			}
+			wantRows(t, p.f, 1, ints(0, 2502)...)
+		})
+	}
+}
+
+// TestALongCommitSlowsNobodyElse: a commit that waited for its table is no measure.
+func TestALongCommitSlowsNobodyElse(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		p.with(func() { p.takes["Commit"] = 50 * time.Second })
+		p.mustAdd(newLoad(tableWithInterval(2, 1), false, 0, 1))
+		p.with(func() { p.takes["Commit"] = 3 * ms })
+		if took := p.untilCommitted(p.stream(tableWithInterval(1, meta.AutoIntervalMs), 0, 100*ms, nil)); took > 20*ms {
+			t.Errorf("the last row took %v", took)
+		}
+	})
+}
+
+// TestReadersShareASeal: readers who want each row at once make a commit every 10 ms, and no
+// writer waits. Without them the interval counts again.
+func TestReadersShareASeal(t *testing.T) {
+	for _, keys := range []meta.KeysType{meta.DuplicateKeys, meta.UniqueKeys} {
+		bubble(t, func(t *testing.T) {
+			p := startPaced(t, nil)
+			defer p.end()
+			tb := tableWithInterval(1, 3000)
+			tb.Keys = keys
+			last := p.stream(tb, 0, time.Second, func(ack Ack) { p.Want(1, ack.TxnID) })
+			if took := p.untilCommitted(last); took > 15*ms {
+				t.Errorf("the last reader waited %v", took)
+			}
+			if got := p.seals(SealReader); got < 100 || got > 101+sealBurst {
+				t.Errorf("%d seals in a second", got)
+			}
+			next := p.mustAdd(newLoad(tb, true, 1000, 1))
+			p.Want(1, last.TxnID) // late
+			p.Want(2, next.TxnID)
+			if took := p.untilCommitted(next); took < 3*time.Second {
+				t.Errorf("a group that nobody wants was committed after %v", took)
+			}
+			wantRows(t, p.f, 1, ints(0, 1001)...)
+		})
+	}
+}
+
+// TestTheNextGroupBeginsBeforeTheReaderComes: once a table has readers, they wait for a commit only.
+func TestTheNextGroupBeginsBeforeTheReaderComes(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		for i, want := range []time.Duration{6 * ms, 4 * ms, 4 * ms} {
+			ack := p.mustAdd(newLoad(testTable(1), true, int64(i), 1))
+			time.Sleep(50 * ms)
+			p.Want(1, ack.TxnID)
+			if took := p.untilCommitted(ack); took != want {
+				t.Errorf("reader %d waited %v, want %v", i, took, want)
+			}
+		}
+	})
+}
+
+// TestEarlySealWithoutANextGroup: a backend that gets no more groups still commits the one it has.
+func TestEarlySealWithoutANextGroup(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		ack := p.mustAdd(newLoad(testTable(1), true, 0, 1))
+		p.with(func() { p.refuses["Begin"] = doriserr.New(doriserr.Blocked, "the backend is decommissioned") })
+		p.Want(1, ack.TxnID)
+		if took := p.untilCommitted(ack); took != 6*ms {
+			t.Errorf("the reader waited %v", took)
+		}
+	})
+}
+
+// TestRationsOfSeals: many tables share a hundred automatic seals a second, in turn, and a
+// reader does not stand in their line.
+func TestRationsOfSeals(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		acks := make([]Ack, 150)
+		var wg sync.WaitGroup
+		for i := range acks {
+			wg.Go(func() { acks[i] = p.mustAdd(newLoad(tableWithInterval(int64(i+1), meta.AutoIntervalMs), true, 0, 1)) })
+		}
+		wg.Wait()
+		time.Sleep(time.Second)
+		if got := p.seals(SealAuto); got < 100 || got > 100+sealBurst {
+			t.Errorf("%d seals in a second", got)
+		}
+		ack := p.mustAdd(newLoad(tableWithInterval(200, meta.AutoIntervalMs), true, 0, 1))
+		time.Sleep(10 * ms)
+		p.Want(200, ack.TxnID)
+		if took := p.untilCommitted(ack); took != 4*ms {
+			t.Errorf("the reader waited %v", took)
+		}
+		time.Sleep(500 * ms)
+		if slices.ContainsFunc(acks, func(a Ack) bool { return p.f.open(a.TxnID) }) {
+			t.Error("a table was passed over")
+		}
+	})
+}
+
+// TestRationPromisesNothingBeyondTheInterval: more tables than seals do not push its line
+// further and further out.
+func TestRationPromisesNothingBeyondTheInterval(t *testing.T) {
+	var r ration
+	now := time.Unix(1e9, 0)
+	due := now.Add(10 * time.Second)
+	for range 5000 {
+		if at := r.take(now, due); at.After(due) {
+			t.Fatalf("a seal %v after the interval", at.Sub(due))
+		}
+	}
+	if at := r.take(due, due.Add(10*time.Second)); at.After(due) {
+		t.Errorf("the next round begins %v late", at.Sub(due))
+	}
+}
+
+// TestFailingCommitsSlowEarlySeals: the ten WALs that a table may have waiting last through
+// half a minute without commits, and the pace returns with those.
+func TestFailingCommitsSlowEarlySeals(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		tb := tableWithInterval(1, meta.AutoIntervalMs)
+		row := int64(0)
+		add := func(d time.Duration) (last Ack) {
+			for range d / (50 * ms) {
+				last = p.mustAdd(newLoad(tb, true, row, 1))
+				row++
+				time.Sleep(50 * ms)
+			}
+			return last
+		}
+		p.with(func() { p.refuses["Write"] = doriserr.New(doriserr.FewReplicas, "two of three replicas are away") })
+		add(30 * time.Second)
+		p.with(func() { clear(p.refuses) })
+		time.Sleep(2 * time.Minute) // the replays back off
+		if took := p.untilCommitted(add(time.Second)); took > 0 {
+			t.Errorf("the last row took %v", took)
+		}
+		wantRows(t, p.f, 1, ints(0, row)...)
+	})
+}
