@@ -2,6 +2,7 @@ package be
 
 import (
 	"context"
+	"crypto/rand"
 	"sync/atomic"
 	"time"
 
@@ -81,7 +82,13 @@ func (l *Loader) plan(db, table string) (*behttp.Plan, error) {
 	if !ok {
 		return nil, doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
 	}
+	if err := meta.CheckNotRejected(table); err != nil { // the cluster token has passed no rule
+		return nil, err
+	}
 	p := &behttp.Plan{DBID: d.ID, DBName: db, Table: t}
+	if t.Props.BadRows.Keep {
+		p.Rejected, _ = l.catalog.TableByID(t.RejectedID)
+	}
 	if zone, ok := l.catalog.Global("time_zone"); ok {
 		if loc, err := behttp.ParseZone(zone); err == nil {
 			p.Location = loc
@@ -181,7 +188,11 @@ func (l *Loader) ungrouped(ctx context.Context, g *behttp.GroupLoad) (behttp.Gro
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = time.Until(deadline)
 	}
-	tx, err := l.begin(ctx, g.Plan.Table, g.RequestID, txn.StreamLabel(g.RequestID), timeout, txn.BackendStreaming)
+	id := g.RequestID
+	if g.Plan.Table.IsRejected() {
+		rand.Read(id[:]) // the load of the good rows begins its transaction under the same one
+	}
+	tx, err := l.begin(ctx, g.Plan.Table, id, txn.StreamLabel(id), timeout, txn.BackendStreaming)
 	if err != nil {
 		return behttp.GroupResult{}, err
 	}
@@ -199,6 +210,9 @@ func (l *Loader) Normal(ctx context.Context, n *behttp.NormalLoad) (behttp.Norma
 	res := behttp.NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
 	t := l.catalog.Placed(ctx, n.Plan.Table, tx.TableIndex)
 	w, err := l.sink.WriteStream(ctx, tx, t, l.partial(tx, t, n.Partial, l.sink.VisibleWait, l.numbered(t, n.Blocks.Next)))
+	if err == nil && n.Written != nil {
+		err = n.Written()
+	}
 	if err != nil {
 		l.abort(ctx, tx, err)
 		return res, err

@@ -138,6 +138,12 @@ func TestParquetLoad(t *testing.T) {
 	if want := "[[5000 5000 35000 0.25 4999.25 text 999 2024-01-02 03:04:05.999]]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
+	create("c", "id TINYINT NOT NULL, s STRING NULL")
+	s.run(`ALTER TABLE c SET ("bad_rows_table" = "true")`)
+	mustLoad(t, a.beHTTP, "db", "c", bytes.NewReader(file), "format", "parquet")
+	if got, want := fmt.Sprint(s.run("SELECT count(*), max(line) FROM c$rejected")), "[[4872 999\ttext 999]]"; got != want {
+		t.Errorf("bad rows: %s, want %s", got, want)
+	}
 	for name, bad := range map[string]io.Reader{
 		"cut": bytes.NewReader(file[:len(file)/2]), "text": strings.NewReader("1,a\n"), "empty": io.MultiReader(strings.NewReader("")),
 	} {

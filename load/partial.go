@@ -36,9 +36,8 @@ func (r *Rows) Partial(keys NewKeys) *Partial {
 		return nil
 	}
 	return &Partial{Omitted: r.m.omitted, Flexible: r.m.flexible, NewKeys: keys, Filter: func(reason string, line []byte) {
-		r.counts.Total--
 		r.counts.Loaded--
-		r.reject(reason, line)
+		r.filter(0, reason, line)
 	}}
 }
 

@@ -3,8 +3,10 @@ package load
 import (
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"dorisgo/block"
+	"dorisgo/sql/badrows"
 	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
@@ -26,6 +28,8 @@ const maxErrorLine = 4096
 type RowOptions struct {
 	// Sink takes the filtered rows; nil drops them.
 	Sink ErrorSink
+	// Keep takes them as well, unless it is nil.
+	Keep *badrows.List
 	// Evaluate computes a program's results; it is needed if the mapping has
 	// expressions. It carries the load's context.
 	Evaluate func(p *Program, in *block.Block) (*block.Block, error)
@@ -55,6 +59,9 @@ func NewRows(m *Mapping, o RowOptions) *Rows {
 	r := &Rows{m: m, opts: m.opts, o: o}
 	if m.steps != nil {
 		r.stage = newStage(m)
+		if o.Keep != nil {
+			r.stage.maxLine = badrows.MaxLine + utf8.UTFMax // so that the list sees what it cuts
+		}
 	}
 	return r
 }
@@ -204,7 +211,15 @@ func (r *Rows) Reject(reason string, line []byte) {
 
 func (r *Rows) reject(reason string, line []byte) {
 	r.counts.Total++
+	r.filter(r.counts.Total, reason, line)
+}
+
+// filter notes a row that Total counts already. number is 0 if its place is not known.
+func (r *Rows) filter(number int64, reason string, line []byte) {
 	r.counts.Filtered++
+	if r.o.Keep != nil {
+		r.o.Keep.Add(number, reason, line)
+	}
 	if len(line) > maxErrorLine {
 		line = value.TruncateUTF8(line, maxErrorLine)
 	}

@@ -21,6 +21,8 @@ type stage struct {
 	in, cols *block.Block
 	rows     []stagedRow
 	lines    []byte
+	// maxLine is how many bytes of each are there.
+	maxLine int
 	// out are the rows that are chosen, while Flush runs.
 	out []int32
 	err error
@@ -40,7 +42,7 @@ func newStage(m *Mapping) *stage {
 	for i := range in {
 		in[i] = value.Type{Kind: value.String}
 	}
-	return &stage{in: block.New(in), cols: block.New(m.types)}
+	return &stage{in: block.New(in), cols: block.New(m.types), maxLine: maxErrorLine}
 }
 
 // stageRow takes one row.
@@ -101,8 +103,8 @@ func (r *Rows) staged(row stagedRow, line []byte) {
 
 // note adds a row whose values are there.
 func (s *stage) note(row stagedRow, line []byte) {
-	if len(line) > maxErrorLine {
-		line = value.TruncateUTF8(line, maxErrorLine)
+	if len(line) > s.maxLine {
+		line = value.TruncateUTF8(line, s.maxLine)
 	}
 	s.lines = append(s.lines, line...)
 	row.end = len(s.lines)

@@ -246,6 +246,7 @@ func (s *State) putAs(t *Table, name string) {
 		delete(s.names, old)
 	}
 	s.names[tableName{t.DBID, name}] = t.ID
+	s.tendRejected(&next)
 	s.putTable(&next)
 }
 

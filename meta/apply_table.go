@@ -25,7 +25,7 @@ func (s *State) createTable(c *CreateTable) (Result, error) {
 		return Result{}, err
 	}
 	t := *c.Table
-	t.ID, t.DBID = 0, d.ID
+	t.ID, t.DBID, t.RejectedID = 0, d.ID, 0
 	if err := s.checkColocation(&t); err != nil {
 		return Result{}, err
 	}
@@ -38,6 +38,7 @@ func (s *State) createTable(c *CreateTable) (Result, error) {
 		t.NextColumnID = int32(len(t.Columns)) + 1
 	}
 	t.Partitions = s.newPartitions(c.Table.Partitions, t.Epoch)
+	s.tendRejected(&t)
 	s.putTable(&t)
 	s.names[tableName{d.ID, t.Name}] = t.ID
 	return Result{ID: t.ID, Epoch: t.Epoch}, nil
@@ -126,6 +127,9 @@ func (s *State) dropTable(c *DropTable) (Result, error) {
 		return Result{}, doriserr.New(doriserr.WrongObject, "'%s.%s' is not TABLE: use DROP VIEW", d.Name, t.Name)
 	}
 	s.recycle(t, d.Name, c.Force, c.WallMs)
+	if r := s.tables[t.RejectedID]; r != nil {
+		s.recycle(r, d.Name, c.Force, c.WallMs)
+	}
 	return Result{ID: t.ID}, nil
 }
 
@@ -233,6 +237,7 @@ func (s *State) alterTableProps(c *AlterTableProps) (Result, error) {
 	if err := s.checkColocation(&next); err != nil {
 		return Result{}, err
 	}
+	s.tendRejected(&next)
 	s.putTable(&next)
 	return Result{ID: t.ID}, nil
 }
@@ -269,7 +274,7 @@ func (s *State) truncateTable(c *TruncateTable) (Result, error) {
 	if err := s.CheckOpenGroups(t, next.Epoch); err != nil {
 		return Result{}, err
 	}
-	next.ModIndex = s.index
+	next.ModIndex, next.Props.BadRows.Full = s.index, false
 	next.Partitions = slices.Clone(t.Partitions)
 	for i, p := range s.newPartitions(old, next.Epoch) {
 		next.Partitions[slices.Index(t.Partitions, old[i])] = p

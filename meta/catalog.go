@@ -76,6 +76,8 @@ type Table struct {
 	// Rewrite is the heavy change under way, Rewritten the schema version that the last one began.
 	Rewrite   *Rewrite
 	Rewritten int32
+	// RejectedID is the table that has this one's bad rows, 0 if it never kept any.
+	RejectedID int64
 	// Successor is never set in a State: see PlacedAs.
 	Successor *Table
 }
@@ -199,6 +201,7 @@ type Properties struct {
 	TimeSeriesTimeThresholdS int64
 	ColocateWith             string
 	Dynamic                  Dynamic
+	BadRows                  BadRows
 }
 
 // Partition is a part of a table with its own versions; an unpartitioned table

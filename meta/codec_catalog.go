@@ -90,6 +90,7 @@ func tableToPB(t *Table) *metapb.Table {
 		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex, CreatedMs: t.CreatedMs, View: viewToPB(t.View),
 		Mysql: t.MySQL, Indexes: each(t.Indexes, indexToPB), AutoStart: t.AutoStart, AutoReserved: t.AutoReserved,
 		SchemaChanges: each(t.SchemaChanges, schemaChangeToPB), Rewrite: rewriteToPB(t.Rewrite), Rewritten: t.Rewritten,
+		RejectedId: t.RejectedID,
 	}
 }
 
@@ -103,6 +104,7 @@ func tableFromPB(p *metapb.Table) *Table {
 		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(), CreatedMs: p.GetCreatedMs(), View: viewFromPB(p.GetView()),
 		MySQL: p.GetMysql(), Indexes: each(p.GetIndexes(), indexFromPB), AutoStart: p.GetAutoStart(), AutoReserved: p.GetAutoReserved(),
 		SchemaChanges: each(p.GetSchemaChanges(), schemaChangeFromPB), Rewrite: rewriteFromPB(p.GetRewrite()), Rewritten: p.GetRewritten(),
+		RejectedID: p.GetRejectedId(),
 	}
 }
 
@@ -180,7 +182,7 @@ func propertiesToPB(p *Properties) *metapb.Properties {
 		StorageMedium: p.StorageMedium, InvertedIndexFormat: p.InvertedIndexFormat, CompactionPolicy: p.CompactionPolicy,
 		EstimatePartitionSize: p.EstimatePartitionSize, AutoBucket: p.AutoBucket, TimeSeriesGoalSizeMb: p.TimeSeriesGoalSizeMB,
 		TimeSeriesFileCount: p.TimeSeriesFileCount, TimeSeriesTimeThresholdS: p.TimeSeriesTimeThresholdS, ColocateWith: p.ColocateWith,
-		Dynamic: dynamicToPB(p.Dynamic),
+		Dynamic: dynamicToPB(p.Dynamic), BadRows: badRowsToPB(p.BadRows),
 	}
 }
 
@@ -193,7 +195,7 @@ func propertiesFromPB(p *metapb.Properties) Properties {
 		StorageMedium: p.GetStorageMedium(), InvertedIndexFormat: p.GetInvertedIndexFormat(), CompactionPolicy: p.GetCompactionPolicy(),
 		EstimatePartitionSize: p.GetEstimatePartitionSize(), AutoBucket: p.GetAutoBucket(), TimeSeriesGoalSizeMB: p.GetTimeSeriesGoalSizeMb(),
 		TimeSeriesFileCount: p.GetTimeSeriesFileCount(), TimeSeriesTimeThresholdS: p.GetTimeSeriesTimeThresholdS(), ColocateWith: p.GetColocateWith(),
-		Dynamic: dynamicFromPB(p.GetDynamic()),
+		Dynamic: dynamicFromPB(p.GetDynamic()), BadRows: badRowsFromPB(p.GetBadRows()),
 	}
 }
 

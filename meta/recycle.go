@@ -93,8 +93,9 @@ func (s *State) eraseRecycled(c *EraseRecycled) (Result, error) {
 	before := len(s.recycledDBs)
 	s.recycledDBs = slices.DeleteFunc(s.recycledDBs, func(d *RecycledDatabase) bool { return d.ID == c.ID })
 	found := len(s.recycledDBs) < before
+	owner := s.recycled[c.ID]
 	for _, r := range s.RecycledTables() {
-		if !r.Erased && (r.Table.ID == c.ID || r.Table.DBID == c.ID) {
+		if !r.Erased && (r.Table.ID == c.ID || r.Table.DBID == c.ID || owner != nil && r.Table.ID == owner.Table.RejectedID) {
 			s.erase(r, c.WallMs)
 			found = true
 		}

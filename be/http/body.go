@@ -13,6 +13,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/load/csv"
 	"dorisgo/load/json"
+	"dorisgo/sql/badrows"
 	"dorisgo/sql/partition"
 )
 
@@ -105,18 +106,24 @@ type source struct {
 	first   *block.Block
 	done    bool
 	tooMany func(firstError string) error
+	// bad is nil unless the table keeps bad rows; lossless is the same list if none may be lost.
+	bad, lossless *badrows.List
 }
 
 // newSource makes the decoder of a load's headers for its body. ctx is the
 // load's.
 func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log load.ErrorSink) (*source, error) {
 	h, body, hint := l.head, l.input, l.length
-	s := &source{body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
+	bad := l.keepsBadRows()
+	s := &source{bad: bad, body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
+	if !h.ratioSet {
+		s.lossless = bad
+	}
 	filter, err := partition.NewFilter(l.plan.Table, h.partitions)
 	if err != nil {
 		return nil, err
 	}
-	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: log, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
+	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: log, Keep: bad, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
 		return p.Eval(ctx, in)
 	}})
 	if h.compress != "" {
@@ -172,7 +179,9 @@ func (s *source) fill(b *block.Block, n int) error {
 	if err := s.rows.Flush(); err != nil {
 		return err
 	}
-	s.done = err != nil
+	if s.done = err != nil; !s.done {
+		return s.checkKept()
+	}
 	return err
 }
 
@@ -181,7 +190,7 @@ func (s *source) verdict() error {
 	if c := s.rows.Counts(); c.TooMany(s.ratio) && s.enforce(c) {
 		return s.tooMany(s.rows.FirstError())
 	}
-	return nil
+	return s.checkKept()
 }
 
 // Next implements Blocks. The block before is the caller's to account for by

@@ -32,10 +32,13 @@ type fakeLoader struct {
 	labels map[string]int64
 	calls  []string
 	lastTx int64
+	// requests are the ids of the loads into groups.
+	requests [][16]byte
 
 	// groupResult and normalErr change the next answers.
 	groupResult GroupResult
 	groupErr    error
+	rejectedErr error
 	normal      func(context.Context, *NormalLoad) (NormalResult, error)
 	// finish answers the next second phases; finished are those that came.
 	finish   func(*TwoPhase) error
@@ -98,6 +101,12 @@ func (f *fakeLoader) GroupCommit(ctx context.Context, l *GroupLoad) (GroupResult
 			return GroupResult{}, ctx.Err()
 		}
 	}
+	if l.Plan.Table.IsRejected() && f.rejectedErr != nil {
+		return GroupResult{}, f.rejectedErr
+	}
+	f.mu.Lock()
+	f.requests = append(f.requests, l.RequestID)
+	f.mu.Unlock()
 	if f.groupErr != nil {
 		return GroupResult{}, f.groupErr
 	}
@@ -140,6 +149,9 @@ func (f *fakeLoader) Normal(ctx context.Context, l *NormalLoad) (NormalResult, e
 	f.labels[l.Label] = id
 	f.mu.Unlock()
 	rows, err := f.drain(ctx, l.Blocks)
+	if err == nil {
+		err = l.Written()
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil {

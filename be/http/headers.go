@@ -40,6 +40,7 @@ type head struct {
 	stripSet   bool
 
 	ratio       float64
+	ratioSet    bool
 	strict      bool
 	location    *time.Location
 	partitions  []string
@@ -88,7 +89,7 @@ var headerRules = []headerRule{
 		return err
 	}},
 	{"Content-Encoding", "", setEncoding},
-	{"max_filter_ratio", "share of rows, from 0 to 1, that may be bad without failing the load. Default: 0", setRatio},
+	{"max_filter_ratio", "share of rows, from 0 to 1, that may be bad without failing the load. Default: 0, unless the table [keeps its bad rows](contract.md#bad-rows-are-kept)", setRatio},
 	{"strict_mode", "`true` treats a value that cannot be converted as a bad row, and not as NULL", setStrict},
 	{"timezone", "of times without one, as `+08:00` or `Europe/Paris`", setZone},
 	{"time_zone", "", setZone},
@@ -254,7 +255,7 @@ func setRatio(h *head, name, v string, _ Limits) error {
 	if err != nil || math.IsNaN(r) || r < 0 || r > 1 {
 		return invalid("Invalid %s: %s, must be a number from 0 to 1", name, v)
 	}
-	h.ratio = r
+	h.ratio, h.ratioSet = r, true
 	return nil
 }
 

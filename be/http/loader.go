@@ -65,6 +65,8 @@ type Plan struct {
 	DBID   int64
 	DBName string
 	Table  *meta.Table
+	// Rejected takes the rows that the load filters; nil if they are not kept.
+	Rejected *meta.Table
 	// Location is the cluster's time_zone: that of a load without a timezone
 	// header. Nil means UTC.
 	Location *time.Location
@@ -136,6 +138,9 @@ type NormalLoad struct {
 	// Counts tells the loaded and filtered rows for the transaction's record;
 	// it is valid once Blocks.Next returned io.EOF.
 	Counts func() (loaded, filtered int64)
+	// Written, unless it is nil, is called before the commit or pre-commit, when the replicas
+	// have all rows. Its error aborts the load.
+	Written func() error
 	// ClientAddr is for logs and the coordinator text.
 	ClientAddr string
 }

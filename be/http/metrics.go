@@ -19,6 +19,7 @@ var (
 	duration = Metrics.Histogram("doris_be_streaming_load_duration_ms", "milliseconds", "Time from a Stream Load's headers to its answer.")
 	amounts  = Metrics.Counter("doris_be_stream_load", "bytes, rows", "What Stream Loads brought: receive_bytes are the bytes of their bodies, load_rows the rows that were stored.", "type")
 	switched = Metrics.Counter("dorisgo_group_commit_async_to_sync_total", "loads", "Stream Loads in `async_mode` that had to wait for their commit, by reason: chunked (no Content-Length), size (larger than a group), order (another backend takes the async loads of the UNIQUE KEY table), memory or wal_space (there was none left).", "reason")
+	badRows  = Metrics.Counter("dorisgo_stream_load_bad_rows_total", "rows", "Rows that Stream Loads and LOAD DATA filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
 	memory   = Metrics.Gauge("dorisgo_stream_load_memory_bytes", "bytes", "Memory of bodies that are still arriving, of `group_commit_body_mem_limit`.")
 )
 
@@ -31,6 +32,7 @@ type metrics struct {
 	rows     prometheus.Counter
 	results  *prometheus.CounterVec
 	switched *prometheus.CounterVec
+	badRows  *prometheus.CounterVec
 }
 
 func newMetrics(reg prometheus.Registerer, s *Server) (*metrics, error) {
@@ -38,13 +40,13 @@ func newMetrics(reg prometheus.Registerer, s *Server) (*metrics, error) {
 	m := &metrics{
 		requests: all.WithLabelValues(), current: now.WithLabelValues(), duration: took.WithLabelValues(),
 		bytes: load.WithLabelValues("receive_bytes"), rows: load.WithLabelValues("load_rows"),
-		results: results.CounterVec(), switched: switched.CounterVec(),
+		results: results.CounterVec(), switched: switched.CounterVec(), badRows: badRows.CounterVec(),
 	}
 	if reg == nil {
 		return m, nil
 	}
 	held := memory.GaugeFunc(func() float64 { return float64(s.budget.held()) })
-	for _, c := range []prometheus.Collector{all, now, took, load, m.results, m.switched, held} {
+	for _, c := range []prometheus.Collector{all, now, took, load, m.results, m.switched, m.badRows, held} {
 		if err := reg.Register(c); err != nil {
 			return nil, fmt.Errorf("cannot register a metric of Stream Load: %w", err)
 		}

@@ -268,6 +268,7 @@ func (l *request) normal(ctx context.Context, src *source) error {
 			return c.Loaded, c.Filtered
 		},
 		ClientAddr: l.r.RemoteAddr, Partial: src.rows.Partial(l.head.newKeys()),
+		Written: func() error { return l.keepBadRows(ctx, src, false) },
 	})
 	l.out.txnID, l.out.begin, l.out.commit = res.TxnID, res.BeginTime, res.CommitTime
 	l.out.write = max(0, time.Since(writing)-l.body.spent-res.BeginTime-res.CommitTime)
@@ -302,13 +303,16 @@ func (l *request) group(ctx context.Context, src *source, way mode) error {
 			l.out.group = false
 			return l.normal(ctx, src)
 		}
+		if err := l.keepBadRows(ctx, src, way.async); err != nil {
+			return err
+		}
 	}
 	g := &GroupLoad{Plan: l.plan, RequestID: l.id, Async: way.async, ContentLength: l.length}
 	if whole {
 		g.Block, g.Admitted = b, src.share.release
 		src.rows.Start(nil) // the loader alone decides how long b lives
 	} else {
-		g.Async, g.Own = false, src
+		g.Async, g.Own = false, keeping{l, src}
 		if way.async && b.Bytes() < limit {
 			way.switched = "memory"
 		} else if way.async {

@@ -16,12 +16,16 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// choose returns copies of the tables and views that a job takes, under their aliases.
+// choose returns copies of the tables and views that a job takes, under their aliases. Bad
+// rows go with their table.
 func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err error) {
 	named := map[string]meta.BackupTable{}
 	for _, n := range job.Tables {
 		if _, twice := named[n.Name]; twice {
 			return nil, refuse("Duplicated table: %s", n.Name)
+		}
+		if err := meta.CheckNotRejected(n.Name); err != nil {
+			return nil, final{err}
 		}
 		if !slices.ContainsFunc(all, func(t *meta.Table) bool { return t.Name == n.Name }) {
 			return nil, final{doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", n.Name)}
@@ -30,7 +34,7 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 	}
 	for _, original := range all {
 		n, ok := named[original.Name]
-		if len(named) > 0 && ok == job.Exclude {
+		if len(named) > 0 && ok == job.Exclude || original.IsRejected() {
 			continue
 		}
 		t := *original
@@ -39,6 +43,15 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 		}
 		t.Name = cmp.Or(n.Alias, t.Name)
 		chosen = append(chosen, &t)
+		if t.RejectedID != 0 {
+			at := slices.IndexFunc(all, func(r *meta.Table) bool { return r.ID == t.RejectedID })
+			if at < 0 {
+				return nil, refuse("the bad rows of table %s are missing", original.Name)
+			}
+			rejected := *all[at]
+			rejected.Name = t.Name + meta.RejectedSuffix
+			chosen = append(chosen, &rejected)
+		}
 	}
 	if len(chosen) == 0 {
 		return nil, refuse("there is no table to back up or restore")

@@ -138,8 +138,10 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 		old, *id, next = *id, next, next+1
 		return old
 	}
-	for _, t := range p.tables {
-		renumber(&t.ID)
+	for i, t := range p.tables {
+		if renumber(&t.ID); t.IsRejected() {
+			p.tables[i-1].RejectedID = t.ID // choose puts it behind its owner
+		}
 		for _, part := range t.Partitions {
 			old := renumber(&part.ID)
 			c.Versions[part.ID], c.Forgotten[part.ID] = p.manifest.Versions[old], p.manifest.Forgotten[old]

@@ -64,6 +64,8 @@ type statement struct {
 	reused bool
 	// assign is ON DUPLICATE KEY UPDATE.
 	assign []dml.Assignment
+	// kept are the numbers of the bad rows that have been stored.
+	kept []int64
 
 	// ctx bounds all tries to hand the rows over; end gives it back.
 	ctx context.Context
@@ -161,6 +163,9 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 		return 0, err
 	}
 	if res.FirstID, err = s.number(ctx, c.table, rows, w); err != nil {
+		return 0, err
+	}
+	if err := s.keepBadRows(ctx, c, st, mode, res.Bad); err != nil {
 		return 0, err
 	}
 	h := c.header
@@ -276,7 +281,7 @@ func (s *Session) block(t *meta.Table) *block.Block {
 // decode reads the rows. Values that are expressions make the statement a
 // normal load.
 func (s *Session) decode(ctx context.Context, h *insert.Header, st *statement, c *cachedTarget, rows *block.Block) (insert.Result, bool, error) {
-	s.decoder.NoBackslashEscapes = s.vars.NoBackslashEscapes()
+	s.decoder.NoBackslashEscapes, s.decoder.Rejected = s.vars.NoBackslashEscapes(), s.srv.rejectedOf(c.table)
 	run := func() (insert.Result, error) {
 		if st.params != nil {
 			return s.decoder.Binary(st.text, h.ValuesPos, st.params, c.target, rows)
@@ -305,6 +310,12 @@ func (s *Session) checkFiltered(res *insert.Result) error {
 	}
 	total := res.Loaded + res.Filtered
 	ratio := s.vars.MaxFilterRatio()
+	if res.Bad != nil {
+		if err := s.checkKept(res); err != nil {
+			return err
+		}
+		ratio = s.vars.Float("insert_max_filter_ratio")
+	}
 	// By division both sides are the double nearest to the same number when the
 	// ratio is just reached; a product can lie below it.
 	if float64(res.Filtered)/float64(total) <= ratio {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -75,6 +76,9 @@ func (s *Session) setProperties(ctx context.Context, st *ddl.AlterTableSet, w *m
 		return err
 	}
 	if !c.Props.Dynamic.Enable {
+		if slices.ContainsFunc(st.Properties, func(p ddl.Property) bool { return strings.EqualFold(p.Key, "bad_rows_table") }) {
+			return s.alterBy(ctx, c, w)
+		}
 		return s.change(ctx, w, c)
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)

@@ -44,7 +44,9 @@ func (s *Session) visible() *schemaCatalog {
 	s.srv.Node.View(func(st *meta.State) {
 		tables := map[int64][]*meta.Table{}
 		for _, t := range st.Relations(0) {
-			tables[t.DBID] = append(tables[t.DBID], t)
+			if !t.IsRejected() { // see tablesOf
+				tables[t.DBID] = append(tables[t.DBID], t)
+			}
 		}
 		for _, d := range st.Databases() {
 			if mine.See(meta.Scope{DB: d.Name}) {

@@ -19,6 +19,7 @@ import (
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/sql/badrows"
 	"dorisgo/sql/ddl"
 	"dorisgo/tabletsched"
 )
@@ -160,6 +161,8 @@ type Self struct {
 // Server makes the sessions. It is safe for concurrent use.
 type Server struct {
 	Config
+	// BadRows counts those of INSERTs.
+	BadRows badrows.Counters
 	globals atomic.Pointer[globals]
 	cached  atomic.Pointer[nodesAndUsers]
 	// queries counts the plans of queries, which spread over replicas by it.

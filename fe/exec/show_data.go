@@ -44,7 +44,7 @@ func showData(_ context.Context, s *Session, st *ddl.Show) (*result, error) {
 	if st.Table.Table != "" {
 		return s.showTableData(st.Table)
 	}
-	_, tables, err := s.tablesOf("")
+	_, tables, err := s.allTablesOf("")
 	if err != nil {
 		return nil, err
 	}

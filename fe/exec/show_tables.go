@@ -28,8 +28,13 @@ func showDatabases(_ context.Context, s *Session, _ *ddl.Show) (*result, error) 
 }
 
 // tablesOf are the tables and views that the user sees in the database that a SHOW names or the
-// session has.
+// session has. Tables of bad rows are left out, or dumps would try to create them.
 func (s *Session) tablesOf(name string) (string, []*meta.Table, error) {
+	name, tables, err := s.allTablesOf(name)
+	return name, slices.DeleteFunc(tables, (*meta.Table).IsRejected), err
+}
+
+func (s *Session) allTablesOf(name string) (string, []*meta.Table, error) {
 	if name == "" {
 		name = s.vars.DB
 	}

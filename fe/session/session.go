@@ -167,5 +167,8 @@ func (s *Session) Bool(name string) bool { return s.value(mustID(name)).Int != 0
 // Int is an integer variable. The name must exist.
 func (s *Session) Int(name string) int64 { return s.value(mustID(name)).Int }
 
+// Float is the value of a variable that is a number.
+func (s *Session) Float(name string) float64 { return s.value(mustID(name)).Float }
+
 // Text is a text variable. The name must exist.
 func (s *Session) Text(name string) string { return s.value(mustID(name)).Str }

@@ -124,6 +124,14 @@ var mutations = []mutation{
 	{"H34: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
 	{"H34: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
 
+	{"H140: no commit without the bad rows", "be/loader.go", `err = n.Written()`, `_ = n.Written`, "e2e", "TestBadRowsOfStreamLoads"},
+	{"H140: nor a place in a group", "be/http/badrows.go", `return bad.NotKept(err)`, `return nil`, "be/http", "TestBadRowsGoFirst"},
+	{"H140: nor for an INSERT", "fe/exec/badrows.go", `return bad.NotKept(err)`, `return nil`, "fe/exec", "TestBadRowsGoFirst"},
+	{"H141: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
+	{"H142: no row is omitted without a ratio", "be/http/badrows.go", `return s.lossless.CheckWhole()`, `return nil`, "be/http", "TestNoRowIsLostWithoutARatio"},
+	{"H143: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
+	{"H144: a wrong clock erases no bad rows", "fe/exec/badrows.go", `s.checkClock(now)`, `error(nil)`, "fe/exec", "TestTrimBadRows"},
+
 	{"H16: a deposed leader is not obeyed", "be/rpc/server.go", `metaEpoch == o.metaEpoch && term < o.term`, `false`, "be", "TestOrdersOfADeposedLeader"},
 	{"H16: nor by a backend that was restarted", "be/node.go", `server.ObeySince(n.identity.MetaEpoch, n.term)`, ``, "be", "TestARestartedBackendKnowsWhoLeads"},
 }

@@ -44,8 +44,10 @@ func Of(a Accounts, user string) Rights {
 	return rights
 }
 
-// Allow reports whether there is a privilege on a scope, or on one around it.
+// Allow reports whether there is a privilege on a scope, or on one around it. A table of bad
+// rows goes by its owner.
 func (r Rights) Allow(p Privilege, on meta.Scope) bool {
+	on.Table, _ = meta.RejectedOwner(on.Table)
 	for _, g := range r {
 		around := g.DB == "" || g.DB == on.DB && (g.Table == "" || g.Table == on.Table)
 		if around && (slices.Contains(g.Privileges, string(p)) || p != Node && slices.Contains(g.Privileges, string(Admin))) {

@@ -1,6 +1,7 @@
 package priv
 
 import (
+	"slices"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -229,7 +230,8 @@ func (r *Rule) Needs() string {
 type Who struct{ User, Host string }
 
 // Check refuses who lacks the privilege, on the database and table that the request
-// names. A request without a rule is refused.
+// names. A request without a rule is refused, and so is any change to a table of bad rows
+// but TRUNCATE.
 func (r *Rule) Check(a Accounts, who Who, on meta.Scope) error {
 	if r == nil {
 		return doriserr.New(doriserr.Internal, "the request has no row in the table of privileges")
@@ -255,6 +257,9 @@ func (r *Rule) Check(a Accounts, who Who, on meta.Scope) error {
 				command = r.privileges()
 			}
 			return doriserr.New(doriserr.NoPrivilege, "%s command denied to user '%s'@'%s' for table '%s.%s'", command, who.User, who.Host, on.DB, on.Table)
+		}
+		if !slices.Contains(r.any, Select) && r.Name != "TRUNCATE TABLE" {
+			return meta.CheckNotRejected(on.Table)
 		}
 	}
 	return nil

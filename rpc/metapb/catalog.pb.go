@@ -791,6 +791,7 @@ type Properties struct {
 	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
 	SequenceType             string                 `protobuf:"bytes,22,opt,name=sequence_type,json=sequenceType,proto3" json:"sequence_type,omitempty"`
 	Dynamic                  *Dynamic               `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
+	BadRows                  *BadRows               `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -1000,6 +1001,81 @@ func (x *Properties) GetDynamic() *Dynamic {
 	return nil
 }
 
+func (x *Properties) GetBadRows() *BadRows {
+	if x != nil {
+		return x.BadRows
+	}
+	return nil
+}
+
+type BadRows struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keep          bool                   `protobuf:"varint,1,opt,name=keep,proto3" json:"keep,omitempty"`
+	KeepDays      int32                  `protobuf:"varint,2,opt,name=keep_days,json=keepDays,proto3" json:"keep_days,omitempty"`
+	MaxBytes      int64                  `protobuf:"varint,3,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BadRows) Reset() {
+	*x = BadRows{}
+	mi := &file_metapb_catalog_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BadRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BadRows) ProtoMessage() {}
+
+func (x *BadRows) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BadRows.ProtoReflect.Descriptor instead.
+func (*BadRows) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *BadRows) GetKeep() bool {
+	if x != nil {
+		return x.Keep
+	}
+	return false
+}
+
+func (x *BadRows) GetKeepDays() int32 {
+	if x != nil {
+		return x.KeepDays
+	}
+	return 0
+}
+
+func (x *BadRows) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *BadRows) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
+}
+
 type Replica struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1011,7 +1087,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1099,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[10]
+	mi := &file_metapb_catalog_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1112,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{10}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Replica) GetId() int64 {
@@ -1071,7 +1147,7 @@ type Tablet struct {
 
 func (x *Tablet) Reset() {
 	*x = Tablet{}
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1159,7 @@ func (x *Tablet) String() string {
 func (*Tablet) ProtoMessage() {}
 
 func (x *Tablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[11]
+	mi := &file_metapb_catalog_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1172,7 @@ func (x *Tablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tablet.ProtoReflect.Descriptor instead.
 func (*Tablet) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{11}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Tablet) GetId() int64 {
@@ -1132,7 +1208,7 @@ type Partitioning struct {
 
 func (x *Partitioning) Reset() {
 	*x = Partitioning{}
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1220,7 @@ func (x *Partitioning) String() string {
 func (*Partitioning) ProtoMessage() {}
 
 func (x *Partitioning) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[12]
+	mi := &file_metapb_catalog_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1233,7 @@ func (x *Partitioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partitioning.ProtoReflect.Descriptor instead.
 func (*Partitioning) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{12}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Partitioning) GetKind() string {
@@ -1198,7 +1274,7 @@ type Tuple struct {
 
 func (x *Tuple) Reset() {
 	*x = Tuple{}
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1210,7 +1286,7 @@ func (x *Tuple) String() string {
 func (*Tuple) ProtoMessage() {}
 
 func (x *Tuple) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[13]
+	mi := &file_metapb_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1223,7 +1299,7 @@ func (x *Tuple) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tuple.ProtoReflect.Descriptor instead.
 func (*Tuple) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{13}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Tuple) GetKey() []byte {
@@ -1261,7 +1337,7 @@ type Dynamic struct {
 
 func (x *Dynamic) Reset() {
 	*x = Dynamic{}
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1349,7 @@ func (x *Dynamic) String() string {
 func (*Dynamic) ProtoMessage() {}
 
 func (x *Dynamic) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[14]
+	mi := &file_metapb_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1362,7 @@ func (x *Dynamic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dynamic.ProtoReflect.Descriptor instead.
 func (*Dynamic) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{14}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Dynamic) GetEnable() bool {
@@ -1392,7 +1468,7 @@ type DroppedPartition struct {
 
 func (x *DroppedPartition) Reset() {
 	*x = DroppedPartition{}
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1480,7 @@ func (x *DroppedPartition) String() string {
 func (*DroppedPartition) ProtoMessage() {}
 
 func (x *DroppedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[15]
+	mi := &file_metapb_catalog_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1493,7 @@ func (x *DroppedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DroppedPartition.ProtoReflect.Descriptor instead.
 func (*DroppedPartition) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{15}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DroppedPartition) GetPartition() *Partition {
@@ -1464,7 +1540,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1476,7 +1552,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[16]
+	mi := &file_metapb_catalog_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1565,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{16}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Partition) GetId() int64 {
@@ -1577,13 +1653,14 @@ type Table struct {
 	Dropped       []*DroppedPartition `protobuf:"bytes,101,rep,name=dropped,proto3" json:"dropped,omitempty"`
 	Rewrite       *Rewrite            `protobuf:"bytes,120,opt,name=rewrite,proto3" json:"rewrite,omitempty"`
 	Rewritten     int32               `protobuf:"varint,121,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
+	RejectedId    int64               `protobuf:"varint,140,opt,name=rejected_id,json=rejectedId,proto3" json:"rejected_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1672,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[17]
+	mi := &file_metapb_catalog_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1685,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{17}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Table) GetId() int64 {
@@ -1793,6 +1870,13 @@ func (x *Table) GetRewritten() int32 {
 	return 0
 }
 
+func (x *Table) GetRejectedId() int64 {
+	if x != nil {
+		return x.RejectedId
+	}
+	return 0
+}
+
 type View struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Query         string                 `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
@@ -1804,7 +1888,7 @@ type View struct {
 
 func (x *View) Reset() {
 	*x = View{}
-	mi := &file_metapb_catalog_proto_msgTypes[18]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1900,7 @@ func (x *View) String() string {
 func (*View) ProtoMessage() {}
 
 func (x *View) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[18]
+	mi := &file_metapb_catalog_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1913,7 @@ func (x *View) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use View.ProtoReflect.Descriptor instead.
 func (*View) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{18}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *View) GetQuery() string {
@@ -1866,7 +1950,7 @@ type RecycledDatabase struct {
 
 func (x *RecycledDatabase) Reset() {
 	*x = RecycledDatabase{}
-	mi := &file_metapb_catalog_proto_msgTypes[19]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1878,7 +1962,7 @@ func (x *RecycledDatabase) String() string {
 func (*RecycledDatabase) ProtoMessage() {}
 
 func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[19]
+	mi := &file_metapb_catalog_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1891,7 +1975,7 @@ func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
 func (*RecycledDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{19}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecycledDatabase) GetDatabase() *Database {
@@ -1942,7 +2026,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2038,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2051,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -2017,7 +2101,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[21]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2029,7 +2113,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[21]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2126,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -2099,7 +2183,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[22]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2195,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[22]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2208,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Backend) GetId() int64 {
@@ -2256,7 +2340,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2352,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2365,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Tag) GetKey() string {
@@ -2323,7 +2407,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2419,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2432,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Frontend) GetId() string {
@@ -2451,7 +2535,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +2547,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +2560,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *User) GetName() string {
@@ -2531,7 +2615,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2543,7 +2627,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,7 +2640,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Role) GetName() string {
@@ -2585,7 +2669,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2681,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2694,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Grant) GetDb() string {
@@ -2707,7 +2791,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x9d\t\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xd2\t\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -2736,7 +2820,13 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x1ctime_series_time_threshold_s\x18\x14 \x01(\x03R\x18timeSeriesTimeThresholdS\x12#\n" +
 	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\x12#\n" +
 	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\x121\n" +
-	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\"W\n" +
+	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\x123\n" +
+	"\bbad_rows\x18\x8c\x01 \x01(\v2\x17.dorisgo.metapb.BadRowsR\abadRows\"k\n" +
+	"\aBadRows\x12\x12\n" +
+	"\x04keep\x18\x01 \x01(\bR\x04keep\x12\x1b\n" +
+	"\tkeep_days\x18\x02 \x01(\x05R\bkeepDays\x12\x1b\n" +
+	"\tmax_bytes\x18\x03 \x01(\x03R\bmaxBytes\x12\x12\n" +
+	"\x04full\x18\x04 \x01(\bR\x04full\"W\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2786,7 +2876,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\xd5\a\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\xf7\a\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -2818,7 +2908,9 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fpartitioning\x18d \x01(\v2\x1c.dorisgo.metapb.PartitioningR\fpartitioning\x12:\n" +
 	"\adropped\x18e \x03(\v2 .dorisgo.metapb.DroppedPartitionR\adropped\x121\n" +
 	"\arewrite\x18x \x01(\v2\x17.dorisgo.metapb.RewriteR\arewrite\x12\x1c\n" +
-	"\trewritten\x18y \x01(\x05R\trewrittenJ\x04\b\x05\x10\x06\"P\n" +
+	"\trewritten\x18y \x01(\x05R\trewritten\x12 \n" +
+	"\vrejected_id\x18\x8c\x01 \x01(\x03R\n" +
+	"rejectedIdJ\x04\b\x05\x10\x06\"P\n" +
 	"\x04View\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
@@ -2915,7 +3007,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -2927,60 +3019,62 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*SchemaChange)(nil),     // 7: dorisgo.metapb.SchemaChange
 	(*DefaultValue)(nil),     // 8: dorisgo.metapb.DefaultValue
 	(*Properties)(nil),       // 9: dorisgo.metapb.Properties
-	(*Replica)(nil),          // 10: dorisgo.metapb.Replica
-	(*Tablet)(nil),           // 11: dorisgo.metapb.Tablet
-	(*Partitioning)(nil),     // 12: dorisgo.metapb.Partitioning
-	(*Tuple)(nil),            // 13: dorisgo.metapb.Tuple
-	(*Dynamic)(nil),          // 14: dorisgo.metapb.Dynamic
-	(*DroppedPartition)(nil), // 15: dorisgo.metapb.DroppedPartition
-	(*Partition)(nil),        // 16: dorisgo.metapb.Partition
-	(*Table)(nil),            // 17: dorisgo.metapb.Table
-	(*View)(nil),             // 18: dorisgo.metapb.View
-	(*RecycledDatabase)(nil), // 19: dorisgo.metapb.RecycledDatabase
-	(*RecycledTable)(nil),    // 20: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),       // 21: dorisgo.metapb.BackendDir
-	(*Backend)(nil),          // 22: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 23: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 24: dorisgo.metapb.Frontend
-	(*User)(nil),             // 25: dorisgo.metapb.User
-	(*Role)(nil),             // 26: dorisgo.metapb.Role
-	(*Grant)(nil),            // 27: dorisgo.metapb.Grant
+	(*BadRows)(nil),          // 10: dorisgo.metapb.BadRows
+	(*Replica)(nil),          // 11: dorisgo.metapb.Replica
+	(*Tablet)(nil),           // 12: dorisgo.metapb.Tablet
+	(*Partitioning)(nil),     // 13: dorisgo.metapb.Partitioning
+	(*Tuple)(nil),            // 14: dorisgo.metapb.Tuple
+	(*Dynamic)(nil),          // 15: dorisgo.metapb.Dynamic
+	(*DroppedPartition)(nil), // 16: dorisgo.metapb.DroppedPartition
+	(*Partition)(nil),        // 17: dorisgo.metapb.Partition
+	(*Table)(nil),            // 18: dorisgo.metapb.Table
+	(*View)(nil),             // 19: dorisgo.metapb.View
+	(*RecycledDatabase)(nil), // 20: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 21: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 22: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 23: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 24: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 25: dorisgo.metapb.Frontend
+	(*User)(nil),             // 26: dorisgo.metapb.User
+	(*Role)(nil),             // 27: dorisgo.metapb.Role
+	(*Grant)(nil),            // 28: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
 	8,  // 1: dorisgo.metapb.Column.default:type_name -> dorisgo.metapb.DefaultValue
 	4,  // 2: dorisgo.metapb.Index.references:type_name -> dorisgo.metapb.Reference
-	17, // 3: dorisgo.metapb.Rewrite.to:type_name -> dorisgo.metapb.Table
+	18, // 3: dorisgo.metapb.Rewrite.to:type_name -> dorisgo.metapb.Table
 	6,  // 4: dorisgo.metapb.Rewrite.shadows:type_name -> dorisgo.metapb.Shadow
-	16, // 5: dorisgo.metapb.Shadow.partition:type_name -> dorisgo.metapb.Partition
-	14, // 6: dorisgo.metapb.Properties.dynamic:type_name -> dorisgo.metapb.Dynamic
-	10, // 7: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
-	16, // 8: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
-	11, // 9: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
-	13, // 10: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
-	13, // 11: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
-	13, // 12: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
-	2,  // 13: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
-	16, // 14: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
-	9,  // 15: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	18, // 16: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
-	3,  // 17: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
-	7,  // 18: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
-	12, // 19: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
-	15, // 20: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
-	5,  // 21: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
-	0,  // 22: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
-	17, // 23: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
-	17, // 24: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	21, // 25: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	23, // 26: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	27, // 27: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	27, // 28: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	17, // 5: dorisgo.metapb.Shadow.partition:type_name -> dorisgo.metapb.Partition
+	15, // 6: dorisgo.metapb.Properties.dynamic:type_name -> dorisgo.metapb.Dynamic
+	10, // 7: dorisgo.metapb.Properties.bad_rows:type_name -> dorisgo.metapb.BadRows
+	11, // 8: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
+	17, // 9: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
+	12, // 10: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
+	14, // 11: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
+	14, // 12: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
+	14, // 13: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
+	2,  // 14: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
+	17, // 15: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
+	9,  // 16: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
+	19, // 17: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	3,  // 18: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
+	7,  // 19: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
+	13, // 20: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
+	16, // 21: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
+	5,  // 22: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
+	0,  // 23: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	18, // 24: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	18, // 25: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	22, // 26: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	24, // 27: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	28, // 28: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	28, // 29: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -2995,7 +3089,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -7,6 +7,8 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/sql/badrows"
 	"dorisgo/sql/token"
 )
 
@@ -30,6 +32,9 @@ type Decoder struct {
 	MaxBytes int
 	// LastInsertID is the value of that function.
 	LastInsertID int64
+	// Rejected, if it is set, is the table for the target's bad rows. Result.Bad then has them,
+	// and a strict target filters a row instead of failing.
+	Rejected *meta.Table
 
 	src    []byte
 	pos    int
@@ -39,6 +44,8 @@ type Decoder struct {
 	// being filled.
 	row, at int
 	res     Result
+	// flaw is the first reason to filter the row being read.
+	flaw    error
 	scratch []byte
 	// deferred are the expressions for Compute, computed their values that are yet to be used.
 	deferred [][]byte
@@ -54,12 +61,16 @@ const rowsBetweenChecks = 64
 // Result is what became of a statement's rows.
 type Result struct {
 	// Loaded rows are in the block. Filtered rows were left out for a bad
-	// value, which happens only if the target is not strict; whether there
-	// are too many of them is the caller's decision.
+	// value, which happens only if the target is not strict or they are kept;
+	// whether there are too many of them is the caller's decision.
 	Loaded, Filtered int
 	// FirstError is the text of the first bad value, of a filtered row or one
 	// that became NULL.
 	FirstError string
+	// Bad are the filtered rows if there are any and they are kept, Refusal then the error of
+	// the first.
+	Bad     *badrows.List
+	Refusal error
 	// FirstID is the first automatic id that a backend gave the rows of a query, or 0.
 	FirstID int64
 	// End is the position after the statement and its semicolon.
@@ -106,7 +117,7 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 
 // rows reads (values), ... from pos to the end of the statement.
 func (d *Decoder) rows(pos int, b *block.Block) error {
-	d.pos, d.row, d.res = pos, 0, Result{}
+	d.pos, d.row, d.res, d.flaw = pos, 0, Result{}, nil
 	if d.params != nil {
 		d.params.rewind()
 	}
@@ -122,10 +133,14 @@ func (d *Decoder) rows(pos int, b *block.Block) error {
 		if d.skip() != '(' {
 			return d.syntax("'('")
 		}
+		start := d.place()
 		d.pos++
 		d.row++
 		if err := d.readRow(b); err != nil {
 			return err
+		}
+		if d.flaw != nil {
+			d.keep(start)
 		}
 		switch c := d.skip(); {
 		case c == ',':
@@ -209,9 +224,12 @@ func (d *Decoder) admit(b *block.Block) error {
 	switch reason := d.target.filter.Refuses(b, b.Rows(), 1); {
 	case reason == "":
 		b.EndRow()
-	case d.target.strict:
-		return doriserr.New(doriserr.DataQuality, "%s, row=%d", reason, d.row)
+	case d.target.strict && d.Rejected == nil:
+		return d.noPartition(reason)
 	default:
+		if d.Rejected != nil {
+			d.flaw = d.noPartition(reason)
+		}
 		d.res.Filtered++
 		d.res.FirstError = cmp.Or(d.res.FirstError, reason)
 		b.Truncate(b.Rows())

@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/sql/badrows"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -34,25 +35,61 @@ func (e *ExpressionError) Unwrap() error { return ErrExpression }
 var errNull = errors.New("null value for not null column")
 
 // rejected decides about a value that its column refused with err. In strict
-// mode the statement fails. Else the value becomes NULL, or the row bad if
-// the column has no NULLs. Errors of the statement itself pass unchanged.
+// mode the statement fails, or the row is bad if such rows are kept. Else the value
+// becomes NULL, or the row bad if the column has no NULLs. Errors of the statement
+// itself pass unchanged.
 func (d *Decoder) rejected(c *block.Column, err error, bad *bool) error {
 	conv, ok := errors.AsType[*value.ConvError](err)
 	if !ok && !errors.Is(err, errNull) {
 		return err
 	}
-	if d.target.strict {
+	if d.target.strict && d.Rejected == nil {
 		return d.valueError(conv)
 	}
 	if d.res.FirstError == "" {
 		d.res.FirstError = d.valueError(conv).Error()
 	}
-	if d.target.table.Columns[d.at].Nullable {
+	if !d.target.strict && d.target.table.Columns[d.at].Nullable {
 		c.AppendNull()
 		return nil
 	}
-	*bad = true
+	if *bad = true; d.Rejected != nil && d.flaw == nil {
+		d.flaw = d.valueError(conv)
+	}
 	return nil
+}
+
+func (d *Decoder) noPartition(reason string) error {
+	return doriserr.New(doriserr.DataQuality, "%s, row=%d", reason, d.row)
+}
+
+// place is how far the text and the parameters have been read.
+type place struct{ pos, param, off int }
+
+func (d *Decoder) place() place {
+	if d.params == nil {
+		return place{pos: d.pos}
+	}
+	return place{d.pos, d.params.at, d.params.off}
+}
+
+// keep adds the row that was just filtered to the Result, with its parameters written in.
+func (d *Decoder) keep(start place) {
+	if d.res.Bad == nil {
+		d.res.Bad, d.res.Refusal = badrows.New(d.target.table, d.Rejected), d.flaw
+	}
+	number, line := int64(d.row), d.src[start.pos:d.pos]
+	if d.params != nil {
+		p := *d.params
+		p.at, p.off = start.param, start.off
+		if filled, err := p.AppendSQL(nil, line, d.NoBackslashEscapes); err == nil {
+			line = filled
+		} else {
+			number = 0 // SQL has no literal for NaN
+		}
+	}
+	d.res.Bad.Add(number, d.flaw.Error(), line)
+	d.flaw = nil
 }
 
 // valueError words the refusal of a value; conv is nil for a NULL.

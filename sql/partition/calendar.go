@@ -181,6 +181,9 @@ func Due(t *meta.Table, now time.Time) (add []*meta.Partition, drop []string, er
 	return add, drop, err
 }
 
+// Ended names the partitions of a table in UTC that end by a time, oldest first.
+func Ended(t *meta.Table, by time.Time) ([]string, error) { return expired(t, by.UTC(), nil) }
+
 // expired names the partitions that end by a time and are not spared, oldest first.
 func expired(t *meta.Table, by time.Time, reserved [][2]time.Time) (names []string, _ error) {
 	end, err := boundAt(t, by)

@@ -1,0 +1,152 @@
+package exec
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/badrows"
+	"dorisgo/sql/insert"
+	"dorisgo/sql/partition"
+)
+
+// rejectedOf is the table that keeps the bad rows of t, or nil.
+func (s *Server) rejectedOf(t *meta.Table) (r *meta.Table) {
+	if t.Props.BadRows.Keep {
+		s.Node.View(func(st *meta.State) { r = st.Table(t.RejectedID) })
+	}
+	return r
+}
+
+// checkKept fails a strict INSERT that would lose a row, or has no good one.
+func (s *Session) checkKept(res *insert.Result) error {
+	switch {
+	case !s.vars.InsertStrict():
+		return nil
+	case res.Loaded == 0:
+		return res.Refusal
+	}
+	if err := res.Bad.CheckWhole(); err != nil {
+		return doriserr.New(doriserr.DataQuality, "%s. first_error_msg: %s", err, res.FirstError)
+	}
+	return nil
+}
+
+// keepBadRows stores the bad rows of an INSERT that has passed its checks. They go first, and
+// under the statement's own request id (docs/protocol.md, H140 and H141).
+func (s *Session) keepBadRows(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, bad *badrows.List) error {
+	if bad == nil {
+		return nil
+	}
+	from := badrows.Origin{At: time.Now(), User: s.vars.User, Client: s.info.RemoteAddr.String(), Label: c.header.Label}
+	if _, looks := onDuplicate(c, st); looks || s.gathers() {
+		mode = meta.OffMode
+	} else if mode == meta.OffMode {
+		from.Label = cmp.Or(from.Label, txn.InsertLabel(st.id))
+	}
+	if s.txn != nil {
+		from.Label = cmp.Or(from.Label, s.txn.label())
+	}
+	if err := s.checkLabelFree(c.dbObj.ID, from.Label); err != nil {
+		return err
+	}
+	// A statement that is planned again after a schema change has stored them already.
+	if numbers := bad.Numbers(); st.kept == nil || !slices.Equal(st.kept, numbers) {
+		if len(numbers) > 0 {
+			if _, err := s.send(s.bound(ctx, st, mode), bad.Into(), badRowsItem(st.id, bad, from, mode)); err != nil {
+				return bad.NotKept(err)
+			}
+		}
+		st.kept = numbers
+		s.srv.BadRows.Add(bad)
+		s.warn(fmt.Sprintf("bad rows were left out: %d kept in %s, %d not kept", bad.Len(), bad.Into().Name, bad.Omitted()))
+	}
+	return nil
+}
+
+// badRowsItem is a load that is as durable as one in the given mode when it is answered.
+func badRowsItem(id [16]byte, bad *badrows.List, from badrows.Origin, mode meta.CommitMode) *bepb.LoadItem {
+	rows := bad.Block(from)
+	return &bepb.LoadItem{
+		RequestId: id[:], TableId: bad.Into().ID, SchemaVersion: bad.Into().SchemaVersion, Mode: int32(max(mode, meta.SyncMode)),
+		Rows: int64(rows.Rows()), Bytes: int64(rows.Bytes()), Block: block.AppendEncoded(nil, rows),
+	}
+}
+
+// checkLabelFree refuses the repeat of a load before it stores its bad rows again.
+func (s *Session) checkLabelFree(db int64, label string) (err error) {
+	s.srv.Node.View(func(st *meta.State) {
+		if t := st.TxnByLabel(db, label); t != nil && t.State != txn.Aborted {
+			err = &txn.LabelUsed{Label: label, TxnID: t.ID, State: t.State}
+		}
+	})
+	return err
+}
+
+// TrimBadRows holds the tables of bad rows to their owners' limits. The leader calls it.
+func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
+	var pairs [][2]*meta.Table
+	s.Node.View(func(st *meta.State) {
+		for _, t := range st.Tables(0) {
+			if r := st.Table(t.RejectedID); r != nil {
+				pairs = append(pairs, [2]*meta.Table{t, r})
+			}
+		}
+	})
+	for _, p := range pairs {
+		if err := s.trim(ctx, p[1], p[0].Props.BadRows, now); err != nil && ctx.Err() == nil && !doriserr.Is(err, doriserr.Conflict) {
+			s.Logger.Warn("cannot hold a table of bad rows to its limits", "table", p[1].Name, "table_id", p[1].ID, "err", err)
+		}
+	}
+}
+
+// trim erases the days that are too old, then the oldest past ones while r is too large. If
+// that is not enough, r takes no more rows (docs/protocol.md, H144).
+func (s *Server) trim(ctx context.Context, r *meta.Table, limits meta.BadRows, now time.Time) error {
+	old, errOld := partition.Ended(r, now.AddDate(0, 0, -int(limits.Days())))
+	past, errPast := partition.Ended(r, now)
+	if err := cmp.Or(errOld, errPast); err != nil {
+		return err
+	}
+	var total int64
+	known, sizes := true, make([]int64, len(r.Partitions))
+	for i, p := range s.statesOf(r.Partitions) {
+		_, bytes, reported := p.sizes()
+		sizes[i] = bytes / int64(r.Props.ReplicationNum)
+		total, known = total+sizes[i], known && reported
+	}
+	drop := 0
+	for ; drop < len(old) || drop < len(past) && total > limits.Bytes(); drop++ {
+		total -= sizes[drop]
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	expect := r.ModIndex
+	if drop > 0 {
+		if err := s.checkClock(now); err != nil {
+			return err
+		}
+		res, err := s.Changer.Change(ctx, &meta.DropPartitions{TableID: r.ID, Names: past[:drop], Force: true, ExpectModIndex: expect})
+		if err != nil {
+			return err
+		}
+		expect = res.Index
+		s.Logger.Info("old bad rows were erased", "table", r.Name, "table_id", r.ID, "partitions", past[:drop])
+	}
+	props := r.Props
+	if props.BadRows.Full = total > limits.Bytes(); props == r.Props || !props.BadRows.Full && !known {
+		return nil
+	}
+	_, err := s.Changer.Change(ctx, &meta.AlterTableProps{TableID: r.ID, Props: props, ExpectModIndex: expect})
+	if err == nil && props.BadRows.Full {
+		s.Logger.Warn("a table of bad rows is full: truncate it or raise bad_rows_max_bytes", "table", r.Name, "table_id", r.ID, "bytes", total)
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+package exec
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"dorisgo/client"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/badrows"
+	"dorisgo/sql/partition"
+)
+
+const oneBadRow = "INSERT INTO t3 (id) VALUES (1), ('x')"
+
+func startKeeping(t *testing.T) (*world, func(string) (*client.Result, error)) {
+	w, session := start(t)
+	run := session("root")
+	must(t, run, "CREATE DATABASE db", "USE db", createT3+` PROPERTIES ("bad_rows_table" = "true", "bad_rows_keep_days" = "3", "bad_rows_max_bytes" = "25")`)
+	return w, run
+}
+
+func (w *world) rejected() *meta.Table {
+	_, t, _ := w.server.table("db", "t3$rejected")
+	return t
+}
+
+func TestBadRowsGoFirst(t *testing.T) {
+	for mode, want := range map[string]string{"off_mode": "so", "sync_mode": "ss", "async_mode": "aa"} {
+		w, run := startKeeping(t)
+		must(t, run, "SET group_commit = "+mode, oneBadRow)
+		if w.modes() != want || w.loads[0].TableId != w.rejected().ID || !bytes.Equal(w.loads[0].RequestId, w.loads[1].RequestId) {
+			t.Errorf("%s: loads %v", mode, w.loads)
+		}
+		w.load = func(int, *bepb.LoadItem) (*bepb.LoadReply, error) {
+			return nil, doriserr.New(doriserr.FewReplicas, "no replicas")
+		}
+		if _, err := run(oneBadRow); err == nil || !strings.Contains(err.Error(), "cannot keep the bad rows") || len(w.loads) != 3 {
+			t.Errorf("%s: %v after %d loads", mode, err, len(w.loads))
+		}
+		if n := w.server.BadRows.Kept.Load(); n != 1 {
+			t.Errorf("%s: %d rows are counted", mode, n)
+		}
+	}
+}
+
+func TestPlanningAgainKeepsBadRowsOnce(t *testing.T) {
+	w, run := startKeeping(t)
+	w.load = func(n int, item *bepb.LoadItem) (*bepb.LoadReply, error) {
+		if n == 2 {
+			return nil, doriserr.New(doriserr.SchemaChanged, "schema version not match")
+		}
+		return accept(item), nil
+	}
+	if must(t, run, oneBadRow); w.modes() != "soo" {
+		t.Errorf("loads %s, want soo", w.modes())
+	}
+}
+
+func TestStrictInsertLosesNoRow(t *testing.T) {
+	w, run := startKeeping(t)
+	many := oneBadRow + strings.Repeat(", (NULL)", badrows.MaxRows)
+	if _, err := run(many); err == nil || !strings.Contains(err.Error(), "keeps at most") || len(w.loads) > 0 {
+		t.Errorf("%v after %d loads", err, len(w.loads))
+	}
+	must(t, run, "SET enable_insert_strict = false", many)
+	if w.loads[0].Rows != badrows.MaxRows || w.server.BadRows.Omitted.Load() != 1 {
+		t.Errorf("%d rows kept, %d omitted", w.loads[0].Rows, w.server.BadRows.Omitted.Load())
+	}
+}
+
+func TestTrimBadRows(t *testing.T) {
+	now := time.Date(2025, 3, 5, 23, 0, 0, 0, time.FixedZone("", 7200))
+	for _, tt := range []struct {
+		name string
+		// bytes are those of each of five days, the last of which is today.
+		bytes int64
+		ahead time.Duration
+		left  int
+		full  bool
+	}{
+		{"age", 1, 0, 4, false},
+		{"size", 10, 0, 2, false},
+		{"today alone is too large", 26, 0, 1, true},
+		{"a wrong clock", 1, 30 * 24 * time.Hour, 5, false},
+	} {
+		w, run := startKeeping(t)
+		r := w.rejected()
+		parts, err := partition.Series(r, partition.Literal{Text: "2025-03-01"}, partition.Literal{Text: "2025-03-06"}, 1, meta.Day)
+		if err == nil {
+			err = w.server.addFree(t.Context(), r, parts)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.reports, w.beats = map[int64]ReplicaReport{}, map[int64]Beat{1: {Wall: now}, 2: {Wall: now}}
+		for _, p := range w.rejected().Partitions {
+			w.reports[p.Tablets[0].Replicas[0].ID] = ReplicaReport{Bytes: tt.bytes}
+		}
+		w.server.TrimBadRows(t.Context(), now.Add(tt.ahead))
+		if r = w.rejected(); len(r.Partitions) != tt.left || r.Partitions[tt.left-1].Name != "p_20250305" || r.Props.BadRows.Full != tt.full {
+			t.Errorf("%s: %d days are left, full is %v", tt.name, len(r.Partitions), r.Props.BadRows.Full)
+		}
+		if must(t, run, "TRUNCATE TABLE t3$rejected"); w.rejected().Props.BadRows.Full {
+			t.Errorf("%s: full after TRUNCATE", tt.name)
+		}
+	}
+}

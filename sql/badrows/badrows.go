@@ -1,0 +1,176 @@
+// Package badrows collects the rows that a load filters, and turns them into rows of
+// t$rejected (docs/contract.md). INSERT and Stream Load both use it, and each hands the
+// result over as a load of its own, before the good rows (docs/protocol.md, H140).
+package badrows
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unicode/utf8"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// What is kept of one load: so many rows, whose lines and reasons have so many bytes
+// together, and each so many.
+const (
+	MaxRows  = 10_000
+	MaxBytes = 4 << 20
+	MaxLine  = 64 << 10
+)
+
+// List holds the bad rows of one load. It belongs to one goroutine.
+type List struct {
+	table, into *meta.Table
+	rows        []row
+	bytes       int
+	omitted     int64
+}
+
+type row struct {
+	number       int64
+	reason, line string
+	verbatim     bool
+}
+
+// New returns an empty list for a load into t, whose table of bad rows is into.
+func New(t, into *meta.Table) *List { return &List{table: t, into: into} }
+
+// Into is the table that takes the rows.
+func (l *List) Into() *meta.Table { return l.into }
+
+// Len is the number of rows to keep.
+func (l *List) Len() int { return len(l.rows) }
+
+// Omitted is the number of rows that found no room.
+func (l *List) Omitted() int64 { return l.omitted }
+
+// Add notes a row. number counts the load's rows from 1; it is 0 if the load no longer has
+// the row as it came, and line only describes it. Add copies line.
+func (l *List) Add(number int64, reason string, line []byte) {
+	if l.into.Props.BadRows.Full || len(l.rows) == MaxRows || l.bytes >= MaxBytes {
+		l.omitted++
+		return
+	}
+	r := row{number: number}
+	r.reason, _ = text(reason)
+	r.line, r.verbatim = text(string(line[:min(len(line), MaxLine+utf8.UTFMax)]))
+	r.verbatim = r.verbatim && number > 0
+	l.rows, l.bytes = append(l.rows, r), l.bytes+len(r.reason)+len(r.line)
+}
+
+// text fits s into a column, so that no bad row can be bad again: it spells bytes that are not
+// UTF-8 as \xNN, and cuts the result at MaxLine.
+func text(s string) (_ string, unchanged bool) {
+	if len(s) <= MaxLine && utf8.ValidString(s) {
+		return s, true
+	}
+	var b []byte
+	for len(s) > 0 && len(b) < MaxLine {
+		r, n := utf8.DecodeRuneInString(s)
+		if r == utf8.RuneError && n == 1 {
+			b = fmt.Appendf(b, `\x%02X`, s[0])
+		} else {
+			b = append(b, s[:n]...)
+		}
+		s = s[n:]
+	}
+	return string(value.TruncateUTF8(b, MaxLine)), false
+}
+
+// Numbers are those of the rows to keep.
+func (l *List) Numbers() []int64 {
+	numbers := make([]int64, len(l.rows))
+	for i := range l.rows {
+		numbers[i] = l.rows[i].number
+	}
+	return numbers
+}
+
+// CheckWhole fails if rows found no room. It is for loads whose client has not agreed to
+// lose any (docs/protocol.md, H142).
+func (l *List) CheckWhole() error {
+	switch {
+	case l.omitted == 0:
+		return nil
+	case l.into.Props.BadRows.Full:
+		return doriserr.New(doriserr.DataQuality, "too many filtered rows: %s is full, truncate it or raise bad_rows_max_bytes", l.into.Name)
+	}
+	return doriserr.New(doriserr.DataQuality, "too many filtered rows: %s keeps at most %d rows and %d MB of a load, mend the rows or send smaller loads",
+		l.into.Name, MaxRows, MaxBytes>>20)
+}
+
+// NotKept words the failure of the load that was to store the rows. The good rows wait for that
+// one, so they are not stored either. The kind stays: an earlier try may have stored both.
+func (l *List) NotKept(err error) error {
+	return doriserr.New(doriserr.KindOf(err), "cannot keep the bad rows in %s, so the load was given up: %s", l.into.Name, err)
+}
+
+// Origin says where a load came from.
+type Origin struct {
+	At time.Time
+	// User is empty for the cluster token, Label for a load that joins a group.
+	User, Client, Label string
+}
+
+// Block returns the rows in the columns of meta.NewRejected.
+func (l *List) Block(from Origin) *block.Block {
+	b := block.New(l.into.Types())
+	for i, r := range l.rows {
+		b.Col(0).AppendInt64(from.At.UnixMicro())
+		appendOrNull(b.Col(1), from.User)
+		b.Col(2).AppendBytes([]byte(from.Client))
+		appendOrNull(b.Col(3), from.Label)
+		if r.number > 0 {
+			b.Col(4).AppendInt64(r.number)
+		} else {
+			b.Col(4).AppendNull()
+		}
+		appendOrNull(b.Col(5), l.column(r.reason))
+		b.Col(6).AppendBytes([]byte(r.reason))
+		b.Col(7).AppendBytes([]byte(r.line))
+		b.Col(8).AppendBool(r.verbatim)
+		if i == len(l.rows)-1 {
+			b.Col(9).AppendInt64(l.omitted)
+		} else {
+			b.Col(9).AppendInt64(0)
+		}
+		b.EndRow()
+	}
+	return b
+}
+
+func appendOrNull(c *block.Column, s string) {
+	if s, _ = text(s); s == "" {
+		c.AppendNull()
+	} else {
+		c.AppendBytes([]byte(s))
+	}
+}
+
+// column is the one that a reason blames, if any. Doris' texts begin with it.
+func (l *List) column(reason string) string {
+	if rest, ok := strings.CutPrefix(reason, "column_name["); ok {
+		for i := range l.table.Columns {
+			name := l.table.Columns[i].Name
+			if after, ok := strings.CutPrefix(rest, name); ok && strings.HasPrefix(after, "], ") {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// Counters count a node's bad rows for its metrics. They are safe for concurrent use.
+type Counters struct{ Kept, Omitted atomic.Int64 }
+
+// Add counts a list that was stored.
+func (c *Counters) Add(l *List) {
+	c.Kept.Add(int64(len(l.rows)))
+	c.Omitted.Add(l.omitted)
+}
