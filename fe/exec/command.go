@@ -104,6 +104,10 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 	if err != nil {
 		return err
 	}
+	switch c.(type) {
+	case *meta.DropTable, *meta.DropDatabase: // or a backend would give it the loads for the next one of its name
+		return s.alterBy(ctx, c, w)
+	}
 	return s.change(ctx, w, c)
 }
 

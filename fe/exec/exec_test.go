@@ -49,6 +49,8 @@ type world struct {
 	before   func() // runs once, before the next command is applied
 	settings [][2]string
 	follows  bool // another frontend leads
+
+	catalogs sync.Map // by backend, the index that its catalog was last awaited at
 }
 
 func (w *world) View(f func(*meta.State)) {
@@ -86,7 +88,10 @@ func (w *world) Status(context.Context, *meta.Backend, ...int64) (*bepb.StatusRe
 	return &bepb.StatusReply{}, nil
 }
 
-func (w *world) AwaitCatalog(context.Context, *meta.Backend, uint64) error { return nil }
+func (w *world) AwaitCatalog(_ context.Context, be *meta.Backend, index uint64) error {
+	w.catalogs.Store(be.ID, index)
+	return nil
+}
 
 func (w *world) StreamLoads(_ context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	db := q.Db
