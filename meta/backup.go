@@ -69,7 +69,7 @@ type StageRestore struct{ JobID, IDs int64 }
 type CommitRestore struct {
 	JobID, FirstID, WallMs int64
 	Tables                 []*Table
-	// Versions and Forgotten (see DeletesForgotten) are by partition.
+	// Versions and Forgotten (see ForgottenDeletes) are by partition.
 	Versions, Forgotten map[int64]int64
 	// BootEpochs are those that the backends had before they filled the replicas.
 	BootEpochs map[int64]uint64
@@ -94,11 +94,6 @@ func (s *State) Repositories() []*Repository {
 // BackupJobs are the running jobs and the latest others, by id.
 func (s *State) BackupJobs() []*BackupJob {
 	return sortedBy(maps.Values(s.backupJobs), func(j *BackupJob) int64 { return j.ID })
-}
-
-// DeletesForgotten is the version through which a partition's deletes keep no row out.
-func (s *State) DeletesForgotten(partitionID int64) int64 {
-	return s.book.DeletesForgotten(partitionID)
 }
 
 // CheckRepositoryIdle fails while a job uses a repository.

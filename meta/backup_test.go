@@ -72,7 +72,7 @@ func TestOnlyTheLastAttemptOfARestoreCounts(t *testing.T) {
 	r.refused(&EndBackupJob{JobID: c.JobID, Error: "late"}, doriserr.Conflict, "ended")
 	erased(c, false)
 	p := r.table("restored").Partitions[0].ID
-	if v, _ := r.s.PartitionVersion(p); v.Visible != 150 || r.s.BehindLog(p, r.be) || r.s.DeletesForgotten(p) != 9 {
+	if v, _ := r.s.PartitionVersion(p); v.Visible != 150 || r.s.BehindLog(p, r.be) || r.s.ForgottenDeletes(p) != 9 {
 		t.Errorf("the partition does not go on where it was saved: %+v", v)
 	}
 }

@@ -158,7 +158,7 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		m.Tables = append(m.Tables, encoded)
 		for _, p := range t.Partitions {
 			v, _ := st.PartitionVersion(p.ID)
-			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.DeletesForgotten(p.ID)
+			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.ForgottenDeletes(p.ID)
 			if v.Visible == txn.FirstVersion {
 				continue
 			}

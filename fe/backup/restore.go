@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -89,11 +88,9 @@ func (p *restoration) place(st *meta.State, db string) error {
 	if p.manifest.FeatureLevel > st.FeatureLevel() {
 		return refuse("the snapshot needs feature level %d, and this cluster is at %d: finish its upgrade", p.manifest.FeatureLevel, st.FeatureLevel())
 	}
-	nodes, models := placement.Nodes(st), map[meta.Colocation]*meta.Partition{}
+	nodes, guides := placement.Nodes(st), map[meta.Colocation]*meta.Partition{}
 	for group, tables := range st.Colocations() {
-		if len(tables[0].Partitions) > 0 {
-			models[group] = tables[0].Partitions[0]
-		}
+		guides[group] = meta.Guide(tables)
 	}
 	for _, t := range p.tables {
 		p.ids++
@@ -104,17 +101,14 @@ func (p *restoration) place(st *meta.State, db string) error {
 		}
 		for _, part := range t.Partitions {
 			p.ids += int64(1 + len(part.Tablets)*(1+n))
-			places := placement.Spread(nodes, len(part.Tablets), n)
-			if model := models[group]; model != nil && len(model.Tablets) == len(part.Tablets) {
-				places = placement.Beside(nodes, model, n)
-			} else if group.Name != "" {
-				models[group] = part
+			places := placement.Choose(nodes, guides[group], len(part.Tablets), n)
+			if guides[group] == nil && group.Name != "" {
+				guides[group] = part
 			}
 			for i, tablet := range part.Tablets {
 				tablet.Replicas = nil
 				for _, id := range places[i] {
 					tablet.Replicas, p.backends[id] = append(tablet.Replicas, meta.Replica{BackendID: id}), st.Backend(id)
-					nodes[slices.IndexFunc(nodes, func(n placement.Node) bool { return n.ID == id })].Replicas++
 				}
 			}
 		}

@@ -52,14 +52,7 @@ func (s *Server) place(t *meta.Table, parts []*meta.Partition, buckets int) erro
 	s.Node.View(func(st *meta.State) { group = st.Colocations()[t.Colocation()] })
 	guide := meta.Guide(group)
 	for _, part := range parts {
-		var places [][]int64
-		if guide != nil && len(guide.Tablets) == buckets { // the log refuses what does not fit
-			places = placement.Beside(nodes, guide, copies)
-		} else {
-			places = placement.Spread(nodes, buckets, copies)
-			placement.Count(nodes, places)
-		}
-		for bucket, backends := range places {
+		for bucket, backends := range placement.Choose(nodes, guide, buckets, copies) {
 			tablet := &meta.Tablet{Bucket: bucket}
 			for _, id := range backends {
 				tablet.Replicas = append(tablet.Replicas, meta.Replica{BackendID: id})

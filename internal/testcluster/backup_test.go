@@ -227,6 +227,22 @@ func TestBackupStatements(t *testing.T) {
 	s.want("SHOW REPOSITORIES")
 }
 
+// The oldest table of the group has no partition to follow.
+func TestRestoreJoinsItsColocation(t *testing.T) {
+	dir := t.TempDir()
+	c, s := startForBackups(t, 1, 2, dir)
+	const layout = ` DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("replication_num" = "1", "colocate_with" = "g")`
+	created(s, "d", "k INT NOT NULL", "AUTO PARTITION BY LIST(k) ()"+layout)
+	s.exec("CREATE TABLE u (k INT NOT NULL)" + layout)
+	s.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "'")
+	s.job("BACKUP SNAPSHOT d.s TO r")
+	s.job("RESTORE SNAPSHOT d.s FROM r ON (u AS v)")
+	home := func(name string) int64 { return c.table(t, "d", name).Partitions[0].Tablets[0].Replicas[0].BackendID }
+	if home("u") != home("v") {
+		t.Errorf("the bucket is on backend %d, want %d", home("v"), home("u"))
+	}
+}
+
 // trap holds up the next request to S3 that matches, and then fails it.
 type trap struct {
 	request          *regexp.Regexp

@@ -45,8 +45,8 @@ func Nodes(st *meta.State) []Node {
 	return out
 }
 
-// Count adds to nodes what Spread or Beside chose.
-func Count(nodes []Node, places [][]int64) {
+// count adds to nodes what Spread or Beside chose.
+func count(nodes []Node, places [][]int64) {
 	for i := range nodes {
 		for _, backends := range places {
 			if slices.Contains(backends, nodes[i].ID) {

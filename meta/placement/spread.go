@@ -7,6 +7,18 @@ import (
 	"dorisgo/meta"
 )
 
+// Choose is Beside if there is a guide with as many buckets, and Spread otherwise. It counts
+// its choice in nodes.
+func Choose(nodes []Node, guide *meta.Partition, buckets, n int) (places [][]int64) {
+	if guide != nil && len(guide.Tablets) == buckets { // the log refuses a group that does not fit
+		places = Beside(nodes, guide, n)
+	} else {
+		places = Spread(nodes, buckets, n)
+	}
+	count(nodes, places)
+	return places
+}
+
 // Spread chooses backends for a partition: for each of its buckets the ids of n
 // different ones, the primary first. It returns nil if there are fewer nodes
 // than n.

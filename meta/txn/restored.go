@@ -9,8 +9,3 @@ func (b *Book) AddPartitionAt(id int64, holders []int64, version int64) {
 		p.durable[h] = version
 	}
 }
-
-// DeletesForgotten is the version through which a partition's deletes keep no row out.
-func (b *Book) DeletesForgotten(partitionID int64) int64 {
-	return b.parts[partitionID].deletes.Forgotten
-}
