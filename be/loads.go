@@ -296,7 +296,7 @@ func (l *loads) numbered(t *meta.Table, next groupcommit.Stream) groupcommit.Str
 func (l *loads) finishItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
 	t, wait := l.catalog.Placed(ctx, t, tx.TableIndex), l.visibleWait(item)
 	if item.Delete != nil {
-		return l.deleteWhere(ctx, tx, t, item, wait)
+		return l.deleteWhere(ctx, tx, item, wait)
 	}
 	rows, err := l.partial(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
 	if err != nil {

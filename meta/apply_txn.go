@@ -93,6 +93,10 @@ func (s *State) commitTxn(c *CommitTxn) (Result, error) {
 		if targets, err = s.turnTargets(t, c); err != nil {
 			return txnResult(t), err
 		}
+	} else if t != nil && t.State == txn.Prepare && len(c.Bases) > 0 {
+		if err := s.checkConsidered(t, c.Bases); err != nil {
+			return txnResult(t), err
+		}
 	}
 	timeout := c.PrecommitTimeoutMs
 	if timeout == 0 {
@@ -102,6 +106,22 @@ func (s *State) commitTxn(c *CommitTxn) (Result, error) {
 		TxnID: c.TxnID, Owner: c.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows,
 		TwoPhase: c.TwoPhase, PrecommitTimeoutMs: timeout, Lost: c.Lost, Targets: targets, WallMs: c.WallMs,
 	})
+}
+
+// checkConsidered refuses a DELETE by predicate that would miss the rows of a partition
+// which is newer than it (docs/protocol.md, H95).
+func (s *State) checkConsidered(x *txn.Txn, bases []txn.Base) error {
+	considered := map[int64]bool{}
+	for _, b := range bases {
+		considered[b.PartitionID] = true
+	}
+	filled, _ := s.Bases([]txn.Use{{TableID: x.TableID, Read: true}})
+	for _, b := range filled {
+		if epoch, _ := (placement{s}).PartitionEpoch(x.TableID, b.PartitionID); !considered[b.PartitionID] || epoch > x.TableEpoch {
+			return doriserr.New(doriserr.Conflict, "nothing was deleted: loads filled new partitions during the DELETE, run it again")
+		}
+	}
+	return nil
 }
 
 // present leaves of what a load wrote the replicas that are still there: one of

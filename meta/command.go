@@ -359,7 +359,8 @@ type CommitTxn struct {
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	WallMs int64
-	// Bases are State.Bases when a turn read its tables.
+	// Bases are State.Bases when a turn read its tables. A DELETE by predicate names the
+	// partitions that it has considered, without versions.
 	Bases []txn.Base
 	// Copied is zero for a load.
 	Copied Copied

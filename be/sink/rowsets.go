@@ -25,6 +25,8 @@ type Written struct {
 	Rows, Bytes int64
 	// Copied is set by the copy of a heavy schema change.
 	Copied *fepb.Copied
+	// Bases are set by a DELETE: the partitions that it has considered.
+	Bases []*fepb.Base
 }
 
 // builtRowset is a tablet's part of a block: the same bytes for all of its

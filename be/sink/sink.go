@@ -107,7 +107,7 @@ func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, wait time.Duration) (Outcome, error) {
 	r := &fepb.CommitRequest{
 		TxnId: tx.ID, Owner: s.owner(tx.OwnerEpoch), Partitions: w.Partitions,
-		LoadedRows: w.Rows, FilteredRows: filtered, WaitVisibleMs: wait.Milliseconds(), Lost: tx.Lost, Bytes: w.Bytes, Copied: w.Copied,
+		LoadedRows: w.Rows, FilteredRows: filtered, WaitVisibleMs: wait.Milliseconds(), Lost: tx.Lost, Bytes: w.Bytes, Copied: w.Copied, Bases: w.Bases,
 	}
 	defer s.observe("commit", time.Now())
 	reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Commit, r)

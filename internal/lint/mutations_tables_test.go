@@ -1,6 +1,6 @@
 package lint
 
-// tableMutations break the rules of automatic ids and schema changes (docs/protocol.md, H90 to H94).
+// tableMutations break the rules of automatic ids and schema changes (docs/protocol.md, H90 to H95).
 var tableMutations = []mutation{
 	{"H90: an explicit id raises the counter", "autoid/filler.go", ` && r.Above <= passed.(int64)`, ` && passed != nil`, "autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
 	{"H90: a deposed leader gives out nothing", "autoid/counters.go", `(ctx, false); err != nil {`, `(ctx, false); false {`, "autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
@@ -12,4 +12,5 @@ var tableMutations = []mutation{
 	{"H92: a refused load begins again", "be/loads.go", ` || now.SchemaVersion > t.SchemaVersion`, ``, "internal/testcluster", "TestSchemaChangeInTheMiddle"},
 	{"H93: a read checks its columns", "query/plan/replicas.go", `t.SchemaVersion != ref.Table.SchemaVersion`, `false`, "query/plan", "TestSchemaChangesAfterTranslation"},
 	{"H94: a predicate keeps its schema", "meta/alter.go", `return t.Rows == 0`, `return false`, "meta", "TestAlterOvertakes"},
+	{"H95: a predicate reaches new partitions", "meta/apply_txn.go", `!considered[b.PartitionID] || `, ``, "be", "TestADeleteReachesNewPartitions"},
 }
