@@ -21,7 +21,9 @@ type AlterTable struct {
 	Distributed bool
 	// TimeoutMs bounds a job; 0 is the default.
 	TimeoutMs int64
-	WallMs    int64
+	// InitialsFit says that Column.Initial was converted with its column. Older builds did not.
+	InitialsFit bool
+	WallMs      int64
 }
 
 func (*AlterTable) name() string { return "alter_table" }

@@ -73,8 +73,8 @@ func (s *State) beginRewrite(t, to *Table, c *AlterTable) (Result, error) {
 		return Result{}, err
 	}
 	for i, col := range to.Columns {
-		if was := t.ColumnByID(col.UniqueID); was >= 0 && t.Columns[was].Type != col.Type {
-			to.Columns[i].Initial = nil // it may not fit, and no converted row lacks the column
+		if was := t.ColumnByID(col.UniqueID); was >= 0 && t.Columns[was].Type != col.Type && !c.InitialsFit {
+			to.Columns[i].Initial = nil
 		}
 	}
 	next := *t
@@ -174,10 +174,13 @@ func (s *State) undecidedIn(t *Table, which func(*txn.Txn) bool) []*txn.Txn {
 	})
 }
 
-// RewriteAwaits are transactions that hold up the table's job.
+// RewriteAwaits are transactions that hold up the table's job, which cuts the partitions in
+// their order, not in that of their shadows.
 func (s *State) RewriteAwaits(t *Table) []*txn.Txn {
-	if sh := t.Rewrite.find(func(sh Shadow) bool { return sh.Cut == 0 && s.places[sh.Source] != nil }); sh != nil {
-		return s.cutAwaits(t, sh)
+	for _, p := range t.KeptPartitions() {
+		if sh := t.Rewrite.ShadowOf(p.ID); sh != nil && sh.Cut == 0 {
+			return s.cutAwaits(t, sh)
+		}
 	}
 	return s.switchAwaits(t)
 }

@@ -125,7 +125,7 @@ type Column struct {
 	// OnUpdate is ON UPDATE CURRENT_TIMESTAMP.
 	OnUpdate bool
 	// Initial is the value of rows that were written before the column was added; nil is
-	// NULL. Unlike Default, it never changes.
+	// NULL. Unlike Default, it changes only with the type.
 	Initial *string
 }
 

@@ -47,7 +47,7 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 		p.Body = &metapb.Command_DropTable{DropTable: &metapb.DropTable{Db: c.DB, Name: c.Name, TableId: c.TableID, IfExists: c.IfExists, Force: c.Force}}
 	case *AlterTable:
 		p.WallMs = c.WallMs
-		p.Body = &metapb.Command_AlterTable{AlterTable: &metapb.AlterTable{Table: tablePB(c.Table), Distributed: c.Distributed, TimeoutMs: c.TimeoutMs}}
+		p.Body = &metapb.Command_AlterTable{AlterTable: &metapb.AlterTable{Table: tablePB(c.Table), Distributed: c.Distributed, TimeoutMs: c.TimeoutMs, InitialsFit: c.InitialsFit}}
 	case *AdvanceRewrite:
 		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_AdvanceRewrite{AdvanceRewrite: advanceToPB(c)}
@@ -247,7 +247,7 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 		b := v.DropTable
 		return &DropTable{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DB: b.GetDb(), Name: b.GetName(), TableID: b.GetTableId(), IfExists: b.GetIfExists(), Force: b.GetForce()}, nil
 	case *metapb.Command_AlterTable:
-		return &AlterTable{WallMs: p.GetWallMs(), Table: tableOrNil(v.AlterTable.GetTable()), Distributed: v.AlterTable.GetDistributed(), TimeoutMs: v.AlterTable.GetTimeoutMs()}, nil
+		return &AlterTable{WallMs: p.GetWallMs(), Table: tableOrNil(v.AlterTable.GetTable()), Distributed: v.AlterTable.GetDistributed(), TimeoutMs: v.AlterTable.GetTimeoutMs(), InitialsFit: v.AlterTable.GetInitialsFit()}, nil
 	case *metapb.Command_AdvanceRewrite:
 		return advanceFromPB(v.AdvanceRewrite, p.GetWallMs()), nil
 	case *metapb.Command_CancelRewrite:

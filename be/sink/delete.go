@@ -4,10 +4,8 @@ import (
 	"context"
 	"time"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
-	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 )
@@ -28,20 +26,19 @@ func (s *Sink) AwaitEarlier(ctx context.Context, tx Txn, wait time.Duration) (ma
 // WriteDelete is Write for the encoded predicate of a DELETE, which every tablet of some
 // partitions gets.
 func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*meta.Partition, predicate []byte) (*Written, error) {
-	w, none := newWrite(s, tx, t, false, false), block.New(t.Types())
+	w := newWrite(s, tx, t, false, false)
 	if err := w.withoutMirror(); err != nil {
 		return nil, err
 	}
 	var built []builtRowset
 	for _, part := range parts {
 		for _, tablet := range part.Tablets {
-			id, err := w.partID(tablet.ID)
+			b, err := w.emptyRowset(part, tablet)
 			if err != nil {
 				return nil, err
 			}
-			rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID, Delete: predicate}
-			encode(rs, none, nil)
-			built = append(built, builtRowset{tablet, rs, nil})
+			b.rowset.Delete = predicate
+			built = append(built, b)
 		}
 	}
 	w.send(ctx, built)

@@ -64,7 +64,7 @@ func (w *write) writeShadows(ctx context.Context, rows *block.Block, sources []b
 			return err
 		}
 		if shadow := w.job.ShadowOf(id); shadow != nil {
-			more, err := w.mirror.build(ctx, ShadowTable(w.job, shadow), converted)
+			more, err := w.mirror.buildShadow(ctx, ShadowTable(w.job, shadow), converted)
 			if err != nil {
 				return err
 			}
@@ -77,6 +77,16 @@ func (w *write) writeShadows(ctx context.Context, rows *block.Block, sources []b
 		w.job, w.mirror = nil, nil
 	}
 	return nil
+}
+
+// buildShadow makes a rowset even if Convert has left no row, or the commit would seem to
+// have missed the shadow (H121).
+func (w *write) buildShadow(ctx context.Context, t *meta.Table, rows *block.Block) ([]builtRowset, error) {
+	if rows.Rows() > 0 {
+		return w.build(ctx, t, rows)
+	}
+	b, err := w.emptyRowset(t.Partitions[0], t.Partitions[0].Tablets[0])
+	return []builtRowset{b}, err
 }
 
 // switched asks whether the table has its new form by now.

@@ -153,6 +153,13 @@ func (w *write) build(ctx context.Context, t *meta.Table, rows *block.Block) (bu
 	return build(t, w.tx.TableEpoch, rows, workers, w.partID)
 }
 
+func (w *write) emptyRowset(part *meta.Partition, tablet *meta.Tablet) (builtRowset, error) {
+	id, err := w.partID(tablet.ID)
+	rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID}
+	encode(rs, block.New(w.t.Types()), nil)
+	return builtRowset{tablet, rs, nil}, err
+}
+
 // partID is the id of the next rowset of a tablet.
 func (w *write) partID(tablet int64) (rowset.ID, error) {
 	if tw := w.tablets[tablet]; tw != nil {

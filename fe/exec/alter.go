@@ -35,7 +35,7 @@ func (s *Session) alterDefinition(ctx context.Context, st *ddl.AlterTable, w *my
 		if most := s.srv.Limits().MaxBuckets; st.Distribution != nil && most > 0 && def.Buckets > most {
 			return doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", def.Buckets, most)
 		}
-		res, err := s.srv.Changer.Change(change, &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds()})
+		res, err := s.srv.Changer.Change(change, &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds(), InitialsFit: true})
 		if doriserr.Is(err, doriserr.Conflict) && change.Err() == nil && s.catchUp(change) == nil {
 			continue
 		}

@@ -92,8 +92,6 @@ func (r *rewriting) await(column, text string) {
 func (r *rewriting) create(columns, rest string) {
 	r.all("SET group_commit = off_mode", "DROP DATABASE IF EXISTS d FORCE")
 	created(r.session, "d", columns, rest)
-	// Or a Stream Load might find the table before it.
-	r.must(r.c.BEs[0].Node.Catalog.Wait(r.t.Context(), r.c.table(r.t, "d", "t").ModIndex))
 }
 
 func (r *rewriting) must(err error) {
@@ -134,7 +132,8 @@ func TestRewrite(t *testing.T) {
 	}{
 		{"predicates", r.predicates}, {"upserts", r.upserts}, {"sequences", r.sequences}, {"block", r.block},
 		{"unfit", r.unfitRows}, {"across", r.loadsAcrossTheSwitch}, {"partitions", r.partitions}, {"large", r.large}, {"statements", r.statements},
-		{"streams", r.streams}, {"cut gone", r.cutGone},
+		{"streams", r.streams}, {"cut gone", r.cutGone}, {"added and retyped", r.addedAndRetyped}, {"void deletes", r.voidDeletes},
+		{"late shadow", r.lateShadow},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r.session = connect(t, r.c, 0)
@@ -249,6 +248,37 @@ func (r *rewriting) loadsAcrossTheSwitch() {
 	r.eventually(time.Minute, "SELECT * FROM t WHERE k IN ('1', '2', '3', '4') ORDER BY k", "1,11", "2,2", "3,3", "4,4")
 }
 
+// addedAndRetyped has loads that know nothing of two columns. A first default that does not
+// fit the new type gives way to the new one.
+func (r *rewriting) addedAndRetyped() {
+	for step, first := range map[meta.RewriteStep]string{meta.SwitchShadows: "08", jobEnd: "n/a"} {
+		r.create("k INT", "DUPLICATE KEY(k)"+oneBucket+")")
+		r.exec(`ALTER TABLE t SET ("group_commit_interval_ms" = "5")`)
+		alter := onRead(func() {
+			r.runTo(step, "ALTER TABLE t ADD x VARCHAR(9) DEFAULT '07', ADD y VARCHAR(9) NOT NULL DEFAULT '"+first+"'", "ALTER TABLE t MODIFY x INT, MODIFY y INT NOT NULL DEFAULT 8")
+		})
+		r.c.streamLoader(r.t, 0)(io.MultiReader(alter, strings.NewReader("1")), "group_commit", "async_mode")
+		r.runTo(jobEnd)
+		r.eventually(time.Minute, allRows, "1,7,8")
+	}
+}
+
+// voidDeletes name keys that no row can have in the new form.
+func (r *rewriting) voidDeletes() {
+	r.create("k VARCHAR(9), v INT", "UNIQUE KEY(k)"+oneBucket+")")
+	r.runTo(meta.SwitchShadows, "INSERT INTO t VALUES ('1', 1), ('2', 2)", "ALTER TABLE t MODIFY k INT")
+	r.c.streamLoader(r.t, 0)(strings.NewReader("n/a\t0\n01\t0"), "merge_type", "DELETE")
+	if r.c.table(r.t, "d", "t").Rewrite.Setbacks > 0 {
+		r.t.Fatal("the job starts over")
+	}
+	commit := r.precommit("void", "02\t0", "merge_type", "DELETE")
+	r.runTo(jobEnd)
+	commit()
+	r.exec("INSERT INTO t VALUES (3, 3)")
+	r.flush()
+	r.want(allRows, "1,1", "2,2", "3,3")
+}
+
 // blocksOf is the body of a load.
 type blocksOf func() (*block.Block, error)
 
@@ -311,6 +341,15 @@ func (r *rewriting) partitions() {
 	r.want(allRows, "1,1,1", "2,5,5", "3,3,3", "3,6,6", "4,4,4", "4,7,7", "5,8,8")
 }
 
+// lateShadow is that of the first partition, and the only one that waits for a group.
+func (r *rewriting) lateShadow() {
+	r.create("p INT NOT NULL, k INT, v VARCHAR(9)", "DUPLICATE KEY(p, k) AUTO PARTITION BY LIST(p) (PARTITION b VALUES IN (2), PARTITION c VALUES IN (3))"+oneBucket+")")
+	r.runTo(meta.CutShadow, retypeBoth)
+	r.all("SET group_commit = async_mode", "INSERT INTO t VALUES (1, 1, '01')")
+	r.runTo(jobEnd)
+	r.want(allRows, "1,1,1")
+}
+
 // large takes several transactions for a tablet, and several blocks for its deletes.
 func (r *rewriting) large() {
 	r.create("k INT, v VARCHAR(9), s INT NOT NULL, w INT NOT NULL", "UNIQUE KEY(k)"+oneBucket+`, "function_column.sequence_col" = "s")`)
@@ -354,7 +393,8 @@ func (r *rewriting) statements() {
 	r.want("SELECT k FROM t ORDER BY k", "2", "10")
 }
 
-// TestRewriteSurvives kills the leader, and the backend with the table's WALs, before each step.
+// TestRewriteSurvives kills the leader, and the backend with the table's WALs, before each step
+// of a job that blocks.
 func TestRewriteSurvives(t *testing.T) {
 	for _, step := range rewriteSteps {
 		t.Run(string(step), func(t *testing.T) {
@@ -371,7 +411,18 @@ func TestRewriteSurvives(t *testing.T) {
 			r.all("INSERT INTO t VALUES (-1, '01')", "SET group_commit = async_mode", "INSERT INTO t VALUES (-2, '01')")
 			acknowledged := r.keepLoading()
 
-			r.runTo(step, retypeBoth)
+			const predicate = "DELETE FROM d.t WHERE v IS NULL"
+			r.runTo(meta.SwitchShadows, retypeBoth)
+			for range meta.MaxSetbacks - 1 {
+				r.exec(predicate)
+				r.runTo(meta.AddShadow)
+				r.runTo(meta.SwitchShadows)
+			}
+			r.exec(predicate)
+			if r.runTo(meta.AddShadow); step != meta.AddShadow {
+				r.runTo(step)
+			}
+			r.await("Msg", "blocked")
 			label := r.insert("INSERT INTO t VALUES (-3, '01')").label
 			r.must(r.c.FEs[0].Node.Raft.CatchUp(t.Context(), true))
 			owner := r.c.holder(t, "d", label)
@@ -387,6 +438,7 @@ func TestRewriteSurvives(t *testing.T) {
 			keys := append(acknowledged(), "-1", "-2", "-3", "-4", "-5")
 			for i := range 2 {
 				s := connect(t, r.c, i)
+				s.exec(predicate)
 				s.exec("SET group_commit = async_mode")
 				s.exec(fmt.Sprintf("INSERT INTO d.t VALUES (%d, 1)", -4-i))
 			}

@@ -2052,6 +2052,7 @@ type AlterTable struct {
 	Table         *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
 	Distributed   bool                   `protobuf:"varint,2,opt,name=distributed,proto3" json:"distributed,omitempty"`
 	TimeoutMs     int64                  `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	InitialsFit   bool                   `protobuf:"varint,4,opt,name=initials_fit,json=initialsFit,proto3" json:"initials_fit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2105,6 +2106,13 @@ func (x *AlterTable) GetTimeoutMs() int64 {
 		return x.TimeoutMs
 	}
 	return 0
+}
+
+func (x *AlterTable) GetInitialsFit() bool {
+	if x != nil {
+		return x.InitialsFit
+	}
+	return false
 }
 
 type AdvanceRewrite struct {
@@ -5082,13 +5090,14 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x0fAlterTableProps\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x120\n" +
 	"\x05props\x18\x02 \x01(\v2\x1a.dorisgo.metapb.PropertiesR\x05props\x12(\n" +
-	"\x10expect_mod_index\x18\x03 \x01(\x04R\x0eexpectModIndex\"z\n" +
+	"\x10expect_mod_index\x18\x03 \x01(\x04R\x0eexpectModIndex\"\x9d\x01\n" +
 	"\n" +
 	"AlterTable\x12+\n" +
 	"\x05table\x18\x01 \x01(\v2\x15.dorisgo.metapb.TableR\x05table\x12 \n" +
 	"\vdistributed\x18\x02 \x01(\bR\vdistributed\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\"\xa1\x01\n" +
+	"timeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\x12!\n" +
+	"\finitials_fit\x18\x04 \x01(\bR\vinitialsFit\"\xa1\x01\n" +
 	"\x0eAdvanceRewrite\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
 	"\x06job_id\x18\x02 \x01(\x03R\x05jobId\x12\x12\n" +

@@ -111,8 +111,12 @@ func (b *builder) initial(c *meta.Column, d *ColumnDef) (*string, error) {
 	case !c.Type.IsVar():
 		text = "0"
 	}
+	return canonical(c, text, b.now.Location())
+}
+
+func canonical(c *meta.Column, text string, zone *time.Location) (*string, error) {
 	probe := block.New([]value.Type{c.Type}).Col(0)
-	if err := probe.AppendText([]byte(text), &block.ConvertOptions{Loc: b.now.Location()}); err != nil {
+	if err := probe.AppendText([]byte(text), &block.ConvertOptions{Loc: zone}); err != nil {
 		return nil, analysis("Invalid default value '%s' for column %s: %v", text, c.Name, err)
 	}
 	text = string(value.AppendText(nil, c.Type, probe.Raw(0)))
@@ -131,6 +135,13 @@ func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 	was := b.t.Columns[i]
 	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
 	c.Nullable = c.Nullable && !(c.Key && hasPrimaryKey(b.t))
+	if c.Initial != nil && c.Type != was.Type {
+		// A load that began before the column was added still needs it. If it does not fit, no
+		// stored row can keep it either, and that load gets the new default, if there is one.
+		if c.Initial, err = canonical(&c, *c.Initial, nil); err != nil {
+			c.Initial, _ = b.initial(&c, d)
+		}
+	}
 	if err := hashTypeError(&c); err != nil && slices.Contains(b.hashed, c.UniqueID) {
 		return err
 	}
