@@ -1,0 +1,45 @@
+package testcluster
+
+import (
+	"strings"
+	"testing"
+)
+
+// moreKindsOfTable are those that only the definition sets apart from everyKindOfTable.
+const moreKindsOfTable = `CREATE TABLE keyless (x DOUBLE DEFAULT "1.5", j JSON) PROPERTIES ("enable_duplicate_without_keys_by_default" = "true")
+CREATE TABLE tuned (k INT, v VARCHAR(9) DEFAULT 'a\\"b' COMMENT 'it''s', INDEX i (v) USING INVERTED) DUPLICATE KEY(k) COMMENT 'a\nb' DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("colocate_with" = "g", "bloom_filter_columns" = "v", "light_schema_change" = "false", "group_commit_mode" = "sync_mode", "group_commit_data_bytes" = "1000")
+CREATE TABLE typed (k INT, v INT, w INT) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS AUTO PROPERTIES ("function_column.sequence_type" = "datetime", "row_store_columns" = "v", "estimate_partition_size" = "20G")
+CREATE TABLE counted (k BIGINT NOT NULL AUTO_INCREMENT(100), at DATETIME(3) DEFAULT CURRENT_TIMESTAMP(3) ON UPDATE CURRENT_TIMESTAMP(3)) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
+CREATE TABLE orm (mail VARCHAR(9) NOT NULL UNIQUE, id INT UNSIGNED AUTO_INCREMENT PRIMARY KEY, e ENUM('a', 'b') DEFAULT 'b', CHECK (id > 0), FOREIGN KEY (id) REFERENCES ids (id)) ENGINE=InnoDB AUTO_INCREMENT=7
+INSERT INTO orm (mail) VALUES ('x')
+ALTER TABLE orm MODIFY mail VARCHAR(5) NOT NULL, DISTRIBUTED BY HASH(id) BUCKETS 3
+CREATE TABLE heap (a TEXT, b INT) ENGINE=InnoDB
+CREATE TABLE hourly (at DATETIME NOT NULL) AUTO PARTITION BY RANGE (date_trunc(at, 'hour')) () DISTRIBUTED BY RANDOM BUCKETS AUTO PROPERTIES ("partition.retention_count" = "30")
+INSERT INTO hourly VALUES ('2024-01-01 10:11:12'), ('9999-12-31 23:59:59')
+CREATE TABLE pairs (s VARCHAR(80), b BOOLEAN) AUTO PARTITION BY LIST (s, b) () DISTRIBUTED BY HASH(s) BUCKETS 1
+INSERT INTO pairs VALUES ('a', 1), ('A', 1), (NULL, NULL), ('', 0), ('NULL', 0), ('ü"\\\n', 0), (repeat('x', 80), 1)
+CREATE TABLE weeks (d DATE) PARTITION BY RANGE(d) (PARTITION old VALUES LESS THAN ('2001-01-01')) PROPERTIES ("dynamic_partition.time_unit" = "WEEK", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "w", "dynamic_partition.buckets" = "2", "dynamic_partition.start_day_of_week" = "3", "dynamic_partition.time_zone" = "Asia/Tokyo", "dynamic_partition.reserved_history_periods" = "[2000-01-01,2000-12-31]")
+ALTER TABLE weeks SET ("dynamic_partition.enable" = "false")
+CREATE TABLE copied DISTRIBUTED BY HASH(k) BUCKETS 1 AS SELECT k, v + 1 AS w FROM dup`
+
+func TestShowCreateTableMakesTheSameTable(t *testing.T) {
+	_, s := startForBackups(t, 1, 1, "")
+	for statement := range strings.Lines(everyKindOfTable + "\nSET group_commit = off_mode\n" + moreKindsOfTable) {
+		s.exec(statement)
+	}
+	names, err := s.rows("SELECT table_name FROM information_schema.tables WHERE table_schema = 'd' AND table_type = 'BASE TABLE'")
+	if err != nil || len(names) < 19 {
+		t.Fatal(names, err)
+	}
+	s.exec("CREATE DATABASE e")
+	s.exec("USE e")
+	for _, name := range names {
+		shown, err := s.column("SHOW CREATE TABLE d."+name, "Create Table")
+		if err == nil {
+			err = s.try(shown)
+		}
+		if again, _ := s.column("SHOW CREATE TABLE "+name, "Create Table"); err != nil || again != shown {
+			t.Errorf("%s\nis shown as\n%s\n%v", shown, again, err)
+		}
+	}
+}
