@@ -124,7 +124,7 @@ var mutations = []mutation{
 	{"H34: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
 	{"H34: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
 
-	{"H140: no commit without the bad rows", "be/loader.go", `err = n.Written()`, `_ = n.Written`, "e2e", "TestBadRowsOfStreamLoads"},
+	{"H140: no commit without the bad rows", "be/loader.go", `err = n.Written()`, `_ = n.Written`, "internal/testcluster", "TestNoCommitWithoutBadRows"},
 	{"H140: nor a place in a group", "be/http/badrows.go", `return bad.NotKept(err)`, `return nil`, "be/http", "TestBadRowsGoFirst"},
 	{"H140: nor for an INSERT", "fe/exec/badrows.go", `return bad.NotKept(err)`, `return nil`, "fe/exec", "TestBadRowsGoFirst"},
 	{"H141: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},

@@ -1,6 +1,9 @@
 package testcluster
 
 import (
+	"context"
+	"errors"
+	"io"
 	"testing"
 	"time"
 
@@ -26,6 +29,39 @@ func TestBadRowsOutliveTheirBackend(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.eventually(time.Minute, "SELECT k, line FROM u, u$rejected", "1,('x')")
+}
+
+// onlyBlock is a load of one block.
+type onlyBlock struct{ b *block.Block }
+
+func (o *onlyBlock) Next(context.Context) (b *block.Block, _ error) {
+	if b, o.b = o.b, nil; b == nil {
+		return nil, io.EOF
+	}
+	return b, nil
+}
+
+func TestNoCommitWithoutBadRows(t *testing.T) {
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT", keepsBadRows)
+	loader := c.BEs[0].Node.Loader()
+	plan, err := loader.Plan(t.Context(), "d", "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	good, notKept := block.New(plan.Table.Types()), errors.New("not kept")
+	good.Col(0).AppendInt64(1)
+	good.EndRow()
+	_, err = loader.Normal(t.Context(), &behttp.NormalLoad{
+		Plan: plan, Label: "l", RequestID: [16]byte{1}, Timeout: time.Minute, Blocks: &onlyBlock{good},
+		Counts: func() (int64, int64) { return 1, 1 }, Written: func() error { return notKept },
+	})
+	if !errors.Is(err, notKept) {
+		t.Fatal(err)
+	}
+	s.exec("INSERT INTO t WITH LABEL l VALUES (2)")
+	s.want("SELECT k FROM t", "2")
 }
 
 // A backend that is being emptied opens no groups, so both loads are transactions of their own.
