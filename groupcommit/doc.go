@@ -55,5 +55,5 @@
 //     cluster: TestTruncateWaitsForACutOffBackend, TestRandomTruncate.
 //  14. A seal for a reader or by the automatic interval (early.go) makes no writer wait,
 //     and a backend makes at most 100 a second of either kind: TestReadersShareASeal,
-//     TestAutomaticInterval, TestRationsOfSeals.
+//     TestAutomaticInterval, TestRationsOfSeals, TestRandomReaders.
 package groupcommit

@@ -26,7 +26,7 @@ var (
 
 // TestRandomFaults runs clients against several lives of a backend in which
 // calls fail or lose their answers, finished transactions are forgotten, the disk
-// fails now and then, schemas change,
+// fails now and then, schemas change, readers and automatic intervals seal early,
 // and each life but the last ends in a crash. Then: a load that was answered
 // with success is there once, one that was told "failed" is not there, and one
 // with an unknown outcome at most once.
@@ -153,12 +153,18 @@ func (r *randomRun) client(n *node, life, client int64) {
 			tb.Keys = meta.UniqueKeys
 		}
 		tb.SchemaVersion = int32(life*10 + i/10)
+		if life == 1 {
+			tb.Props.GroupCommitIntervalMs = meta.AutoIntervalMs
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		l := newLoad(tb, client < 5, row, 1)
 		if r.chance(5) {
 			l.Bytes = int64(tb.Props.GroupCommitDataBytes) + 1 // alone
 		}
-		_, err := n.Add(ctx, l)
+		ack, err := n.Add(ctx, l)
+		if ack.Async && r.chance(20) {
+			n.Want(tb.ID, ack.TxnID)
+		}
 		if r.chance(30) && !n.sink.cut.Load() && (err == nil || doriserr.Is(err, doriserr.Unknown)) {
 			if _, again := n.Add(ctx, l); err != nil {
 				err = again
@@ -187,5 +193,51 @@ func (r *randomRun) check(f *fsm) {
 	}
 	for _, x := range f.state.UndecidedTxns() {
 		r.t.Errorf("transaction %d is left open: %+v", x.ID, *x)
+	}
+}
+
+// TestRandomReaders: clients write and wait for their rows, while calls fail and schemas
+// change. Each asks once for its group, which is then sealed long before its interval ends.
+func TestRandomReaders(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		bubble(t, func(t *testing.T) {
+			r := &randomRun{t: t, rng: rand.New(rand.NewPCG(seed, 8))}
+			f := newFSM(t)
+			n := start(t, vfs.NewMem(), f, func(n *node, o *Options) {
+				o.MaxWALsPerTable, o.ReplayRetryInterval = -1, 100*time.Millisecond
+				n.sink.before = func(_ context.Context, op string, x Txn) error { return r.fault(op, f.open(x.ID)) }
+			})
+			defer n.end()
+			var wg sync.WaitGroup
+			for client := range int64(6) {
+				wg.Go(func() { r.reader(n, f, client) })
+			}
+			wg.Wait()
+			r.calm.Store(true)
+			slices.Sort(r.ok)
+			if wantRows(t, f, 1, r.ok...); t.Failed() {
+				t.Logf("go test -run RandomReaders -first-seed %d -seeds 1", seed)
+			}
+		})
+	}
+}
+
+func (r *randomRun) reader(n *node, f *fsm, client int64) {
+	for i := range int64(12) {
+		r.pause(50 * time.Millisecond)
+		tb, row := tableWithInterval(1, 3600_000), client*100+i
+		tb.SchemaVersion = int32(i / 6)
+		ack, err := n.add(newLoad(tb, true, row, 1))
+		if r.told(row, err); err != nil {
+			continue
+		}
+		r.pause(10 * time.Millisecond)
+		n.Want(tb.ID, ack.TxnID)
+		for asked := time.Now(); f.open(ack.TxnID); time.Sleep(20 * time.Millisecond) {
+			if time.Since(asked) > time.Minute {
+				r.t.Errorf("group %d is not committed a minute after a reader asked for it", ack.TxnID)
+				return
+			}
+		}
 	}
 }

@@ -88,6 +88,8 @@ func (w *world) Status(context.Context, *meta.Backend, ...int64) (*bepb.StatusRe
 	return &bepb.StatusReply{}, nil
 }
 
+func (w *world) Seal(context.Context, *meta.Backend, *bepb.SealRequest) error { return nil }
+
 func (w *world) AwaitCatalog(_ context.Context, be *meta.Backend, index uint64) error {
 	w.catalogs.Store(be.ID, index)
 	return nil

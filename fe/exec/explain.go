@@ -81,7 +81,11 @@ func (s *Session) explainQuery(ctx context.Context, id [16]byte, sql []byte, ana
 	if tr.Constant != nil || !tr.NoTable && overSchema(tr) == len(tr.Tables) {
 		return []string{"PLAN FRAGMENT 0, on the frontend", "  " + tr.SQL}, nil
 	}
-	err = s.withReading(ctx, id, tr, func(r *reading) (err error) {
+	with := s.withReadingNow
+	if analyze {
+		with = s.withReading
+	}
+	err = with(ctx, id, tr, func(r *reading) (err error) {
 		if r.Profile = analyze; analyze {
 			err = s.srv.read(ctx, r, discard{})
 		} else {

@@ -24,7 +24,7 @@ func (s *Session) export(ctx context.Context, id [16]byte, tr *translate.Transla
 	}
 	ctx, end := w.UntilGone(ctx)
 	defer end()
-	out := &sender{tr: &translate.Translated{}, w: w} // the backend names the columns
+	out := &sender{session: s, tr: &translate.Translated{}, w: w} // the backend names the columns
 	err = s.withReading(ctx, id, tr, func(r *reading) error {
 		r.Outfile = outfile
 		return s.srv.read(ctx, r, out)

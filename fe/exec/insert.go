@@ -446,8 +446,9 @@ func withLookup(err error, db, label string) error {
 	return doriserr.New(doriserr.KindOf(err), "%s. This says what became of it: SHOW TRANSACTION FROM %s WHERE label = '%s'", err, db, label)
 }
 
-// awaitApplied waits until this FE sees what the BE reported.
+// awaitApplied notes a load for later reads, and waits until this FE sees what the BE reported.
 func (s *Session) awaitApplied(ctx context.Context, reply *bepb.LoadReply) {
+	s.wrote(reply)
 	if reply.Index > 0 && reply.Index > s.srv.Node.AppliedIndex() {
 		if err := s.srv.Node.WaitApplied(ctx, reply.Index); err != nil {
 			s.srv.Logger.Warn("answered an INSERT before its rows are visible on this frontend", "label", reply.Label, "err", err)
@@ -494,5 +495,5 @@ func (s *Session) answer(ctx context.Context, c *cachedTarget, st *statement, re
 	}
 	b = append(b, '}')
 	s.info0 = b
-	return w.OKBytes(uint64(res.Loaded), uint64(res.Filtered), b)
+	return w.OKBytes(uint64(res.Loaded), uint64(max(res.Filtered, len(s.warnings))), b)
 }

@@ -72,7 +72,7 @@ func (s *Session) shortCircuit(ctx context.Context, sql []byte, lock bool, w *my
 		err = w.Block(result)
 	}
 	if err == nil {
-		err = w.End(0)
+		err = w.End(uint64(len(s.warnings)))
 	}
 	return int64(result.Rows()), true, err
 }
@@ -115,7 +115,10 @@ func (s *Session) readPoints(ctx context.Context, q pointQuery, following []poin
 	if err := s.catchUp(ctx); err != nil || s.barred(q) {
 		return false, err
 	}
-	following = before(following, s.barred)
+	if err := s.awaitWrites(ctx, q.plan.Table); err != nil {
+		return false, err
+	}
+	following = before(before(following, s.barred), s.mayWait)
 	reads := []*point.Read{&q.Read}
 	for _, f := range following {
 		reads = append(reads, &f.Read)

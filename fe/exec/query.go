@@ -59,7 +59,7 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.R
 	ctx, end := w.UntilGone(ctx)
 	defer end()
 	w.SetWriteTimeout(time.Duration(s.vars.Int("net_write_timeout")) * time.Second)
-	out := &sender{tr: tr, w: w}
+	out := &sender{session: s, tr: tr, w: w}
 	if overSchema(tr) == len(tr.Tables) && !tr.NoTable {
 		err = s.querySchema(ctx, tr, out)
 		return out.rows, err
@@ -86,8 +86,17 @@ func (s *Session) queryContext(ctx context.Context) (_ context.Context, finish f
 	}
 }
 
-// withReading prepares a query for backends; it is valid until use returns.
-func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*reading) error) (err error) {
+// withReading prepares a query for backends, once the writes that it must see are visible.
+// It is valid until use returns.
+func (s *Session) withReading(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*reading) error) error {
+	if err := s.awaitWritesFor(ctx, tr); err != nil {
+		return err
+	}
+	return s.withReadingNow(ctx, id, tr, use)
+}
+
+// withReadingNow is withReading without the wait.
+func (s *Session) withReadingNow(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*reading) error) (err error) {
 	counts := sync.OnceValue(func() map[int64]int64 { return s.srv.reportedRows(ctx, tr) })
 	r := &reading{Query: plan.Query{
 		ID: queryID(id), Statement: tr, User: s.vars.User, GatherLimit: s.vars.Int("query_gather_limit_bytes"),
@@ -228,9 +237,10 @@ type rowSink interface {
 
 // sender sends a result to the client.
 type sender struct {
-	tr   *translate.Translated
-	w    *mysql.ResultWriter
-	rows int64
+	session *Session
+	tr      *translate.Translated
+	w       *mysql.ResultWriter
+	rows    int64
 }
 
 func (s *sender) columns(head *bepb.QueryChunk) error {
@@ -243,7 +253,7 @@ func (s *sender) block(b *block.Block) error {
 	return s.w.Block(b)
 }
 
-func (s *sender) end() error { return s.w.End(0) }
+func (s *sender) end() error { return s.w.End(uint64(len(s.session.warnings))) }
 
 // reading is a query that backends run.
 type reading struct {

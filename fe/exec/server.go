@@ -54,6 +54,7 @@ type Backends interface {
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Status(ctx context.Context, be *meta.Backend, tableIDs ...int64) (*bepb.StatusReply, error)
+	Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
 	StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 }
@@ -170,6 +171,7 @@ type Server struct {
 	// again counts those that were made because a replica could not be read.
 	again    atomic.Uint64
 	suspects suspects
+	watches  watches
 	// shortCircuits counts the SELECTs that were answered by key.
 	shortCircuits atomic.Uint64
 	// long has room for the long queries that are translated at the same time.
@@ -195,12 +197,14 @@ type globals struct {
 func New(cfg Config) *Server {
 	s := &Server{growing: make(chan struct{}, 1), Config: cfg, long: make(chan struct{}, 2)}
 	s.changes = change.NewBatcher(changeStore{s})
+	s.watches.byTxn = map[int64]*watch{}
 	return s
 }
 
 // Close ends the changes and queries that run on this frontend.
 func (s *Server) Close() error {
 	s.changes.Close()
+	s.watches.close()
 	return errors.Join(s.schema.close(), s.formulas.close())
 }
 

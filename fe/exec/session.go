@@ -36,6 +36,10 @@ type Session struct {
 	info0   []byte
 	spare   *spareItem
 	points  points
+	// written outlives a reset: the next user of a pooled connection may be the same.
+	written ownWrites
+	// text is the statement that Query runs, for its hints.
+	text []byte
 	// foundRows is how many rows the last SELECT returned.
 	foundRows int64
 	// rowCount is how many the last statement affected.
@@ -143,6 +147,8 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 	id := s.newID()
 	rows := int64(0)
 	s.earlier, s.warnings = s.warnings, nil
+	s.text = sql
+	defer func() { s.text = nil }()
 	switch s.classify(sql) {
 	case token.Empty:
 		return doriserr.New(doriserr.Parse, "Query was empty")

@@ -157,6 +157,7 @@ func (s *Session) commit(ctx context.Context, id [16]byte, w *mysql.ResultWriter
 	case reply == nil:
 		return w.OK(0, 0, "")
 	case loaded == 0:
+		s.wrote(reply)
 		return w.OK(0, 0, fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txnStateName(reply.State), reply.TxnId))
 	}
 	return s.answer(ctx, &t.plan, &statement{id: id}, &insert.Result{Loaded: loaded}, reply, w)

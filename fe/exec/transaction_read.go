@@ -67,6 +67,9 @@ func (s *Session) readOwnPoints(ctx context.Context, q pointQuery, lock bool) (o
 		return false, err
 	}
 	t := q.plan.Table
+	if err := s.awaitWrites(ctx, t); err != nil {
+		return false, err
+	}
 	if lock {
 		if err := s.mayLock(ctx, q.plan.DB, t); err != nil {
 			return false, err

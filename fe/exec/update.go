@@ -94,6 +94,9 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.
 		if err == nil {
 			err = s.checkWritable()
 		}
+		if err == nil {
+			err = s.awaitWrites(ctx, u.table)
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -161,6 +164,9 @@ func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step,
 // updateInTurn finds and changes rows while their table stands still.
 func (s *Session) updateInTurn(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
 	tr, err := s.translateFor(ctx, u, u.Query(bulkRows))
+	if err == nil {
+		err = s.awaitWritesFor(ctx, tr) // not in the turn, where the table's writers would wait as well
+	}
 	if err != nil {
 		return n, err
 	}
@@ -212,6 +218,7 @@ func (s *Session) visibleWait() time.Duration {
 }
 
 func (s *Session) warnInvisible(reply *bepb.LoadReply) {
+	s.wrote(reply)
 	if reply != nil && txn.State(reply.State) != txn.Visible {
 		s.warn(fmt.Sprintf("transaction %d is committed, and its rows will be visible later", reply.TxnId))
 	}

@@ -34,6 +34,7 @@ type Session struct {
 	waitTimeout      time.Duration
 	queryTimeout     time.Duration
 	insertTimeout    time.Duration
+	reads            Reads
 }
 
 // InsertInfo is the outcome of an INSERT.
@@ -86,6 +87,10 @@ var hot = map[int]func(s *Session, v Value){
 	mustID("wait_timeout"):            func(s *Session, v Value) { s.waitTimeout = seconds(v) },
 	mustID("query_timeout"):           func(s *Session, v Value) { s.queryTimeout = seconds(v) },
 	mustID("insert_timeout"):          func(s *Session, v Value) { s.insertTimeout = seconds(v) },
+
+	mustID(readOwnWrites): setReads(readOwnWrites),
+	mustID(readTimeout):   setReads(readTimeout),
+	mustID(readAfterTxn):  setReads(readAfterTxn),
 }
 
 var groupCommitID = mustID("group_commit")

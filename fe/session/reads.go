@@ -1,0 +1,97 @@
+package session
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/doriserr"
+)
+
+// Reads says which writes a statement waits for before it reads a table (docs/contract.md).
+type Reads struct {
+	// Own is read_own_writes = on or strict.
+	Own, Strict bool
+	// After is read_after_txn. It is never changed in place.
+	After []int64
+	// Timeout is read_own_writes_timeout_ms.
+	Timeout time.Duration
+}
+
+// The names of the variables behind Reads.
+const (
+	readOwnWrites = "read_own_writes"
+	readTimeout   = "read_own_writes_timeout_ms"
+	readAfterTxn  = "read_after_txn"
+)
+
+// maxReadAfter is how many transactions read_after_txn may name.
+const maxReadAfter = 256
+
+// Reads is what the session's variables say.
+func (s *Session) Reads() Reads { return s.reads }
+
+// Hint applies an item of a SET_VAR hint. Those of other variables have no effect.
+func (r *Reads) Hint(name, text string) error {
+	set := readSetters[strings.ToLower(name)]
+	if set == nil {
+		return nil
+	}
+	val, err := byName[strings.ToLower(name)].Convert(String(text))
+	if err == nil {
+		set(r, val)
+	}
+	return err
+}
+
+// readSetters take stored values.
+var readSetters = map[string]func(*Reads, Value){
+	readOwnWrites: func(r *Reads, v Value) { r.Own, r.Strict = v.Str != "off", v.Str == "strict" },
+	readTimeout:   func(r *Reads, v Value) { r.Timeout = time.Duration(v.Int) * time.Millisecond },
+	readAfterTxn:  func(r *Reads, v Value) { r.After, _ = parseTxnIDs(v.Str) },
+}
+
+func setReads(name string) func(*Session, Value) {
+	return func(s *Session, v Value) { readSetters[name](&s.reads, v) }
+}
+
+// checkReadOwnWrites takes strict, and whatever a boolean variable takes.
+func checkReadOwnWrites(name, text string) (string, error) {
+	if strings.EqualFold(text, "strict") {
+		return "strict", nil
+	}
+	on, err := (&Variable{Name: name}).toBool(String(text))
+	if on.Int != 0 {
+		return "on", err
+	}
+	return "off", err
+}
+
+func checkTxnIDs(name, text string) (string, error) {
+	if _, ok := parseTxnIDs(text); !ok {
+		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': give up to %d transaction ids with commas, or '' for none",
+			name, text, maxReadAfter)
+	}
+	return text, nil
+}
+
+// parseTxnIDs leaves out 0, which is the id in the reply to a load without rows.
+func parseTxnIDs(text string) (ids []int64, ok bool) {
+	if text == "" {
+		return nil, true
+	}
+	if len(text) > 24*maxReadAfter || strings.Count(text, ",") >= maxReadAfter {
+		return nil, false
+	}
+	for item := range strings.SplitSeq(text, ",") {
+		id, err := strconv.ParseInt(strings.TrimSpace(item), 10, 64)
+		if err != nil || id < 0 {
+			return nil, false
+		}
+		if id > 0 && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, true
+}
