@@ -1,6 +1,7 @@
 package be
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -67,21 +68,21 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) (err error) {
 	conv, start := insert.NewConverter(target), time.Now()
 	defer func() { in.pulse.Add(item.TableId, start, int64(conv.Result().Loaded), err == nil) }()
 	written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
-	if err == nil {
+	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err == nil {
 		err = awaitCommitOrder(stream, conv.Result())
 	}
 	if err != nil {
 		in.abort(ctx, tx, err)
 		return err
 	}
-	out, err := in.commit(ctx, tx, written, int64(conv.Result().Filtered), in.visibleWait(item))
+	out, err := in.commit(ctx, tx, txn.TokenOf(item.Token), written, int64(conv.Result().Filtered), in.visibleWait(item))
 	if doriserr.Decided(err) {
 		in.abort(ctx, tx, err) // before the answer, since the FE may try again under this label
 	}
 	if err != nil {
 		return err
 	}
-	return stream.Send(&bepb.InsertReply{Outcome: &bepb.LoadReply{Label: tx.Label, TxnId: tx.ID, State: int32(out.State), Index: out.Index}})
+	return stream.Send(&bepb.InsertReply{Outcome: ownReply(&tx, &out)})
 }
 
 // serveTurn writes a statement's rows for a transaction of the FE.

@@ -113,14 +113,24 @@ func (l *Loader) Serves(host string, port int) bool { return l.catalog.Serves(ho
 
 // GroupCommit implements behttp.Loader.
 func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.GroupResult, error) {
+	var beginBy int64
+	if g.Block != nil && g.Token.Key != 0 {
+		stored, by, err := l.sink.CheckToken(ctx, g.Plan.Table.ID, g.Token.Whole())
+		if err != nil {
+			return behttp.GroupResult{}, err
+		}
+		if beginBy = by; stored != nil {
+			return behttp.GroupResult{Label: stored.Label, TxnID: stored.TxnID, Async: g.Async, Visible: true, Duplicate: true}, nil
+		}
+	}
 	if g.Block != nil {
 		if _, err := l.ids.Fill(ctx, g.Plan.Table, g.Block, false); err != nil {
 			return behttp.GroupResult{}, err
 		}
 	}
-	ack, taken, err := l.addToGroup(ctx, g.Plan.Table, g)
+	ack, taken, err := l.addToGroup(ctx, g.Plan.Table, g, beginBy)
 	for now := l.newer(ctx, g.Plan.Table, err); now != nil && !taken; now = l.newer(ctx, now, err) {
-		ack, taken, err = l.addToGroup(ctx, now, g)
+		ack, taken, err = l.addToGroup(ctx, now, g, beginBy)
 	}
 	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && l.drains(ctx) {
 		return l.ungrouped(ctx, g)
@@ -128,12 +138,12 @@ func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.G
 	if err != nil {
 		return behttp.GroupResult{}, err
 	}
-	return behttp.GroupResult{Label: ack.Label, TxnID: ack.TxnID, Async: ack.Async, Visible: ack.Visible, Elsewhere: ack.Elsewhere()}, nil
+	return behttp.GroupResult{Label: ack.Label, TxnID: ack.TxnID, Async: ack.Async, Visible: ack.Visible, Elsewhere: ack.Elsewhere(), Duplicate: ack.Duplicate}, nil
 }
 
 // addToGroup gives a load to a group of t. taken is false if none of its rows were used.
-func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupLoad) (ack groupcommit.Ack, taken bool, err error) {
-	load := &groupcommit.Load{Table: t, RequestID: g.RequestID}
+func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupLoad, beginBy int64) (ack groupcommit.Ack, taken bool, err error) {
+	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy}
 	// The body was read by the planned schema, and cannot be read again.
 	reshape := func(b *block.Block, err error) (*block.Block, error) {
 		if t == g.Plan.Table || err != nil {
@@ -143,6 +153,7 @@ func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupL
 	}
 	var used atomic.Bool
 	if g.Own != nil {
+		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum
 		ack, err = l.groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
 			used.Store(true)
 			return reshape(l.numbered(g.Plan.Table, g.Own.Next)(ctx))
@@ -156,7 +167,7 @@ func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupL
 	if err != nil {
 		return ack, false, err
 	}
-	load.Async = g.Async && !l.wait()
+	load.Async, load.Token = g.Async && !l.wait(), g.Token.Whole()
 	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, rows), rows.Rows(), int64(rows.Bytes())
 	if err := checkFits(t, load.Encoded); err != nil {
 		return ack, false, err
@@ -196,8 +207,9 @@ func (l *Loader) ungrouped(ctx context.Context, g *behttp.GroupLoad) (behttp.Gro
 	if err != nil {
 		return behttp.GroupResult{}, err
 	}
-	out, err := l.finish(ctx, tx, g.Plan.Table, g.Block, 0, l.sink.VisibleWait)
-	return behttp.GroupResult{Label: tx.Label, TxnID: tx.ID, Visible: out.State == txn.Visible}, err
+	out, err := l.finish(ctx, tx, g.Token.Whole(), g.Plan.Table, g.Block, 0, l.sink.VisibleWait)
+	r := ownReply(&tx, &out)
+	return behttp.GroupResult{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err
 }
 
 // Normal implements behttp.Loader.
@@ -224,9 +236,9 @@ func (l *Loader) Normal(ctx context.Context, n *behttp.NormalLoad) (behttp.Norma
 		res.CommitTime = time.Since(start)
 		return res, err
 	}
-	out, err := l.commit(ctx, tx, w, filtered, l.publishWait)
+	out, err := l.commit(ctx, tx, n.Token.Whole(), w, filtered, l.publishWait)
 	res.CommitTime = time.Since(start)
-	res.Visible = out.State == txn.Visible
+	res.Visible, res.Repeats = out.State == txn.Visible, out.Repeats
 	return res, err
 }
 

@@ -1,6 +1,7 @@
 package be
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -193,12 +194,12 @@ func (l *loads) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRepl
 func (l *loads) groupLoad(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {
 	return &groupcommit.Load{
 		Table: t, Async: meta.CommitMode(item.Mode) == meta.AsyncMode && !l.wait(), RequestID: [16]byte(item.RequestId),
-		Encoded: item.Block, Rows: int(item.Rows), Bytes: item.Bytes,
+		Encoded: item.Block, Rows: int(item.Rows), Bytes: item.Bytes, Token: txn.TokenOf(item.Token), BeginBy: item.BeginBy,
 	}
 }
 
 func groupReply(ack *groupcommit.Ack) *bepb.LoadReply {
-	r := &bepb.LoadReply{Label: ack.Label, TxnId: ack.TxnID, Group: true, Index: ack.Index, State: int32(txn.Prepare)}
+	r := &bepb.LoadReply{Label: ack.Label, TxnId: ack.TxnID, Group: true, Index: ack.Index, State: int32(txn.Prepare), Duplicate: ack.Duplicate}
 	switch {
 	case ack.Visible:
 		r.State = int32(txn.Visible)
@@ -245,7 +246,16 @@ func (l *loads) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem) 
 	if err != nil {
 		return nil, err
 	}
-	return &bepb.LoadReply{Label: tx.Label, TxnId: tx.ID, State: int32(out.State), Index: out.Index}, nil
+	return ownReply(&tx, &out), nil
+}
+
+// ownReply answers a load that had a transaction of its own.
+func ownReply(tx *sink.Txn, out *sink.Outcome) *bepb.LoadReply {
+	r := &bepb.LoadReply{Label: tx.Label, TxnId: tx.ID, State: int32(out.State), Index: out.Index}
+	if h := out.Repeats; h != nil {
+		r.Label, r.TxnId, r.Duplicate = h.Label, h.TxnID, true
+	}
+	return r
 }
 
 func (l *loads) begin(ctx context.Context, t *meta.Table, id [16]byte, label string, timeout time.Duration, source txn.Source) (sink.Txn, error) {
@@ -299,11 +309,11 @@ func (l *loads) finishItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows
 		return l.deleteWhere(ctx, tx, item, wait)
 	}
 	rows, err := l.partial(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
-	if err != nil {
+	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err != nil {
 		l.abort(ctx, tx, err)
 		return sink.Outcome{}, err
 	}
-	return l.finish(ctx, tx, t, rows, item.Filtered, wait)
+	return l.finish(ctx, tx, txn.TokenOf(item.Token), t, rows, item.Filtered, wait)
 }
 
 // finish writes and commits, and waits as long as visible for VISIBLE. A write that
@@ -312,7 +322,7 @@ func (l *loads) finishItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows
 //
 // Replicas may move between the two; then the rows are written again to those
 // that are there now.
-func (l *loads) finish(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, filtered int64, visible time.Duration) (sink.Outcome, error) {
+func (l *loads) finish(ctx context.Context, tx sink.Txn, token txn.Token, t *meta.Table, rows *block.Block, filtered int64, visible time.Duration) (sink.Outcome, error) {
 	for pause := 100 * time.Millisecond; ; pause *= 2 {
 		t = l.catalog.Placed(ctx, t, tx.TableIndex)
 		w, err := l.sink.Write(ctx, tx, t, rows, false)
@@ -320,7 +330,7 @@ func (l *loads) finish(ctx context.Context, tx sink.Txn, t *meta.Table, rows *bl
 			l.abort(ctx, tx, err)
 			return sink.Outcome{}, err
 		}
-		out, err := l.sink.Commit(ctx, tx, w, filtered, visible)
+		out, err := l.sink.CommitLoad(ctx, tx, token, w, filtered, visible)
 		if doriserr.Is(err, doriserr.FewReplicas) && pause < time.Second {
 			select {
 			case <-time.After(pause):
@@ -337,8 +347,8 @@ func (l *loads) finish(ctx context.Context, tx sink.Txn, t *meta.Table, rows *bl
 
 // commit asks for the decision, and for VISIBLE within wait. Without one, or with a refusal, the transaction
 // is not left open.
-func (l *loads) commit(ctx context.Context, tx sink.Txn, w *sink.Written, filtered int64, wait time.Duration) (sink.Outcome, error) {
-	out, err := l.sink.Commit(ctx, tx, w, filtered, wait)
+func (l *loads) commit(ctx context.Context, tx sink.Txn, token txn.Token, w *sink.Written, filtered int64, wait time.Duration) (sink.Outcome, error) {
+	out, err := l.sink.CommitLoad(ctx, tx, token, w, filtered, wait)
 	if err != nil {
 		l.settler.add(undecided{tx: tx, reason: "the load was not committed: " + err.Error()})
 	}

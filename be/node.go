@@ -364,7 +364,7 @@ func (n *Node) serve() error {
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.handle)
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, Activity: n.activity, StreamLoadRecords: n.recorded, Fetch: peers.Fetch, Files: n.files,
-		SealThrough: n.Groups.SealThrough, Want: n.Groups.Want, CatalogReached: n.Catalog.Wait,
+		SealThrough: n.Groups.SealThrough, Want: n.Groups.Want, Progress: n.Groups.Progress, CatalogReached: n.Catalog.Wait,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},

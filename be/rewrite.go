@@ -103,7 +103,7 @@ func (c *copier) commitSome(ctx context.Context, r *bepb.CopyTabletRequest, rows
 		return err
 	}
 	w.Copied = &fepb.Copied{ShadowId: r.ShadowId, TabletId: r.TabletId, More: rows.more}
-	_, err = c.commit(ctx, tx, w, 0, c.sink.VisibleWait)
+	_, err = c.commit(ctx, tx, txn.Token{}, w, 0, c.sink.VisibleWait)
 	return err
 }
 

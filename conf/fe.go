@@ -104,6 +104,8 @@ type FE struct {
 	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to even out the backends"`
 	CheckStart       Int  `key:"consistency_check_start_time" default:"23" range:"0..23" mutable:"true" doc:"hour of the day, by the frontend's clock, from which the replicas of tablets are compared with each other"`
 	CheckEnd         Int  `key:"consistency_check_end_time" default:"4" range:"0..23" mutable:"true" doc:"hour of the day until which replicas are compared; the same hour as the start turns comparison off"`
+	TokenSeconds     Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token"`
+	MaxTokens        Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"tokens that the frontends remember, in about 45 bytes each; beyond it new loads with a token are refused"`
 	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"versions of a partition that are remembered for a backend that is away; if it misses more, its replicas are copied from other backends"`
 
 	_ struct{} `section:"Logs"`

@@ -89,6 +89,8 @@ const (
 	ReadOnlyTxn
 	// UnsafeUpdate: sql_safe_updates forbids the statement.
 	UnsafeUpdate
+	// TokenUsed: another load has the group_commit_token, and this one is not its repeat.
+	TokenUsed
 )
 
 type row struct {
@@ -164,6 +166,7 @@ var table = map[Kind]row{
 	Deadlock:            {"deadlock", 1213, "40001", "INTERNAL_ERROR", false},
 	ReadOnlyTxn:         {"read_only_txn", 1792, "25006", "ANALYSIS_ERROR", false},
 	UnsafeUpdate:        {"unsafe_update", 1175, "HY000", "ANALYSIS_ERROR", false},
+	TokenUsed:           {"token_used", 1062, "23000", "ALREADY_EXIST", true},
 }
 
 // String is the kind's name in logs and metrics.

@@ -18,6 +18,7 @@ type reply struct {
 	TwoPhase     string `json:"TwoPhaseCommit"`
 	Status       string
 	Existing     string `json:"ExistingJobStatus"`
+	Duplicate    bool
 	Message      string
 	Total        int64  `json:"NumberTotalRows"`
 	Loaded       int64  `json:"NumberLoadedRows"`

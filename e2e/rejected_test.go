@@ -45,6 +45,14 @@ func TestBadRowsOfStreamLoads(t *testing.T) {
 	if r, err := streamLoad(t.Context(), a.beHTTP, "db", "t$rejected", strings.NewReader("x")); err != nil || !strings.Contains(r.Message, "can only be read") {
 		t.Errorf("%+v, %v", r, err)
 	}
+	for _, mode := range []string{"async_mode", "off_mode", "sync_mode"} {
+		mustLoad(t, a.beHTTP, "db", "t", strings.NewReader("1\ta\nagain"), "group_commit", mode, "group_commit_token", "http")
+		s.run("SET group_commit = " + mode)
+		s.run("/* group_commit_token='sql' */ INSERT INTO db.t (k) VALUES (1), (2), (NULL)")
+	}
+	kept("repeats", "[[2 - again 5 1] [3 k (NULL) 6 1]]")
+	mustLoad(t, a.beHTTP, "db", "t", strings.NewReader("1\ta\nagain"), "group_commit_token", "http")
+	kept("a repeat after the bad rows were truncated", "[]")
 	mysql.RegisterReaderHandler("bad", func() io.Reader { return strings.NewReader("1\ta\nfile\n") })
 	defer mysql.DeregisterReaderHandler("bad")
 	s.run("LOAD DATA LOCAL INFILE 'Reader::bad' INTO TABLE db.t")

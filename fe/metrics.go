@@ -26,10 +26,12 @@ var (
 	badRows     = MetricList.Counter("dorisgo_fe_insert_bad_rows_total", "rows", "Rows that INSERTs filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
 	alive       = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")
 
-	undecided   = MetricList.Gauge("dorisgo_fe_undecided_txns", "transactions", "Transactions that are neither committed nor aborted: running loads, open groups, and loads in two phases that wait for their client.")
-	committed   = MetricList.Gauge("dorisgo_fe_committed_txns", "transactions", "Transactions that are committed and not visible yet. If it stays above 0, backends do not publish.")
-	lostGroups  = MetricList.Gauge("dorisgo_fe_lost_groups", "groups", "Groups of which acknowledged rows are lost, until CLEAN LABEL acknowledges the loss.")
-	commitSteps = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the frontend that leads: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
+	undecided    = MetricList.Gauge("dorisgo_fe_undecided_txns", "transactions", "Transactions that are neither committed nor aborted: running loads, open groups, and loads in two phases that wait for their client.")
+	tokens       = MetricList.Gauge("dorisgo_fe_tokens", "tokens", "Tokens of loads that the cluster remembers. At group_commit_max_tokens it refuses new ones.")
+	reusedTokens = MetricList.Gauge("dorisgo_fe_reused_tokens", "tokens", "Those of them under which different rows were stored. Above 0, a client reuses tokens.")
+	committed    = MetricList.Gauge("dorisgo_fe_committed_txns", "transactions", "Transactions that are committed and not visible yet. If it stays above 0, backends do not publish.")
+	lostGroups   = MetricList.Gauge("dorisgo_fe_lost_groups", "groups", "Groups of which acknowledged rows are lost, until CLEAN LABEL acknowledges the loss.")
+	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the frontend that leads: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
 
 	unhealthy  = MetricList.Gauge("dorisgo_fe_unhealthy_tablets", "tablets", "Tablets that have fewer complete replicas than they should. Only the frontend that leads has it.")
 	cloning    = MetricList.Gauge("dorisgo_fe_running_clones", "replicas", "Replicas that are being copied from others.")
@@ -108,6 +110,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 			alive.Send(ch, number(b.Alive), fmtID(b.ID), b.Host)
 		}
 		lostGroups.Send(ch, float64(lost))
+		all, reused := st.TokenCount()
+		tokens.Send(ch, float64(all))
+		reusedTokens.Send(ch, float64(reused))
 		committed.Send(ch, float64(len(st.CommittedTxns())))
 		undecided.Send(ch, float64(len(st.UndecidedTxns())))
 	})

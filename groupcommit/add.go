@@ -31,18 +31,22 @@ func (m *Manager) Add(ctx context.Context, l *Load) (Ack, error) {
 	if l.bytes() > int64(l.Table.Props.GroupCommitDataBytes) {
 		return m.AddAlone(ctx, l, nil)
 	}
-	if err := m.mem.acquire(ctx, l.bytes(), m.stop); err != nil {
-		return Ack{}, err
+	for {
+		if err := m.mem.acquire(ctx, l.bytes(), m.stop); err != nil {
+			return Ack{}, err
+		}
+		j, err := t.join(ctx, l)
+		if err != nil || j.repeat {
+			m.mem.release(l.bytes())
+		}
+		if err != nil {
+			return Ack{}, err
+		}
+		m.added(l, &j)
+		if ack, err := j.wait(ctx); err == nil || !j.orphaned() {
+			return ack, err
+		}
 	}
-	j, err := t.join(ctx, l)
-	if err != nil || j.repeat {
-		m.mem.release(l.bytes())
-	}
-	if err != nil {
-		return Ack{}, err
-	}
-	m.added(l, &j)
-	return j.wait(ctx)
 }
 
 // patience is how long a load waits for a frontend to give it a group, whatever its
@@ -51,15 +55,15 @@ const patience = 30 * time.Second
 
 // added tells of a load that has its place.
 func (m *Manager) added(l *Load, j *joined) {
+	if j.repeat {
+		m.counters.Repeats.Add(1)
+		return // it keeps its rows, since the first try may fail
+	}
 	if l.Joined != nil {
 		l.Joined()
 	}
-	if j.repeat {
-		m.counters.Repeats.Add(1)
-	} else {
-		m.counters.Loads.Add(1)
-		m.counters.Rows.Add(int64(l.Rows))
-	}
+	m.counters.Loads.Add(1)
+	m.counters.Rows.Add(int64(l.Rows))
 }
 
 // joined is a load that has its place, or the repeat of one.
@@ -67,7 +71,9 @@ type joined struct {
 	g        *group
 	rows     int          // 0: all of the group's
 	pending  *wal.Pending // nil if sync, or on disk for long
+	key      uint64       // of its token, or 0
 	repeat   bool
+	sync     bool // a repeat that wants to see the rows, whatever the first try asked for
 	switched string
 }
 
@@ -106,8 +112,8 @@ func (t *table) join(ctx context.Context, l *Load) (joined, error) {
 func (t *table) tryJoin(l *Load, async bool) (j joined, wait *opening, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if j, ok := t.repeat(l.RequestID); ok {
-		return j, nil, nil
+	if j, err := t.repeat(l); j.repeat || err != nil {
+		return j, nil, err
 	}
 	if t.m.stopping() {
 		return joined{}, nil, errStopping
@@ -124,6 +130,9 @@ func (t *table) tryJoin(l *Load, async bool) (j joined, wait *opening, err error
 		wait.waiters++
 		return joined{}, wait, nil
 	}
+	if err := q.txn.Admits(l.BeginBy); err != nil {
+		return joined{}, nil, err
+	}
 	p, err := q.append(l, now)
 	if err != nil {
 		return joined{}, nil, err
@@ -131,28 +140,51 @@ func (t *table) tryJoin(l *Load, async bool) (j joined, wait *opening, err error
 	if l.Async && !async && l.Table.Ordered() {
 		q.hurry()
 	}
-	return joined{g: q.group, rows: l.Rows, pending: p}, nil, nil
+	return joined{g: q.group, rows: l.Rows, pending: p, key: l.Token.Key}, nil, nil
 }
 
-// repeat finds the first load with the request id. t.mu is held.
-func (t *table) repeat(id [16]byte) (joined, bool) {
-	g, rows := t.find(id)
-	if g == nil {
-		return joined{}, false
+// repeat finds an earlier try of the load that can answer it; without one the result is
+// zero. t.mu is held.
+func (t *table) repeat(l *Load) (joined, error) {
+	id := l.id()
+	token := txn.TokenOf(id[:])
+	for g, e := range t.find(id) {
+		j := joined{g: g, rows: int(e.rows), key: l.Token.Key, repeat: true, sync: !l.Async}
+		switch {
+		case j.orphaned(), g.settled() && g.left[j.key] != nil:
+			continue
+		case e.sum != token.Sum:
+			return joined{}, (&txn.Holder{TxnID: g.txnID.Load(), Match: txn.OtherRows}).Err()
+		case g.log != nil:
+			j.pending = g.log.Last() // its frame, or a later one
+		case g.async && token.Key != 0 && !g.settled():
+			// An earlier life wrote the record, and may have ended before its fsync.
+			continue
+		}
+		if j.sync && g.async {
+			for q := range t.queues() {
+				if q.group == g {
+					q.seal(SealAsked)
+				}
+			}
+		}
+		return j, nil
 	}
-	j := joined{g: g, rows: rows, repeat: true}
-	if g.log != nil {
-		j.pending = g.log.Last() // its frame, or a later one
-	}
-	return j, true
+	return joined{}, nil
 }
 
-// wait waits for what the group's mode promises.
+// orphaned reports whether j is a repeat that has to take the place of its first try, which
+// failed (docs/protocol.md, H155). With a token that is safe even if the outcome is unknown.
+func (j *joined) orphaned() bool {
+	return j.repeat && j.g.settled() && j.g.err != nil && (j.key != 0 || !doriserr.Is(j.g.err, doriserr.Unknown))
+}
+
+// wait waits for what the load was promised.
 func (j *joined) wait(ctx context.Context) (Ack, error) {
-	g := j.g
-	if g.async {
+	g, duplicate := j.g, j.repeat && j.key != 0
+	if g.async && !j.sync {
 		if durable, err := j.awaitFrame(ctx); durable || err != nil {
-			return Ack{Label: g.label, TxnID: g.txnID.Load(), Rows: j.rows, Async: true}, err
+			return Ack{Label: g.label, TxnID: g.txnID.Load(), Rows: j.rows, Async: true, Duplicate: duplicate}, err
 		}
 	}
 	select {
@@ -166,10 +198,15 @@ func (j *joined) wait(ctx context.Context) (Ack, error) {
 	if g.err != nil {
 		return Ack{}, g.err
 	}
-	return Ack{
+	ack := Ack{
 		Label: g.label, TxnID: g.txnID.Load(), Rows: cmp.Or(j.rows, g.rows), Switched: j.switched,
-		Visible: g.outcome.State == txn.Visible, Index: g.outcome.Index,
-	}, nil
+		Visible: g.outcome.State == txn.Visible, Index: g.outcome.Index, Duplicate: duplicate,
+	}
+	if h := g.left[j.key]; h != nil {
+		ack.Label, ack.TxnID, ack.Duplicate = h.Label, h.TxnID, true
+		return ack, h.Err()
+	}
+	return ack, nil
 }
 
 // awaitFrame waits for the fsync of the load's frame. Neither durable nor an

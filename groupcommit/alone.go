@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
 )
 
 // AddAlone gives a load a group of its own, in sync mode: for one that is larger
@@ -38,14 +39,10 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 	next, leave := lend(next)
 	defer leave()
 	defer cancel()
-	j, o, err := t.joinAlone(ctx, l, next, written)
-	if o != nil {
-		err = o.await(ctx)
+	j, ack, err := t.tryAlone(ctx, l, next, written)
+	for err != nil && j.orphaned() {
+		j, ack, err = t.tryAlone(ctx, l, next, written)
 	}
-	if err != nil {
-		return Ack{}, err
-	}
-	ack, err := j.wait(ctx)
 	if err == nil && l.Async && !ack.Async {
 		ack.Switched = "the load is larger than group_commit_data_bytes"
 		m.counters.Switched.Add(1)
@@ -55,6 +52,19 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 		m.counters.Rows.Add(int64(ack.Rows))
 	}
 	return ack, err
+}
+
+// tryAlone commits the load, or waits for an earlier try of it without reading next.
+func (t *table) tryAlone(ctx context.Context, l *Load, next Stream, written func()) (joined, Ack, error) {
+	j, o, err := t.joinAlone(ctx, l, next, written)
+	if o != nil {
+		err = o.await(ctx)
+	}
+	if err != nil {
+		return j, Ack{}, err
+	}
+	ack, err := j.wait(ctx)
+	return j, ack, err
 }
 
 // lend gives a stream away until leave is called, which waits for the block that is
@@ -80,8 +90,8 @@ func lend(next Stream) (lent Stream, leave func()) {
 func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written func()) (joined, *opening, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if j, ok := t.repeat(l.RequestID); ok {
-		return j, nil, nil
+	if j, err := t.repeat(l); j.repeat || err != nil {
+		return j, nil, err
 	}
 	if t.m.stopping() {
 		return joined{}, nil, errStopping
@@ -89,7 +99,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 	t.sealOthers(key{l.Table.Epoch, l.Table.SchemaVersion, false}, l.Table.Ordered())
 	o := t.newOpening(l.Table, false)
 	o.waiters, o.loads, o.reason, o.sealedAt = 1, 1, SealBytes, time.Now()
-	o.seen.put(l.RequestID, place{group: o.number})
+	o.seen.put(l.id(), place{group: o.number})
 	t.m.wg.Go(func() {
 		o.err = o.begin()
 		close(o.ready)
@@ -97,14 +107,14 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 			o.abandon()
 			return
 		}
-		o.commitStream(ctx, next, written)
+		o.commitStream(ctx, l.token(), l.BeginBy, next, written)
 	})
-	return joined{g: o.group}, o, nil
+	return joined{g: o.group, key: l.Token.Key}, o, nil
 }
 
 // commitStream is run for a batch of one load, whose blocks come from next. It calls written
 // when it needs them no more.
-func (b *batch) commitStream(ctx context.Context, next Stream, written func()) {
+func (b *batch) commitStream(ctx context.Context, token func() txn.Token, beginBy int64, next Stream, written func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(b.t.m.ctx, cancel)()
@@ -117,7 +127,14 @@ func (b *batch) commitStream(ctx context.Context, next Stream, written func()) {
 	}
 	b.commit(ctx, func(ctx context.Context) (Written, error) {
 		defer written()
-		return b.t.m.sink.WriteStream(ctx, b.txn, b.tbl, counted)
+		if err := b.txn.Admits(beginBy); err != nil {
+			return nil, err
+		}
+		w, err := b.t.m.sink.WriteStream(ctx, b.txn, b.tbl, counted)
+		if err == nil {
+			b.tokens.add(token(), 0, int(b.rows))
+		}
+		return w, err
 	})
 }
 

@@ -15,6 +15,7 @@ type batch struct {
 	*group
 	txn Txn
 	held
+	tokens   tokens
 	rows     int64
 	loads    int
 	reason   SealReason
@@ -88,18 +89,19 @@ func (b *batch) removeLog() bool {
 func (b *batch) commit(ctx context.Context, write func(context.Context) (Written, error)) {
 	m := b.t.m
 	again := backoff{rewritePause, 4 * rewritePause}
-	for rewrites := 0; ; rewrites++ {
+	for rewrites, asked := 0, false; ; asked = true {
 		w, err := b.write(ctx, write)
 		if err != nil {
-			b.failed(writeError(err), rewrites > 0)
+			b.failed(writeError(err), asked)
 			return
 		}
-		if b.log != nil && b.awaitLog() {
+		b.txn.Claim = b.tokens.claim()
+		if b.log != nil && b.awaitLog() && b.txn.Claim == nil {
 			// The rows are on the replicas, and in the WAL if they must be written again.
 			b.free(m)
 		}
 		if err := b.turn.await(m.ctx); err != nil {
-			b.failed(err, rewrites > 0)
+			b.failed(err, asked)
 			return
 		}
 		keep := b.freeAfter(rewriteTime)
@@ -111,6 +113,10 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			b.release()
 			return
 		}
+		if rest, rows, ok := b.leaveOut(err, &b.tokens, b.blk, int(b.rows)); ok {
+			b.blk, b.rows = rest, int64(rows)
+			continue
+		}
 		// Replicas or partitions changed between the write and the commit: those that are
 		// there now get the rows.
 		moved := doriserr.Is(err, doriserr.FewReplicas) || doriserr.Is(err, doriserr.SchemaChanged) && b.tbl.Partitioned()
@@ -118,6 +124,7 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			b.failed(err, true)
 			return
 		}
+		rewrites++
 		b.logger().Info("a group is written again", "err", err)
 	}
 }
@@ -134,20 +141,32 @@ const (
 const rewriteTime = time.Second
 
 // freeAfter frees the rows after d, unless keep is called first. They must not be used before that call.
+// Rows with tokens stay until others need the memory, since repeats are most common while
+// decisions are slow.
 func (b *batch) freeAfter(d time.Duration) (keep func()) {
-	freed := make(chan struct{})
+	kept, ended := make(chan struct{}), make(chan struct{})
 	timer := time.AfterFunc(d, func() {
+		defer close(ended)
+		for b.txn.Claim != nil && !b.t.m.mem.pressed() {
+			select {
+			case <-kept:
+				return
+			case <-time.After(d / 10):
+			}
+		}
 		b.free(b.t.m)
-		close(freed)
 	})
 	return func() {
-		if !timer.Stop() {
-			<-freed
+		if close(kept); !timer.Stop() {
+			<-ended
 		}
 	}
 }
 
 func (b *batch) write(ctx context.Context, write func(context.Context) (Written, error)) (w Written, err error) {
+	if b.left != nil && b.rows == 0 {
+		return nil, nil
+	}
 	defer doriserr.Catch(b.t.m.log, &err)
 	ctx, cancel := context.WithTimeout(ctx, b.t.m.opts.WriteTimeout)
 	defer cancel()

@@ -56,4 +56,6 @@
 //  14. A seal for a reader or by the automatic interval (early.go) makes no writer wait,
 //     and a backend makes at most 100 a second of either kind: TestReadersShareASeal,
 //     TestAutomaticInterval, TestRationsOfSeals, TestRandomReaders.
+//  15. Loads with the same token are stored once, whichever backends take them, and a
+//     repeat does not inherit a failure: TestRandomTokens, TestAFailureIsNotRemembered.
 package groupcommit

@@ -71,11 +71,8 @@ func TestSyncFailureIsTold(t *testing.T) {
 				})
 			}
 			wg.Wait()
-			if _, err := n.add(newLoad(tb, false, 0, 1)); !doriserr.Is(err, tc.kind) {
-				t.Errorf("a repeat got %v", err)
-			}
-			n.mustAdd(newLoad(tb, false, 100, 1))
-			wantRows(t, f, 1, 100)
+			n.mustAdd(newLoad(tb, false, 0, 1)) // a repeat is a new try
+			wantRows(t, f, 1, 0)
 			time.Sleep(10 * time.Second)
 			failed := lines("group failed, its clients got the error")
 			if all, _ := f.groups(); all != 0 || len(failed) != 1 || failed[0]["loads"] != 20. || n.Counters().Failed.Load() != 1 {

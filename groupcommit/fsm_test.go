@@ -141,6 +141,8 @@ func (f *fsm) newLife(wals *wal.Manager) *sink {
 	f.reported = labels
 	c := &meta.RegisterBackend{UUID: "u", Host: "h", LastBootEpoch: f.boot, WALsReported: true, WALFirst: true, WALLabels: labels}
 	res := f.do(c)
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	f.backend, f.boot = res.ID, res.BootEpoch
 	return &sink{fsm: f, id: res.ID, life: res.BootEpoch}
 }
@@ -187,12 +189,13 @@ func (s *sink) Begin(ctx context.Context, r BeginRequest) (Txn, error) {
 		if err != nil {
 			return Txn{}, err
 		}
-		return Txn{ID: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch}, nil
+		return Txn{ID: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch, BeginFSM: res.Txn.BeginFSM()}, nil
 	})
 }
 
 // Write keeps what the owner wrote and nothing of earlier owners, as storage does:
-// a second write by the same owner would leave two copies of the rows.
+// a second write by the same owner would leave two copies of the rows. Only one that
+// leaves repeats out is expected.
 func (s *sink) Write(ctx context.Context, t Txn, table *meta.Table, rows *block.Block) (Written, error) {
 	return call(s, ctx, "Write", t, func() (Written, error) {
 		if rows.NumCols() != len(table.Columns) {
@@ -214,7 +217,7 @@ func (s *sink) Write(ctx context.Context, t Txn, table *meta.Table, rows *block.
 			if old.owner > t.OwnerEpoch {
 				return nil, doriserr.New(doriserr.StaleEpoch, "transaction [%d] was written by a later owner", t.ID)
 			}
-			if old.owner == t.OwnerEpoch {
+			if old.owner == t.OwnerEpoch && (t.Claim == nil || len(old.rows) <= len(rs.rows)) {
 				s.t.Errorf("transaction %d written twice by one owner", t.ID)
 			}
 		}
@@ -225,15 +228,25 @@ func (s *sink) Write(ctx context.Context, t Txn, table *meta.Table, rows *block.
 
 func (s *sink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Outcome, error) {
 	return call(s, ctx, "Commit", t, func() (Outcome, error) {
-		rs := w.(*rowset)
+		rs, written := w.(*rowset)
+		if !written {
+			rs = &rowset{}
+		}
 		if int64(len(rs.rows)) != rows {
 			s.t.Errorf("commit of %d: %d rows written, %d named", t.ID, len(rs.rows), rows)
 		}
 		before := s.state.Txn(t.ID)
-		res, err := s.apply(&meta.CommitTxn{TxnID: t.ID, Owner: s.owner(t), LoadedRows: rows, Lost: t.Lost, Partitions: []txn.PartitionCommit{{
-			PartitionID: rs.partition,
-			Tablets:     []txn.TabletCommit{{TabletID: rs.tablet, RowsetID: rs.id, Rows: rows, Backends: []int64{s.backend}}},
-		}}})
+		c := &meta.CommitTxn{TxnID: t.ID, Owner: s.owner(t), LoadedRows: rows, Lost: t.Lost, Claim: *cmp.Or(t.Claim, &txn.Claim{})}
+		if written {
+			c.Partitions = []txn.PartitionCommit{{
+				PartitionID: rs.partition,
+				Tablets:     []txn.TabletCommit{{TabletID: rs.tablet, RowsetID: rs.id, Rows: rows, Backends: []int64{s.backend}}},
+			}}
+		}
+		res, err := s.apply(c)
+		if errors.Is(err, txn.ErrTokensTaken) {
+			return Outcome{}, &TokensTaken{s.state.TakenTokens(before, c.Claim.Tokens)}
+		}
 		if doriserr.Is(err, doriserr.Blocked) && before.HasWAL() {
 			s.early.Add(1)
 		}

@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // group is one transaction, in async mode with one WAL file, as its loads know it. It
@@ -33,6 +34,8 @@ type group struct {
 	outcome Outcome
 	rows    int // of a group that was committed
 	err     error
+	// left are the holders of the loads that were left out, by their tokens' keys.
+	left map[uint64]*txn.Holder
 }
 
 // newGroup is a group that its table remembers until forget. t.mu is held.
@@ -54,11 +57,19 @@ func (g *group) logger() *slog.Logger {
 
 // settle makes the outcome known, once.
 func (g *group) settle(out Outcome, err error) {
-	select {
-	case <-g.done:
-	default:
+	if !g.settled() {
 		g.outcome, g.err = out, err
 		close(g.done)
+	}
+}
+
+// settled reports whether the outcome is known.
+func (g *group) settled() bool {
+	select {
+	case <-g.done:
+		return true
+	default:
+		return false
 	}
 }
 

@@ -78,7 +78,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	}
 	var p *wal.Pending
 	if err == nil && q.log != nil {
-		p, err = q.log.Enqueue(l.RequestID, l.Rows, l.Encoded)
+		p, err = q.log.Enqueue(l.id(), l.Rows, l.Encoded)
 	}
 	if err != nil {
 		q.blk.Truncate(before)
@@ -91,7 +91,8 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		}
 		return nil, err
 	}
-	q.seen.put(l.RequestID, place{q.number, l.Rows})
+	q.seen.put(l.id(), place{q.number, l.Rows})
+	q.tokens.add(l.Token, before, l.Rows)
 	q.rows += int64(l.Rows)
 	q.bytes += l.bytes()
 	if q.loads++; q.loads == 1 {
@@ -106,9 +107,12 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	switch {
 	case q.bytes >= q.maxBytes:
 		q.seal(SealBytes)
+	case len(q.tokens.loads) >= maxTokens:
+		q.seal(SealTokens)
 	case q.bytes >= share, q.t.m.mem.pressed():
 		q.seal(SealMemory)
-	case q.loads > 1 && (!now.Before(q.next) || q.bytes >= min(q.maxBytes, share)/2) && q.t.spare[q.key] == nil && q.t.opening[q.key] == nil:
+	case q.loads > 1 && (!now.Before(q.next) || q.bytes >= min(q.maxBytes, share)/2 || len(q.tokens.loads) >= maxTokens/2) &&
+		q.t.spare[q.key] == nil && q.t.opening[q.key] == nil:
 		q.t.launch(q.tbl, q.key)
 	case q.loads == 1:
 		q.started()

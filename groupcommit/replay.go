@@ -23,7 +23,8 @@ var errGone = errors.New("wal is dealt with")
 // start found its WAL. Its table's replay owns it.
 type parked struct {
 	*group
-	held   // its rows, if its file died
+	held          // its rows, if its file died
+	tokens tokens // of those rows
 	path   string
 	size   int64
 	header wal.Header
@@ -57,7 +58,7 @@ func (b *batch) park(cause error) {
 		b.free(m)
 	}
 	p := &parked{
-		group: b.group, held: b.held, path: b.log.Path(), size: b.log.Bytes(), header: *b.log.Header(),
+		group: b.group, held: b.held, tokens: b.tokens, path: b.log.Path(), size: b.log.Bytes(), header: *b.log.Header(),
 		rows: b.rows, since: b.sealedAt, read: true, due: time.Now().Add(m.retryDelay(0)),
 	}
 	t.mu.Lock()
@@ -201,7 +202,7 @@ func (p *parked) attempt() (err error) {
 			return err
 		}
 	}
-	if p.rows == 0 {
+	if p.rows == 0 && p.left == nil {
 		if err := p.abort(*p.owner, "the wal holds no rows"); errors.Is(err, errStopping) {
 			return err
 		}
@@ -211,48 +212,63 @@ func (p *parked) attempt() (err error) {
 		return err
 	}
 	defer m.replayMem.release(p.size)
-	rows, err := p.load()
+	rows, tokens, err := p.load()
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, m.opts.WriteTimeout)
-	defer cancel()
-	table, rows, err := m.sink.Convert(ctx, &p.header, rows)
-	if err != nil {
-		return fmt.Errorf("cannot convert the rows to the table's schema: %w", err)
+	for owner := *p.owner; ; {
+		owner.Claim = tokens.claim()
+		out, n, err := p.commit(owner, rows)
+		if err == nil {
+			m.counters.Replayed.Add(1)
+			p.free(m)
+			p.committed(out, n, SealReplay, p.since)
+			return p.drop()
+		}
+		var ok bool
+		if rows, _, ok = p.leaveOut(err, &tokens, rows, rows.Rows()); !ok {
+			return err
+		}
 	}
-	owner := *p.owner
+}
+
+// commit writes rows of the WAL in the table's present schema, and commits the n rows that gives.
+func (p *parked) commit(owner Txn, rows *block.Block) (_ Outcome, n int64, err error) {
+	m := p.t.m
+	var w Written
+	if rows.Rows() > 0 {
+		ctx, cancel := context.WithTimeout(m.ctx, m.opts.WriteTimeout)
+		defer cancel()
+		table, rows, err := m.sink.Convert(ctx, &p.header, rows)
+		if err != nil {
+			return Outcome{}, 0, fmt.Errorf("cannot convert the rows to the table's schema: %w", err)
+		}
+		p.owner, n = nil, int64(rows.Rows())
+		if w, err = m.sink.Write(ctx, owner, table, rows); err != nil {
+			return Outcome{}, 0, writeError(err)
+		}
+	}
 	p.owner = nil
-	n := int64(rows.Rows())
-	w, err := m.sink.Write(ctx, owner, table, rows)
-	if err != nil {
-		return writeError(err)
-	}
 	out, err := p.askCommit(owner, w, n)
-	if err != nil {
-		return err
-	}
-	m.counters.Replayed.Add(1)
-	p.free(m)
-	p.committed(out, n, SealReplay, p.since)
-	return p.drop()
+	return out, n, err
 }
 
 // load returns the rows: from memory if the WAL died, otherwise from the WAL, a
 // request that is there twice once.
-func (p *parked) load() (*block.Block, error) {
+func (p *parked) load() (rows *block.Block, k tokens, err error) {
 	if p.blk != nil {
-		return p.blk, nil
+		return p.blk, p.tokens, nil
 	}
-	rows := block.New(value.Types(p.header.Columns))
+	rows = block.New(value.Types(p.header.Columns))
 	seen := map[[16]byte]bool{}
-	_, err := p.t.m.eachRecord(p.path, func(rec wal.Record) error {
+	_, err = p.t.m.eachRecord(p.path, func(rec wal.Record) error {
 		if seen[rec.RequestID] {
 			return nil
 		}
 		if rec.RequestID != [16]byte{} {
 			seen[rec.RequestID] = true
 		}
+		k.add(txn.TokenOf(rec.RequestID[:]), rows.Rows(), rec.Rows)
 		rest, err := block.DecodeAppend(rows, rec.Encoded)
 		if err == nil && len(rest) > 0 {
 			err = fmt.Errorf("%d bytes after the rows", len(rest))
@@ -260,9 +276,9 @@ func (p *parked) load() (*block.Block, error) {
 		return err
 	})
 	if err != nil && !errors.Is(err, wal.ErrTorn) {
-		return nil, err
+		return nil, k, err
 	}
-	return rows, nil
+	return rows, k, nil
 }
 
 // eachRecord reads a WAL from its beginning.

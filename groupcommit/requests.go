@@ -2,8 +2,11 @@ package groupcommit
 
 import (
 	"encoding/binary"
+	"iter"
 	"slices"
 	"time"
+
+	"dorisgo/meta/txn"
 )
 
 // requests are the request ids of the loads of some groups. Every load is looked for
@@ -11,7 +14,7 @@ import (
 // tell that without a look into maps of many megabytes.
 type requests struct {
 	// loads holds no pointers, so that the garbage collector does not go through it.
-	loads map[[16]byte]place
+	loads map[[16]byte]entry
 	// groups are those that places name; nil are those that were released.
 	groups []*group
 	left   int
@@ -29,6 +32,21 @@ type place struct {
 	rows  int
 }
 
+// entry is a place as it is kept. A token is kept by its key, so that other rows
+// under the same one are found too, and has its sum here.
+type entry struct {
+	group, rows int32
+	sum         uint32
+}
+
+// split takes a token's sum out of a request id.
+func split(id [16]byte) ([16]byte, uint32) {
+	if t := txn.TokenOf(id[:]); t.Key != 0 {
+		return txn.Token{Key: t.Key}.RequestID(), t.Sum
+	}
+	return id, 0
+}
+
 const bitsForID = 16
 
 // sharedFor is for how long new groups share their requests with earlier ones: with
@@ -36,7 +54,7 @@ const bitsForID = 16
 const sharedFor = time.Second
 
 func newRequests() *requests {
-	return &requests{loads: map[[16]byte]place{}, bits: make([]uint64, 16), begun: time.Now()}
+	return &requests{loads: map[[16]byte]entry{}, bits: make([]uint64, 16), begun: time.Now()}
 }
 
 // forget drops a group from memory, its request ids with it.
@@ -60,24 +78,26 @@ func (t *table) groups() (n int) {
 	return n
 }
 
-// find is the group that took the request, with the load's rows. t.mu is held.
-func (t *table) find(id [16]byte) (*group, int) {
-	for _, r := range t.seen {
-		if g, rows := r.find(id); g != nil {
-			return g, rows
+// find yields the groups that took the request. t.mu is held.
+func (t *table) find(id [16]byte) iter.Seq2[*group, entry] {
+	return func(yield func(*group, entry) bool) {
+		id, _ := split(id)
+		for _, r := range t.seen {
+			if g, e := r.find(id); g != nil && !yield(g, e) {
+				return
+			}
 		}
 	}
-	return nil, 0
 }
 
-func (r *requests) find(id [16]byte) (*group, int) {
+func (r *requests) find(id [16]byte) (*group, entry) {
 	if word, bit := r.place(id); r.bits[word]&bit == 0 {
-		return nil, 0
+		return nil, entry{}
 	}
-	if p, ok := r.loads[id]; ok {
-		return r.groups[p.group], p.rows
+	if e, ok := r.loads[id]; ok {
+		return r.groups[e.group], e
 	}
-	return nil, 0
+	return nil, entry{}
 }
 
 // put notes a load of the group; one without an id is nobody's repeat.
@@ -85,7 +105,8 @@ func (r *requests) put(id [16]byte, p place) {
 	if id == [16]byte{} {
 		return
 	}
-	r.loads[id] = p
+	id, sum := split(id)
+	r.loads[id] = entry{int32(p.group), int32(p.rows), sum}
 	if len(r.loads)*bitsForID > len(r.bits)*64 {
 		// A bit that was set is set in every part of the new length, so no id has
 		// to be looked at; that some bits tell too little then costs a look into

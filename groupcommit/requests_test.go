@@ -2,6 +2,7 @@ package groupcommit
 
 import (
 	"encoding/binary"
+	"maps"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -31,8 +32,8 @@ func TestRequests(t *testing.T) {
 			continue
 		}
 		for i, id := range ids {
-			if in, rows := r.find(id); in != g || rows != i+1 {
-				t.Fatalf("of %d ids, number %d is found in group %v with %d rows", len(ids), i, in, rows)
+			if in, e := r.find(id); in != g || int(e.rows) != i+1 {
+				t.Fatalf("of %d ids, number %d is found in group %v with %d rows", len(ids), i, in, e.rows)
 			}
 		}
 	}
@@ -51,8 +52,8 @@ func TestRequests(t *testing.T) {
 		t.Errorf("%d of %d ids that are not there need a look into the map", looks, others)
 	}
 	r.put(ids[7], place{g.number, 99})
-	if _, rows := r.find(ids[7]); rows != 99 || len(r.loads) != len(ids) {
-		t.Errorf("after a second put: %d rows, %d ids", rows, len(r.loads))
+	if _, e := r.find(ids[7]); e.rows != 99 || len(r.loads) != len(ids) {
+		t.Errorf("after a second put: %d rows, %d ids", e.rows, len(r.loads))
 	}
 }
 
@@ -73,11 +74,11 @@ func TestSharedRequests(t *testing.T) {
 			t.Errorf("%d sets for 100 groups of 3.3 s", n)
 		}
 		for i, g := range groups {
-			if in, rows := table.find(id(i)); in != g || rows != i {
-				t.Errorf("request %d is found in %v with %d rows", i, in, rows)
+			if in := maps.Collect(table.find(id(i))); len(in) != 1 || in[g] != (entry{group: int32(g.number), rows: int32(i)}) {
+				t.Errorf("request %d is found in %v", i, in)
 			}
 			table.forget(g)
-			if in, _ := table.find(id(i)); in != nil {
+			if in := maps.Collect(table.find(id(i))); len(in) > 0 {
 				t.Errorf("request %d is found after its group was forgotten", i)
 			}
 		}

@@ -17,6 +17,7 @@ const (
 	SealMemory   SealReason = "memory"
 	SealSchema   SealReason = "schema"
 	SealOrder    SealReason = "order"
+	SealTokens   SealReason = "tokens"
 	SealWAL      SealReason = "wal"
 	SealIdle     SealReason = "idle"
 	SealStop     SealReason = "stop"
@@ -28,6 +29,8 @@ const (
 type Counters struct {
 	// Loads and Rows joined a group; Repeats were answered from an earlier load.
 	Loads, Rows, Repeats atomic.Int64
+	// LeftOut are loads that joined, and whose tokens other transactions turned out to have.
+	LeftOut atomic.Int64
 	// Discarded groups were opened and never used; Failed are sync groups whose
 	// waiters got an error.
 	Discarded, Failed atomic.Int64

@@ -20,6 +20,12 @@ type Load struct {
 	// RequestID is the same on every repeat of one request and on no other
 	// (docs/protocol.md, rule 5).
 	RequestID [16]byte
+	// Token, unless it is zero, takes the place of RequestID, on all backends (rule 19).
+	// That of a stream lacks its Sum until the stream has ended; then Sum returns it.
+	// BeginBy is for Txn.Admits.
+	Token   txn.Token
+	Sum     func() uint32
+	BeginBy int64
 	// Encoded are the rows in the block codec, exactly Rows of them. Add does
 	// not keep it.
 	Encoded []byte
@@ -31,6 +37,25 @@ type Load struct {
 	// then on they count in the memory budget here, and the caller may let go
 	// of its own copy. It must return soon.
 	Joined func()
+}
+
+// id is what the load's repeats are found by. A stream's are found by its commit alone.
+func (l *Load) id() [16]byte {
+	if l.Token.Key != 0 && l.Sum == nil {
+		return l.Token.RequestID()
+	}
+	return l.RequestID
+}
+
+// token returns the whole token once the load's rows have been read.
+func (l *Load) token() func() txn.Token {
+	t, sum := l.Token, l.Sum
+	return func() txn.Token {
+		if sum != nil {
+			t.Sum = sum()
+		}
+		return t
+	}
 }
 
 func (l *Load) bytes() int64 { return max(l.Bytes, int64(len(l.Encoded)), 1) }
@@ -50,6 +75,8 @@ type Ack struct {
 	// Switched says why a load that asked for async ran as sync; empty if it
 	// did not.
 	Switched string
+	// Duplicate: the load's token is known, and Label and TxnID are those of its first try.
+	Duplicate bool
 }
 
 // Elsewhere reports whether the load ran as sync because another backend orders the async
@@ -71,6 +98,10 @@ type Txn struct {
 	// Lost, if it is set, says which of the group's acknowledged rows are lost. The
 	// commit of the others makes that known.
 	Lost string
+	// BeginFSM is when it began, by the FSM's clock; 0 after a take-over.
+	BeginFSM int64
+	// Claim names the tokens of its commit; nil without any.
+	Claim *txn.Claim
 }
 
 // BeginRequest asks for a group's transaction.
@@ -85,7 +116,7 @@ type BeginRequest struct {
 	Life time.Duration
 }
 
-// Written is what a Sink's Write tells its Commit; opaque to this package.
+// Written is what a Sink's Write tells its Commit; opaque to this package. nil is no rows.
 type Written any
 
 // Outcome is a decision for COMMITTED.
@@ -94,6 +125,8 @@ type Outcome struct {
 	State txn.State
 	// Index is the log index of the decision that the outcome reports.
 	Index uint64
+	// Repeats is set if the transaction had one load, whose rows this one holds.
+	Repeats *txn.Holder
 }
 
 // State is what the FSM says of a group whose WAL was found.
@@ -130,7 +163,8 @@ type Sink interface {
 	// WriteStream is Write for the blocks of a load larger than a group, as they come.
 	// Any error of next ends it with that error.
 	WriteStream(ctx context.Context, t Txn, table *meta.Table, next Stream) (Written, error)
-	// Commit asks for COMMITTED and waits a while for VISIBLE.
+	// Commit asks for COMMITTED and waits a while for VISIBLE. After a *TokensTaken
+	// the same owner may write and commit again.
 	Commit(ctx context.Context, t Txn, w Written, loadedRows int64) (Outcome, error)
 	// Abort ends a transaction; nothing of it was acknowledged. That it is
 	// aborted or unknown already is success.

@@ -104,7 +104,7 @@ func (s *State) commitTxn(c *CommitTxn) (Result, error) {
 	}
 	return s.commit(&txn.Commit{
 		TxnID: c.TxnID, Owner: c.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows,
-		TwoPhase: c.TwoPhase, PrecommitTimeoutMs: timeout, Lost: c.Lost, Targets: targets, WallMs: c.WallMs,
+		TwoPhase: c.TwoPhase, PrecommitTimeoutMs: timeout, Lost: c.Lost, Claim: c.Claim, Targets: targets, WallMs: c.WallMs,
 	})
 }
 

@@ -162,7 +162,7 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 	case *CommitTxn:
 		p.WallMs = c.WallMs
 		p.Body = &metapb.Command_CommitTxn{CommitTxn: &metapb.CommitTxn{TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase, PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
-			CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More}}
+			CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More, Tokens: c.Claim.Tokens, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders}}
 	case *FinishTwoPhase:
 		p.WallMs = c.WallMs
 		p.RequestId = idToPB(c.RequestID)
@@ -378,7 +378,7 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 	case *metapb.Command_CommitTxn:
 		b := v.CommitTxn
 		return &CommitTxn{WallMs: p.GetWallMs(), TxnID: b.GetTxnId(), Owner: ownerFromPB(b.GetOwner()), Partitions: each(b.GetPartitions(), partCommitFromPB), LoadedRows: b.GetLoadedRows(), FilteredRows: b.GetFilteredRows(), TwoPhase: b.GetTwoPhase(), PrecommitTimeoutMs: b.GetPrecommitTimeoutMs(), Lost: b.GetLost(), Bases: each(b.GetBases(), baseFromPB),
-			Copied: Copied{b.GetCopiedShadow(), b.GetCopiedTablet(), b.GetCopiedMore()}}, nil
+			Copied: Copied{b.GetCopiedShadow(), b.GetCopiedTablet(), b.GetCopiedMore()}, Claim: txn.Claim{Tokens: b.GetTokens(), Repeats: b.GetRepeats(), Holders: b.GetHolders()}}, nil
 	case *metapb.Command_FinishTwoPhase:
 		b := v.FinishTwoPhase
 		return &FinishTwoPhase{RequestID: idFromPB(p.GetRequestId()), WallMs: p.GetWallMs(), DBID: b.GetDbId(), TxnID: b.GetTxnId(), Label: b.GetLabel(), Commit: b.GetCommit()}, nil

@@ -104,6 +104,7 @@ func txnToPB(t *txn.Txn) *metapb.Txn {
 		Partitions: each(t.Partitions, partCommitToPB), Published: t.Published,
 		LoadedRows: t.LoadedRows, FilteredRows: t.FilteredRows, DroppedRows: t.DroppedRows,
 		CoordinatorText: t.CoordinatorText, Forgotten: t.Forgotten, Barrier: t.Barrier, Uses: each(t.Uses, useToPB),
+		Versions: each(t.Versions, baseToPB), Repeats: t.Repeats, Reused: t.Reused, Awaits: t.Awaits,
 	}
 }
 
@@ -119,6 +120,7 @@ func txnFromPB(p *metapb.Txn) *txn.Txn {
 		Partitions: each(p.GetPartitions(), partCommitFromPB), Published: p.GetPublished(),
 		LoadedRows: p.GetLoadedRows(), FilteredRows: p.GetFilteredRows(), DroppedRows: p.GetDroppedRows(),
 		CoordinatorText: p.GetCoordinatorText(), Forgotten: p.GetForgotten(), Barrier: p.GetBarrier(), Uses: each(p.GetUses(), useFromPB),
+		Versions: each(p.GetVersions(), baseFromPB), Repeats: p.GetRepeats(), Reused: p.GetReused(), Awaits: p.GetAwaits(),
 	}
 }
 

@@ -364,6 +364,8 @@ type CommitTxn struct {
 	Bases []txn.Base
 	// Copied is zero for a load.
 	Copied Copied
+	// Claim is refused with txn.ErrTokensTaken if State.TakenTokens lists any.
+	Claim txn.Claim
 }
 
 // FinishTwoPhase commits or aborts a PRECOMMITTED transaction, by id or, if

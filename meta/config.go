@@ -17,14 +17,17 @@ const (
 	ConfigTrashS         = "catalog_trash_expire_second"
 	ConfigAbortDownS     = "abort_txn_after_lost_heartbeat_time_second"
 	ConfigPrecommitS     = "stream_load_default_precommit_timeout_second"
-	// ConfigHoldLevel and ConfigPublishLogMax have no counterpart in Doris.
+	// The others have no counterpart in Doris.
 	ConfigHoldLevel     = "hold_feature_level"
 	ConfigPublishLogMax = "publish_log_max_versions_per_partition"
+	ConfigTokenKeepS    = "group_commit_token_seconds"
+	ConfigTokenMax      = "group_commit_max_tokens"
 )
 
 // ConfigKeys are all of them. Whoever sets one sends it through the log.
 var ConfigKeys = []string{
 	ConfigMaxRunningTxns, ConfigLabelKeepS, ConfigLabelMax, ConfigDisableLoad, ConfigTrashS, ConfigAbortDownS, ConfigPrecommitS, ConfigHoldLevel, ConfigPublishLogMax,
+	ConfigTokenKeepS, ConfigTokenMax,
 }
 
 const (
@@ -39,6 +42,8 @@ func limitsOf(config map[string]string) txn.Limits {
 	l.LabelKeepMs = configInt(config, ConfigLabelKeepS, l.LabelKeepMs/1000) * 1000
 	l.LabelMax = int(configInt(config, ConfigLabelMax, int64(l.LabelMax)))
 	l.PublishLogMax = int(configInt(config, ConfigPublishLogMax, int64(l.PublishLogMax)))
+	l.TokenKeepMs = configInt(config, ConfigTokenKeepS, l.TokenKeepMs/1000) * 1000
+	l.TokenMax = int(configInt(config, ConfigTokenMax, int64(l.TokenMax)))
 	return l
 }
 

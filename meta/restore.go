@@ -123,6 +123,8 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		img.Finished = append(img.Finished, txn.FinishedImage{DBID: f.GetDbId(), TxnID: f.GetTxnId(), Since: f.GetSince()})
 	case *metapb.SnapshotRecord_Partition:
 		img.Partitions = append(img.Partitions, versionsFromPB(v.Partition))
+	case *metapb.SnapshotRecord_Tokens:
+		img.Held = append(img.Held, heldFromPB(v.Tokens))
 	default:
 		return fmt.Errorf("%w: a record of unknown kind", ErrNewerSnapshot)
 	}

@@ -163,6 +163,9 @@ func (s *Snapshot) writeTxns(w *recordWriter) {
 	for i := range s.txns.Partitions {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Partition{Partition: versionsToPB(&s.txns.Partitions[i])}})
 	}
+	for _, h := range s.txns.Held {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Tokens{Tokens: heldToPB(h)}})
+	}
 }
 
 // recordWriter frames records; after an error it does nothing.

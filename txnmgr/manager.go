@@ -79,8 +79,8 @@ type Outcome struct {
 // decision of the FSM, NotLeader, or Unknown. A commit of two phases ends
 // PRECOMMITTED: nothing is published.
 func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Duration) (Outcome, error) {
-	if c.TwoPhase {
-		// The time until it expires counts from now and not from the last tick.
+	if c.TwoPhase || len(c.Claim.Tokens) > 0 {
+		// The time until it or its tokens expire counts from now and not from the last tick.
 		if err := m.advance(ctx, 0); err != nil {
 			return Outcome{}, err
 		}
@@ -107,6 +107,9 @@ func (m *Manager) decide(ctx context.Context, c meta.Command, wait time.Duration
 		return Outcome{}, doriserr.New(doriserr.Internal, "BUG: %s was answered without a transaction", meta.CommandName(c))
 	}
 	out := Outcome{State: res.Txn.State, Index: res.Index, Txn: res.Txn}
+	if out.State == txn.Visible && len(res.Txn.Awaits) > 0 {
+		out.State = txn.Committed // until the rows of its repeats are visible too
+	}
 	if out.State != txn.Committed {
 		m.bump()
 		return out, nil
@@ -137,7 +140,7 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, ended <-chan str
 		m.cfg.Node.View(func(s *meta.State) {
 			t := s.Txn(out.Txn.ID)
 			gone = t == nil
-			if t != nil && t.State == txn.Visible {
+			if t != nil && s.Unshown(t) == nil {
 				out.State, out.Txn = t.State, t
 				out.Index = s.Index()
 			}

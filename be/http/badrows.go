@@ -47,8 +47,10 @@ func (l *request) keepBadRows(ctx context.Context, src *source, async bool) erro
 			from.Label = l.head.label
 		}
 		plan := &Plan{DBID: l.plan.DBID, DBName: l.plan.DBName, Table: bad.Into()}
-		if _, err := l.s.o.Loader.GroupCommit(ctx, &GroupLoad{Plan: plan, RequestID: l.id, Async: async, Block: bad.Block(from)}); err != nil {
-			return bad.NotKept(err)
+		token := Token{bad.Token(src.token.Whole()).Key, func() uint32 { return 0 }}
+		_, err := l.s.o.Loader.GroupCommit(ctx, &GroupLoad{Plan: plan, RequestID: l.id, Token: token, Async: async, Block: bad.Block(from)})
+		if err := bad.NotKept(err); err != nil {
+			return err
 		}
 	}
 	l.s.m.badRows.WithLabelValues("kept").Add(float64(bad.Len()))

@@ -96,6 +96,7 @@ type source struct {
 	dec    load.Decoder
 	rows   *load.Rows
 	unpack io.Closer
+	token  Token
 	// size is the largest block of a stream, least the one that is made however
 	// short the memory is, in bytes.
 	size, least int
@@ -134,6 +135,7 @@ func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log
 		}
 		body, s.unpack = r, r
 	}
+	s.token, body = h.withToken(body)
 	if h.parquet {
 		d := l.parquetDecoder(ctx, m, body)
 		s.dec, s.unpack = d, d

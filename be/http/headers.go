@@ -24,6 +24,9 @@ type head struct {
 	comment string
 	timeout time.Duration
 
+	token       string
+	tokenNumber int64 // 0 without the header
+
 	json    bool
 	parquet bool
 	columns []string
@@ -108,6 +111,8 @@ var headerRules = []headerRule{
 	{"temporary_partitions", "", refused},
 	{"function_column.sequence_col", "the field with the sequence value, for a table with `function_column.sequence_type`", func(h *head, _, v string, _ Limits) error { h.sequenceCol = v; return nil }},
 	{"two_phase_commit", "`true`: the rows become visible when [`_stream_load_2pc`](#frontend) commits them", flag(func(h *head) *bool { return &h.twoPhase })},
+	{tokenHeader, "up to 128 bytes that no other load into the table has. A [repeat with the same token](contract.md#retry-with-a-token) stores nothing", setToken},
+	{"group_commit_token_number", "tells apart loads that share a token. Default: 1", setTokenNumber},
 	{"negative", "", flag(func(h *head) *bool { return &h.negative })},
 	{"partial_columns", "", setPartial},
 	{"unique_key_update_mode", "", setUpdateMode},
@@ -129,7 +134,7 @@ func Headers(yield func(name, does string) bool) {
 
 // parseHead checks the headers. Headers with an empty value count as missing:
 // an HTTP server drops blanks and tabs round values, so that a raw tab as a
-// separator arrives empty. An empty label alone is refused: whoever sends one
+// separator arrives empty. An empty label or token is refused: whoever sends one
 // counts on it for a safe retry.
 func parseHead(header http.Header, l Limits) (*head, error) {
 	h := &head{timeout: l.Timeout}
@@ -138,6 +143,9 @@ func parseHead(header http.Header, l Limits) (*head, error) {
 		if v == "" {
 			if r.name == "label" && len(header.Values(r.name)) > 0 {
 				return h, errEmptyLabel
+			}
+			if r.name == tokenHeader && len(header.Values(r.name)) > 0 {
+				return h, errEmptyToken
 			}
 			continue
 		}

@@ -28,7 +28,7 @@ func (s *Server) httpStream(w http.ResponseWriter, r *http.Request) {
 // form and mapping: an HTTP stream takes them as well.
 var statementHeaders = []string{
 	"group_commit", "label", "timeout", "comment", "max_filter_ratio", "strict_mode", "timezone", "time_zone", "exec_mem_limit",
-	"two_phase_commit", "load_to_single_tablet", "Content-Encoding",
+	"two_phase_commit", "load_to_single_tablet", "Content-Encoding", tokenHeader, "group_commit_token_number",
 }
 
 // statementProperties are the properties of http_stream: each means what the
@@ -53,6 +53,8 @@ func parseStatement(r *http.Request, l Limits) (h *head, db, table string, err e
 	for _, rule := range headerRules {
 		v := r.Header.Get(rule.name)
 		switch {
+		case v == "" && rule.name == tokenHeader && len(r.Header.Values(rule.name)) > 0:
+			return none, "", "", errEmptyToken
 		case v == "":
 		case slices.Contains(statementHeaders, rule.name):
 			merged.Set(rule.name, v)

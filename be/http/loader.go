@@ -8,6 +8,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
+	"dorisgo/meta/txn"
 )
 
 // Loader is what Stream Load needs of the backend: who may load, what the
@@ -88,6 +89,7 @@ type GroupLoad struct {
 	// RequestID is the same over every hop and retry of this request
 	// (docs/protocol.md, rule 5).
 	RequestID [16]byte
+	Token     Token
 	// Async asks for async_mode. The callee may run the load as sync (disk
 	// space); the result tells.
 	Async bool
@@ -119,6 +121,8 @@ type GroupResult struct {
 	// is committed and not yet visible in time has Async and Visible false, and
 	// is reported as Publish Timeout.
 	Visible bool
+	// Duplicate says that the load repeats the one of Label and TxnID.
+	Duplicate bool
 }
 
 // NormalLoad is a load with a transaction and label of its own.
@@ -127,6 +131,7 @@ type NormalLoad struct {
 	Label string
 	// RequestID makes a repeated begin find its own transaction.
 	RequestID [16]byte
+	Token     Token
 	// TwoPhase leaves the decision to FinishTwoPhase.
 	TwoPhase bool
 	// Timeout is the transaction's, at least one second; ctx ends with it too.
@@ -152,6 +157,8 @@ type NormalResult struct {
 	// Visible is false if the transaction is committed and was not published in
 	// time (Publish Timeout).
 	Visible bool
+	// Repeats is the transaction that has the rows, if the load is a duplicate.
+	Repeats *txn.Holder
 	// BeginTime and CommitTime (commit and publish) are for the reply.
 	BeginTime  time.Duration
 	CommitTime time.Duration

@@ -31,11 +31,13 @@ type outcome struct {
 	comment  string
 	group    bool
 	twoPhase bool
-	status   string
-	existing string
-	message  string
-	counts   load.Counts
-	received int64
+	// duplicate: the load repeats the one of txnID and label.
+	duplicate bool
+	status    string
+	existing  string
+	message   string
+	counts    load.Counts
+	received  int64
 
 	total, begin, plan, read, write, commit time.Duration
 
@@ -78,6 +80,9 @@ func (o *outcome) json() []byte {
 	w.text("Status", o.status)
 	if o.existing != "" {
 		w.text("ExistingJobStatus", o.existing)
+	}
+	if o.duplicate && o.err == nil {
+		w.raw("Duplicate", "true")
 	}
 	w.text("Message", o.message)
 	w.number("NumberTotalRows", o.counts.Total)

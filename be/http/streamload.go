@@ -262,7 +262,7 @@ func (l *request) normal(ctx context.Context, src *source) error {
 	l.out.label = l.head.label
 	writing := time.Now()
 	res, err := l.s.o.Loader.Normal(ctx, &NormalLoad{
-		Plan: l.plan, Label: l.head.label, RequestID: l.id, TwoPhase: l.head.twoPhase, Timeout: l.head.timeout, Blocks: src,
+		Plan: l.plan, Label: l.head.label, RequestID: l.id, Token: src.token, TwoPhase: l.head.twoPhase, Timeout: l.head.timeout, Blocks: src,
 		Counts: func() (loaded, filtered int64) {
 			c := src.rows.Counts()
 			return c.Loaded, c.Filtered
@@ -274,6 +274,9 @@ func (l *request) normal(ctx context.Context, src *source) error {
 	l.out.write = max(0, time.Since(writing)-l.body.spent-res.BeginTime-res.CommitTime)
 	if err != nil {
 		return err
+	}
+	if h := res.Repeats; h != nil {
+		l.out.label, l.out.txnID, l.out.duplicate = h.Label, h.TxnID, true
 	}
 	if !res.Visible && !l.head.twoPhase {
 		l.out.status, l.out.message = statusPublishTimeout, publishTimeoutText
@@ -307,7 +310,7 @@ func (l *request) group(ctx context.Context, src *source, way mode) error {
 			return err
 		}
 	}
-	g := &GroupLoad{Plan: l.plan, RequestID: l.id, Async: way.async, ContentLength: l.length}
+	g := &GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Async: way.async, ContentLength: l.length}
 	if whole {
 		g.Block, g.Admitted = b, src.share.release
 		src.rows.Start(nil) // the loader alone decides how long b lives
@@ -323,7 +326,7 @@ func (l *request) group(ctx context.Context, src *source, way mode) error {
 	writing := time.Now()
 	res, err := l.s.o.Loader.GroupCommit(ctx, g)
 	l.out.write = time.Since(writing)
-	l.out.label, l.out.txnID = res.Label, res.TxnID
+	l.out.label, l.out.txnID, l.out.duplicate = res.Label, res.TxnID, res.Duplicate
 	if err != nil {
 		return err
 	}

@@ -73,8 +73,9 @@ var (
 	diskDrops   = List.Counter("dorisgo_be_disk_ballast_drops_total", "times", "How often the reserve file was given up.", "path")
 
 	groupLoads  = List.Counter("dorisgo_be_group_commit_loads_total", "loads", "Loads that joined a group: INSERTs and Stream Loads with group commit.")
+	repeats     = List.Counter("dorisgo_be_group_commit_repeats_total", "loads", "Repeated loads, by how they were found: joined, if the first try was in a group here; left_out, if only the commit found it, and the group was written again.", "found")
 	groupRows   = List.Counter("dorisgo_be_group_commit_rows_total", "rows", "Rows of these loads.")
-	commits     = List.Counter("dorisgo_be_group_commits_total", "groups", "Groups that were committed, by why they took no more loads: interval (their age), auto (the automatic interval), reader (a statement waited for their rows), bytes (their size), memory, wal (its file failed), schema (the table was changed), order (a later write to a UNIQUE KEY table waits for it), asked (by a statement that waits for it), stop (of the node), replay (committed from the WAL, after a failure or restart).", "sealed")
+	commits     = List.Counter("dorisgo_be_group_commits_total", "groups", "Groups that were committed, by why they took no more loads: interval (their age), auto (the automatic interval), reader (a statement waited for their rows), bytes (their size), tokens (their number), memory, wal (its file failed), schema (the table was changed), order (a later write to a UNIQUE KEY table waits for it), asked (by a statement that waits for it), stop (of the node), replay (committed from the WAL, after a failure or restart).", "sealed")
 	seconds     = List.Histogram("dorisgo_be_group_commit_seconds", "seconds", "Time from when a group takes no more loads to its commit. Clients in `sync_mode` wait that long after the interval.")
 	groupFailed = List.Counter("dorisgo_be_group_commit_failures_total", "groups", "Groups in `sync_mode` that failed: their clients got an error and nothing was stored.")
 	switched    = List.Counter("dorisgo_be_group_commit_async_to_sync_total", "loads", "Loads in `async_mode`, INSERTs included, that had to wait for their commit because the WAL had no room, they were larger than a group, or another backend orders their table.")
@@ -151,6 +152,8 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	}
 	c := m.groups.Counters()
 	groupLoads.Send(ch, float64(c.Loads.Load()))
+	repeats.Send(ch, float64(c.Repeats.Load()), "joined")
+	repeats.Send(ch, float64(c.LeftOut.Load()), "left_out")
 	groupRows.Send(ch, float64(c.Rows.Load()))
 	groupFailed.Send(ch, float64(c.Failed.Load()))
 	switched.Send(ch, float64(c.Switched.Load()))

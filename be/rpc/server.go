@@ -6,11 +6,13 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/query/exec"
 	"dorisgo/query/files"
 	"dorisgo/rpc/bepb"
@@ -37,6 +39,8 @@ type Server struct {
 	CatalogReached func(ctx context.Context, index uint64) error
 	// WALs counts the WAL files of each table.
 	WALs func() map[int64]int
+	// Progress is groupcommit.Manager.Progress.
+	Progress func(tableID int64, key uint64) ([]groupcommit.Progress, bool)
 	// Activity is what happens in some tables.
 	Activity func(tableIDs []int64) ([]*bepb.TableActivity, []*bepb.LoadSecond)
 	// StreamLoadRecords lists finished Stream Loads.
@@ -195,6 +199,26 @@ func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusR
 	}
 	if len(r.TableIds) > 0 {
 		reply.Tables, reply.Seconds = s.Activity(r.TableIds)
+	}
+	return reply, nil
+}
+
+// Groups implements bepb.BackendServer.
+func (s *Server) Groups(_ context.Context, r *bepb.GroupsRequest) (*bepb.GroupsReply, error) {
+	list, known := s.Progress(r.TableId, r.TokenKey)
+	if !known {
+		return nil, doriserr.ToStatus(doriserr.New(doriserr.NotAdmitted, "it is still reading its WALs"))
+	}
+	reply := &bepb.GroupsReply{}
+	for _, p := range list {
+		g := &bepb.GroupProgress{TxnId: p.TxnID, Stage: string(p.Stage), Loads: int64(p.Loads), Rows: p.Rows, Wal: strings.ToValidUTF8(p.WAL, "?")}
+		if !p.Due.IsZero() {
+			g.DueMs = p.Due.UnixMilli()
+		}
+		if p.Err != nil {
+			g.Error = strings.ToValidUTF8(p.Err.Error(), "?")
+		}
+		reply.Groups = append(reply.Groups, g)
 	}
 	return reply, nil
 }

@@ -55,6 +55,9 @@ func (g Groups) Write(ctx context.Context, t groupcommit.Txn, table *meta.Table,
 
 // Commit implements groupcommit.Sink.
 func (g Groups) Commit(ctx context.Context, t groupcommit.Txn, w groupcommit.Written, _ int64) (groupcommit.Outcome, error) {
+	if w == nil {
+		w = &Written{}
+	}
 	out, err := g.Sink.Commit(ctx, t, w.(*Written), 0, g.VisibleWait)
 	if err != nil || out.State == txn.Visible || out.State == txn.Committed {
 		return out, err

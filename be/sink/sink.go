@@ -98,21 +98,32 @@ func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 	if reply.ExistingState != 0 {
 		return Txn{}, &txn.LabelUsed{Label: reply.Label, TxnID: reply.TxnId, State: txn.State(reply.ExistingState)}
 	}
-	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex, TableEpoch: r.TableEpoch}, nil
+	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex, TableEpoch: r.TableEpoch, BeginFSM: reply.BeginFsm}, nil
 }
 
 // Commit asks for the decision until it has one or ctx ends. VISIBLE, or
 // COMMITTED if visibility is late, is success. An Unknown error means that the
-// decision is not known: the caller asks again and deletes nothing.
+// decision is not known: the caller asks again and deletes nothing. Tokens that other
+// transactions have are a *groupcommit.TokensTaken.
 func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, wait time.Duration) (Outcome, error) {
 	r := &fepb.CommitRequest{
 		TxnId: tx.ID, Owner: s.owner(tx.OwnerEpoch), Partitions: w.Partitions,
 		LoadedRows: w.Rows, FilteredRows: filtered, WaitVisibleMs: wait.Milliseconds(), Lost: tx.Lost, Bytes: w.Bytes, Copied: w.Copied, Bases: w.Bases,
 	}
+	if c := tx.Claim; c != nil {
+		r.Tokens, r.Repeats, r.Holders = c.Tokens, c.Repeats, c.Holders
+	}
 	defer s.observe("commit", time.Now())
 	reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Commit, r)
 	if err != nil {
 		return Outcome{}, undecided(ctx, err, "the outcome of transaction %d is unknown", tx.ID)
+	}
+	if len(reply.Taken) > 0 {
+		taken := &groupcommit.TokensTaken{}
+		for _, h := range reply.Taken {
+			taken.Holders = append(taken.Holders, *holder(h))
+		}
+		return Outcome{}, taken
 	}
 	return Outcome{State: txn.State(reply.State), Index: reply.Index}, nil
 }

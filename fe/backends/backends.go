@@ -134,6 +134,16 @@ func (b *Backends) Status(ctx context.Context, be *meta.Backend, tableIDs ...int
 	return r, doriserr.FromStatus(err)
 }
 
+// Groups has a BE describe groups that it has not committed yet.
+func (b *Backends) Groups(ctx context.Context, be *meta.Backend, r *bepb.GroupsRequest) (*bepb.GroupsReply, error) {
+	c, err := b.client(be)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := c.Groups(ctx, r)
+	return reply, doriserr.FromStatus(err)
+}
+
 // AwaitCatalog waits until a BE's copy of the catalog has reached an index.
 func (b *Backends) AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error {
 	c, err := b.client(be)

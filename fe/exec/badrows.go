@@ -60,9 +60,11 @@ func (s *Session) keepBadRows(ctx context.Context, c *cachedTarget, st *statemen
 	// A statement that is planned again after a schema change has stored them already.
 	if numbers := bad.Numbers(); st.kept == nil || !slices.Equal(st.kept, numbers) {
 		if len(numbers) > 0 {
-			reply, err := s.send(s.bound(ctx, st, mode), bad.Into(), badRowsItem(st.id, bad, from, mode))
-			if err != nil {
-				return bad.NotKept(err)
+			item := badRowsItem(st.id, bad, from, mode)
+			putToken(item, bad.Token(st.token), st.beginBy)
+			reply, err := s.send(s.bound(ctx, st, mode), bad.Into(), item)
+			if err := bad.NotKept(err); err != nil {
+				return err
 			}
 			s.wrote(reply)
 		}

@@ -95,6 +95,10 @@ func (w *world) AwaitCatalog(_ context.Context, be *meta.Backend, index uint64) 
 	return nil
 }
 
+func (w *world) Groups(context.Context, *meta.Backend, *bepb.GroupsRequest) (*bepb.GroupsReply, error) {
+	return &bepb.GroupsReply{}, nil
+}
+
 func (w *world) StreamLoads(_ context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	db := q.Db
 	if be.ID == w.silent {

@@ -40,17 +40,20 @@ type cachedTarget struct {
 
 // insert runs an INSERT of the text protocol. It returns the rows loaded.
 func (s *Session) insert(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (int64, error) {
+	sql, key, err := insert.CutToken(sql, s.vars.NoBackslashEscapes())
+	if key = s.tokenKey(key); err != nil {
+		return 0, err
+	}
 	h, err := s.headers.Parse(sql)
+	if err == nil && h.Set {
+		if sql, err = insert.SetAsValues(sql, h, s.vars.NoBackslashEscapes()); err == nil {
+			h, err = s.headers.Parse(sql)
+		}
+	}
 	if err != nil {
 		return 0, err
 	}
-	if h.Set {
-		if sql, err = insert.SetAsValues(sql, h, s.vars.NoBackslashEscapes()); err != nil {
-			return 0, err
-		}
-		return s.insert(ctx, id, sql, w)
-	}
-	return s.load(ctx, h, &statement{id: id, text: sql}, w)
+	return s.load(ctx, h, &statement{id: id, text: sql, token: txn.Token{Key: key}}, w)
 }
 
 // statement is one execution of an INSERT.
@@ -66,6 +69,9 @@ type statement struct {
 	assign []dml.Assignment
 	// kept are the numbers of the bad rows that have been stored.
 	kept []int64
+	// token is zero without one. checkToken sets its Sum, and beginBy.
+	token   txn.Token
+	beginBy int64
 
 	// ctx bounds all tries to hand the rows over; end gives it back.
 	ctx context.Context
@@ -104,7 +110,7 @@ func (s *Session) load(ctx context.Context, h *insert.Header, st *statement, w *
 			tries++
 		}
 		// The load is not in any group: the FSM refused its schema. It is a new
-		// request now, since a BE answers a repeated one as it did before.
+		// request now, since the FSM answers a repeated begin as it did before.
 		s.target = cachedTarget{}
 		st.id = s.newID()
 	}
@@ -158,8 +164,14 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	if err := s.checkFiltered(&res); err != nil {
 		return 0, err
 	}
-	err := s.checkUniqueIndexes(c, st, rows)
+	stored, err := s.checkToken(c, st, mode)
 	if err != nil {
+		return 0, err
+	}
+	if stored != nil {
+		return int64(res.Loaded), s.answer(ctx, c, st, &res, stored, w)
+	}
+	if err := s.checkUniqueIndexes(c, st, rows); err != nil {
 		return 0, err
 	}
 	if res.FirstID, err = s.number(ctx, c.table, rows, w); err != nil {
@@ -186,6 +198,7 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	item.TableId, item.SchemaVersion, item.Mode = c.table.ID, c.table.SchemaVersion, int32(mode)
 	item.Rows, item.Filtered, item.Label = int64(res.Loaded), int64(res.Filtered), h.Label
 	item.Partial = s.partialUpdate(c)
+	putToken(item, st.token, st.beginBy)
 	if mode == meta.OffMode && item.Label == "" {
 		item.Label = txn.InsertLabel(st.id)
 	}
@@ -489,6 +502,12 @@ func (s *Session) answer(ctx context.Context, c *cachedTarget, st *statement, re
 		b = append(b, ", 'query_id':'"...)
 		b = append(b, queryID(st.id)...)
 		b = append(b, '\'')
+	}
+	if st.token.Key != 0 {
+		b = append(b, ", 'token':'true'"...) // some clients drop comments
+	}
+	if reply.Duplicate {
+		b = append(b, ", 'duplicate':'true'"...)
 	}
 	if st.reused {
 		b = append(b, ", 'reuse_group_commit_plan':'true'"...)

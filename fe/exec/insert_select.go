@@ -39,7 +39,14 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		return 0, err
 	}
 	if _, looks := onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && s.vars.Autocommit() {
-		in := &backendInsert{session: s, target: c, now: env.Now}
+		stored, err := s.checkToken(c, st, meta.OffMode)
+		if err != nil {
+			return 0, err
+		}
+		if stored != nil {
+			return 0, s.answer(ctx, c, st, &insert.Result{}, stored, w)
+		}
+		in := &backendInsert{session: s, target: c, now: env.Now, token: st.token, beginBy: st.beginBy}
 		if err := in.run(ctx, st.id, tr); err != nil {
 			return 0, err
 		}
@@ -115,6 +122,9 @@ type backendInsert struct {
 	session *Session
 	target  *cachedTarget
 	now     time.Time
+	// token and beginBy are the statement's.
+	token   txn.Token
+	beginBy int64
 	// turn is set if the backend only writes.
 	turn *bepb.Turn
 
@@ -160,14 +170,16 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 	id := s.newID()
 	in.label = cmp.Or(c.header.Label, txn.InsertLabel(id))
 	deadline, _ := ctx.Deadline()
-	reply, err := in.exchange(&bepb.InsertRequest{Job: &bepb.InsertJob{
+	job := &bepb.InsertJob{
 		Query: p.Request, Columns: c.header.Columns, NumbersZero: in.turn == nil && s.numbersZero(c.table),
 		NowUs: in.now.UnixMicro(), Zone: s.vars.Location().String(), Strict: c.target.Strict(),
 		Load: &bepb.LoadItem{
 			RequestId: id[:], TableId: c.table.ID, SchemaVersion: c.table.SchemaVersion, Label: in.label, Turn: in.turn, Partial: s.partialUpdate(c),
 			TimeoutMs: time.Until(deadline).Milliseconds(), VisibleMs: s.vars.Int("insert_visible_timeout_ms"), Partitions: c.header.Partitions,
 		},
-	}})
+	}
+	putToken(job.Load, in.token, in.beginBy)
+	reply, err := in.exchange(&bepb.InsertRequest{Job: job})
 	if in.failed != nil && doriserr.Is(err, doriserr.LabelExists) {
 		// Clients take "already been used" for success, but a lost attempt may hold the label.
 		return running, withLookup(fmt.Errorf("the statement stored no rows, and label [%s] is not free for another attempt (CANCEL LOAD ends a lost one): %s",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/fe/mysql"
+	"dorisgo/meta/txn"
 	"dorisgo/sql/dml"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
@@ -15,7 +16,11 @@ import (
 func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
 	noBackslash := s.vars.NoBackslashEscapes()
 	if token.Classify(sql) == token.Insert {
-		p, err := insert.Prepare(sql, noBackslash)
+		rest, key, err := insert.CutToken(sql, noBackslash)
+		if err != nil {
+			return nil, err
+		}
+		p, err := insert.Prepare(rest, noBackslash)
 		if err != nil {
 			return nil, err
 		}
@@ -24,12 +29,12 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 			return nil, err
 		}
 		if p.Header.Select || p.Upsert {
-			return &preparedText{session: s, sql: p.SQL, params: p.Params}, nil
+			return &preparedText{session: s, sql: slices.Clone(sql), params: p.Params}, nil
 		}
 		if err := p.Check(c.target); err != nil {
 			return nil, err
 		}
-		return &preparedInsert{session: s, Prepared: p}, nil
+		return &preparedInsert{session: s, Prepared: p, token: key}, nil
 	}
 	n, err := insert.CountParams(sql, noBackslash)
 	if err != nil {
@@ -67,6 +72,8 @@ type preparedInsert struct {
 	types  []insert.ParamType
 	target cachedTarget
 	ran    bool
+	// token is the key of the one in its comment, or 0.
+	token uint64
 }
 
 // Params implements mysql.Statement.
@@ -81,7 +88,7 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, w
 	s, start := p.session, time.Now()
 	p.bind(args)
 	s.earlier, s.warnings = s.warnings, nil
-	st := &statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params}
+	st := &statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params, token: txn.Token{Key: s.tokenKey(p.token)}}
 	s.target, p.target = p.target, s.target
 	st.reused = p.ran && s.target.target != nil
 	rows, err := s.load(ctx, p.Header, st, w)

@@ -55,6 +55,7 @@ type Backends interface {
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Status(ctx context.Context, be *meta.Backend, tableIDs ...int64) (*bepb.StatusReply, error)
 	Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
+	Groups(ctx context.Context, be *meta.Backend, r *bepb.GroupsRequest) (*bepb.GroupsReply, error)
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
 	StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 }

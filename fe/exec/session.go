@@ -162,7 +162,9 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 		}
 		s.foundRows = rows
 	case token.Update, token.Delete:
-		rows, err = s.update(ctx, id, sql, w)
+		if err = s.refuseToken(sql); err == nil {
+			rows, err = s.update(ctx, id, sql, w)
+		}
 	default:
 		err = s.command(ctx, id, sql, w)
 		sql = token.WithoutSecrets(sql)

@@ -93,7 +93,7 @@ func init() {
 		ddl.ShowViews:           {show: showTables, catchUp: (*Session).catchUp},
 		ddl.ShowView:            {show: showView, catchUp: (*Session).catchUp},
 		ddl.ShowCreateView:      {show: showCreateView, catchUp: (*Session).catchUp},
-		ddl.ShowLoad:            empty("JobId", "Label", "State", "Progress", "Type", "EtlInfo", "TaskInfo", "ErrorMsg", "CreateTime", "EtlStartTime", "EtlFinishTime", "LoadStartTime", "LoadFinishTime", "URL", "JobDetails", "TransactionId", "ErrorTablets", "User", "Comment", "FirstErrorMsg"),
+		ddl.ShowLoad:            {show: showLoad, catchUp: (*Session).prove},
 		ddl.ShowAlterColumn:     {show: showAlterColumn, catchUp: (*Session).catchUp},
 		ddl.ShowAlterRollup:     empty("JobId", "TableName", "CreateTime", "FinishTime", "BaseIndexName", "RollupIndexName", "RollupId", "TransactionId", "State", "Msg", "Progress", "Timeout"),
 		ddl.ShowCatalogs:        fixed([]string{"CatalogId", "CatalogName", "Type", "IsCurrent", "CreateTime", "LastUpdateTime", "Comment"}, []string{"0", "internal", "internal", "yes", "UNRECORDED", "", "Doris internal catalog"}),

@@ -28,7 +28,7 @@ func holdsUp(st *meta.State, id int64) (*txn.Txn, error) {
 	case t.State == txn.Aborted:
 		return nil, doriserr.New(doriserr.TxnState, "transaction %d was aborted, and its rows will never be visible", id)
 	case t.State == txn.Visible:
-		return nil, nil
+		return st.Unshown(t), nil
 	}
 	if be := st.Backend(t.Owner.BackendID); t.State == txn.Prepare && be != nil && !be.Alive {
 		return nil, doriserr.New(doriserr.Blocked, "the rows of transaction %d are not visible: backend %d (%s), which has them, is not alive", id, be.ID, be.Host)

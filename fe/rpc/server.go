@@ -3,6 +3,7 @@ package rpc
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"sync"
@@ -103,6 +104,7 @@ func (s *Server) Offer(srv *peer.Server, all fepb.FrontendServer) {
 	peer.HandleMethod(srv, fepb.Frontend_Commit_FullMethodName, s.Commit)
 	peer.HandleMethod(srv, fepb.Frontend_ReadIndex_FullMethodName, s.ReadIndex)
 	peer.HandleMethod(srv, fepb.Frontend_TakeIDs_FullMethodName, s.TakeIDs)
+	peer.HandleMethod(srv, fepb.Frontend_CheckToken_FullMethodName, s.CheckToken)
 }
 
 // TakeIDs implements fepb.FrontendServer.
@@ -375,7 +377,7 @@ func (s *Server) Begin(ctx context.Context, r *fepb.BeginRequest) (*fepb.BeginRe
 	if err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.BeginReply{TxnId: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch}
+	reply := &fepb.BeginReply{TxnId: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch, BeginFsm: res.Txn.BeginFSM()}
 	s.node.View(func(st *meta.State) {
 		if t := st.Table(r.TableId); t != nil {
 			reply.TableIndex = t.ModIndex
@@ -402,11 +404,17 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 	}
 	out, err := s.txns.Commit(ctx, &meta.CommitTxn{
 		TxnID: r.TxnId, Owner: owner(r.Owner), Partitions: partitions(r.Partitions), LoadedRows: r.LoadedRows, FilteredRows: r.FilteredRows,
-		TwoPhase: r.TwoPhase, Lost: r.Lost, Bases: bases,
+		TwoPhase: r.TwoPhase, Lost: r.Lost, Bases: bases, Claim: txn.Claim{Tokens: r.Tokens, Repeats: r.Repeats, Holders: r.Holders},
 		Copied: meta.Copied{ShadowID: r.Copied.GetShadowId(), TabletID: r.Copied.GetTabletId(), More: r.Copied.GetMore()},
 	}, time.Duration(r.WaitVisibleMs)*time.Millisecond)
+	if errors.Is(err, txn.ErrTokensTaken) {
+		return s.taken(r)
+	}
 	if err != nil {
 		return nil, s.fail(err)
+	}
+	if t := out.Txn; t != nil && t.Reused > 0 {
+		s.log.Warn("loads were stored although their tokens had come with other rows: a client reuses tokens", "table_id", t.TableID, "label", t.Label, "loads", t.Reused)
 	}
 	if t := out.Txn; t != nil && t.DroppedRows > 0 {
 		s.log.Warn("rows of a load are left out: their partition was emptied after it began", "table_id", t.TableID, "label", t.Label, "rows", t.DroppedRows)

@@ -26,6 +26,7 @@ type Session struct {
 	loc              *time.Location
 	groupCommit      string
 	groupCommitSet   bool
+	token            string
 	insertStrict     bool
 	filterRatio      float64
 	autocommit       bool
@@ -78,6 +79,10 @@ var hot = map[int]func(s *Session, v Value){
 	groupCommitID: func(s *Session, v Value) {
 		_, over := s.over[groupCommitID]
 		s.groupCommit, s.groupCommitSet = v.Str, over || s.globals.set[groupCommitID]
+	},
+	tokenID: func(s *Session, v Value) {
+		s.token = v.Str
+		delete(s.over, tokenNumberID) // a batch is repeated from its beginning
 	},
 	mustID("enable_insert_strict"):    func(s *Session, v Value) { s.insertStrict = v.Int != 0 },
 	mustID("insert_max_filter_ratio"): func(s *Session, v Value) { s.filterRatio = v.Float },

@@ -46,7 +46,7 @@ const (
 
 var (
 	// variables is the table, in order of name.
-	variables = joinTables(commitVars, driverVars, planVars)
+	variables = joinTables(commitVars, tokenVars, driverVars, planVars)
 	byName    = indexTable(variables)
 )
 

@@ -125,8 +125,8 @@ var mutations = []mutation{
 	{"H34: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
 
 	{"H140: no commit without the bad rows", "be/loader.go", `err = n.Written()`, `_ = n.Written`, "internal/testcluster", "TestNoCommitWithoutBadRows"},
-	{"H140: nor a place in a group", "be/http/badrows.go", `return bad.NotKept(err)`, `return nil`, "be/http", "TestBadRowsGoFirst"},
-	{"H140: nor for an INSERT", "fe/exec/badrows.go", `return bad.NotKept(err)`, `return nil`, "fe/exec", "TestBadRowsGoFirst"},
+	{"H140: nor a place in a group", "be/http/badrows.go", `bad.NotKept(err); err != nil`, `bad.NotKept(err); err != nil && false`, "be/http", "TestBadRowsGoFirst"},
+	{"H140: nor for an INSERT", "fe/exec/badrows.go", `bad.NotKept(err); err != nil`, `bad.NotKept(err); err != nil && false`, "fe/exec", "TestBadRowsGoFirst"},
 	{"H141: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
 	{"H142: no row is omitted without a ratio", "be/http/badrows.go", `return s.lossless.CheckWhole()`, `return nil`, "be/http", "TestNoRowIsLostWithoutARatio"},
 	{"H143: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},

@@ -27,7 +27,7 @@ func TestMutations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range slices.Concat(mutations, backupMutations, tableMutations, rewriteMutations, partitionMutations, changeMutations, uniqueMutations, turnMutations, readMutations, partialMutations) {
+	for _, m := range slices.Concat(mutations, tokenMutations, backupMutations, tableMutations, rewriteMutations, partitionMutations, changeMutations, uniqueMutations, turnMutations, readMutations, partialMutations) {
 		t.Run(m.rule, func(t *testing.T) {
 			path := filepath.Join(root, m.file)
 			source, err := os.ReadFile(path)

@@ -157,7 +157,7 @@ var rules = []Rule{
 	{"SHOW DATA FROM", table, objects},
 	{"SHOW DATA SKEW", table, objects},
 	{"SHOW PROC", cluster, []Privilege{Admin, Node}},
-	{"SHOW LOAD", login, nil},
+	{"SHOW LOAD", login, nil}, // of the tables that the user may load
 	{"SHOW ALTER TABLE COLUMN", login, nil},
 	{"SHOW ALTER TABLE ROLLUP", login, nil},
 

@@ -35,6 +35,9 @@ type Book struct {
 	parts map[int64]*partition
 	// unsettled counts those that wait for Settle.
 	unsettled int
+	// windows are by table, and have so many tokens in all.
+	windows map[int64]*window
+	tokens  int
 }
 
 type tableBackend struct{ table, backend int64 }
@@ -89,11 +92,18 @@ type Limits struct {
 	// PublishLogMax is how many versions a partition's publish log keeps for
 	// backends that are not alive.
 	PublishLogMax int
+	// TokenKeepMs is how long after its first try a load may be repeated with its token.
+	// TokenMax bounds the tokens of all tables, see TokensFull.
+	TokenKeepMs int64
+	TokenMax    int
 }
 
 // DefaultLimits are Doris' defaults.
 func DefaultLimits() Limits {
-	return Limits{MaxRunningPerDB: 10000, LabelKeepMs: 43200_000, LabelMax: 2000, LabelGraceMs: 180_000, TickGraceMs: 5000, PublishLogMax: 10000}
+	return Limits{
+		MaxRunningPerDB: 10000, LabelKeepMs: 43200_000, LabelMax: 2000, LabelGraceMs: 180_000, TickGraceMs: 5000, PublishLogMax: 10000,
+		TokenKeepMs: 600_000, TokenMax: 10_000_000,
+	}
 }
 
 // NewBook is an empty Book whose first transaction id is 1.
@@ -102,6 +112,7 @@ func NewBook() *Book {
 		nextID: 1, txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
 		open: map[tableBackend][]int64{}, pins: map[int64]int{}, parts: map[int64]*partition{}, turns: map[int64]struct{}{},
+		windows: map[int64]*window{},
 	}
 }
 

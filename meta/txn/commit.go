@@ -32,6 +32,7 @@ type Commit struct {
 	Oldest, KeepDeletes bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
+	Claim  Claim
 	WallMs int64
 }
 
@@ -96,6 +97,12 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 			return t, doriserr.New(doriserr.TxnState, "transaction [%d] is pre-committed, which its client alone may commit", t.ID)
 		}
 	}
+	if r.TwoPhase && len(r.Claim.Tokens) > 0 {
+		return t, doriserr.New(doriserr.TxnState, "transaction [%d] has two phases, and cannot have tokens", t.ID)
+	}
+	if len(b.Taken(t, r.Claim.Tokens, place)) > 0 {
+		return t, ErrTokensTaken
+	}
 	t, err := b.checkOrder(t, r)
 	if err != nil {
 		return t, err
@@ -142,6 +149,7 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 		g.Lost, g.LostMs, g.LostRows = true, r.WallMs, r.Lost
 		next.Group = &g
 	}
+	b.claim(&next, &r.Claim)
 	b.giveVersions(&next, place)
 	b.rank(&next, r)
 	b.replace(t, &next)

@@ -6,7 +6,8 @@
 //
 // Where to start: Txn (what is known of one transaction), Book (all of them),
 // then one file for each decision: begin.go, commit.go, abort.go, takeover.go,
-// publish.go, release.go, tick.go, labels.go.
+// publish.go, release.go, tick.go, labels.go. token.go says what a client's token is,
+// window.go how long it is kept.
 //
 // What holds after every call (each is checked by the model test of package meta,
 // meta/model_test.go; the rules are those of docs/protocol.md):

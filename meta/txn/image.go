@@ -19,6 +19,8 @@ type Image struct {
 	// within a database.
 	Finished   []FinishedImage
 	Partitions []PartitionImage
+	// Held are the tokens, in commit order within a table.
+	Held []*Held
 }
 
 // FinishedImage is an entry of a database's queue of finished transactions.
@@ -63,6 +65,11 @@ func (b *Book) Image() *Image {
 	for id, p := range b.parts {
 		img.Partitions = append(img.Partitions, p.image(id))
 	}
+	for _, w := range b.windows {
+		for _, c := range w.commits {
+			img.Held = append(img.Held, c.Held)
+		}
+	}
 	return img
 }
 
@@ -87,6 +94,7 @@ func (img *Image) Sort() {
 	slices.SortStableFunc(img.Finished, func(a, b FinishedImage) int {
 		return cmp.Or(cmp.Compare(a.DBID, b.DBID), cmp.Compare(a.Since, b.Since))
 	})
+	slices.SortStableFunc(img.Held, func(a, b *Held) int { return cmp.Compare(a.TableID, b.TableID) })
 	slices.SortFunc(img.Partitions, func(a, b PartitionImage) int { return cmp.Compare(a.ID, b.ID) })
 	for i := range img.Partitions {
 		p := &img.Partitions[i]
@@ -120,6 +128,9 @@ func FromImage(img *Image) (*Book, error) {
 		if err := b.restorePartition(&img.Partitions[i]); err != nil {
 			return nil, fmt.Errorf("partition %d: %w", img.Partitions[i].ID, err)
 		}
+	}
+	for _, h := range img.Held {
+		b.hold(h)
 	}
 	return b, nil
 }

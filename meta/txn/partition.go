@@ -232,7 +232,7 @@ func (b *Book) trimTo(p *partition, through int64) {
 
 // unpin gives up one partition's claim on a transaction. After the last one no
 // replica needs its publish list, which is most of a transaction's size: only
-// its label and state stay, for clients that ask.
+// its label, state and versions stay, for clients that ask.
 func (b *Book) unpin(id int64) {
 	b.pins[id]--
 	if b.pins[id] > 0 {
@@ -245,6 +245,9 @@ func (b *Book) unpin(id int64) {
 		return
 	}
 	next := *t
+	for i := range t.Partitions {
+		next.Versions = append(next.Versions, Base{t.Partitions[i].PartitionID, t.Partitions[i].Version})
+	}
 	next.Partitions, next.Published = nil, nil
 	b.replace(t, &next)
 }

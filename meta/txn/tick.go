@@ -25,13 +25,14 @@ func (b *Book) Tick(deltaMs int64, term uint64, wallMs int64, lim *Limits) {
 	for _, d := range b.dbs {
 		b.expireLabels(d, lim)
 	}
+	b.expireTokens(lim)
 }
 
 // Settled reports whether the ticks of the present term have run for the
 // grace period.
 func (b *Book) Settled(lim *Limits) bool { return b.termMs >= lim.TickGraceMs }
 
-// NextDeadline is the FSM time at which the next undecided transaction or label
+// NextDeadline is the FSM time at which the next undecided transaction, label or token
 // expires or group closes; ok is false if none may. It walks all undecided transactions and
 // all databases.
 func (b *Book) NextDeadline(lim *Limits) (ms int64, ok bool) {
@@ -58,6 +59,11 @@ func (b *Book) NextDeadline(lim *Limits) (ms int64, ok bool) {
 			if len(*q) > lim.LabelMax {
 				take((*q)[0].since + lim.LabelGraceMs)
 			}
+		}
+	}
+	for _, w := range b.windows {
+		if n := w.expired(b.clock, lim); n < len(w.commits) {
+			take(w.commits[n].CommitFSM + lim.tokenReach() + 1)
 		}
 	}
 	return ms, ok

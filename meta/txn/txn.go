@@ -47,6 +47,13 @@ type Txn struct {
 	Barrier int64
 	// Uses are the tables of a turn, of which TableID is the first. Others have none.
 	Uses []Use
+	// Versions are what remains of Partitions once no replica needs them.
+	Versions []Base
+	// Repeats counts the loads that the commit left out because others had their tokens.
+	// Awaits are those of them that were not VISIBLE then. Reused counts the loads that it
+	// stored although their tokens had come with other rows (rule 19).
+	Repeats, Reused int64
+	Awaits          []int64
 }
 
 // Owner is which life of which BE owns a transaction. A zero BackendID means
@@ -134,10 +141,13 @@ func (t *Txn) HasWAL() bool {
 	return t.Group != nil && t.Group.Async && !t.Group.Released
 }
 
+// BeginFSM is the FSM time at which a transaction in PREPARE began. Turns do not keep it.
+func (t *Txn) BeginFSM() int64 { return t.DeadlineFSM - t.TimeoutMs }
+
 // Closes is the FSM time from which on a group takes no loads, whatever its
 // backend hears from the cluster: what it acknowledges later came before.
 func (t *Txn) Closes() int64 {
-	return t.DeadlineFSM - t.TimeoutMs + t.Group.LifeMs
+	return t.BeginFSM() + t.Group.LifeMs
 }
 
 // Holds reports whether a backend is known to have the transaction's rows in a

@@ -24,6 +24,7 @@ const (
 	Backend_WriteRowsets_FullMethodName    = "/dorisgo.bepb.Backend/WriteRowsets"
 	Backend_Query_FullMethodName           = "/dorisgo.bepb.Backend/Query"
 	Backend_Status_FullMethodName          = "/dorisgo.bepb.Backend/Status"
+	Backend_Groups_FullMethodName          = "/dorisgo.bepb.Backend/Groups"
 	Backend_AwaitCatalog_FullMethodName    = "/dorisgo.bepb.Backend/AwaitCatalog"
 	Backend_Seal_FullMethodName            = "/dorisgo.bepb.Backend/Seal"
 	Backend_CloneTablet_FullMethodName     = "/dorisgo.bepb.Backend/CloneTablet"
@@ -51,6 +52,8 @@ type BackendClient interface {
 	// Query runs a statement as its coordinator and streams the result.
 	Query(ctx context.Context, in *QueryRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[QueryChunk], error)
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
+	// Groups describes groups that are not committed yet.
+	Groups(ctx context.Context, in *GroupsRequest, opts ...grpc.CallOption) (*GroupsReply, error)
 	// AwaitCatalog returns when the backend's copy of the catalog has reached an index.
 	AwaitCatalog(ctx context.Context, in *AwaitCatalogRequest, opts ...grpc.CallOption) (*AwaitCatalogReply, error)
 	// Seal has groups commit now, because another transaction or a reader waits for them.
@@ -130,6 +133,16 @@ func (c *backendClient) Status(ctx context.Context, in *StatusRequest, opts ...g
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StatusReply)
 	err := c.cc.Invoke(ctx, Backend_Status_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) Groups(ctx context.Context, in *GroupsRequest, opts ...grpc.CallOption) (*GroupsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GroupsReply)
+	err := c.cc.Invoke(ctx, Backend_Groups_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -329,6 +342,8 @@ type BackendServer interface {
 	// Query runs a statement as its coordinator and streams the result.
 	Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
+	// Groups describes groups that are not committed yet.
+	Groups(context.Context, *GroupsRequest) (*GroupsReply, error)
 	// AwaitCatalog returns when the backend's copy of the catalog has reached an index.
 	AwaitCatalog(context.Context, *AwaitCatalogRequest) (*AwaitCatalogReply, error)
 	// Seal has groups commit now, because another transaction or a reader waits for them.
@@ -380,6 +395,9 @@ func (UnimplementedBackendServer) Query(*QueryRequest, grpc.ServerStreamingServe
 }
 func (UnimplementedBackendServer) Status(context.Context, *StatusRequest) (*StatusReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Status not implemented")
+}
+func (UnimplementedBackendServer) Groups(context.Context, *GroupsRequest) (*GroupsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Groups not implemented")
 }
 func (UnimplementedBackendServer) AwaitCatalog(context.Context, *AwaitCatalogRequest) (*AwaitCatalogReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method AwaitCatalog not implemented")
@@ -479,6 +497,24 @@ func _Backend_Status_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(BackendServer).Status(ctx, req.(*StatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_Groups_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GroupsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).Groups(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_Groups_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).Groups(ctx, req.(*GroupsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -720,6 +756,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Status",
 			Handler:    _Backend_Status_Handler,
+		},
+		{
+			MethodName: "Groups",
+			Handler:    _Backend_Groups_Handler,
 		},
 		{
 			MethodName: "AwaitCatalog",

@@ -39,6 +39,7 @@ const (
 	Frontend_ReadIndex_FullMethodName      = "/dorisgo.fepb.Frontend/ReadIndex"
 	Frontend_AddPartitions_FullMethodName  = "/dorisgo.fepb.Frontend/AddPartitions"
 	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
+	Frontend_CheckToken_FullMethodName     = "/dorisgo.fepb.Frontend/CheckToken"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
 	Frontend_WatchHints_FullMethodName     = "/dorisgo.fepb.Frontend/WatchHints"
 	Frontend_Show_FullMethodName           = "/dorisgo.fepb.Frontend/Show"
@@ -85,6 +86,8 @@ type FrontendClient interface {
 	AddPartitions(ctx context.Context, in *AddPartitionsRequest, opts ...grpc.CallOption) (*AddPartitionsReply, error)
 	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
 	TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error)
+	// CheckToken is the first look at a load with a token. The leader answers.
+	CheckToken(ctx context.Context, in *CheckTokenRequest, opts ...grpc.CallOption) (*CheckTokenReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error)
@@ -287,6 +290,16 @@ func (c *frontendClient) TakeIDs(ctx context.Context, in *TakeIDsRequest, opts .
 	return out, nil
 }
 
+func (c *frontendClient) CheckToken(ctx context.Context, in *CheckTokenRequest, opts ...grpc.CallOption) (*CheckTokenReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckTokenReply)
+	err := c.cc.Invoke(ctx, Frontend_CheckToken_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StateHashReply)
@@ -394,6 +407,8 @@ type FrontendServer interface {
 	AddPartitions(context.Context, *AddPartitionsRequest) (*AddPartitionsReply, error)
 	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
 	TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error)
+	// CheckToken is the first look at a load with a token. The leader answers.
+	CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(context.Context, *StateHashRequest) (*StateHashReply, error)
@@ -467,6 +482,9 @@ func (UnimplementedFrontendServer) AddPartitions(context.Context, *AddPartitions
 }
 func (UnimplementedFrontendServer) TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method TakeIDs not implemented")
+}
+func (UnimplementedFrontendServer) CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckToken not implemented")
 }
 func (UnimplementedFrontendServer) StateHash(context.Context, *StateHashRequest) (*StateHashReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method StateHash not implemented")
@@ -806,6 +824,24 @@ func _Frontend_TakeIDs_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_CheckToken_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckTokenRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).CheckToken(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_CheckToken_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).CheckToken(ctx, req.(*CheckTokenRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_StateHash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StateHashRequest)
 	if err := dec(in); err != nil {
@@ -977,6 +1013,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "TakeIDs",
 			Handler:    _Frontend_TakeIDs_Handler,
+		},
+		{
+			MethodName: "CheckToken",
+			Handler:    _Frontend_CheckToken_Handler,
 		},
 		{
 			MethodName: "StateHash",

@@ -3931,8 +3931,12 @@ type CommitTxn struct {
 	CopiedShadow       int64                  `protobuf:"varint,120,opt,name=copied_shadow,json=copiedShadow,proto3" json:"copied_shadow,omitempty"`
 	CopiedTablet       int64                  `protobuf:"varint,121,opt,name=copied_tablet,json=copiedTablet,proto3" json:"copied_tablet,omitempty"`
 	CopiedMore         bool                   `protobuf:"varint,122,opt,name=copied_more,json=copiedMore,proto3" json:"copied_more,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// txn.Claim; tokens take 12 bytes each.
+	Tokens        []byte  `protobuf:"bytes,9,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	Repeats       int64   `protobuf:"varint,10,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	Holders       []int64 `protobuf:"varint,11,rep,packed,name=holders,proto3" json:"holders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CommitTxn) Reset() {
@@ -4047,6 +4051,27 @@ func (x *CommitTxn) GetCopiedMore() bool {
 		return x.CopiedMore
 	}
 	return false
+}
+
+func (x *CommitTxn) GetTokens() []byte {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *CommitTxn) GetRepeats() int64 {
+	if x != nil {
+		return x.Repeats
+	}
+	return 0
+}
+
+func (x *CommitTxn) GetHolders() []int64 {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
 }
 
 type FinishTwoPhase struct {
@@ -5232,7 +5257,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\vcoordinator\x18\n" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
-	"\abarrier\x18) \x01(\x03R\abarrier\"\xd0\x03\n" +
+	"\abarrier\x18) \x01(\x03R\abarrier\"\x9c\x04\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -5249,7 +5274,11 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\rcopied_shadow\x18x \x01(\x03R\fcopiedShadow\x12#\n" +
 	"\rcopied_tablet\x18y \x01(\x03R\fcopiedTablet\x12\x1f\n" +
 	"\vcopied_more\x18z \x01(\bR\n" +
-	"copiedMore\"j\n" +
+	"copiedMore\x12\x16\n" +
+	"\x06tokens\x18\t \x01(\fR\x06tokens\x12\x18\n" +
+	"\arepeats\x18\n" +
+	" \x01(\x03R\arepeats\x12\x18\n" +
+	"\aholders\x18\v \x03(\x03R\aholders\"j\n" +
 	"\x0eFinishTwoPhase\x12\x13\n" +
 	"\x05db_id\x18\x01 \x01(\x03R\x04dbId\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +

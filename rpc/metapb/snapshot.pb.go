@@ -46,6 +46,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Requests
 	//	*SnapshotRecord_Role
 	//	*SnapshotRecord_View
+	//	*SnapshotRecord_Tokens
 	//	*SnapshotRecord_Repository
 	//	*SnapshotRecord_BackupJob
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
@@ -252,6 +253,15 @@ func (x *SnapshotRecord) GetView() *Table {
 	return nil
 }
 
+func (x *SnapshotRecord) GetTokens() *HeldTokens {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_Tokens); ok {
+			return x.Tokens
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetRepository() *Repository {
 	if x != nil {
 		if x, ok := x.Body.(*SnapshotRecord_Repository); ok {
@@ -346,6 +356,10 @@ type SnapshotRecord_View struct {
 	View *Table `protobuf:"bytes,17,opt,name=view,proto3,oneof"`
 }
 
+type SnapshotRecord_Tokens struct {
+	Tokens *HeldTokens `protobuf:"bytes,18,opt,name=tokens,proto3,oneof"`
+}
+
 type SnapshotRecord_Repository struct {
 	Repository *Repository `protobuf:"bytes,110,opt,name=repository,proto3,oneof"`
 }
@@ -389,6 +403,8 @@ func (*SnapshotRecord_Requests) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_Role) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_View) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_Tokens) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Repository) isSnapshotRecord_Body() {}
 
@@ -1160,6 +1176,100 @@ func (x *MissingState) GetVersions() []int64 {
 	return nil
 }
 
+// HeldTokens are those of one committed transaction.
+type HeldTokens struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	TableId    int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	TxnId      int64                  `protobuf:"varint,2,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
+	Label      string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
+	TableEpoch uint64                 `protobuf:"varint,4,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
+	BeginFsm   int64                  `protobuf:"varint,5,opt,name=begin_fsm,json=beginFsm,proto3" json:"begin_fsm,omitempty"`
+	CommitFsm  int64                  `protobuf:"varint,6,opt,name=commit_fsm,json=commitFsm,proto3" json:"commit_fsm,omitempty"`
+	// 12 bytes each.
+	Tokens        []byte `protobuf:"bytes,7,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeldTokens) Reset() {
+	*x = HeldTokens{}
+	mi := &file_metapb_snapshot_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldTokens) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldTokens) ProtoMessage() {}
+
+func (x *HeldTokens) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_snapshot_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldTokens.ProtoReflect.Descriptor instead.
+func (*HeldTokens) Descriptor() ([]byte, []int) {
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *HeldTokens) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetTxnId() int64 {
+	if x != nil {
+		return x.TxnId
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *HeldTokens) GetTableEpoch() uint64 {
+	if x != nil {
+		return x.TableEpoch
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetBeginFsm() int64 {
+	if x != nil {
+		return x.BeginFsm
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetCommitFsm() int64 {
+	if x != nil {
+		return x.CommitFsm
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetTokens() []byte {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
 // SnapshotEnd is the last record.
 type SnapshotEnd struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1170,7 +1280,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_metapb_snapshot_proto_msgTypes[11]
+	mi := &file_metapb_snapshot_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1292,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[11]
+	mi := &file_metapb_snapshot_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1305,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{11}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -1209,7 +1319,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\xd9\b\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\x8f\t\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1230,7 +1340,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\x03end\x18\x0e \x01(\v2\x1b.dorisgo.metapb.SnapshotEndH\x00R\x03end\x126\n" +
 	"\brequests\x18\x0f \x01(\v2\x18.dorisgo.metapb.RequestsH\x00R\brequests\x12*\n" +
 	"\x04role\x18\x10 \x01(\v2\x14.dorisgo.metapb.RoleH\x00R\x04role\x12+\n" +
-	"\x04view\x18\x11 \x01(\v2\x15.dorisgo.metapb.TableH\x00R\x04view\x12<\n" +
+	"\x04view\x18\x11 \x01(\v2\x15.dorisgo.metapb.TableH\x00R\x04view\x124\n" +
+	"\x06tokens\x18\x12 \x01(\v2\x1a.dorisgo.metapb.HeldTokensH\x00R\x06tokens\x12<\n" +
 	"\n" +
 	"repository\x18n \x01(\v2\x1a.dorisgo.metapb.RepositoryH\x00R\n" +
 	"repository\x12:\n" +
@@ -1303,7 +1414,18 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1a\n" +
-	"\bversions\x18\x03 \x03(\x03R\bversions\"'\n" +
+	"\bversions\x18\x03 \x03(\x03R\bversions\"\xc9\x01\n" +
+	"\n" +
+	"HeldTokens\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
+	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
+	"\x05label\x18\x03 \x01(\tR\x05label\x12\x1f\n" +
+	"\vtable_epoch\x18\x04 \x01(\x04R\n" +
+	"tableEpoch\x12\x1b\n" +
+	"\tbegin_fsm\x18\x05 \x01(\x03R\bbeginFsm\x12\x1d\n" +
+	"\n" +
+	"commit_fsm\x18\x06 \x01(\x03R\tcommitFsm\x12\x16\n" +
+	"\x06tokens\x18\a \x01(\fR\x06tokens\"'\n" +
 	"\vSnapshotEnd\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecordsB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 
@@ -1319,7 +1441,7 @@ func file_metapb_snapshot_proto_rawDescGZIP() []byte {
 	return file_metapb_snapshot_proto_rawDescData
 }
 
-var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_metapb_snapshot_proto_goTypes = []any{
 	(*SnapshotRecord)(nil),   // 0: dorisgo.metapb.SnapshotRecord
 	(*SnapshotHead)(nil),     // 1: dorisgo.metapb.SnapshotHead
@@ -1332,52 +1454,54 @@ var file_metapb_snapshot_proto_goTypes = []any{
 	(*PartitionState)(nil),   // 8: dorisgo.metapb.PartitionState
 	(*DurableState)(nil),     // 9: dorisgo.metapb.DurableState
 	(*MissingState)(nil),     // 10: dorisgo.metapb.MissingState
-	(*SnapshotEnd)(nil),      // 11: dorisgo.metapb.SnapshotEnd
-	(*Database)(nil),         // 12: dorisgo.metapb.Database
-	(*Table)(nil),            // 13: dorisgo.metapb.Table
-	(*RecycledTable)(nil),    // 14: dorisgo.metapb.RecycledTable
-	(*RecycledDatabase)(nil), // 15: dorisgo.metapb.RecycledDatabase
-	(*Backend)(nil),          // 16: dorisgo.metapb.Backend
-	(*Frontend)(nil),         // 17: dorisgo.metapb.Frontend
-	(*User)(nil),             // 18: dorisgo.metapb.User
-	(*Txn)(nil),              // 19: dorisgo.metapb.Txn
-	(*Role)(nil),             // 20: dorisgo.metapb.Role
-	(*Repository)(nil),       // 21: dorisgo.metapb.Repository
-	(*BackupJob)(nil),        // 22: dorisgo.metapb.BackupJob
-	(*Result)(nil),           // 23: dorisgo.metapb.Result
+	(*HeldTokens)(nil),       // 11: dorisgo.metapb.HeldTokens
+	(*SnapshotEnd)(nil),      // 12: dorisgo.metapb.SnapshotEnd
+	(*Database)(nil),         // 13: dorisgo.metapb.Database
+	(*Table)(nil),            // 14: dorisgo.metapb.Table
+	(*RecycledTable)(nil),    // 15: dorisgo.metapb.RecycledTable
+	(*RecycledDatabase)(nil), // 16: dorisgo.metapb.RecycledDatabase
+	(*Backend)(nil),          // 17: dorisgo.metapb.Backend
+	(*Frontend)(nil),         // 18: dorisgo.metapb.Frontend
+	(*User)(nil),             // 19: dorisgo.metapb.User
+	(*Txn)(nil),              // 20: dorisgo.metapb.Txn
+	(*Role)(nil),             // 21: dorisgo.metapb.Role
+	(*Repository)(nil),       // 22: dorisgo.metapb.Repository
+	(*BackupJob)(nil),        // 23: dorisgo.metapb.BackupJob
+	(*Result)(nil),           // 24: dorisgo.metapb.Result
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
-	12, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
-	13, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
-	14, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
-	15, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
-	16, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
-	17, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
-	18, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
+	13, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
+	14, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
+	15, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
+	16, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
+	17, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
+	18, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
+	19, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
 	4,  // 8: dorisgo.metapb.SnapshotRecord.global_var:type_name -> dorisgo.metapb.Setting
 	4,  // 9: dorisgo.metapb.SnapshotRecord.config:type_name -> dorisgo.metapb.Setting
 	5,  // 10: dorisgo.metapb.SnapshotRecord.answer:type_name -> dorisgo.metapb.Answer
-	19, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
+	20, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
 	7,  // 12: dorisgo.metapb.SnapshotRecord.finished:type_name -> dorisgo.metapb.FinishedTxn
 	8,  // 13: dorisgo.metapb.SnapshotRecord.partition:type_name -> dorisgo.metapb.PartitionState
-	11, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
+	12, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
 	6,  // 15: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
-	20, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
-	13, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
-	21, // 18: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
-	22, // 19: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
-	3,  // 20: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	2,  // 21: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	23, // 22: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	5,  // 23: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	9,  // 24: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	10, // 25: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	21, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
+	14, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
+	11, // 18: dorisgo.metapb.SnapshotRecord.tokens:type_name -> dorisgo.metapb.HeldTokens
+	22, // 19: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
+	23, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
+	3,  // 21: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	2,  // 22: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	24, // 23: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	5,  // 24: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	9,  // 25: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	10, // 26: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1408,6 +1532,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_Requests)(nil),
 		(*SnapshotRecord_Role)(nil),
 		(*SnapshotRecord_View)(nil),
+		(*SnapshotRecord_Tokens)(nil),
 		(*SnapshotRecord_Repository)(nil),
 		(*SnapshotRecord_BackupJob)(nil),
 	}
@@ -1417,7 +1542,7 @@ func file_metapb_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_snapshot_proto_rawDesc), len(file_metapb_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -454,6 +454,10 @@ type Txn struct {
 	Forgotten       bool                   `protobuf:"varint,26,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
 	Barrier         int64                  `protobuf:"varint,27,opt,name=barrier,proto3" json:"barrier,omitempty"`
 	Uses            []*Use                 `protobuf:"bytes,40,rep,name=uses,proto3" json:"uses,omitempty"`
+	Versions        []*Base                `protobuf:"bytes,28,rep,name=versions,proto3" json:"versions,omitempty"`
+	Repeats         int64                  `protobuf:"varint,29,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	Reused          int64                  `protobuf:"varint,30,opt,name=reused,proto3" json:"reused,omitempty"`
+	Awaits          []int64                `protobuf:"varint,31,rep,packed,name=awaits,proto3" json:"awaits,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -684,6 +688,34 @@ func (x *Txn) GetUses() []*Use {
 	return nil
 }
 
+func (x *Txn) GetVersions() []*Base {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *Txn) GetRepeats() int64 {
+	if x != nil {
+		return x.Repeats
+	}
+	return 0
+}
+
+func (x *Txn) GetReused() int64 {
+	if x != nil {
+		return x.Reused
+	}
+	return 0
+}
+
+func (x *Txn) GetAwaits() []int64 {
+	if x != nil {
+		return x.Awaits
+	}
+	return nil
+}
+
 // Use is a table of a turn.
 type Use struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -745,7 +777,7 @@ func (x *Use) GetRead() bool {
 	return false
 }
 
-// Base is the version at which a turn read a partition.
+// Base is a version of a partition.
 type Base struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
@@ -838,7 +870,7 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\atablets\x18\x03 \x03(\v2\x1c.dorisgo.metapb.TabletCommitR\atablets\x12\x1b\n" +
 	"\tcounts_as\x18\x04 \x01(\x03R\bcountsAs\x12\x16\n" +
 	"\x06forget\x18\x05 \x01(\x03R\x06forget\x12\x18\n" +
-	"\amirrors\x18x \x01(\x03R\amirrors\"\x99\a\n" +
+	"\amirrors\x18x \x01(\x03R\amirrors\"\x95\b\n" +
 	"\x03Txn\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x19\n" +
@@ -876,7 +908,11 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\x10coordinator_text\x18\x19 \x01(\tR\x0fcoordinatorText\x12\x1c\n" +
 	"\tforgotten\x18\x1a \x01(\bR\tforgotten\x12\x18\n" +
 	"\abarrier\x18\x1b \x01(\x03R\abarrier\x12'\n" +
-	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\"[\n" +
+	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x120\n" +
+	"\bversions\x18\x1c \x03(\v2\x14.dorisgo.metapb.BaseR\bversions\x12\x18\n" +
+	"\arepeats\x18\x1d \x01(\x03R\arepeats\x12\x16\n" +
+	"\x06reused\x18\x1e \x01(\x03R\x06reused\x12\x16\n" +
+	"\x06awaits\x18\x1f \x03(\x03R\x06awaits\"[\n" +
 	"\x03Use\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12%\n" +
 	"\x0eschema_version\x18\x02 \x01(\x05R\rschemaVersion\x12\x12\n" +
@@ -915,11 +951,12 @@ var file_metapb_txn_proto_depIdxs = []int32{
 	1, // 3: dorisgo.metapb.Txn.group:type_name -> dorisgo.metapb.GroupRecord
 	4, // 4: dorisgo.metapb.Txn.partitions:type_name -> dorisgo.metapb.PartitionCommit
 	6, // 5: dorisgo.metapb.Txn.uses:type_name -> dorisgo.metapb.Use
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	7, // 6: dorisgo.metapb.Txn.versions:type_name -> dorisgo.metapb.Base
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_metapb_txn_proto_init() }

@@ -78,7 +78,8 @@ type frontendConn struct {
 // Invoke implements grpc.ClientConnInterface.
 func (c *frontendConn) Invoke(ctx context.Context, method string, request, reply any, opts ...grpc.CallOption) error {
 	switch method {
-	case fepb.Frontend_Begin_FullMethodName, fepb.Frontend_Commit_FullMethodName, fepb.Frontend_ReadIndex_FullMethodName, fepb.Frontend_TakeIDs_FullMethodName:
+	case fepb.Frontend_Begin_FullMethodName, fepb.Frontend_Commit_FullMethodName, fepb.Frontend_ReadIndex_FullMethodName, fepb.Frontend_TakeIDs_FullMethodName,
+		fepb.Frontend_CheckToken_FullMethodName:
 		err := c.pool.Calls(c.to, method).Call(ctx, request.(proto.Message), reply.(proto.Message))
 		if NotSent(err) {
 			return doriserr.Wrap(doriserr.Unknown, err, "no frontend there") // ask elsewhere, or again

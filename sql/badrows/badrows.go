@@ -13,6 +13,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/value"
 )
 
@@ -107,7 +108,11 @@ func (l *List) CheckWhole() error {
 
 // NotKept words the failure of the load that was to store the rows. The good rows wait for that
 // one, so they are not stored either. The kind stays: an earlier try may have stored both.
+// It is nil if err is, or says that an earlier try's rows have been truncated.
 func (l *List) NotKept(err error) error {
+	if err == nil || doriserr.Is(err, doriserr.TokenUsed) {
+		return nil
+	}
 	return doriserr.New(doriserr.KindOf(err), "cannot keep the bad rows in %s, so the load was given up: %s", l.into.Name, err)
 }
 
@@ -173,4 +178,13 @@ type Counters struct{ Kept, Omitted atomic.Int64 }
 func (c *Counters) Add(l *List) {
 	c.Kept.Add(int64(len(l.rows)))
 	c.Omitted.Add(l.omitted)
+}
+
+// Token is that of the load which stores the list, zero if the client's load has none. It
+// covers the rows' numbers, since other rows may be bad after a schema change.
+func (l *List) Token(of txn.Token) txn.Token {
+	if of.Key == 0 {
+		return of
+	}
+	return txn.Token{Key: txn.TokenKey(fmt.Sprint(of, l.Numbers()), 1)}
 }

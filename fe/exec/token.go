@@ -1,0 +1,58 @@
+package exec
+
+import (
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/insert"
+)
+
+// tokenKey is the key of a comment's token, or else that of the session's next one.
+func (s *Session) tokenKey(comment uint64) uint64 {
+	if comment != 0 {
+		return comment
+	}
+	return s.vars.NextToken()
+}
+
+// checkToken takes the first look at a statement's token (docs/protocol.md, rule 19). It
+// returns the answer to a repeat whose rows are visible, and otherwise nil.
+func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMode) (_ *bepb.LoadReply, err error) {
+	if st.token.Key == 0 {
+		return nil, nil
+	}
+	if _, looks := onDuplicate(c, st); looks {
+		return nil, noToken("an INSERT that looks for existing keys")
+	}
+	if s.txn != nil || !s.vars.Autocommit() {
+		return nil, noToken("an INSERT within a transaction")
+	}
+	st.token.Sum = insert.Sum(st.text, c.header.ValuesPos, st.params)
+	var stored *txn.Holder
+	s.srv.Node.View(func(state *meta.State) { stored, st.beginBy, err = state.CheckToken(c.table.ID, st.token) })
+	if stored == nil {
+		return nil, err
+	}
+	return &bepb.LoadReply{Label: stored.Label, TxnId: stored.TxnID, State: int32(txn.Visible), Group: mode != meta.OffMode, Duplicate: true}, nil
+}
+
+// refuseToken keeps the client of an UPDATE or DELETE from relying on a token in a comment.
+func (s *Session) refuseToken(sql []byte) error {
+	if _, key, err := insert.CutToken(sql, s.vars.NoBackslashEscapes()); key != 0 || err != nil {
+		return noToken("UPDATE and DELETE")
+	}
+	return nil
+}
+
+func noToken(what string) error {
+	return doriserr.New(doriserr.Unsupported, "group_commit_token is not supported for %s: run it without the comment, or after SET group_commit_token = ''", what)
+}
+
+// putToken gives a load a token, or none if t is zero.
+func putToken(item *bepb.LoadItem, t txn.Token, beginBy int64) {
+	if item.Token, item.BeginBy = item.Token[:0], beginBy; t.Key != 0 {
+		id := t.RequestID()
+		item.Token = append(item.Token, id[:]...)
+	}
+}

@@ -1,0 +1,49 @@
+package rpc
+
+import (
+	"context"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
+)
+
+// CheckToken implements fepb.FrontendServer.
+func (s *Server) CheckToken(_ context.Context, r *fepb.CheckTokenRequest) (_ *fepb.CheckTokenReply, err error) {
+	if err := s.lead(); err != nil {
+		return nil, err
+	}
+	var stored *txn.Holder
+	reply := &fepb.CheckTokenReply{}
+	s.node.View(func(st *meta.State) {
+		stored, reply.BeginBy, err = st.CheckToken(r.TableId, txn.Token{Key: r.Key, Sum: r.Sum})
+	})
+	if err != nil {
+		return nil, s.fail(err)
+	}
+	if stored != nil {
+		reply.Stored = holderPB(stored)
+	}
+	return reply, nil
+}
+
+// taken answers a commit that the log has refused for its tokens.
+func (s *Server) taken(r *fepb.CommitRequest) (*fepb.CommitReply, error) {
+	reply := &fepb.CommitReply{State: int32(txn.Prepare)}
+	s.node.View(func(st *meta.State) {
+		if t := st.Txn(r.TxnId); t != nil && t.State == txn.Prepare {
+			for _, h := range st.TakenTokens(t, r.Tokens) {
+				reply.Taken = append(reply.Taken, holderPB(&h))
+			}
+		}
+	})
+	if reply.Taken == nil {
+		return nil, s.fail(doriserr.New(doriserr.Unknown, "transaction [%d] changed while its tokens were looked up, ask again", r.TxnId))
+	}
+	return reply, nil
+}
+
+func holderPB(h *txn.Holder) *fepb.TokenHolder {
+	return &fepb.TokenHolder{Key: h.Key, TxnId: h.TxnID, Label: h.Label, Match: uint32(h.Match)}
+}

@@ -1,0 +1,113 @@
+package groupcommit
+
+import (
+	"errors"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
+)
+
+// maxTokens seals a group: every frontend applies its commit in one step, in which
+// nothing else is decided.
+const maxTokens = 8192
+
+// TokensTaken is how a Sink's Commit refuses tokens that other transactions have. The
+// transaction stays open, and can be committed without those loads (docs/protocol.md, rule 19).
+type TokensTaken struct{ Holders []txn.Holder }
+
+// Error implements error.
+func (e *TokensTaken) Error() string { return txn.ErrTokensTaken.Error() }
+
+// Unwrap makes it a decision.
+func (e *TokensTaken) Unwrap() error { return txn.ErrTokensTaken }
+
+// Admits refuses a load with a token that had to be in a transaction by the FSM time
+// beginBy, unless that is 0: its token may be stored and forgotten by now (H152).
+func (t *Txn) Admits(beginBy int64) error {
+	if beginBy == 0 || t.BeginFSM <= beginBy {
+		return nil
+	}
+	return doriserr.New(doriserr.ExceededLimit, "the load was held up for more than %d s and was not stored: send it again with the same token", txn.TokenDelayMs/1000)
+}
+
+// tokens are the loads with a token among a group's rows.
+type tokens struct {
+	// loads are in the order of their rows.
+	loads []tokenLoad
+	// omitted has the repeats that were left out, without Tokens.
+	omitted txn.Claim
+}
+
+type tokenLoad struct {
+	token       txn.Token
+	first, rows int
+}
+
+// add notes a load, unless it has no token.
+func (k *tokens) add(t txn.Token, first, rows int) {
+	if t != (txn.Token{}) {
+		k.loads = append(k.loads, tokenLoad{t, first, rows})
+	}
+}
+
+// claim is what the commit says, nil if no load had a token.
+func (k *tokens) claim() *txn.Claim {
+	if len(k.loads) == 0 && k.omitted.Repeats == 0 {
+		return nil
+	}
+	c := k.omitted
+	for _, l := range k.loads {
+		c.Tokens = c.Tokens.Append(l.token)
+	}
+	return &c
+}
+
+// leaveOut takes the loads that err names, if it is a TokensTaken, out of k and out of the
+// total rows in blk, and returns the others. ok is false, and nothing has changed, if there
+// are no such loads, or if blk is nil and some rows would remain.
+func (g *group) leaveOut(err error, k *tokens, blk *block.Block, total int) (rest *block.Block, rows int, ok bool) {
+	taken, ok := errors.AsType[*TokensTaken](err)
+	if !ok {
+		return nil, 0, false
+	}
+	holders := make(map[uint64]*txn.Holder, len(taken.Holders))
+	for i := range taken.Holders {
+		holders[taken.Holders[i].Key] = &taken.Holders[i]
+	}
+	next := tokens{omitted: k.omitted}
+	next.omitted.Holders = slices.Clip(next.omitted.Holders)
+	var keep []int32
+	from := 0 // the rows before it are in keep, or left out
+	keepUpTo := func(end int) {
+		for ; from < end; from++ {
+			keep = append(keep, int32(from))
+		}
+	}
+	for _, l := range k.loads {
+		keepUpTo(l.first)
+		if h := holders[l.token.Key]; h != nil {
+			next.omitted.LeaveOut(h)
+			from += l.rows
+		} else {
+			next.add(l.token, len(keep), l.rows)
+		}
+	}
+	keepUpTo(total)
+	if len(keep) == total || blk == nil && len(keep) > 0 {
+		return nil, 0, false
+	}
+	g.t.m.counters.LeftOut.Add(int64(len(k.loads) - len(next.loads)))
+	*k = next
+	for key, h := range holders {
+		if g.left == nil {
+			g.left = map[uint64]*txn.Holder{}
+		}
+		g.left[key] = h
+	}
+	if blk != nil {
+		rest = blk.Gather(keep)
+	}
+	return rest, len(keep), true
+}

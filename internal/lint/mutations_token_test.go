@@ -1,0 +1,22 @@
+package lint
+
+// tokenMutations break the rules of tokens (docs/protocol.md, rule 19).
+var tokenMutations = []mutation{
+	{"H150: the commit checks tokens", "meta/txn/commit.go", `len(b.Taken(t, r.Claim.Tokens, place)) > 0`, `false`, "groupcommit", "TestRandomTokens"},
+	{"H150: a take-over does not forget them", "groupcommit/replay.go", `owner.Claim = tokens.claim()`, ``, "groupcommit", "TestRandomTokens"},
+	{"H150: they are in the WAL", "groupcommit/queue.go", `Enqueue(l.id(),`, `Enqueue(l.RequestID,`, "groupcommit", "TestRandomTokens"},
+	{"H150: and in snapshots", "meta/txn/image.go", `b.hold(h)`, `_ = h`, "meta", "TestTokensBelongToATableForAWhile"},
+	{"H150: a slow decision keeps the rows", "groupcommit/commit.go", `for b.txn.Claim != nil &&`, `for false &&`, "groupcommit", "TestASlowDecisionKeepsTheRows"},
+	{"H151: the window alone is not enough", "meta/txn/window.go", `open := b.MayHoldTokens(table)`, `var open []*Txn`, "groupcommit", "TestRandomTokens"},
+	{"H151: a WAL keeps only the tokens of its time", "meta/txn/window.go", `t.BeginFSM() <= h.CommitFSM+reach`, `true`, "groupcommit", "TestARetryWhileTheFirstBackendIsAway"},
+	{"H152: a late load is refused", "groupcommit/token.go", `t.BeginFSM <= beginBy`, `true`, "groupcommit", "TestRandomTokens"},
+	{"H153: the sum counts", "meta/txn/window.go", `use.sum != t.Sum`, `false`, "groupcommit", "TestTheAnswersOfRepeats"},
+	{"H153: also in a queue", "groupcommit/add.go", `e.sum != token.Sum`, `false`, "groupcommit", "TestOtherRowsUnderAQueuedToken"},
+	{"H153: acknowledged rows are stored anyway", "meta/txn/window.go", `!t.HasWAL()`, `true`, "groupcommit", "TestTheAnswersOfRepeats"},
+	{"H153: a repeat after TRUNCATE is refused", "meta/txn/window.go", `c.TableEpoch < place.TruncatedEpoch(tableID)`, `false`, "meta", "TestTokensAfterTruncate"},
+	{"H154: a repeat waits for the rows", "meta/txn/window.go", `t.Awaits = append(t.Awaits, id)`, ``, "meta", "TestARepeatIsShownWithItsFirstTry"},
+	{"H154: a sync repeat gets a sync answer", "groupcommit/add.go", `sync: !l.Async}`, `sync: false}`, "groupcommit", "TestASyncRepeatSeesItsRows"},
+	{"H155: a failure is not remembered", "groupcommit/add.go", `return j.repeat && j.g.settled()`, `return false && j.g.settled()`, "groupcommit", "TestAFailureIsNotRemembered"},
+	{"H155: nor shared", "groupcommit/alone.go", `for err != nil && j.orphaned()`, `for false`, "groupcommit", "TestARetryOutlivesADyingUpload"},
+	{"H156: silence is not an answer", "fe/exec/show_load.go", `return slices.Contains(lacks, l)`, `return true || slices.Contains(lacks, l)`, "internal/testcluster", "TestWhereIsMyRow"},
+}

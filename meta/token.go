@@ -1,0 +1,60 @@
+package meta
+
+import (
+	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/metapb"
+)
+
+// CheckToken is the first look at a load with a token (docs/protocol.md, rule 19). stored is
+// set if its rows are visible already. Otherwise the load goes on, in a transaction that
+// begins by the FSM time beginBy. An outdated State only leaves more to the commit.
+func (s *State) CheckToken(tableID int64, t txn.Token) (stored *txn.Holder, beginBy int64, err error) {
+	h := s.book.Holder(tableID, t, placement{s})
+	switch {
+	case h == nil && s.book.TokensFull(tableID, &s.limits):
+		return nil, 0, doriserr.New(doriserr.ExceededLimit, "the cluster remembers as many tokens as it may, %d: try again later, raise %s or lower %s",
+			s.limits.TokenMax, ConfigTokenMax, ConfigTokenKeepS)
+	case h == nil:
+	case h.Match != txn.SameRows:
+		return nil, 0, h.Err()
+	case s.Txn(h.TxnID) == nil || s.Txn(h.TxnID).State == txn.Visible:
+		return h, 0, nil
+	}
+	return nil, s.Clock() + txn.TokenDelayMs, nil
+}
+
+// TakenTokens explains txn.ErrTokensTaken: the holders of those tokens that a transaction
+// cannot commit.
+func (s *State) TakenTokens(t *txn.Txn, tokens txn.Tokens) []txn.Holder {
+	return s.book.Taken(t, tokens, placement{s})
+}
+
+// TokenHeldBy are the commits that have a token's key in a table, oldest first.
+func (s *State) TokenHeldBy(tableID int64, key uint64) []*txn.Held {
+	return s.book.HeldBy(tableID, key)
+}
+
+// MayHoldTokens are the undecided transactions of a table that may yet commit a token, by id.
+func (s *State) MayHoldTokens(tableID int64) []*txn.Txn { return s.book.MayHoldTokens(tableID) }
+
+// TokenCount is the number of tokens that the cluster remembers, and of those that came
+// with different rows.
+func (s *State) TokenCount() (all, reused int) { return s.book.TokenCount() }
+
+// Unshown is nil once readers see all loads of t. Until then it is t, or a transaction that has
+// the rows of a load which t left out as a repeat.
+func (s *State) Unshown(t *txn.Txn) *txn.Txn { return s.book.Unshown(t) }
+
+func heldToPB(h *txn.Held) *metapb.HeldTokens {
+	return &metapb.HeldTokens{
+		TableId: h.TableID, TxnId: h.TxnID, Label: h.Label, TableEpoch: h.TableEpoch, BeginFsm: h.BeginFSM, CommitFsm: h.CommitFSM, Tokens: h.Tokens,
+	}
+}
+
+func heldFromPB(p *metapb.HeldTokens) *txn.Held {
+	return &txn.Held{
+		TableID: p.GetTableId(), TxnID: p.GetTxnId(), Label: p.GetLabel(), TableEpoch: p.GetTableEpoch(),
+		BeginFSM: p.GetBeginFsm(), CommitFSM: p.GetCommitFsm(), Tokens: p.GetTokens(),
+	}
+}

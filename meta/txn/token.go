@@ -1,0 +1,133 @@
+package txn
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"hash/crc32"
+	"iter"
+
+	"dorisgo/doriserr"
+)
+
+// MaxTokenText is the length of the longest group_commit_token, in bytes.
+const MaxTokenText = 128
+
+// Token identifies a load across the retries of its client (rule 19). The zero Token is none.
+// docs/format/wal.md specifies both numbers, since they are stored.
+type Token struct {
+	// Key stands for the client's text and number.
+	Key uint64
+	// Sum is TokenSum of what the client sent.
+	Sum uint32
+}
+
+// TokenKey is the Key of a text and a number. It is never 0.
+func TokenKey(text string, number int64) uint64 {
+	var buf [MaxTokenText + 8]byte
+	sum := sha256.Sum256(binary.LittleEndian.AppendUint64(append(buf[:0], text...), uint64(number)))
+	return max(binary.LittleEndian.Uint64(sum[:]), 1)
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// TokenSum continues a Sum, which begins at 0, with more of a load.
+func TokenSum(sum uint32, sent []byte) uint32 { return crc32.Update(sum, castagnoli, sent) }
+
+// tokenSize is the length of an encoded Token.
+const tokenSize = 12
+
+// tokenMark ends the request id of a load with a token. A random id that happens to
+// end so counts as a token that no one repeats.
+const tokenMark = "\xffTKN"
+
+// RequestID is the token as the id of its load, the form in which it travels and stands in a WAL.
+func (t Token) RequestID() (id [16]byte) {
+	copy(Tokens(id[:0]).Append(t)[tokenSize:16], tokenMark)
+	return id
+}
+
+// TokenOf is the token that a request id stands for, or the zero Token.
+func TokenOf(id []byte) Token {
+	if len(id) != 16 || string(id[tokenSize:]) != tokenMark {
+		return Token{}
+	}
+	return tokenAt(id)
+}
+
+func tokenAt(b []byte) Token {
+	return Token{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint32(b[8:])}
+}
+
+// Tokens is a list of tokens in the form that commits and snapshots store.
+type Tokens []byte
+
+// Append adds a token.
+func (l Tokens) Append(t Token) Tokens {
+	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(l, t.Key), t.Sum)
+}
+
+// Len is the number of tokens.
+func (l Tokens) Len() int { return len(l) / tokenSize }
+
+// All yields the tokens in order.
+func (l Tokens) All() iter.Seq[Token] {
+	return func(yield func(Token) bool) {
+		for b := l; len(b) >= tokenSize && yield(tokenAt(b)); b = b[tokenSize:] {
+		}
+	}
+}
+
+// Claim is what a commit says about tokens.
+type Claim struct {
+	// Tokens are those of its loads.
+	Tokens Tokens
+	// Repeats counts the loads that it left out because Holders have their rows.
+	Repeats int64
+	Holders []int64
+}
+
+// LeaveOut notes a load that the commit does without. The caller removes its token.
+func (c *Claim) LeaveOut(h *Holder) {
+	if h.Match == SameRows {
+		c.Repeats++
+		c.Holders = append(c.Holders, h.TxnID)
+	}
+}
+
+// Match is how a load compares with the one that was committed under its token's key.
+type Match uint8
+
+// The matches, best first.
+const (
+	// SameRows: the load is a repeat.
+	SameRows Match = iota
+	// Truncated: it is a repeat, but the table has been emptied since.
+	Truncated
+	// OtherRows: the client used the token twice.
+	OtherRows
+)
+
+// Holder is the transaction that has a token.
+type Holder struct {
+	// Key is the token's.
+	Key   uint64
+	TxnID int64
+	Label string
+	Match Match
+}
+
+// Err is the answer to a load that cannot count as a repeat, nil if it can.
+func (h *Holder) Err() error {
+	switch h.Match {
+	case Truncated:
+		return doriserr.New(doriserr.TokenUsed,
+			"Duplicate group_commit_token: transaction [%d] stored its rows before the table was truncated. Use a new token to load them again", h.TxnID)
+	case OtherRows:
+		return doriserr.New(doriserr.TokenUsed,
+			"Duplicate group_commit_token: transaction [%d] has it with other rows. Repeat a load byte for byte, and give each new one a new token", h.TxnID)
+	}
+	return nil
+}
+
+// ErrTokensTaken refuses a commit for which Book.Taken lists tokens.
+var ErrTokensTaken error = doriserr.New(doriserr.Conflict, "other transactions have stored some of the loads under their tokens")

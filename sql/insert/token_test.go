@@ -1,0 +1,59 @@
+package insert
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"dorisgo/meta/txn"
+)
+
+var tokenCases = []struct {
+	sql, rest, text string
+	number          int64
+	err             string
+}{
+	{sql: "INSERT INTO t VALUES (1)", rest: "INSERT INTO t VALUES (1)"},
+	{sql: "/* group_commit_token='a' */INSERT INTO t VALUES (1)", rest: "INSERT INTO t VALUES (1)", text: "a", number: 1},
+	{sql: "INSERT INTO t VALUES (1)/*group_commit_token = \"a\"*/ ;\n", rest: "INSERT INTO t VALUES (1)", text: "a", number: 1},
+	{sql: "INSERT/*+ SET_VAR(group_commit_token='it''s', group_commit_token_number=7) */INTO t VALUES (1)", rest: "INSERT INTO t VALUES (1)", text: "it's", number: 7},
+	{sql: "INSERT INTO t VALUES (1)/*action='a',group_commit_token='b',group_commit_token_number='2',route='/'*/", rest: "INSERT INTO t VALUES (1)", text: "b", number: 2},
+	{sql: "/* one */ -- group_commit_token='a'\nINSERT INTO t VALUES (1)", rest: "INSERT INTO t VALUES (1)", text: "a", number: 1},
+	{sql: "INSERT INTO t VALUES (1)# group_commit_token='a'", rest: "INSERT INTO t VALUES (1)", text: "a", number: 1},
+	{sql: `INSERT INTO t VALUES ('\' /* group_commit_token=''a'' */')`, rest: `INSERT INTO t VALUES ('\' /* group_commit_token=''a'' */')`},
+	{sql: "INSERT INTO t (group_commit_token) VALUES (1)", rest: "INSERT INTO t (group_commit_token) VALUES (1)"},
+	{sql: "/* group_commit_token=a */ INSERT", err: "cannot read"},
+	{sql: "/* group_commit_token: 'a' */ INSERT", err: "no ="},
+	{sql: "/* group_commit_token='' */ INSERT", err: "1 to 128 bytes"},
+	{sql: "/* group_commit_token='" + strings.Repeat("x", 129) + "' */ INSERT", err: "1 to 128 bytes"},
+	{sql: "/* group_commit_token_number=2 */ INSERT", err: "1 to 128 bytes"},
+	{sql: "/* group_commit_token='a' group_commit_token_number=0 */ INSERT", err: "from 1 on"},
+	{sql: "/* group_commit_tokens='a' */ INSERT", err: "cannot read"},
+	{sql: "/* group_commit_token='a */ INSERT", err: "cannot read"},
+	{sql: "/* group_commit_token='a' */ INSERT /* group_commit_token_number=2 */", err: "two such comments"},
+}
+
+func TestCutToken(t *testing.T) {
+	for _, c := range tokenCases {
+		var want uint64
+		if c.text != "" {
+			want = txn.TokenKey(c.text, c.number)
+		}
+		rest, key, err := CutToken([]byte(c.sql), false)
+		if string(rest) != c.rest || key != want || (err != nil) != (c.err != "") || err != nil && !strings.Contains(err.Error(), c.err) {
+			t.Errorf("%s: %q, %x, %v", c.sql, rest, key, err)
+		}
+	}
+}
+
+func FuzzCutToken(f *testing.F) {
+	for _, c := range tokenCases {
+		f.Add([]byte(c.sql), false)
+	}
+	f.Fuzz(func(t *testing.T, sql []byte, noBackslash bool) {
+		rest, key, err := CutToken(sql, noBackslash)
+		if err == nil && (key == 0) != bytes.Equal(rest, sql) {
+			t.Errorf("%q became %q, with key %x", sql, rest, key)
+		}
+	})
+}
