@@ -22,3 +22,11 @@ func TestBackendsKnowOfADropBeforeItsClient(t *testing.T) {
 		})
 	}
 }
+
+func TestTheRecycleBinShowsNoSizeThatItDoesNotKnow(t *testing.T) {
+	_, session := start(t)
+	r := must(t, session("root"), "CREATE DATABASE db", "USE db", createT3, "DROP TABLE t3", "SHOW CATALOG RECYCLE BIN WHERE RowCount = '' AND DataSize = ''")
+	if len(r.Rows) != 1 {
+		t.Error("no backend has reported, and the table has a size")
+	}
+}

@@ -30,10 +30,7 @@ func showPartitions(_ context.Context, s *Session, st *ddl.Show) (*result, error
 		"ReplicaAllocation", "IsMutable", "SyncWithBaseTables", "UnsyncTables", "CommittedVersion", "RowCount"}}
 	for i := range parts {
 		p := &parts[i]
-		size, count := "", ""
-		if rows, bytes, known := p.sizes(); known {
-			size, count = byteText(bytes), itoa(rows)
-		}
+		size, count := sizeTexts(parts[i : i+1])
 		r.rows = append(r.rows, []string{itoa(p.ID), p.Name, itoa(p.version.Visible), wallText(p.version.VisibleTimeMs), "NORMAL",
 			columnNames(t, t.Partitioning.Columns), rangeText(t, &p.Bounds), distributionKey(t),
 			itoa(len(p.Tablets)), itoa(t.Props.ReplicationNum), strings.ToUpper(t.Props.StorageMedium), "9999-12-31 23:59:59", "", "\\N", size, "false",

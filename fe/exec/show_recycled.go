@@ -51,12 +51,21 @@ func showRecycleBin(_ context.Context, s *Session, _ *ddl.Show) (*result, error)
 	s.srv.Node.View(func(st *meta.State) { bin = recycleBin(st) })
 	r := &result{like: 1, columns: []string{"Type", "Name", "DbId", "TableId", "PartitionId", "DropTime", "DataSize", "RemoteDataSize", "RowCount", "WaitingWALs"}}
 	for _, e := range bin {
-		var rows, bytes int64
-		for _, p := range s.srv.statesOf(e.parts) {
-			n, size, _ := p.sizes()
-			rows, bytes = rows+n, bytes+size
-		}
-		r.rows = append(r.rows, []string{e.kind, e.name, e.db, e.table, e.partition, wallText(e.droppedMs), byteText(bytes), byteText(0), itoa(rows), itoa(e.wals)})
+		size, rows := sizeTexts(s.srv.statesOf(e.parts))
+		r.rows = append(r.rows, []string{e.kind, e.name, e.db, e.table, e.partition, wallText(e.droppedMs), size, byteText(0), rows, itoa(e.wals)})
 	}
 	return r, nil
+}
+
+// sizeTexts are empty until backends have reported: a 0 would invite erasing rows.
+func sizeTexts(parts []partitionState) (size, count string) {
+	var rows, bytes int64
+	for _, p := range parts {
+		n, b, known := p.sizes()
+		if !known {
+			return "", ""
+		}
+		rows, bytes = rows+n, bytes+b
+	}
+	return byteText(bytes), itoa(rows)
 }
