@@ -217,3 +217,15 @@ func (s *State) tabletsOn(partitionID, backendID int64) []int64 {
 	slices.Sort(out)
 	return out
 }
+
+// Copiers are the living backends from which a tablet can be copied as of a version, in the
+// order of its replicas.
+func (s *State) Copiers(partitionID, tabletID, version int64) (backends []*Backend) {
+	holders, _ := placement{s}.Holders(partitionID, tabletID)
+	for _, id := range holders {
+		if be := s.backends[id]; be != nil && be.Alive && s.GapFree(partitionID, tabletID, id) >= version {
+			backends = append(backends, be)
+		}
+	}
+	return backends
+}

@@ -190,11 +190,22 @@ func (j *rewrite) fill(ctx context.Context, t *meta.Table, source *meta.Partitio
 	stop()
 	switch err := g.Wait(); {
 	case doriserr.Is(err, doriserr.DataQuality):
-		return j.cancel(ctx, err.Error())
+		return j.cancel(ctx, err.Error()+whereIn(t, source))
 	case err != nil:
 		return cmp.Or(j.addShadow(ctx, t, source), fmt.Errorf("partition %s starts over: %w", source.Name, err))
 	}
 	return nil
+}
+
+// whereIn helps to find a row, which no query does if it is in the recycle bin.
+func whereIn(t *meta.Table, p *meta.Partition) string {
+	switch {
+	case !t.Partitioned():
+		return ""
+	case slices.Contains(t.Partitions, p):
+		return ", in partition " + p.Name
+	}
+	return fmt.Sprintf(", in partition %s of the recycle bin (PartitionId %d)", p.Name, p.ID)
 }
 
 // copyTablet tries the replicas until the tablet is copied or ctx ends. It fails only if a row
@@ -205,7 +216,7 @@ func (j *rewrite) copyTablet(ctx context.Context, r *bepb.CopyTabletRequest) err
 		var backends []*meta.Backend
 		j.view(func(s *meta.State, t *meta.Table) {
 			if sh := t.Rewrite.Shadow(r.ShadowId); sh != nil && slices.Contains(sh.Left, r.TabletId) && s.Partition(r.PartitionId) != nil {
-				backends, r.Forgotten = copiers(s, r), s.ForgottenDeletes(r.PartitionId)
+				backends, r.Forgotten = s.Copiers(r.PartitionId, r.TabletId, r.Version), s.ForgottenDeletes(r.PartitionId)
 			}
 		})
 		var errs []error
@@ -225,15 +236,4 @@ func (j *rewrite) copyTablet(ctx context.Context, r *bepb.CopyTabletRequest) err
 		j.Txns.cfg.Logger.Warn("cannot copy a tablet for a schema change, trying again", "job_id", j.id, "tablet_id", r.TabletId, "err", errors.Join(errs...))
 	}
 	return nil
-}
-
-// copiers are the living backends that have all rows of a copy.
-func copiers(s *meta.State, r *bepb.CopyTabletRequest) (backends []*meta.Backend) {
-	tablets := s.Partition(r.PartitionId).Tablets
-	for _, replica := range tablets[slices.IndexFunc(tablets, func(t *meta.Tablet) bool { return t.ID == r.TabletId })].Replicas {
-		if be := s.Backend(replica.BackendID); be != nil && be.Alive && !replica.Cloning && s.GapFree(r.PartitionId, r.TabletId, be.ID) >= r.Version {
-			backends = append(backends, be)
-		}
-	}
-	return backends
 }

@@ -177,11 +177,7 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 // source chooses the first replica that can serve. Replicas keep the same rows in different
 // files, so backups are incremental only as long as they choose alike.
 func (r *run) source(st *meta.State, partitionID int64, t *meta.Tablet, version int64) (best *meta.Backend) {
-	for _, replica := range t.Replicas {
-		be := st.Backend(replica.BackendID)
-		if be == nil || !be.Alive || replica.Cloning || st.GapFree(partitionID, t.ID, be.ID) < version {
-			continue
-		}
+	for _, be := range st.Copiers(partitionID, t.ID, version) {
 		if best == nil || r.failed[be.ID]/2 < r.failed[best.ID]/2 { // hence a second chance
 			best = be
 		}

@@ -97,6 +97,13 @@ func (s *Server) rewriteState(t *meta.Table) (state, msg string) {
 			x := awaited[0]
 			state, notes = "WAITING_TXN", []string{fmt.Sprintf("waits for transaction %d (%s, label %s) of backend %d", x.ID, x.Status(), x.Label, x.Owner.BackendID)}
 		}
+		for _, sh := range t.Rewrite.Shadows {
+			i := slices.IndexFunc(sh.Left, func(tablet int64) bool { return st.Copiers(sh.Source, tablet, sh.Cut) == nil })
+			if i >= 0 && st.Partition(sh.Source) != nil {
+				notes = append(notes, fmt.Sprintf("tablet %d has no whole replica on a living backend", sh.Left[i]))
+				break
+			}
+		}
 	})
 	if t.Rewrite.Blocks() {
 		notes = append(notes, "partial updates and DELETE by predicate are blocked")

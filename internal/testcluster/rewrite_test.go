@@ -321,7 +321,11 @@ func (r *rewriting) cutGone() {
 	r.runTo(txnmgr.CopyStep, "INSERT INTO t VALUES (1, '01')", retypeBoth)
 	r.all("INSERT INTO t VALUES (2, '02')", "INSERT INTO t VALUES (3, '03')")
 	r.flush()
+	dead := &meta.SetBackendAlive{ID: r.c.BEs[0].Node.ID, BootEpoch: r.c.BEs[0].Node.Epoch}
 	r.c.KillBackend(0)
+	_, err := r.c.FEs[0].Node.Raft.Propose(r.t.Context(), dead)
+	r.must(err)
+	r.await("Msg", "no whole replica on a living backend")
 	r.must(r.c.StartBackend(r.t.Context(), 0))
 	r.runTo(meta.AddShadow)
 	r.runTo(jobEnd)
@@ -331,6 +335,10 @@ func (r *rewriting) cutGone() {
 func (r *rewriting) partitions() {
 	r.create("p INT NOT NULL, k INT, v VARCHAR(9)", "DUPLICATE KEY(p, k) AUTO PARTITION BY LIST(p) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2), PARTITION c VALUES IN (3))"+oneBucket+")")
 	r.all("INSERT INTO t VALUES (1, 1, '01'), (2, 2, '02'), (3, 3, '03')", "ALTER TABLE t DROP PARTITION a")
+	r.stopAt(jobEnd)
+	r.all("INSERT INTO t VALUES (9, 9, 'n/a')", "ALTER TABLE t DROP PARTITION p91", retypeBoth)
+	r.await("Msg", "in partition p91 of the recycle bin")
+	r.all("RECOVER PARTITION p91 FROM t", "ALTER TABLE t DROP PARTITION p91 FORCE")
 	r.refused("ALTER TABLE t MODIFY p VARCHAR(9) NOT NULL", "partition column")
 	r.runTo(meta.SwitchShadows, retypeBoth)
 	r.all("TRUNCATE TABLE t PARTITION (b)", "INSERT INTO t VALUES (2, 5, '05'), (3, 6, '06'), (4, 4, '04')")
