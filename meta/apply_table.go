@@ -186,7 +186,7 @@ func (s *State) recoverTable(c *RecoverTable) (Result, error) {
 	}
 	name := cmp.Or(c.As, c.Name)
 	if s.Relation(d.ID, name) != nil {
-		return Result{}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", name)
+		return Result{}, doriserr.New(doriserr.TableExists, "Table '%s' already exists: recover it AS another name", name)
 	}
 	var found *RecycledTable
 	for _, r := range s.RecycledTables() {
@@ -195,7 +195,7 @@ func (s *State) recoverTable(c *RecoverTable) (Result, error) {
 		}
 	}
 	if found == nil {
-		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", c.Name)
+		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s': see SHOW CATALOG RECYCLE BIN", c.Name)
 	}
 	if err := s.checkColocation(found.Table); err != nil {
 		return Result{}, err

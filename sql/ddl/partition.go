@@ -204,6 +204,16 @@ func (p *parser) alterPartitions(name TableName) Statement {
 		add.Distribution = p.distribution()
 	}
 	add.Defs[0].Properties = append(add.Defs[0].Properties, p.optionalProperties()...)
+	for p.acceptSign(',') {
+		if !p.accept("ADD", "PARTITION") {
+			p.unsupported("ADD PARTITION with other changes in one statement")
+		}
+		d := p.partitionDef()
+		if d.IfNotExists != add.Defs[0].IfNotExists || add.Distribution != nil || p.isWord("DISTRIBUTED") {
+			p.unsupported("IF NOT EXISTS or DISTRIBUTED BY for only some of the partitions")
+		}
+		add.Defs = append(add.Defs, d)
+	}
 	return add
 }
 
