@@ -49,6 +49,9 @@ func everyType(t *testing.T) (cols []value.Column, texts [][]string, rows *block
 			if err := rows.Col(i).AppendText([]byte(list[r].Text), &block.ConvertOptions{}); err != nil {
 				t.Fatal(err)
 			}
+			if cols[i].Type.Kind == value.Time { // microseconds in files
+				texts[r][i] = strconv.FormatInt(rows.Col(i).Int64(r), 10)
+			}
 		}
 		rows.EndRow()
 	}

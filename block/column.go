@@ -21,10 +21,12 @@ type Column struct {
 	valid   []byte
 	offsets []int32
 	data    []byte
+	// shape is set once a nested value was appended as text.
+	shape *value.Shape
 }
 
 func (c *Column) init(t value.Type) {
-	c.typ = t
+	c.typ, c.shape = t, nil
 	c.width = t.Width()
 	if c.width == 0 {
 		c.offsets = append(c.offsets, 0)
@@ -55,7 +57,7 @@ func (c *Column) Raw(i int) []byte {
 }
 
 // Int64 is value i of an integer-like column (Boolean to BigInt, Date as days
-// since 1970-01-01, DateTime as microseconds since then).
+// since 1970-01-01, DateTime as microseconds since then, Time as microseconds).
 func (c *Column) Int64(i int) int64 {
 	p := c.Raw(i)
 	switch c.width {

@@ -256,13 +256,16 @@ func fixedInRange(t value.Type, p []byte) bool {
 	case value.DateTime:
 		v := int64(binary.LittleEndian.Uint64(p))
 		return value.MinDateTime <= v && v <= value.MaxDateTime
+	case value.Time:
+		v := int64(binary.LittleEndian.Uint64(p))
+		return -value.MaxTime <= v && v <= value.MaxTime
 	default:
 		return true
 	}
 }
 
 // checkVar refuses strings that are not UTF-8 or too long for CHAR and
-// VARCHAR. The contents of JSON are not parsed again.
+// VARCHAR. The contents of JSON and nested values are not parsed again.
 func (c *Column) checkVar(s []byte, null bool) error {
 	switch {
 	case null && len(s) > 0:

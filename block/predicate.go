@@ -90,6 +90,9 @@ func AppendPredicate(dst []byte, p Predicate) []byte {
 		} else {
 			dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(*c.Default)+1)), *c.Default...)
 		}
+		if c.Type.IsNested() {
+			dst = append(binary.AppendUvarint(dst, uint64(len(c.Type.Of))), c.Type.Of...)
+		}
 		dst = AppendEncoded(dst, t.Values)
 	}
 	return dst
@@ -104,13 +107,20 @@ func DecodePredicate(src []byte) (p Predicate, err error) {
 		typ := value.Type{Kind: value.Kind(src[1]), Precision: src[2], Scale: src[3], Length: binary.LittleEndian.Uint32(src[4:])}
 		t := Term{Op: Op(src[0]), Column: value.Column{UniqueID: int32(binary.LittleEndian.Uint32(src[8:])), Type: typ}}
 		n := int(binary.LittleEndian.Uint32(src[12:])) - 1
-		if src = src[termHead:]; n > len(src) || typ.Kind == value.Invalid || typ.Kind > value.JSON || max(typ.Precision, typ.Scale) > value.MaxDecimalPrecision {
+		if src = src[termHead:]; n > len(src) || typ.Kind == value.Invalid || typ.Kind > value.Struct || max(typ.Precision, typ.Scale) > value.MaxDecimalPrecision {
 			return nil, corrupt("a predicate has an invalid column")
 		}
 		if n >= 0 {
 			t.Column.Default, src = new(string(src[:n])), src[n:]
 		}
-		t.Values = New([]value.Type{typ})
+		if typ.IsNested() {
+			size, rest, ok := uvarint(src)
+			if !ok || size > uint64(len(rest)) {
+				return nil, corrupt("a predicate ends within a type")
+			}
+			t.Column.Type.Of, src = string(rest[:size]), rest[size:]
+		}
+		t.Values = New([]value.Type{t.Column.Type})
 		if src, err = DecodeAppend(t.Values, src); err != nil {
 			return nil, err
 		}

@@ -39,7 +39,7 @@ func (b *Block) Project(have, want []value.Column) (*Block, error) {
 // the way ALTER converts them.
 func (c *Column) convert(src *Column) error {
 	var text []byte
-	opts := ConvertOptions{}
+	opts := ConvertOptions{ByPosition: src.typ.IsNested()}
 	for i := range src.Len() {
 		if src.IsNull(i) {
 			c.AppendNull()

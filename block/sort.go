@@ -90,7 +90,7 @@ func (c *Column) sortPrefix(i int) uint64 {
 		return math.Float64bits(f) | sign
 	case value.LargeInt, value.Decimal:
 		return uint64(c.Int128(i).Hi) ^ sign
-	case value.Char, value.VarChar, value.String, value.JSON:
+	case value.Char, value.VarChar, value.String, value.JSON, value.Array, value.Map, value.Struct:
 		p := c.Raw(i)
 		if len(p) >= 8 {
 			return binary.BigEndian.Uint64(p)

@@ -18,9 +18,11 @@ type ConvertOptions struct {
 	// Loc is the zone to which texts with a zone of their own are converted;
 	// nil is UTC.
 	Loc *time.Location
-	// StringLimit is the longest STRING or JSON in bytes, 0 for
+	// StringLimit is the longest STRING, JSON or nested value in bytes, 0 for
 	// value.MaxStringLength.
 	StringLimit int
+	// ByPosition is that of value.NestedOptions.
+	ByPosition bool
 }
 
 // Fits reports whether n more bytes of a value fit the column.
@@ -29,7 +31,8 @@ func (c *Column) Fits(n int) bool { return c.width > 0 || len(c.data)+n <= math.
 // AppendText appends the value that text b spells, by the column's type (the
 // rules are those of package value). On error
 // nothing is appended; it is a *value.ConvError or ErrFull. b is copied. NULL
-// has no text: see AppendNull. It does not allocate once the column has grown.
+// has no text: see AppendNull. Except for nested types, it does not allocate once the
+// column has grown.
 func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 	switch k := c.typ.Kind; k {
 	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
@@ -80,6 +83,14 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 			return err
 		}
 		c.AppendInt64(v)
+	case value.Time:
+		v, err := value.ParseTime(b, c.typ.Scale)
+		if err != nil {
+			return err
+		}
+		c.AppendInt64(v)
+	case value.Array, value.Map, value.Struct:
+		return c.appendNested(b, o)
 	default:
 		return value.NewConvError(value.Malformed, c.typ, b)
 	}
@@ -119,6 +130,22 @@ func (c *Column) appendJSON(b []byte, o *ConvertOptions) error {
 	}
 	c.data = value.AppendCompactJSON(c.data, b)
 	c.offsets = append(c.offsets, int32(len(c.data)))
+	c.grew()
+	return nil
+}
+
+func (c *Column) appendNested(b []byte, o *ConvertOptions) error {
+	if c.shape == nil {
+		c.shape = value.ShapeOf(c.typ)
+	}
+	data, err := c.shape.Append(c.data, b, value.NestedOptions{Loc: o.Loc, Limit: o.StringLimit, ByPosition: o.ByPosition})
+	switch {
+	case err != nil:
+		return err
+	case len(data) > math.MaxInt32:
+		return ErrFull
+	}
+	c.data, c.offsets = data, append(c.offsets, int32(len(data)))
 	c.grew()
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"strings"
 
 	"dorisgo/block"
 	"dorisgo/value"
@@ -41,6 +42,20 @@ func (d *DB) ExportParquet(ctx context.Context, path, codec string, cols []value
 			return err
 		}
 		return c.exec(ctx, fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, COMPRESSION %s, ROW_GROUP_SIZE %d, USE_TMP_FILE false)",
-			selectSorted(cols, nil), quoteString(path), quoteString(codec), min(exportGroupRows, 1+rows*exportGroupBytes/size)))
+			selectExported(cols), quoteString(path), quoteString(codec), min(exportGroupRows, 1+rows*exportGroupBytes/size)))
 	})
+}
+
+// selectExported reads the TEMP table "rows". A TIME becomes a text, as Parquet's ends at 24:00.
+func selectExported(cols []value.Column) string {
+	var times []string
+	for _, c := range cols {
+		if c.Type.Kind == value.Time {
+			times = append(times, fmt.Sprintf("CAST(to_microseconds(%s) AS VARCHAR) AS %[1]s", quoteIdent(c.Name)))
+		}
+	}
+	if times == nil {
+		return selectSorted(cols, nil)
+	}
+	return "SELECT * REPLACE (" + strings.Join(times, ", ") + ") FROM (" + selectSorted(cols, nil) + ")"
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"dorisgo/block"
@@ -83,7 +84,7 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 	exprs := make([]string, len(columns))
 	for i, c := range columns {
 		expr, isHex := f.cols[c].text()
-		if wanted != nil && f.cols[c].typ == sqlType(wanted[i]) && wanted[i].Kind != value.Date && wanted[i].Kind != value.DateTime {
+		if wanted != nil && f.cols[c].typ == sqlType(wanted[i]) && !slices.Contains([]value.Kind{value.Date, value.DateTime, value.Time}, wanted[i].Kind) {
 			expr = quoteIdent(f.cols[c].name)
 		}
 		exprs[i] = expr + fmt.Sprintf(" AS c%d", i)

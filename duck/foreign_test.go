@@ -85,6 +85,9 @@ func TestForeignTypes(t *testing.T) {
 		{"[1, 2]", "[1,2]"},
 		{"{'a': 1, 'b': 'x'}", `{"a":1,"b":"x"}`},
 		{"MAP {'k': 2}", `{"k":2}`},
+		{"[CAST('12345678901234567.89' AS DECIMAL(38,2))]", "[12345678901234567.89]"},
+		{"[TIMESTAMPTZ '2024-02-29 01:02:03+00']", `["2024-02-29 01:02:03+00"]`},
+		{"MAP {1: [CAST('nan' AS DOUBLE), NULL]}", `{"1":[NaN,null]}`},
 		{"CAST(NULL AS VARCHAR)", "NULL"},
 		{"CAST(NULL AS BLOB)", "NULL"},
 	} {

@@ -187,7 +187,7 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 		}
 		def := "CAST(NULL AS VARCHAR)"
 		if col.Default != nil {
-			def = quoteString(*col.Default)
+			def = quoteString(engineText(col.Type, *col.Default))
 		}
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
 			col.UniqueID, quoteString(col.Name), quoteString(fileType(col.Type)), def)

@@ -119,7 +119,7 @@ func (r *Rows) Close() error {
 }
 
 // describe reads the result's columns; hints name types more closely than
-// DuckDB knows them (fraction digits, JSON, lengths).
+// DuckDB knows them (fraction digits, JSON, lengths, TIME, nested types).
 func (r *Rows) describe(hints []value.Type) error {
 	n := int(mapping.ColumnCount(&r.res))
 	for i := range n {
@@ -142,7 +142,7 @@ func (r *Rows) describe(hints []value.Type) error {
 
 func refine(t, hint value.Type) value.Type {
 	switch {
-	case t.Kind == value.DateTime && hint.Kind == value.DateTime, t.IsVar() && hint.IsVar():
+	case t.Kind == value.DateTime && hint.Kind == value.DateTime, t.Kind == value.BigInt && hint.Kind == value.Time, t.IsVar() && hint.IsVar():
 		return hint
 	}
 	return t

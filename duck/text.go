@@ -15,6 +15,10 @@ void dorisgo_uncompress(void *, void *, void *);
 void dorisgo_form_decode(void *, void *, void *);
 void dorisgo_initcap(void *, void *, void *);
 void dorisgo_json_includes(void *, void *, void *);
+void dorisgo_nested_tokens(void *, void *, void *);
+void dorisgo_nested_plain(void *, void *, void *);
+void dorisgo_nested_token(void *, void *, void *);
+void dorisgo_time_micros(void *, void *, void *);
 */
 import "C"
 
@@ -38,7 +42,7 @@ import (
 // conv(number, from, to) is MySQL's; and convert_zone(timestamp, from, to) gives the time
 // in another zone. digest(algorithm, text, seed) is a hash; compress_hex and uncompress_hex
 // take and give hexadecimal digits; form_decode, initcap and json_includes are Doris'
-// url_decode, initcap and json_contains.
+// url_decode, initcap and json_contains. nested.go describes the rest.
 func textFunctions() []function {
 	var out []function
 	for _, f := range []struct {
@@ -49,6 +53,8 @@ func textFunctions() []function {
 		{"ip_hex", 1, C.dorisgo_ip_hex}, {"ip_text", 1, C.dorisgo_ip_text}, {"conv", 3, C.dorisgo_conv}, {"convert_zone", 3, C.dorisgo_convert_zone},
 		{"digest", 3, C.dorisgo_digest}, {"compress_hex", 1, C.dorisgo_compress}, {"uncompress_hex", 1, C.dorisgo_uncompress},
 		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
+		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
+		{"time_micros", 2, C.dorisgo_time_micros},
 	} {
 		fn := function{
 			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),
@@ -152,13 +158,16 @@ func eachText(info, input, output unsafe.Pointer, f func(args []string) (string,
 	mapping.VectorEnsureValidityWritable(out)
 	valid := mapping.VectorGetValidity(out)
 	args := make([]string, mapping.DataChunkGetColumnCount(chunk))
+	data, masks := make([]unsafe.Pointer, len(args)), make([]unsafe.Pointer, len(args))
+	for c := range args {
+		v := mapping.DataChunkGetVector(chunk, mapping.IdxT(c))
+		data[c], masks[c] = mapping.VectorGetData(v), mapping.VectorGetValidity(v)
+	}
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
 		ok := true
-		for c := range args {
-			v := mapping.DataChunkGetVector(chunk, mapping.IdxT(c))
-			in := mapping.VectorGetValidity(v)
+		for c, in := range masks {
 			if ok = ok && (in == nil || *at[uint64](in, i/64)&(1<<(i%64)) != 0); ok {
-				args[c] = string(bytesAt(mapping.VectorGetData(v), i))
+				args[c] = string(bytesAt(data[c], i))
 			}
 		}
 		if ok {

@@ -20,7 +20,7 @@ func sqlType(t value.Type) string {
 		return "SMALLINT"
 	case value.Int:
 		return "INTEGER"
-	case value.BigInt:
+	case value.BigInt, value.Time:
 		return "BIGINT"
 	case value.LargeInt:
 		return "HUGEINT"
@@ -57,7 +57,7 @@ func logicalType(t value.Type) mapping.LogicalType {
 		value.Boolean: mapping.TypeBoolean, value.TinyInt: mapping.TypeTinyInt, value.SmallInt: mapping.TypeSmallInt,
 		value.Int: mapping.TypeInteger, value.BigInt: mapping.TypeBigInt, value.LargeInt: mapping.TypeHugeInt,
 		value.Float: mapping.TypeFloat, value.Double: mapping.TypeDouble,
-		value.Date: mapping.TypeDate, value.DateTime: mapping.TypeTimestamp,
+		value.Date: mapping.TypeDate, value.DateTime: mapping.TypeTimestamp, value.Time: mapping.TypeBigInt,
 	}[t.Kind]
 	if !ok {
 		id = mapping.TypeVarchar

@@ -40,8 +40,9 @@ func termSQL(column string, t block.Term) string {
 	typ, test := t.Values.Col(0).Type(), quoteIdent(column)+" "+operators[t.Op]
 	values := make([]string, t.Values.Rows())
 	for i := range values {
+		text := engineText(typ, string(value.AppendText(nil, typ, t.Values.Col(0).Raw(i))))
 		// In hexadecimal, since a NUL would end the statement.
-		values[i] = fmt.Sprintf("CAST(decode(unhex('%x')) AS %s)", value.AppendText(nil, typ, t.Values.Col(0).Raw(i)), sqlType(typ))
+		values[i] = fmt.Sprintf("CAST(decode(unhex('%x')) AS %s)", text, sqlType(typ))
 	}
 	if len(values) == 0 {
 		return test

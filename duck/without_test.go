@@ -20,6 +20,7 @@ func TestWithout(t *testing.T) {
 		{Kind: value.Decimal, Precision: 38, Scale: 2}: {"-0.01", "999999999999999999999999999999999999.98", "999999999999999999999999999999999999.99"},
 		{Kind: value.Date}:                             {"0000-01-01", "0001-01-01", "9999-12-31"},
 		{Kind: value.DateTime, Scale: 6}:               {"0000-03-01 00:00:00", "1969-12-31 23:59:59.999999", "1970-01-01 00:00:00"},
+		{Kind: value.Time, Scale: 1}:                   {"-838:59:59", "99:00:00.5", "100:00:00"},
 		{Kind: value.String}:                           {"", "a\x00'\\", "é"},
 	} {
 		cols := []value.Column{{UniqueID: 1, Name: "n", Type: value.Type{Kind: value.Int}}, {UniqueID: 2, Name: "c", Type: typ, Nullable: true}}

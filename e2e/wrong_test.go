@@ -117,8 +117,8 @@ func TestWrongTables(t *testing.T) {
 	const dup = "DUPLICATE KEY(id)"
 	s.refused(table("id INT, v INT SUM", "AGGREGATE KEY(id)", ""), 0, "AGGREGATE KEY")
 	for name, typ := range map[string]string{
-		"ARRAY": "ARRAY<INT>", "MAP": "MAP<INT, INT>", "STRUCT": "STRUCT<a: INT>", "BITMAP": "BITMAP", "HLL": "HLL", "VARIANT": "VARIANT",
-		"QUANTILE_STATE": "QUANTILE_STATE", "IPV4": "IPV4", "IPV6": "IPV6", "TIME": "TIME", "nosuch": "NOSUCH",
+		"json": "ARRAY<JSON>", "members": "MAP", "Duplicate": "STRUCT<a: INT, a: INT>", "BITMAP": "BITMAP", "HLL": "HLL", "VARIANT": "VARIANT",
+		"QUANTILE_STATE": "QUANTILE_STATE", "IPV4": "IPV4", "IPV6": "IPV6", "Time": "TIME(7)", "nosuch": "NOSUCH",
 		"39": "DECIMAL(39, 1)", "256": "CHAR(256)", "65534": "VARCHAR(65534)", "DATETIME": "DATETIME(7)",
 	} {
 		s.refused(table("id INT, v "+typ, dup, ""), 0, name)

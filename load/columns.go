@@ -55,9 +55,9 @@ func cutColumn(s string) (part, rest string, more bool) {
 			}
 		case c == '`' || c == '\'' || c == '"':
 			quote = c
-		case c == '(':
+		case c == '(' || c == '[' || c == '{':
 			depth++
-		case c == ')':
+		case c == ')' || c == ']' || c == '}':
 			depth--
 		case c == ',' && depth <= 0:
 			return s[:i], s[i+1:], true

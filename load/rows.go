@@ -178,6 +178,9 @@ func (r *Rows) refused(col int, text []byte, err error, strict bool) (reason str
 		return fmt.Sprintf("column_name[%s], %s", c.Name, err), true
 	case ce.Kind == value.BadUTF8:
 		return fmt.Sprintf("column_name[%s], the value is not valid UTF-8", c.Name), true
+	case ce.Kind == value.BadMember:
+		// A NULL would lose the good members too.
+		return fmt.Sprintf("column_name[%s], cannot convert '%s' to %s: %s", c.Name, ce.Text, r.m.typeName(col), ce.Reason), true
 	case ce.Kind == value.TooLong:
 		limit := r.opts.StringLimit
 		if limit == 0 {

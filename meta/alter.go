@@ -219,6 +219,8 @@ func widens(from, to value.Type) bool {
 		return to.Kind == value.Decimal && to.Scale >= from.Scale && to.Precision-to.Scale >= from.Precision-from.Scale
 	case value.Date, value.DateTime:
 		return to.Kind == value.DateTime && to.Scale >= from.Scale
+	case value.Time:
+		return to.Kind == value.Time && to.Scale >= from.Scale
 	case value.Char, value.VarChar:
 		return to.Kind == value.String || (to.Kind == from.Kind || to.Kind == value.VarChar) && to.Length >= from.Length
 	}

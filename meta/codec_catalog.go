@@ -126,7 +126,7 @@ func columnToPB(c Column) *metapb.Column {
 	p := &metapb.Column{
 		UniqueId: c.UniqueID, Name: c.Name, Nullable: c.Nullable, Key: c.Key, Comment: c.Comment,
 		Declared: c.Declared, AutoIncrement: c.AutoIncrement, OnUpdate: c.OnUpdate, Initial: c.Initial,
-		Type: &metapb.Type{Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length},
+		Type: &metapb.Type{Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length, Of: c.Type.Of},
 	}
 	if d := c.Default; d != nil {
 		p.Default = &metapb.DefaultValue{Kind: uint32(d.Kind), Text: d.Text, Scale: uint32(d.Scale)}
@@ -139,7 +139,7 @@ func columnFromPB(p *metapb.Column) Column {
 	c := Column{
 		UniqueID: p.GetUniqueId(), Name: p.GetName(), Nullable: p.GetNullable(), Key: p.GetKey(), Comment: p.GetComment(),
 		Declared: p.GetDeclared(), AutoIncrement: p.GetAutoIncrement(), OnUpdate: p.GetOnUpdate(), Initial: p.Initial,
-		Type: value.Type{Kind: value.Kind(t.GetKind()), Precision: uint8(t.GetPrecision()), Scale: uint8(t.GetScale()), Length: t.GetLength()},
+		Type: value.Type{Kind: value.Kind(t.GetKind()), Precision: uint8(t.GetPrecision()), Scale: uint8(t.GetScale()), Length: t.GetLength(), Of: t.GetOf()},
 	}
 	if d := p.GetDefault(); d != nil {
 		c.Default = &Default{Kind: DefaultKind(d.GetKind()), Text: d.GetText(), Scale: uint8(d.GetScale())}

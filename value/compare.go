@@ -9,7 +9,8 @@ import (
 
 // Compare is the order of two physical values of one type, -1, 0 or 1: by
 // value, strings by bytes, false before true. For floats -0 equals 0 and NaN
-// equals NaN and follows all numbers. NULLs are the caller's.
+// equals NaN and follows all numbers. Nested values compare by their texts, which
+// tells only whether they are equal. NULLs are the caller's.
 func Compare(t Type, a, b []byte) int {
 	switch t.Kind {
 	case Boolean, TinyInt:
@@ -18,7 +19,7 @@ func Compare(t Type, a, b []byte) int {
 		return cmp.Compare(int16(binary.LittleEndian.Uint16(a)), int16(binary.LittleEndian.Uint16(b)))
 	case Int, Date:
 		return cmp.Compare(int32(binary.LittleEndian.Uint32(a)), int32(binary.LittleEndian.Uint32(b)))
-	case BigInt, DateTime:
+	case BigInt, DateTime, Time:
 		return cmp.Compare(int64(binary.LittleEndian.Uint64(a)), int64(binary.LittleEndian.Uint64(b)))
 	case LargeInt, Decimal:
 		return Int128FromBytes(a).Cmp(Int128FromBytes(b))

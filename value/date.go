@@ -107,11 +107,15 @@ func AppendDateTime(dst []byte, micros int64, scale uint8) []byte {
 	dst = appendTwo(dst, sec/60%60)
 	dst = append(dst, ':')
 	dst = appendTwo(dst, sec%60)
+	return appendFraction(dst, uint64(rest%microsPerSecond), scale)
+}
+
+func appendFraction(dst []byte, micros uint64, scale uint8) []byte {
 	if scale == 0 {
 		return dst
 	}
 	dst = append(dst, '.')
-	frac := uint64(rest%microsPerSecond) / pow10[MaxDateTimeScale-scale]
+	frac := micros / pow10[MaxDateTimeScale-scale]
 	for i := int(scale) - 1; i >= 0; i-- {
 		dst = append(dst, '0'+byte(frac/pow10[i]%10))
 	}

@@ -16,7 +16,9 @@
 //	DATE                  4 bytes: days since 1970-01-01
 //	DATETIME(s)           8 bytes: microseconds since 1970-01-01 00:00:00,
 //	                      without zone, rounded to s digits of a second
+//	TIME(s)               8 bytes: microseconds, rounded to s digits of a second
 //	CHAR to JSON          the bytes, valid UTF-8
+//	ARRAY, MAP, STRUCT    the canonical text, which clients see too (nested.go)
 //
 // # Rules of conversion
 //
@@ -33,13 +35,14 @@
 //   - Lengths of CHAR and VARCHAR are bytes. Invalid UTF-8 is refused.
 //   - JSON is kept as written except for blanks between tokens; repeated keys
 //     stay.
+//   - The members of a nested value follow the rules of their own types.
 //   - Blanks around numbers, booleans and dates do not count; an empty text is
 //     a value of the string types only.
 //
 // What a refusal leads to (an error, a NULL, a filtered row) is the caller's
 // to decide; errors are *ConvError.
 //
-// Functions are pure, safe for concurrent use, and do not allocate unless they
-// return an error. Start with type.go, then number.go (decimal digits) and
+// Functions are pure and safe for concurrent use. Except for nested types, they do not
+// allocate unless they return an error. Start with type.go, then number.go (decimal digits) and
 // stamp.go (grammar of dates).
 package value

@@ -19,6 +19,8 @@ const (
 	TooLong ErrorKind = 3
 	// BadUTF8 is a string that is not valid UTF-8.
 	BadUTF8 ErrorKind = 4
+	// BadMember is an ARRAY, a MAP or a STRUCT of which a part does not fit the type.
+	BadMember ErrorKind = 5
 )
 
 // String is the kind in words.
@@ -32,6 +34,8 @@ func (k ErrorKind) String() string {
 		return "too long"
 	case BadUTF8:
 		return "invalid UTF-8"
+	case BadMember:
+		return "bad member"
 	default:
 		return "error kind " + strconv.Itoa(int(k))
 	}
@@ -51,6 +55,8 @@ type ConvError struct {
 	Text string
 	// Length is the refused text's length in bytes.
 	Length int
+	// Reason says which part of a BadMember is refused, and why.
+	Reason string
 }
 
 // Error is a message without column and row.
@@ -60,6 +66,8 @@ func (e *ConvError) Error() string {
 		return fmt.Sprintf("the length of the value is too long for %s: %d bytes", e.Type, e.Length)
 	case BadUTF8:
 		return fmt.Sprintf("invalid UTF-8 in a value of %s: %q", e.Type, e.Text)
+	case BadMember:
+		return fmt.Sprintf("value %q is not a valid %s: %s", e.Text, e.Type, e.Reason)
 	case OutOfRange:
 		return fmt.Sprintf("value %q is out of range for %s", e.Text, e.Type)
 	default:

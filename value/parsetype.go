@@ -26,13 +26,13 @@ var typeNames = map[string]Kind{
 	"decimal": Decimal, "decimalv3": Decimal, "numeric": Decimal,
 	"date": Date, "datev2": Date, "datetime": DateTime, "datetimev2": DateTime,
 	"char": Char, "varchar": VarChar, "string": String, "text": String,
-	"json": JSON, "jsonb": JSON,
+	"json": JSON, "jsonb": JSON, "time": Time, "timev2": Time,
 }
 
 // unsupportedTypes are types of Doris that dorisgo refuses by name.
 var unsupportedTypes = map[string]bool{
-	"array": true, "map": true, "struct": true, "variant": true, "hll": true, "bitmap": true,
-	"quantile_state": true, "agg_state": true, "ipv4": true, "ipv6": true, "time": true, "timestamptz": true,
+	"variant": true, "hll": true, "bitmap": true,
+	"quantile_state": true, "agg_state": true, "ipv4": true, "ipv6": true, "timestamptz": true,
 	"varbinary": true, "decimalv2": true, "datev1": true, "datetimev1": true,
 }
 
@@ -42,7 +42,7 @@ var mysqlTypes = map[string]string{
 }
 
 // ParseType is the type of a DDL name (any case) and its parameters. Without
-// parameters DECIMAL is (38,9), DATETIME has scale 0, CHAR one byte and
+// parameters DECIMAL is (38,9), DATETIME and TIME have scale 0, CHAR one byte and
 // VARCHAR 65533. The error is a *TypeError.
 func ParseType(name string, params ...int) (Type, error) {
 	name = strings.ToLower(name)
@@ -50,6 +50,12 @@ func ParseType(name string, params ...int) (Type, error) {
 	if !ok {
 		if unsupportedTypes[name] {
 			return Type{}, &TypeError{Name: name, Unsupported: true, Msg: fmt.Sprintf("type %s is not supported", name)}
+		}
+		if _, nested := nestedKinds[name]; nested {
+			return Type{}, typeError(name, "type %s needs its members, as in ARRAY<INT>, MAP<STRING,INT> or STRUCT<a:INT,b:DATE>", name)
+		}
+		if name == nullType {
+			return Type{}, typeError(name, "an empty or NULL member has no type: CAST the value")
 		}
 		if use := mysqlTypes[name]; use != "" {
 			return Type{}, typeError(name, "unknown type: %s, use %s", name, use)
@@ -62,8 +68,8 @@ func ParseType(name string, params ...int) (Type, error) {
 	switch k {
 	case Decimal:
 		return parseDecimalType(name, params)
-	case DateTime:
-		return parseDateTimeType(name, params)
+	case DateTime, Time:
+		return parseTimeType(name, k, params)
 	case Char:
 		return parseLengthType(name, k, MaxCharLength, 1, params)
 	case VarChar:
@@ -78,7 +84,7 @@ func maxParams(k Kind) int {
 	switch k {
 	case Decimal:
 		return 2
-	case TinyInt, SmallInt, Int, BigInt, LargeInt, DateTime, Char, VarChar:
+	case TinyInt, SmallInt, Int, BigInt, LargeInt, DateTime, Time, Char, VarChar:
 		return 1
 	default:
 		return 0
@@ -102,7 +108,7 @@ func parseDecimalType(name string, params []int) (Type, error) {
 	return Type{Kind: Decimal, Precision: uint8(p), Scale: uint8(s)}, nil
 }
 
-func parseDateTimeType(name string, params []int) (Type, error) {
+func parseTimeType(name string, k Kind, params []int) (Type, error) {
 	s := 0
 	if len(params) > 0 {
 		s = params[0]
@@ -110,7 +116,7 @@ func parseDateTimeType(name string, params []int) (Type, error) {
 	if s < 0 || s > MaxDateTimeScale {
 		return Type{}, typeError(name, "Scale of Datetime/Time must between 0 and %d. Scale was set to: %d", MaxDateTimeScale, s)
 	}
-	return Type{Kind: DateTime, Scale: uint8(s)}, nil
+	return Type{Kind: k, Scale: uint8(s)}, nil
 }
 
 func parseLengthType(name string, k Kind, most, otherwise int, params []int) (Type, error) {

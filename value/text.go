@@ -31,6 +31,8 @@ func AppendText(dst []byte, t Type, raw []byte) []byte {
 		return AppendDate(dst, int32(binary.LittleEndian.Uint32(raw)))
 	case DateTime:
 		return AppendDateTime(dst, int64(binary.LittleEndian.Uint64(raw)), t.Scale)
+	case Time:
+		return AppendTime(dst, int64(binary.LittleEndian.Uint64(raw)), t.Scale)
 	default:
 		return append(dst, raw...)
 	}

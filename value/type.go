@@ -24,6 +24,10 @@ const (
 	VarChar  Kind = 13
 	String   Kind = 14
 	JSON     Kind = 15
+	Time     Kind = 16
+	Array    Kind = 17
+	Map      Kind = 18
+	Struct   Kind = 19
 )
 
 // Limits of the type parameters.
@@ -43,10 +47,13 @@ type Type struct {
 	// Precision is the number of digits of a Decimal, 1 to 38.
 	Precision uint8
 	// Scale is the digits after the point of a Decimal, or the fraction
-	// digits (0 to 6) of a DateTime.
+	// digits (0 to 6) of a DateTime or a Time.
 	Scale uint8
 	// Length is the limit of Char and VarChar in bytes.
 	Length uint32
+	// Of is the members of an Array, a Map or a Struct as they stand between its angle
+	// brackets, such as "text,int". Nest makes it, Members reads it.
+	Of string
 }
 
 // Width is the number of bytes of one value in a block vector, 0 for types of
@@ -59,7 +66,7 @@ func (t Type) Width() int {
 		return 2
 	case Int, Float, Date:
 		return 4
-	case BigInt, Double, DateTime:
+	case BigInt, Double, DateTime, Time:
 		return 8
 	case LargeInt, Decimal:
 		return 16
@@ -68,8 +75,8 @@ func (t Type) Width() int {
 	}
 }
 
-// IsVar reports whether values have variable length (strings and JSON).
-func (t Type) IsVar() bool { return t.Kind >= Char }
+// IsVar reports whether values have variable length (strings, JSON and nested types).
+func (t Type) IsVar() bool { return t.Kind >= Char && t.Kind != Time }
 
 // String is the type as SHOW CREATE TABLE and DESC print it: lower case, with
 // parameters, for example "varchar(50)", "decimal(9,3)", "datetime(6)".
@@ -108,6 +115,17 @@ func (t Type) String() string {
 		return "text"
 	case JSON:
 		return "json"
+	case Time:
+		if t.Scale == 0 {
+			return "time"
+		}
+		return fmt.Sprintf("time(%d)", t.Scale)
+	case Array:
+		return "array<" + t.Of + ">"
+	case Map:
+		return "map<" + t.Of + ">"
+	case Struct:
+		return "struct<" + t.Of + ">"
 	default:
 		return fmt.Sprintf("invalid(%d)", t.Kind)
 	}

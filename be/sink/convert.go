@@ -56,7 +56,7 @@ func retype(dst, src *block.Column, nullable, exact bool) (unfit []int) {
 		return unfit
 	}
 	var text []byte
-	var opts block.ConvertOptions
+	opts := block.ConvertOptions{ByPosition: src.Type().IsNested()}
 	move := func(to, from *block.Column, row int) bool {
 		text = value.AppendText(text[:0], from.Type(), from.Raw(row))
 		return to.AppendText(text, &opts) == nil

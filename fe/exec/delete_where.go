@@ -29,7 +29,7 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.Resu
 	predicate := point.Predicate(point.From{DB: u.db, Alias: u.stmt.Alias, Table: t}, []byte(u.stmt.Where), s.vars.Location())
 	if predicate == nil {
 		return doriserr.New(doriserr.Unsupported, "a DELETE from DUPLICATE KEY table %s takes only tests of its columns, joined by AND: "+
-			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE or JSON), and IS [NOT] NULL", t.Name)
+			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE, JSON or a nested type), and IS [NOT] NULL", t.Name)
 	}
 	item := &bepb.LoadItem{
 		RequestId: id[:], TableId: t.ID, SchemaVersion: t.SchemaVersion, Label: txn.InsertLabel(id),

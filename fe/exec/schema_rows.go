@@ -324,7 +324,7 @@ const stringLength = 1<<31 - 5
 // the numbers of digits of MySQL.
 func measuresOf(t value.Type) measures {
 	m := measures{
-		dataType: t.String(), columnType: t.String(),
+		dataType: t.Name(), columnType: t.String(),
 		length: mysql.Null, precision: mysql.Null, scale: mysql.Null, fraction: mysql.Null, size: mysql.Null, charset: mysql.Null, collation: mysql.Null,
 	}
 	integer := func(data, column string, digits int) {
@@ -353,13 +353,14 @@ func measuresOf(t value.Type) measures {
 	case value.Double:
 		m.precision, m.size = whole(22), whole(22)
 	case value.Decimal:
-		m.dataType = "decimal"
 		m.precision, m.scale, m.size = whole(int(t.Precision)), whole(int(t.Scale)), whole(int(t.Precision))
 	case value.Date:
 		m.size = whole(len(time.DateOnly))
-	case value.DateTime:
-		m.dataType = "datetime"
+	case value.DateTime, value.Time:
 		size := len(time.DateTime)
+		if t.Kind == value.Time {
+			size = len("-838:59:59")
+		}
 		if t.Scale > 0 {
 			size += 1 + int(t.Scale)
 		}

@@ -41,6 +41,10 @@ var wireTypes = [...]wireType{
 	value.VarChar:  {proto.MYSQL_TYPE_STRING, 255},
 	value.String:   {proto.MYSQL_TYPE_BLOB, value.MaxStringLength},
 	value.JSON:     {proto.MYSQL_TYPE_JSON, value.MaxStringLength},
+	value.Time:     {proto.MYSQL_TYPE_TIME, 10},
+	value.Array:    {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
+	value.Map:      {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
+	value.Struct:   {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
 }
 
 // appendColumn appends a column definition's payload. fieldList adds the
@@ -59,7 +63,7 @@ func appendColumn(b []byte, c *Column, fieldList bool) []byte {
 		if wt.length, decimals = uint32(c.Type.Precision)+1, c.Type.Scale; decimals > 0 {
 			wt.length++
 		}
-	case value.DateTime:
+	case value.DateTime, value.Time:
 		if decimals = c.Type.Scale; decimals > 0 {
 			wt.length += 1 + uint32(decimals)
 		}

@@ -67,6 +67,8 @@ func appendBinaryRow(b []byte, blk *block.Block, row int) []byte {
 			b = appendBinaryDate(b, int32(binary.LittleEndian.Uint32(raw)))
 		case value.DateTime:
 			b = appendBinaryDateTime(b, int64(binary.LittleEndian.Uint64(raw)))
+		case value.Time:
+			b = appendBinaryTime(b, int64(binary.LittleEndian.Uint64(raw)))
 		case value.LargeInt, value.Decimal:
 			b = appendShortText(b, t, raw)
 		default:
@@ -99,6 +101,22 @@ func appendBinaryDateTime(b []byte, micros int64) []byte {
 	b[at] = 7
 	if us > 0 {
 		b[at] = 11
+		b = binary.LittleEndian.AppendUint32(b, us)
+	}
+	return b
+}
+
+// appendBinaryTime appends a sign, days and the time of a day, with a fraction if it has one.
+func appendBinaryTime(b []byte, micros int64) []byte {
+	at, sign := len(b), byte(0)
+	if micros < 0 {
+		sign, micros = 1, -micros
+	}
+	s, us := micros/1e6, uint32(micros%1e6)
+	b = binary.LittleEndian.AppendUint32(append(b, 8, sign), uint32(s/86400))
+	b = append(b, byte(s/3600%24), byte(s/60%60), byte(s%60))
+	if us > 0 {
+		b[at] = 12
 		b = binary.LittleEndian.AppendUint32(b, us)
 	}
 	return b
@@ -141,6 +159,9 @@ func appendBinaryText(b []byte, t value.Type, s string) ([]byte, error) {
 	case value.DateTime:
 		micros, err := value.ParseDateTime([]byte(s), t.Scale, nil)
 		return appendBinaryDateTime(b, micros), err
+	case value.Time:
+		micros, err := value.ParseTime([]byte(s), t.Scale)
+		return appendBinaryTime(b, micros), err
 	}
 	return appendLenString(b, s), nil
 }

@@ -128,6 +128,9 @@ func appendBody(b []byte, h *Header) []byte {
 		b = appendString(b, c.Name)
 		b = append(b, byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
 		b = binary.AppendUvarint(b, uint64(c.Type.Length))
+		if c.Type.IsNested() {
+			b = appendString(b, c.Type.Of)
+		}
 		b = append(b, boolByte(c.Nullable))
 	}
 	b = binary.AppendUvarint(b, uint64(len(h.Facts)))
@@ -218,7 +221,9 @@ func parseBody(b []byte) (Header, error) {
 	for n := r.uvarint(); n > 0 && !r.bad; n-- {
 		c := value.Column{UniqueID: int32(r.varint()), Name: r.string()}
 		c.Type = value.Type{Kind: value.Kind(r.byte()), Precision: r.byte(), Scale: r.byte()}
-		c.Type.Length = uint32(r.uvarint())
+		if c.Type.Length = uint32(r.uvarint()); c.Type.IsNested() {
+			c.Type.Of = r.string()
+		}
 		c.Nullable = r.byte() != 0
 		h.Columns = append(h.Columns, c)
 	}

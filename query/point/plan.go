@@ -102,10 +102,11 @@ func (p *Plan) read(col int) int {
 
 func (p *Plan) typeOf(col int) value.Type { return p.Table.Columns[p.cols[col]].Type }
 
-// sortable leaves out the types whose equal values may look different, as 0 and -0 do.
+// sortable leaves out the types whose equal values may look different, as 0 and -0 do, and
+// those without an order.
 func (p *Plan) sortable(col int) bool {
-	k := p.typeOf(col).Kind
-	return k != value.Float && k != value.Double && k != value.JSON
+	t := p.typeOf(col)
+	return t.Kind != value.Float && t.Kind != value.Double && t.Kind != value.JSON && !t.IsNested()
 }
 
 func (p *Plan) selectList(s scanner) bool {

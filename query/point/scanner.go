@@ -125,6 +125,10 @@ func (s *scanner) literal(c *block.Column, loc *time.Location) bool {
 		return utf8.Valid(text) && c.AppendText(text, &block.ConvertOptions{}) == nil && bytes.Equal(c.Raw(c.Len()-1), text)
 	case value.Date, value.DateTime:
 		return appendMoment(c, text, loc)
+	case value.Time:
+		micros, err := value.ParseTime(text, value.MaxDateTimeScale)
+		c.AppendInt64(micros)
+		return err == nil && value.RoundDateTime(micros, c.Type().Scale) == micros
 	}
 	return appendNumber(c, text)
 }

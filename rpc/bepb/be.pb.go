@@ -994,10 +994,12 @@ type ColumnDesc struct {
 	Nullable  bool                   `protobuf:"varint,7,opt,name=nullable,proto3" json:"nullable,omitempty"`
 	Key       bool                   `protobuf:"varint,8,opt,name=key,proto3" json:"key,omitempty"`
 	// The text of the value that rows written before the column existed have.
-	DefaultValue  *string `protobuf:"bytes,9,opt,name=default_value,json=defaultValue,proto3,oneof" json:"default_value,omitempty"`
-	DeleteSign    bool    `protobuf:"varint,10,opt,name=delete_sign,json=deleteSign,proto3" json:"delete_sign,omitempty"`
-	Sequence      bool    `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	RowStore      bool    `protobuf:"varint,12,opt,name=row_store,json=rowStore,proto3" json:"row_store,omitempty"`
+	DefaultValue *string `protobuf:"bytes,9,opt,name=default_value,json=defaultValue,proto3,oneof" json:"default_value,omitempty"`
+	DeleteSign   bool    `protobuf:"varint,10,opt,name=delete_sign,json=deleteSign,proto3" json:"delete_sign,omitempty"`
+	Sequence     bool    `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	RowStore     bool    `protobuf:"varint,12,opt,name=row_store,json=rowStore,proto3" json:"row_store,omitempty"`
+	// The members of an ARRAY, a MAP or a STRUCT, as between its angle brackets.
+	Of            string `protobuf:"bytes,14,opt,name=of,proto3" json:"of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1114,6 +1116,13 @@ func (x *ColumnDesc) GetRowStore() bool {
 		return x.RowStore
 	}
 	return false
+}
+
+func (x *ColumnDesc) GetOf() string {
+	if x != nil {
+		return x.Of
+	}
+	return ""
 }
 
 type Rowset struct {
@@ -5176,7 +5185,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rLoadDataReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xe1\x02\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xf1\x02\n" +
 	"\n" +
 	"ColumnDesc\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
@@ -5192,7 +5201,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	" \x01(\bR\n" +
 	"deleteSign\x12\x1a\n" +
 	"\bsequence\x18\v \x01(\bR\bsequence\x12\x1b\n" +
-	"\trow_store\x18\f \x01(\bR\browStoreB\x10\n" +
+	"\trow_store\x18\f \x01(\bR\browStore\x12\x0e\n" +
+	"\x02of\x18\x0e \x01(\tR\x02ofB\x10\n" +
 	"\x0e_default_value\"\xb4\x01\n" +
 	"\x06Rowset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +

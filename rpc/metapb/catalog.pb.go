@@ -77,11 +77,13 @@ func (x *Database) GetName() string {
 }
 
 type Type struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Precision     uint32                 `protobuf:"varint,2,opt,name=precision,proto3" json:"precision,omitempty"`
-	Scale         uint32                 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
-	Length        uint32                 `protobuf:"varint,4,opt,name=length,proto3" json:"length,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Kind      uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Precision uint32                 `protobuf:"varint,2,opt,name=precision,proto3" json:"precision,omitempty"`
+	Scale     uint32                 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
+	Length    uint32                 `protobuf:"varint,4,opt,name=length,proto3" json:"length,omitempty"`
+	// The members of an ARRAY, a MAP or a STRUCT, as between its angle brackets.
+	Of            string `protobuf:"bytes,5,opt,name=of,proto3" json:"of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,6 +144,13 @@ func (x *Type) GetLength() uint32 {
 		return x.Length
 	}
 	return 0
+}
+
+func (x *Type) GetOf() string {
+	if x != nil {
+		return x.Of
+	}
+	return ""
 }
 
 type Column struct {
@@ -2725,12 +2734,13 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\".\n" +
 	"\bDatabase\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"f\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"v\n" +
 	"\x04Type\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x1c\n" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
 	"\x05scale\x18\x03 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06length\x18\x04 \x01(\rR\x06length\"\xee\x02\n" +
+	"\x06length\x18\x04 \x01(\rR\x06length\x12\x0e\n" +
+	"\x02of\x18\x05 \x01(\tR\x02of\"\xee\x02\n" +
 	"\x06Column\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12(\n" +

@@ -14,7 +14,7 @@ func ToPB(cols []value.Column) []*bepb.ColumnDesc {
 		c := &cols[i]
 		out[i] = &bepb.ColumnDesc{
 			UniqueId: c.UniqueID, Name: c.Name,
-			Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length,
+			Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length, Of: c.Type.Of,
 			Nullable: c.Nullable, Key: c.Key, DeleteSign: c.DeleteSign, Sequence: c.Sequence, RowStore: c.RowStore, DefaultValue: c.Default,
 		}
 	}
@@ -27,7 +27,7 @@ func FromPB(cols []*bepb.ColumnDesc) []value.Column {
 	for i, c := range cols {
 		out[i] = value.Column{
 			UniqueID: c.UniqueId, Name: c.Name,
-			Type:     value.Type{Kind: value.Kind(c.Kind), Precision: uint8(c.Precision), Scale: uint8(c.Scale), Length: c.Length},
+			Type:     value.Type{Kind: value.Kind(c.Kind), Precision: uint8(c.Precision), Scale: uint8(c.Scale), Length: c.Length, Of: c.Of},
 			Nullable: c.Nullable, Key: c.Key, DeleteSign: c.DeleteSign, Sequence: c.Sequence, RowStore: c.RowStore, Default: c.DefaultValue,
 		}
 	}

@@ -108,6 +108,10 @@ func (b *builder) initial(c *meta.Column, d *ColumnDef) (*string, error) {
 		text = d.Members[0]
 	case c.Type.Kind == value.JSON:
 		text = "null"
+	case c.Type.Kind == value.Array:
+		text = "[]"
+	case c.Type.IsNested():
+		text = "{}"
 	case !c.Type.IsVar():
 		text = "0"
 	}

@@ -140,6 +140,12 @@ func checkDefault(c *meta.Column) error {
 			return analysis("Types other than DATE and DATEV2 cannot use current_date as the default value")
 		}
 	case meta.DefaultLiteral:
+		switch {
+		case c.Type.Kind == value.Array && d.Text != "[]":
+			return analysis("Array type column default value only support null or []")
+		case c.Type.Kind == value.Map, c.Type.Kind == value.Struct:
+			return analysis("%s type column default value just support null", nestedNames[c.Type.Kind])
+		}
 		probe := block.New([]value.Type{c.Type})
 		if err := probe.Col(0).AppendText([]byte(d.Text), &block.ConvertOptions{Loc: time.UTC}); err != nil {
 			return analysis("Invalid default value '%s' for column %s: %v", d.Text, c.Name, err)
@@ -274,9 +280,14 @@ func keyTypeError(c *meta.Column) error {
 		return analysis("String Type should not be used in key column[%s]", c.Name)
 	case value.JSON:
 		return analysis("JsonType type should not be used in key column[%s].", c.Name)
+	case value.Array, value.Map, value.Struct:
+		return analysis("%s can only be used in the non-key column of the duplicate table at present.", nestedNames[c.Type.Kind])
 	}
 	return nil
 }
+
+// nestedNames are the nested types as Doris' texts call them.
+var nestedNames = map[value.Kind]string{value.Array: "Array", value.Map: "Map", value.Struct: "Struct"}
 
 // distribution checks DISTRIBUTED BY; without one the table is hashed by its PRIMARY KEY, or RANDOM.
 func (b *builder) distribution(o BuildOptions) error {
@@ -331,6 +342,8 @@ func hashTypeError(c *meta.Column) error {
 		return analysis("String Type should not be used in distribution column[%s].", c.Name)
 	case value.JSON:
 		return analysis("JsonType type should not be used in distribution column[%s].", c.Name)
+	case value.Array, value.Map, value.Struct:
+		return analysis("%s Type should not be used in distribution column[%s].", nestedNames[c.Type.Kind], c.Name)
 	}
 	return nil
 }

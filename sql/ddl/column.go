@@ -14,6 +14,8 @@ type ColumnDef struct {
 	Name       string
 	TypeName   string
 	TypeParams []int
+	// Nested is the whole text of an ARRAY, MAP or STRUCT type, without comments.
+	Nested string
 	// Members are those of an ENUM or a SET.
 	Members  []string
 	Unsigned bool
@@ -38,6 +40,9 @@ type ColumnDef struct {
 func (b *builder) column(d *ColumnDef) (meta.Column, error) {
 	s, declared := d.storedAs(b.t.MySQL)
 	t, err := value.ParseType(s.name, s.params...)
+	if d.Nested != "" && !d.Unsigned {
+		t, err = value.ParseNestedType(d.Nested)
+	}
 	c := meta.Column{
 		Name: d.Name, Type: t, Declared: declared, Nullable: d.Nullable && !d.AutoIncrement, Default: d.Default,
 		OnUpdate: d.OnUpdate, AutoIncrement: d.AutoIncrement, Comment: d.Comment,

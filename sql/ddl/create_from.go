@@ -127,12 +127,13 @@ func (c *QueryColumn) storedType(key bool) value.Type {
 }
 
 func nullableColumn(name string, t value.Type) ColumnDef {
-	c := ColumnDef{Name: name, Nullable: true}
-	c.TypeName, _, _ = strings.Cut(t.String(), "(")
+	c := ColumnDef{Name: name, TypeName: t.Name(), Nullable: true}
 	switch t.Kind {
+	case value.Array, value.Map, value.Struct:
+		c.Nested = t.String()
 	case value.Decimal:
 		c.TypeParams = []int{int(t.Precision), int(t.Scale)}
-	case value.DateTime:
+	case value.DateTime, value.Time:
 		c.TypeParams = []int{int(t.Scale)}
 	case value.Char, value.VarChar:
 		c.TypeParams = []int{int(t.Length)}

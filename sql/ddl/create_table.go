@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -148,7 +149,8 @@ func (p *parser) columnType(c *ColumnDef) {
 		return
 	}
 	if p.isSign('<') {
-		p.unsupported("type " + c.TypeName)
+		p.nestedType(c)
+		return
 	}
 	if !p.acceptSign('(') {
 		return
@@ -166,6 +168,34 @@ func (p *parser) columnType(c *ColumnDef) {
 	}
 	p.expectSign(')')
 }
+
+// nestedType reads the angle brackets of a type, whose grammar is that of package value.
+func (p *parser) nestedType(c *ColumnDef) {
+	if !slices.Contains([]string{"array", "map", "struct"}, strings.ToLower(c.TypeName)) {
+		p.unsupported("type " + c.TypeName)
+	}
+	text := []byte(c.TypeName)
+	for depth, more := 0, true; more; more = depth > 0 {
+		switch t := p.next(); {
+		case t.Kind == token.EOF, t.Kind == token.Unterminated:
+			p.wrong(t, "'>'")
+		case t.IsWord(p.lex.Src, "COMMENT") && p.peek().Kind == token.String:
+			if p.next(); !slices.Contains(c.Lost, lostFieldComments) {
+				c.Lost = append(c.Lost, lostFieldComments)
+			}
+		default:
+			if t.Is(p.lex.Src, '<') {
+				depth++
+			} else if t.Is(p.lex.Src, '>') {
+				depth--
+			}
+			text = append(append(text, ' '), p.text(t)...)
+		}
+	}
+	c.Nested = string(text)
+}
+
+const lostFieldComments = "the comments of fields are not kept"
 
 var aggregateWords = []string{
 	"SUM", "MIN", "MAX", "REPLACE", "REPLACE_IF_NOT_NULL", "HLL_UNION",
@@ -231,6 +261,9 @@ func (p *parser) bareDefault() *meta.Default {
 	case token.Integer, token.Number:
 		return literal(string(p.text(t)))
 	case token.Punct:
+		if t.Is(p.lex.Src, '[') && p.acceptSign(']') {
+			return literal("[]")
+		}
 		if n := p.peek(); t.Is(p.lex.Src, '-') && (n.Kind == token.Integer || n.Kind == token.Number) {
 			p.next()
 			return literal("-" + string(p.text(n)))

@@ -339,7 +339,7 @@ func TestSyntaxErrors(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for sql, want := range map[string]string{
-		"create table t (a array<int>)":           "type array is not supported",
+		"create table t (a agg_state<int>)":       "type agg_state is not supported",
 		"create materialized view v as select 1":  "CREATE MATERIALIZED is not supported",
 		"explain format=json select 1":            "EXPLAIN FORMAT is not supported",
 		"explain create table t as select 1":      "EXPLAIN CREATE TABLE is not supported",

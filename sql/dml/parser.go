@@ -114,7 +114,7 @@ func (p *parser) names() (list []string) {
 }
 
 // text reads up to one of the keywords, or with single up to a comma, outside of
-// parentheses. It drops comments.
+// parentheses, brackets and braces. It drops comments.
 func (p *parser) text(single bool, stops ...string) string {
 	var out []byte
 	for depth := 0; ; {
@@ -128,9 +128,9 @@ func (p *parser) text(single bool, stops ...string) string {
 		case last:
 			p.wrong("')'")
 			return ""
-		case p.isSign('('):
+		case p.tok.Opens(p.lex.Src):
 			depth++
-		case p.isSign(')'):
+		case depth > 0 && p.tok.Closes(p.lex.Src):
 			depth--
 		case p.is("SELECT"):
 			p.subquery = true

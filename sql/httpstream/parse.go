@@ -106,9 +106,9 @@ func (p *parser) item() (token.Token, error) {
 		switch {
 		case t.Kind == token.EOF || t.Kind == token.Unterminated:
 			return t, p.wrong(t, "FROM")
-		case t.Is(p.src(), '('):
+		case t.Opens(p.src()):
 			depth++
-		case t.Is(p.src(), ')'):
+		case t.Closes(p.src()):
 			depth--
 		case depth > 0:
 		case t.IsWord(p.src(), "AS"):

@@ -13,6 +13,13 @@ import (
 // expression reads a value that is not a literal: an ExpressionError, or what the
 // constant expression computes to.
 func (d *Decoder) expression(c *block.Column) error {
+	if c.Type().IsNested() {
+		return d.nested(c)
+	}
+	return d.evaluate(c)
+}
+
+func (d *Decoder) evaluate(c *block.Column) error {
 	if !d.Expressions {
 		return &ExpressionError{Pos: d.pos, Row: d.row}
 	}

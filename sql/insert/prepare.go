@@ -21,7 +21,7 @@ type Prepared struct {
 	// the values of each row.
 	Params, Rows, Width int
 	// Expression says that some value is neither a literal nor a lone
-	// parameter: the statement cannot join a group.
+	// parameter.
 	Expression bool
 	// Upsert says that a row alias or ON DUPLICATE KEY UPDATE follows the rows. Params
 	// counts the parameters there too.
@@ -166,9 +166,9 @@ func (r *rowReader) value(position int) (last bool, err error) {
 			if err := r.param(position); err != nil {
 				return false, err
 			}
-		case t.Is(src, '('):
+		case t.Opens(src):
 			depth++
-		case depth > 0 && t.Is(src, ')'):
+		case depth > 0 && t.Closes(src):
 			depth--
 		case depth == 0 && (t.Is(src, ')') || t.Is(src, ',')):
 			if operands == 0 {

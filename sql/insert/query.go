@@ -93,6 +93,8 @@ func (d *Decoder) convert(dst, src *block.Column, row int) error {
 	switch t := src.Type(); {
 	case src.IsNull(row):
 		return d.null(dst)
+	case t.IsNested() && dst.Type().IsNested():
+		return d.typed(dst, src.Raw(row))
 	case t.IsVar():
 		return d.text(dst, src.Raw(row))
 	case t == dst.Type() && t.Kind <= value.Double:

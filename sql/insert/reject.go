@@ -107,6 +107,9 @@ func (d *Decoder) valueError(conv *value.ConvError) error {
 		return doriserr.New(doriserr.DataQuality, "column_name[%s], the length of input is too long than schema. "+
 			"first 32 bytes of input str: [%s] schema length: %d; actual length: %d; row=%d",
 			c.Name, value.TruncateUTF8([]byte(conv.Text), 32), lengthLimit(c.Type), conv.Length, d.row)
+	case value.BadMember:
+		return doriserr.New(doriserr.DataQuality, "column_name[%s], invalid value '%s': %s, type=%s, row=%d",
+			c.Name, conv.Text, conv.Reason, c.Type, d.row)
 	case value.BadUTF8:
 		return doriserr.New(doriserr.DataQuality, "column_name[%s], value is not valid UTF-8: %q, type=%s, row=%d",
 			c.Name, conv.Text, c.Type, d.row)

@@ -15,9 +15,9 @@ func (l *Lexer) Expression(stops ...string) []byte {
 			return l.Src[start:end]
 		case last:
 			return nil
-		case t.Is(l.Src, '('):
+		case t.Opens(l.Src):
 			depth++
-		case t.Is(l.Src, ')'):
+		case depth > 0 && t.Closes(l.Src):
 			depth--
 		}
 	}

@@ -89,3 +89,9 @@ func LineColumn(src []byte, pos int) (line, col int) {
 	}
 	return line, col
 }
+
+// Opens reports whether the token is an opening parenthesis, bracket or brace.
+func (t Token) Opens(src []byte) bool { return t.Is(src, '(') || t.Is(src, '[') || t.Is(src, '{') }
+
+// Closes reports whether the token is a closing parenthesis, bracket or brace.
+func (t Token) Closes(src []byte) bool { return t.Is(src, ')') || t.Is(src, ']') || t.Is(src, '}') }

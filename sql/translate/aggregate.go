@@ -33,6 +33,9 @@ func init() {
 		"group_bit_and": {1, 1, bitwise("bit_and")},
 		"group_bit_or":  {1, 1, bitwise("bit_or")},
 		"group_bit_xor": {1, 1, bitwise("bit_xor")},
+		"collect_list":  collect(tokenOf, ""),
+		"collect_set":   collect(tokenOf, "DISTINCT "),
+		"array_agg":     collect(memberOf, ""),
 	}
 }
 
@@ -53,7 +56,7 @@ func percentile(duck string) func(*translator, []expr) (expr, error) {
 // Rows in which either is NULL do not count.
 func extremeBy(duck string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
-		return a[0].with(t.agg(duck, "", list(a))), nil
+		return a[0].with(t.agg(duck, "", list(a))), scalars("an order", a[1])
 	}
 }
 
@@ -107,6 +110,13 @@ func (t *translator) aggregate(e sqlparser.AggrFunc, sc *scope) (expr, error) {
 	switch e.(type) {
 	case *sqlparser.Count:
 		return t.countOf(args, distinct), nil
+	case *sqlparser.AnyValue:
+		return a.with(t.agg("any_value", "", a.sql)), nil
+	}
+	if err := scalars(e.AggrName(), a); err != nil {
+		return expr{}, err
+	}
+	switch e.(type) {
 	case *sqlparser.Sum:
 		return t.sum(a, distinct), nil
 	case *sqlparser.Avg:
@@ -115,8 +125,6 @@ func (t *translator) aggregate(e sqlparser.AggrFunc, sc *scope) (expr, error) {
 		return a.with(t.agg("min", "", a.sql)), nil
 	case *sqlparser.Max:
 		return a.with(t.agg("max", "", a.sql)), nil
-	case *sqlparser.AnyValue:
-		return a.with(t.agg("any_value", "", a.sql)), nil
 	case *sqlparser.Std, *sqlparser.StdDev, *sqlparser.StdPop:
 		return expr{sql: t.agg("stddev_pop", "", t.number(a).sql), typ: doubleType}, nil
 	case *sqlparser.StdSamp:
@@ -233,6 +241,9 @@ func (t *translator) groupConcat(g *sqlparser.GroupConcatExpr, sc *scope) (expr,
 	for i, o := range g.OrderBy {
 		key, way := sortKey(o)
 		oe, err := t.aggregateArgs([]sqlparser.Expr{key}, sc)
+		if err == nil {
+			err = scalars("ORDER BY", oe...)
+		}
 		if err != nil {
 			return expr{}, err
 		}

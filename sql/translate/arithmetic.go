@@ -58,6 +58,9 @@ var bitWords = map[sqlparser.BinaryExprOperator]string{
 
 func (t *translator) binary(e *sqlparser.BinaryExpr, sc *scope) (expr, error) {
 	l, r, err := t.pair(e.Left, e.Right, sc)
+	if err == nil {
+		err = scalars("arithmetic", l, r)
+	}
 	if err != nil {
 		return expr{}, err
 	}

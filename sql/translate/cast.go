@@ -62,6 +62,10 @@ func (t *translator) castTarget(ct *sqlparser.ConvertType) (value.Type, error) {
 			return value.Type{}, doriserr.New(doriserr.Analysis, "DECIMAL(%d,%d) is out of range", length, scale)
 		}
 		return decimalType(length, scale), nil
+	case "time":
+		if length <= value.MaxDateTimeScale {
+			return timeType(uint8(max(length, 0))), nil
+		}
 	case "double", "real":
 		return doubleType, nil
 	case "float":
@@ -88,6 +92,12 @@ func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 			s = "left(" + s + ", " + strconv.FormatUint(uint64(typ.Length), 10) + ")"
 		}
 		return expr{sql: s, typ: typ}, nil
+	case target == nested:
+		return t.castNested(x, typ)
+	case x.class() == nested:
+		return expr{}, cannotCast(x, typ)
+	case target == clock:
+		return castTime(x, typ), nil
 	case typ.Kind == value.Date:
 		m, err := t.lenientMoment(x)
 		return dateOf(m), err

@@ -25,7 +25,7 @@ func (t *translator) truthOf(x expr) string {
 	switch x.class() {
 	case null:
 		return "CAST(NULL AS BOOLEAN)"
-	case integer, decimal, float, date, text:
+	case integer, decimal, float, date, text, clock, nested:
 		return "(" + t.number(x).sql + " <> 0)"
 	}
 	return x.sql
@@ -36,7 +36,13 @@ func (t *translator) number(x expr) expr {
 	switch x.class() {
 	case boolean:
 		return expr{sql: "CAST(" + x.sql + " AS TINYINT)", typ: tinyType}
-	case text:
+	case clock:
+		typ := bigType
+		if x.typ.Scale > 0 {
+			typ = decimalType(len("8385959")+int(x.typ.Scale), int(x.typ.Scale))
+		}
+		return expr{sql: "CAST(replace(" + asText(x) + ", ':', '') AS " + sqlType(typ) + ")", typ: typ}
+	case text, nested:
 		if x.lit != nil && x.lit.string {
 			return numberOf(x.lit)
 		}
@@ -85,8 +91,10 @@ func asText(x expr) string {
 	switch x.class() {
 	case null:
 		return "CAST(NULL AS VARCHAR)"
-	case text:
+	case text, nested:
 		return x.sql
+	case clock:
+		return timeText(x)
 	case boolean:
 		return "CAST(CAST(" + x.sql + " AS TINYINT) AS VARCHAR)"
 	case decimal:
@@ -126,6 +134,11 @@ func (t *translator) moment(x expr) (expr, error) {
 		return e, nil
 	case c == text:
 		return t.momentOf(x.sql), nil
+	case c == clock:
+		today := stampOf(dateLiteral(t.now())).sql
+		return expr{sql: "(" + today + " + to_microseconds(" + x.sql + "))", typ: datetime(x.typ.Scale)}, nil
+	case c == nested:
+		return expr{}, scalars("a date", x)
 	}
 	return expr{}, unsupported("a number as a date")
 }
@@ -133,12 +146,17 @@ func (t *translator) moment(x expr) (expr, error) {
 // momentOf is what a text means by the rules of package value, to which function
 // moment leads.
 func (t *translator) momentOf(text string) expr {
+	return expr{sql: "moment(" + text + ", " + t.zone() + ")", typ: datetimeType}
+}
+
+// zone is the session's time zone as an argument of the engine's functions.
+func (t *translator) zone() string {
 	zone := t.env.Now.Location().String()
 	if _, err := time.LoadLocation(zone); err != nil {
 		_, seconds := t.env.Now.Zone()
 		zone = strconv.Itoa(seconds)
 	}
-	return expr{sql: "moment(" + text + ", " + quote(zone) + ")", typ: datetimeType}
+	return quote(zone)
 }
 
 // dateOf and stampOf are a moment as a DATE and as a TIMESTAMP.
@@ -156,12 +174,20 @@ func stampOf(x expr) expr {
 	return expr{sql: "CAST(" + x.sql + " AS TIMESTAMP)", typ: datetimeType}
 }
 
-// coerce makes two values comparable the way MySQL compares them: dates with
-// strings as dates, numbers with strings as numbers, truth values as 0 and 1, a
+// coerce makes two values comparable the way MySQL compares them: dates and
+// times with strings as dates and times, numbers with strings as numbers, truth values as 0 and 1, a
 // FLOAT with anything else as DOUBLEs.
 func (t *translator) coerce(l, r expr) (expr, expr, error) {
 	cl, cr := l.class(), r.class()
 	switch {
+	case (cl == nested || cr == nested) && cl != null && cr != null:
+		return t.coerceNested(l, r)
+	case cl == clock && cr == text:
+		r, err := comparedTime(r)
+		return l, r, err
+	case cl == text && cr == clock:
+		l, err := comparedTime(l)
+		return l, r, err
 	case cl.numeric() && cr.numeric() && (l.typ.Kind == value.Float) != (r.typ.Kind == value.Float):
 		return t.number(l), t.number(r), nil
 	case cl == cr && cl != text, cl == null, cr == null, cl == unknown, cr == unknown, cl.numeric() && cr.numeric():
@@ -187,6 +213,8 @@ func convert(x expr, typ value.Type) string {
 	switch (expr{typ: typ}).class() {
 	case text:
 		return asText(x)
+	case nested:
+		return tokenOf(x, typ)
 	case date:
 		if typ.Kind == value.Date {
 			return dateOf(x).sql

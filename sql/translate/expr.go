@@ -21,8 +21,9 @@ func (t *translator) expr(e sqlparser.Expr, sc *scope) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
-	// Some functions mention an argument more than once: nested, they double the text.
-	if t.room -= len(out.sql); t.room < 0 {
+	// Some functions mention an argument more than once: nested, they double the text. A nested
+	// type counts too, since each use parses it.
+	if t.room -= len(out.sql) + len(out.typ.Of); t.room < 0 {
 		return expr{}, tooComplex("functions are nested too deeply in " + nodeName(e))
 	}
 	if out.lit == nil && !out.null {

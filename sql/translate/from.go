@@ -41,6 +41,9 @@ func (t *translator) tableExpr(te sqlparser.TableExpr, sc *scope) (string, error
 	case *sqlparser.ParenTableExpr:
 		return t.parenthesis(te.Exprs, sc)
 	case *sqlparser.JoinTableExpr:
+		if view := lateralOf(te); view != nil {
+			return t.lateralView(te.LeftExpr, view, sc)
+		}
 		return t.join(te, sc)
 	}
 	return "", unsupported("%s", nodeName(te))

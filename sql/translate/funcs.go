@@ -23,7 +23,7 @@ func init() {
 	functions = map[string]function{}
 	for _, group := range []map[string]function{
 		conditionals, stringFuncs, mathFuncs, dateFuncs, unitFuncs(), jsonFuncs, sessionFuncs, groupingFuncs, periodFuncs(), binaryFuncs,
-		hashFuncs, urlFuncs, timeFuncs,
+		hashFuncs, urlFuncs, timeFuncs, nestedFuncs,
 	} {
 		for name, f := range group {
 			functions[name] = f
@@ -214,6 +214,9 @@ func list(a []expr) string {
 // extreme is NULL if any argument is; DuckDB would skip it.
 func extreme(name string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
+		if err := scalars(name, a...); err != nil {
+			return expr{}, err
+		}
 		for i := range a {
 			if a[i].class() == boolean {
 				a[i] = t.number(a[i])

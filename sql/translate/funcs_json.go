@@ -98,9 +98,9 @@ func jsonObject(t *translator, a []expr) (expr, error) {
 func jsonOf(t *translator, fn string, a []expr) (expr, error) {
 	for i, x := range a {
 		switch x.typ.Kind {
-		case value.JSON, value.LargeInt:
+		case value.JSON, value.LargeInt, value.Array, value.Map, value.Struct:
 			a[i].sql = "CAST(" + t.text(x) + " AS JSON)"
-		case value.DateTime:
+		case value.DateTime, value.Time:
 			a[i].sql = t.text(x)
 		}
 	}

@@ -1,26 +1,30 @@
 package translate
 
 import (
+	"strconv"
 	"strings"
 
+	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
-// There is no type TIME. These functions read and write times as texts such as '-100:30:00',
-// and compute in microseconds.
+// In the engine a TIME is a BIGINT of microseconds. These functions also take texts such as
+// '-100:30:00', and the time of a date.
 var timeFuncs = map[string]function{
 	"time": {1, 1, func(t *translator, a []expr) (expr, error) {
 		micros, err := aTime(t, a[0])
-		return timeText(micros, t.timeScale(a)), err
+		return timeOf(micros, t.timeScale(a)), err
 	}},
+	"addtime":     addTime(" + "),
+	"subtime":     addTime(" - "),
 	"timediff":    {2, 2, timeDiff},
 	"time_format": {2, 2, timeFormat},
 	"time_to_sec": formula(intType, "$1 // 1000000", aTime),
 	"sec_to_time": {1, 1, func(t *translator, a []expr) (expr, error) {
-		return timeText("(CAST("+t.bits(a[0])+" AS HUGEINT) * 1000000)", 0), nil
+		return timeOf("(CAST("+t.bits(a[0])+" AS HUGEINT) * 1000000)", 0), nil
 	}},
 	"maketime": {3, 3, func(t *translator, a []expr) (expr, error) {
-		return timeText(expand("(CASE WHEN $2 BETWEEN 0 AND 59 AND $3 BETWEEN 0 AND 59 THEN (CAST($1 AS HUGEINT) * 3600 + if($1 < 0, -1, 1) * ($2 * 60 + $3)) * 1000000 END)",
+		return timeOf(expand("(CASE WHEN $2 BETWEEN 0 AND 59 AND $3 BETWEEN 0 AND 59 THEN (CAST($1 AS HUGEINT) * 3600 + if($1 < 0, -1, 1) * ($2 * 60 + $3)) * 1000000 END)",
 			t.bits(a[0]), t.bits(a[1]), t.bits(a[2])), 0), nil
 	}},
 }
@@ -28,23 +32,26 @@ var timeFuncs = map[string]function{
 // maxTime is 838:59:59, where MySQL's times end.
 const maxTime = "3020399000000"
 
-// mayBeTime reports whether x is a text that is not known to be a date.
+// mayBeTime reports whether x is a TIME, or a text that is not known to be a date.
 func mayBeTime(x expr) bool {
 	if x.lit == nil {
-		return x.class() == text
+		return x.class() == text || x.class() == clock
 	}
 	hours, _, found := strings.Cut(strings.TrimPrefix(x.lit.text, "-"), ":")
 	return found && len(hours) <= 3 && x.class() == text
 }
 
-// parsedTime is the microseconds of a text that holds a time without a date, else NULL.
+// parsedTime is the microseconds of a TIME or of a text that holds one, else NULL.
 func parsedTime(x expr) string {
+	if x.class() == clock {
+		return x.sql
+	}
 	return "epoch_us(TRY_CAST(regexp_extract(" + x.sql + `, '^-?[0-9]{1,3}:[0-5]?[0-9](:[0-5]?[0-9](\.[0-9]+)?)?$') AS INTERVAL))`
 }
 
 // aTime is the microseconds of a time, or those since midnight of a date.
 func aTime(t *translator, x expr) (string, error) {
-	if mayBeTime(x) && x.lit != nil {
+	if mayBeTime(x) && x.lit != nil || x.class() == clock {
 		return parsedTime(x), nil
 	}
 	stamp, err := aStamp(t, x)
@@ -58,7 +65,9 @@ func aTime(t *translator, x expr) (string, error) {
 // timeScale is the largest number of fraction digits that the arguments are known to have.
 func (t *translator) timeScale(a []expr) (scale int) {
 	for _, x := range a {
-		if m, err := t.moment(x); err == nil && !mayBeTime(x) {
+		if x.class() == clock {
+			scale = max(scale, int(x.typ.Scale))
+		} else if m, err := t.moment(x); err == nil && !mayBeTime(x) {
 			scale = max(scale, int(scaleOf(m.typ)))
 		} else if _, fraction, ok := strings.Cut(literalText(x), "."); ok {
 			scale = max(scale, len(fraction))
@@ -67,15 +76,60 @@ func (t *translator) timeScale(a []expr) (scale int) {
 	return min(scale, value.MaxDateTimeScale)
 }
 
-// timeText writes microseconds as a time with scale fraction digits.
-func timeText(micros string, scale int) expr {
+// timeOf makes a TIME of microseconds: it keeps them in range, and cuts off digits beyond scale.
+func timeOf(micros string, scale int) expr {
+	unit := "1" + strings.Repeat("0", value.MaxDateTimeScale-scale)
 	clamped := "CASE WHEN abs($1) > " + maxTime + " THEN sign($1) * " + maxTime + " ELSE $1 END"
-	s := "CAST(to_microseconds(CAST(" + expand(clamped, micros) + " AS BIGINT)) AS VARCHAR)"
-	if scale == 0 {
-		return expr{sql: "regexp_extract(" + s + ", '^[^.]*')", typ: stringType}
+	return expr{sql: "(CAST(" + expand(clamped, micros) + " AS BIGINT) // " + unit + " * " + unit + ")", typ: timeType(uint8(scale))}
+}
+
+// timeText is a TIME as a client sees it.
+func timeText(x expr) string {
+	s := "CAST(to_microseconds(" + x.sql + ") AS VARCHAR)"
+	if x.typ.Scale == 0 {
+		return s
 	}
 	padded := "regexp_replace(" + s + `, '(:[0-9]+)$', '\1.') || '000000'`
-	return expr{sql: "regexp_extract(" + padded + `, '^[^.]*\..{` + itoa(scale) + "}')", typ: stringType}
+	return "regexp_extract(" + padded + `, '^[^.]*\..{` + itoa(int(x.typ.Scale)) + "}')"
+}
+
+// castTime converts the text of x by the rules of a column; NULL if that is not a time.
+func castTime(x expr, typ value.Type) expr {
+	if x.class() == date {
+		x = stampOf(x)
+	}
+	return expr{sql: "CAST(time_micros(" + asText(x) + ", '" + itoa(int(typ.Scale)) + "') AS BIGINT)", typ: typ}
+}
+
+func timeLiteral(s string, scale uint8) (expr, error) {
+	micros, err := value.ParseTime([]byte(s), scale)
+	if err != nil {
+		return expr{}, doriserr.New(doriserr.Analysis, "Incorrect TIME value: '%s'", s)
+	}
+	return expr{sql: "CAST(" + strconv.FormatInt(micros, 10) + " AS BIGINT)", typ: timeType(scale)}, nil
+}
+
+// comparedTime is a text that is compared with a TIME. A literal has to be one.
+func comparedTime(x expr) (expr, error) {
+	if x.lit != nil {
+		return timeLiteral(x.lit.text, value.MaxDateTimeScale)
+	}
+	return castTime(x, timeType(value.MaxDateTimeScale)), nil
+}
+
+// addTime is addtime or subtime: the result is a DATETIME for a date, else a TIME.
+func addTime(sign string) function {
+	return function{2, 2, func(t *translator, a []expr) (expr, error) {
+		span, err := aTime(t, a[1])
+		if err != nil {
+			return expr{}, err
+		}
+		if a[0].class() == clock || a[0].lit != nil && mayBeTime(a[0]) {
+			return timeOf("("+parsedTime(a[0])+sign+span+")", t.timeScale(a)), nil
+		}
+		stamp, err := aStamp(t, a[0])
+		return expr{sql: "(" + stamp + sign + "to_microseconds(" + span + "))", typ: datetime(uint8(t.timeScale(a)))}, err
+	}}
 }
 
 // timeDiff subtracts two times or two dates; one of each gives NULL.
@@ -83,7 +137,7 @@ func timeDiff(t *translator, a []expr) (expr, error) {
 	times, stamps := [2]string{"NULL", "NULL"}, [2]string{"NULL", "NULL"}
 	for i, x := range a {
 		if mayBeTime(x) {
-			if times[i] = parsedTime(x); x.lit != nil {
+			if times[i] = parsedTime(x); x.lit != nil || x.class() == clock {
 				continue
 			}
 		}
@@ -93,7 +147,7 @@ func timeDiff(t *translator, a []expr) (expr, error) {
 		}
 		stamps[i] = "epoch_us(" + stamp + ")"
 	}
-	return timeText(expand("COALESCE($1 - $2, $3 - $4)", times[0], times[1], stamps[0], stamps[1]), t.timeScale(a)), nil
+	return timeOf(expand("COALESCE($1 - $2, $3 - $4)", times[0], times[1], stamps[0], stamps[1]), t.timeScale(a)), nil
 }
 
 // timeFormat is date_format for a time, which may have a sign and more than 23 hours.

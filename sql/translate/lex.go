@@ -109,9 +109,9 @@ func outputNames(sql string, n int) []string {
 	}
 	for ; i < len(toks); i++ {
 		switch w := toks[i].text; {
-		case w == "(":
+		case w == "(", w == "[", w == "{":
 			depth++
-		case w == ")" && depth > 0:
+		case (w == ")" || w == "]" || w == "}") && depth > 0:
 			depth--
 		case depth > 0:
 		case w == ",":

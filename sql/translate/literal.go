@@ -44,6 +44,9 @@ func (t *translator) literal(l *sqlparser.Literal) (expr, error) {
 			return expr{}, doriserr.New(doriserr.Parse, "bad bit literal %s", l.Val)
 		}
 		return integerLiteral(strconv.FormatInt(n, 10)), nil
+	case sqlparser.TimeVal:
+		_, fraction, _ := strings.Cut(l.Val, ".")
+		return timeLiteral(l.Val, uint8(min(len(fraction), value.MaxDateTimeScale)))
 	case sqlparser.DateVal, sqlparser.TimestampVal:
 		e, ok := t.stampLiteral(l.Val)
 		if !ok {

@@ -53,7 +53,7 @@ const maxMatches = 256
 
 func comparedExactly(a, b value.Type) bool {
 	c := expr{typ: a}.class()
-	return c == expr{typ: b}.class() && (c == integer || c == text || c != float && a.Kind == b.Kind && a.Scale == b.Scale)
+	return c == expr{typ: b}.class() && (c == integer || c == text || c != float && a.Kind == b.Kind && a.Scale == b.Scale && a.Of == b.Of)
 }
 
 // origin is the column of a table that an expression shows unchanged, provided that rows

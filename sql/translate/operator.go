@@ -42,6 +42,9 @@ func (t *translator) comparison(e *sqlparser.ComparisonExpr, sc *scope) (expr, e
 		return t.tupleEqual(lt, rt, e.Operator, sc)
 	}
 	l, r, err := t.pair(e.Left, e.Right, sc)
+	if err == nil && word != "<>" && (word[0] == '<' || word[0] == '>') {
+		err = scalars(word, l, r)
+	}
 	if err != nil {
 		return expr{}, err
 	}
@@ -251,7 +254,7 @@ func (t *translator) inSubquery(left sqlparser.Expr, sub *sqlparser.Subquery, no
 	parts := make([]string, len(ls))
 	for i, l := range ls {
 		typ := common([]expr{l, q.items[i].expr})
-		if typ.Kind != value.Invalid && l.class() != null && l.class() != (expr{typ: typ}).class() {
+		if typ.Kind != value.Invalid && l.class() != null && (l.class() != (expr{typ: typ}).class() || typ.IsNested()) {
 			l.sql = convert(l, typ)
 		}
 		q.want(i, typ)
@@ -273,6 +276,9 @@ func (t *translator) between(e *sqlparser.BetweenExpr, sc *scope) (expr, error) 
 		return expr{}, err
 	}
 	from, to, err := t.pair(e.From, e.To, sc)
+	if err == nil {
+		err = scalars("BETWEEN", x, from, to)
+	}
 	if err != nil {
 		return expr{}, err
 	}

@@ -59,12 +59,12 @@ func (t *translator) orderExpr(oe sqlparser.Expr, sc *scope, q *query) (string, 
 		return "", err
 	}
 	if ok {
-		return strconv.Itoa(i + 1), nil
+		return strconv.Itoa(i + 1), scalars("ORDER BY", q.items[i].expr)
 	}
 	if n, isName := oe.(*sqlparser.ColName); isName && q.arms != nil {
 		for i, it := range q.items {
 			if strings.EqualFold(it.name, n.Name.String()) {
-				return strconv.Itoa(i + 1), nil
+				return strconv.Itoa(i + 1), scalars("ORDER BY", it.expr)
 			}
 		}
 		return "", doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'order clause'", n.Name.String())
@@ -73,6 +73,9 @@ func (t *translator) orderExpr(oe sqlparser.Expr, sc *scope, q *query) (string, 
 		return "", unsupported("ORDER BY an expression after UNION")
 	}
 	e, err := t.expr(oe, sc)
+	if err == nil {
+		err = scalars("ORDER BY", e)
+	}
 	if err != nil {
 		return "", err
 	}

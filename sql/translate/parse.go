@@ -156,15 +156,15 @@ func chained(a, b sqlparser.SQLNode) bool {
 	return false
 }
 
-// deepest is how deep parentheses nest.
+// deepest is how deep parentheses, brackets and braces nest.
 func deepest(toks []tok) int {
 	depth, most := 0, 0
 	for _, k := range toks {
 		switch k.text {
-		case "(":
+		case "(", "[", "{":
 			depth++
 			most = max(most, depth)
-		case ")":
+		case ")", "]", "}":
 			depth--
 		}
 	}

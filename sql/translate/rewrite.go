@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,12 +39,19 @@ func (r *rewriter) insert(at int, text string) { r.replace(at, at, text) }
 // a hundred thousand times.
 func (t *translator) rewrite(sql string, toks []tok) (string, error) {
 	r := &rewriter{toks: toks, pairs: pairs(toks)}
-	for i, k := range toks {
-		switch {
+	r.brackets()
+	for i := 0; i < len(toks); i++ {
+		switch k := toks[i]; {
 		case k.is("AS") && i >= 2 && i+1 < len(toks):
-			if err := r.cast(i); err != nil {
+			err := r.cast(i)
+			if err == nil {
+				i, err = r.castNested(i)
+			}
+			if err != nil {
 				return "", err
 			}
+		case k.is("LATERAL"):
+			r.lateral(i)
 		case k.is("OVER"):
 			r.over(i)
 		case k.is("WINDOW"):
@@ -93,6 +99,9 @@ func (r *rewriter) apply(sql string) string {
 	var sb strings.Builder
 	done := 0
 	for _, e := range r.edits {
+		if e.start < done {
+			continue // within what another edit has replaced
+		}
 		sb.WriteString(sql[done:e.start] + e.text)
 		done = e.end
 	}
@@ -129,17 +138,18 @@ func (r *rewriter) cast(i int) error {
 	if err != nil {
 		return doriserr.New(doriserr.Analysis, "%s", err.Error())
 	}
-	r.replace(r.toks[i].end, r.toks[i+end].end, fmt.Sprintf(" CHAR CHARACTER SET %s%d ", castMark, len(r.casts)))
-	r.casts = append(r.casts, typ)
+	r.markCast(i, i+end, typ)
 	return nil
 }
 
-// call renames the functions of which the grammar lacks a form: date_add(d, days) and
-// regexp(s, pattern). toks[i] stands before a parenthesis.
+// call renames the functions of which the grammar lacks a form: date_add(d, days),
+// array(x) and regexp(s, pattern). toks[i] stands before a parenthesis.
 func (r *rewriter) call(i int) {
 	switch k := r.toks[i]; {
 	case k.is("DATE_ADD"):
 		r.replace(k.start, k.end, "ADDDATE")
+	case k.is("ARRAY"):
+		r.replace(k.start, k.end, "`array`")
 	case k.is("DATE_SUB"):
 		r.replace(k.start, k.end, "SUBDATE")
 	case k.is("REGEXP") && slices.ContainsFunc([]string{"SELECT", "WHERE", "WHEN", "AND", "OR", "(", ","}, r.toks[i-1].is):
@@ -334,7 +344,7 @@ func (k tok) isName() bool {
 var dorisOnly = map[string]bool{
 	"boolean": true, "bool": true, "tinyint": true, "smallint": true, "int": true, "integer": true, "bigint": true,
 	"largeint": true, "string": true, "text": true, "varchar": true, "decimalv3": true, "datev2": true,
-	"datetimev2": true, "jsonb": true, "decimal": true, "datetime": true, "double": true, "float": true,
+	"datetimev2": true, "jsonb": true, "decimal": true, "datetime": true, "time": true, "timev2": true, "double": true, "float": true,
 }
 
 // castType reads a type with its parameters; end is how many tokens it takes,

@@ -83,6 +83,10 @@ func (t *translator) scalarAs(e sqlparser.Expr, sc *scope, want value.Type) (str
 	if err != nil {
 		return "", want, err
 	}
+	if x.class() == nested && want.IsNested() {
+		x, err = t.castNested(x, want)
+		return x.sql, stringType, err
+	}
 	if c := x.class(); want.IsVar() || c == text || c == unknown {
 		return t.text(x), stringType, nil
 	}

@@ -178,6 +178,9 @@ func (t *translator) column(n *sqlparser.ColName, s *scope) (expr, error) {
 			return alias, nil
 		}
 	}
+	if e, ok, err := t.field(n, s); ok {
+		return e, err
+	}
 	if t.unknown != nil {
 		return expr{}, t.unknown(displayName(n))
 	}

@@ -271,6 +271,8 @@ func FuzzSelect(f *testing.F) {
 		"select count(distinct name, city) from users having 1", "select rank() over w, sum(id) over (w rows 1 preceding) from users window w as (order by id), v as (w)",
 		"select 1 union (select 2 intersect select 3) minus values row(1) order by 1", "select grouping(id) from users a full outer join users b using (id) group by grouping sets ((id), ())",
 		"select *, u.* except (id) from users u qualify rank() over (order by id nulls last) = 1 order by 1 desc nulls first", "values (1), (2) except select 3",
+		"select [1, null][1], {'a': [id]}['a'], cast(nums as array<struct<a:time(1)>>), author.name from posts",
+		"select k from users u join posts lateral view explode_map_outer(attrs) v as k, x on u.id = x",
 		"select x'41', 0x4, b'1', 'a\\'b', \"q\"",
 	} {
 		f.Add(s)

@@ -12,8 +12,10 @@ const (
 	integer
 	decimal
 	float
-	date // Date and DateTime
-	text // strings and JSON
+	date   // Date and DateTime
+	text   // strings and JSON
+	clock  // Time
+	nested // Array, Map and Struct
 )
 
 // Types that rules give.
@@ -35,6 +37,8 @@ func decimalType(p, s int) value.Type {
 }
 
 func datetime(scale uint8) value.Type { return value.Type{Kind: value.DateTime, Scale: scale} }
+
+func timeType(scale uint8) value.Type { return value.Type{Kind: value.Time, Scale: scale} }
 
 // expr is a translated expression.
 type expr struct {
@@ -83,6 +87,10 @@ func (e expr) class() class {
 		return float
 	case k == value.Date || k == value.DateTime:
 		return date
+	case k == value.Time:
+		return clock
+	case e.typ.IsNested():
+		return nested
 	case e.typ.IsVar():
 		return text
 	}
@@ -116,6 +124,8 @@ func (e expr) needsCast(common value.Type) bool {
 	switch c := e.class(); {
 	case c != expr{typ: common}.class():
 		return true
+	case c == nested:
+		return e.typ != common
 	case c == decimal:
 		return common.Precision == value.MaxDecimalPrecision && e.typ.Scale != common.Scale
 	default:
@@ -131,7 +141,11 @@ func wider(a, b value.Type) value.Type {
 	switch {
 	case ca == text && cb == text:
 		return stringType
-	case ca == text || cb == text, ca == date != (cb == date):
+	case ca == nested || cb == nested:
+		return widerNested(a, b)
+	case ca == clock && cb == clock:
+		return timeType(max(a.Scale, b.Scale))
+	case ca == text || cb == text, ca == clock || cb == clock, ca == date != (cb == date):
 		return stringType
 	case ca == date:
 		return datetime(max(scaleOf(a), scaleOf(b)))
@@ -191,7 +205,7 @@ func sqlType(t value.Type) string {
 		return "SMALLINT"
 	case value.Int:
 		return "INTEGER"
-	case value.BigInt:
+	case value.BigInt, value.Time:
 		return "BIGINT"
 	case value.LargeInt:
 		return "HUGEINT"

@@ -208,6 +208,9 @@ func (t *translator) windowKeys(spec *sqlparser.WindowSpecification, sc *scope) 
 	for _, o := range spec.OrderClause {
 		key, way := sortKey(o)
 		e, err := t.expr(key, sc)
+		if err == nil {
+			err = scalars("ORDER BY", e)
+		}
 		if err != nil {
 			return "", err
 		}

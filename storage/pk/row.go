@@ -129,5 +129,5 @@ func (c *cell) appendTo(dst *block.Column) error {
 
 func (c *cell) valid() bool {
 	t := c.typ
-	return (t.IsVar() || len(c.raw) == t.Width()) && (t.Kind != value.DateTime || t.Scale <= 6)
+	return (t.IsVar() || len(c.raw) == t.Width()) && (t.Kind != value.DateTime && t.Kind != value.Time || t.Scale <= 6)
 }

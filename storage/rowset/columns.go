@@ -64,6 +64,9 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		if flags&flagDefault != 0 {
 			dst = append(binary.AppendUvarint(dst, uint64(len(*c.Default))), *c.Default...)
 		}
+		if c.Type.IsNested() {
+			dst = append(binary.AppendUvarint(dst, uint64(len(c.Type.Of))), c.Type.Of...)
+		}
 	}
 	return dst
 }
@@ -96,6 +99,9 @@ func DecodeColumns(src []byte) ([]value.Column, error) {
 		text := func() string { return string(r.Bytes(int(min(r.Uvarint(), uint64(r.Len())+1)))) }
 		if c.Name = text(); flags&flagDefault != 0 {
 			c.Default = new(text())
+		}
+		if c.Type.IsNested() {
+			c.Type.Of = text()
 		}
 	}
 	if err := r.Done(); err != nil {

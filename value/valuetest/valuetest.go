@@ -112,4 +112,12 @@ var groups = []group{
 	{kind(value.JSON), append(same("null", "true", "0", "-1.5e-10", `""`, "{}", "[]", `{"a":1,"a":2}`, `[[[[]]]]`,
 		`"\ud83d\ude00\u0000 中"`, `12345678901234567890123`, `{"k":" sp ace \" "}`),
 		[2]string{" { \"a\" :\t[ 1 , 2 ] }\n", `{"a":[1,2]}`})},
+	{value.Type{Kind: value.Time, Scale: 6}, append(same("-838:59:59.000000", "838:59:59.000000", "00:00:00.000000", "-00:00:00.000001", "24:00:00.500000"),
+		[2]string{"1 2:3", "26:03:00.000000"})},
+	{value.Type{Kind: value.Array, Of: "text"}, append(same("[]", "[null]", `["", "null", "a, b]", "\"\\\n\u0000", "it's 中😀"]`),
+		[2]string{"[a,'b']", `["a", "b"]`})},
+	{value.Type{Kind: value.Map, Of: "int,array<decimal(3,1)>"}, append(same("{}", "{-1:[0.5, null], null:null}"),
+		[2]string{`{"1": [], "1": [2]}`, "{1:[2.0]}"})},
+	{value.Type{Kind: value.Struct, Of: "a:largeint,`b c`:date"}, append(same(`{"a":-170141183460469231731687303715884105728, "b c":"0000-01-01"}`),
+		[2]string{"{}", `{"a":null, "b c":null}`}, [2]string{"{1, 20240229}", `{"a":1, "b c":"2024-02-29"}`})},
 }

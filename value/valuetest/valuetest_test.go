@@ -14,7 +14,7 @@ func TestEveryKind(t *testing.T) {
 	for _, c := range valuetest.Limits() {
 		kinds[c.Type.Kind]++
 	}
-	for k := value.Boolean; k <= value.JSON; k++ {
+	for k := value.Boolean; k <= value.Struct; k++ {
 		if kinds[k] < 3 {
 			t.Errorf("%s has %d cases", value.Type{Kind: k}, kinds[k])
 		}

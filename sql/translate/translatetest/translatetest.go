@@ -42,6 +42,12 @@ var tables = []struct {
 	}},
 	{"test", "nothing", "k int, v string", 0, nil},
 	{"other", "users", "id int, nick varchar(20)", 0, []string{`1|annie`, `7|seven`}},
+	{"test", "posts", "id int, tags array<text>, nums array<int>, attrs map<text,decimal(5,2)>, author struct<name:text,born:date,ids:array<int>>, took time(3)", 0, []string{
+		`1|["a", "b,c", "q\"\n", null, "null"]|[3, 10, 2, 3]|{"k": 1.5, "j": null}|{"Ann", "1990-05-17", [1, 2]}|100:00:00.5`,
+		`2|[]|[null]|{}|{}|-00:00:01`,
+		`3|\N|\N|\N|\N|\N`,
+		`4|["a"]|[3, 10, 2, 3]|{"j": 2}|{"name": "bob"}|9:30`,
+	}},
 }
 
 // Catalog holds the tables.
@@ -102,6 +108,9 @@ func (c Catalog) Rows(db, name string, cols []int) (*block.Block, error) {
 }
 
 func parseType(s string) (value.Type, error) {
+	if strings.Contains(s, "<") {
+		return value.ParseNestedType(s)
+	}
 	name, rest, _ := strings.Cut(s, "(")
 	var params []int
 	if rest != "" {

@@ -1,0 +1,246 @@
+package translate
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/value"
+)
+
+var nestedFuncs = map[string]function{
+	"array":        {0, many, makeArray},
+	"map":          {0, many, makeMap},
+	"named_struct": {2, many, namedStruct},
+	"struct": {1, many, func(_ *translator, a []expr) (expr, error) {
+		return makeStruct(a, func(i int) string { return "col" + itoa(i+1) })
+	}},
+	"element_at":     {2, 2, elementAt},
+	"struct_element": {2, 2, structElement},
+
+	"size": {1, 1, size}, "array_size": {1, 1, size}, "cardinality": {1, 1, size}, "map_size": {1, 1, size},
+
+	"array_contains":     search(elements, boolType, "$1 IS NOT NULL"),
+	"array_position":     search(elements, bigType, "COALESCE($1, 0)"),
+	"map_contains_key":   search(mapKeys, boolType, "$1 IS NOT NULL"),
+	"map_contains_value": search(mapValues, boolType, "$1 IS NOT NULL"),
+
+	"map_keys":   over(mapKeys, 1, 1, asArray),
+	"map_values": over(mapValues, 1, 1, asArray),
+
+	"array_join":     over(elements, 2, 3, arrayJoin),
+	"array_min":      over(elements, 1, 1, arrayExtreme("list_min")),
+	"array_max":      over(elements, 1, 1, arrayExtreme("list_max")),
+	"array_sum":      over(elements, 1, 1, arraySum),
+	"array_sort":     over(elements, 1, 1, arraySort),
+	"array_concat":   {1, many, arrayConcat},
+	"array_distinct": over(part{value.Array, 0, "distinct"}, 1, 1, asArray),
+	"split_by_string": {2, 2, func(t *translator, a []expr) (expr, error) {
+		parts := column{tokens: expand("(CASE WHEN $1 = '' THEN [] WHEN $2 IS NOT NULL THEN string_split($1, $2) END)", t.text(a[0]), t.text(a[1]))}
+		return column{parts.each(tokenOf(expr{sql: "__e", typ: stringType}, stringType)), stringType}.array()
+	}},
+}
+
+// over is a function of a part of its first argument, and of the others.
+func over(p part, least, most int, build func(*translator, column, []expr) (expr, error)) function {
+	return function{least, most, func(t *translator, a []expr) (expr, error) {
+		c, err := p.of(a[0])
+		if err != nil {
+			return expr{}, err
+		}
+		return build(t, c, a[1:])
+	}}
+}
+
+func asArray(_ *translator, c column, _ []expr) (expr, error) { return c.array() }
+
+// concatenated joins SQL for texts. A chain of || would nest too deeply.
+func concatenated(parts []string) string { return "concat_ws(', ', " + strings.Join(parts, ", ") + ")" }
+
+func makeArray(_ *translator, a []expr) (expr, error) {
+	typ := memberType(a)
+	if len(a) == 0 {
+		return arrayOf(typ, "''")
+	}
+	tokens := make([]string, len(a))
+	for i, x := range a {
+		tokens[i] = memberOf(x, typ)
+	}
+	return arrayOf(typ, concatenated(tokens))
+}
+
+// alternating splits the arguments of a function that takes pairs.
+func alternating(name string, a []expr) (keys, vals []expr, err error) {
+	if len(a)%2 != 0 {
+		return nil, nil, doriserr.New(doriserr.Analysis, "%s needs a value for each key", name)
+	}
+	for pair := range slices.Chunk(a, 2) {
+		keys, vals = append(keys, pair[0]), append(vals, pair[1])
+	}
+	return keys, vals, nil
+}
+
+func makeMap(_ *translator, a []expr) (expr, error) {
+	keys, vals, err := alternating("map", a)
+	if err != nil {
+		return expr{}, err
+	}
+	k, v := memberType(keys), memberType(vals)
+	typ, err := nest(value.Map, value.Member{Type: k}, value.Member{Type: v})
+	if len(a) == 0 {
+		return expr{sql: "'{}'", typ: typ}, err
+	}
+	entries := make([]string, len(keys))
+	for i := range keys {
+		entries[i] = memberOf(keys[i], k) + " || ':' || " + memberOf(vals[i], v)
+	}
+	// Once more as a whole, since keys may repeat.
+	whole := expr{sql: "('{' || " + concatenated(entries) + " || '}')", typ: stringType}
+	return expr{sql: tokenOf(whole, typ), typ: typ}, err
+}
+
+func namedStruct(_ *translator, a []expr) (expr, error) {
+	names, vals, err := alternating("named_struct", a)
+	if err != nil {
+		return expr{}, err
+	}
+	if slices.ContainsFunc(names, func(n expr) bool { return n.lit == nil || !n.lit.string }) {
+		return expr{}, doriserr.New(doriserr.Analysis, "named_struct only allows constant string parameter in odd position")
+	}
+	return makeStruct(vals, func(i int) string { return strings.ToLower(names[i].lit.text) })
+}
+
+func makeStruct(vals []expr, name func(int) string) (expr, error) {
+	members, entries := make([]value.Member, len(vals)), make([]string, len(vals))
+	for i, x := range vals {
+		members[i] = value.Member{Name: name(i), Type: memberType(vals[i : i+1])}
+		entries[i] = quote(string(value.AppendQuoted(nil, []byte(name(i))))+":") + " || " + memberOf(x, members[i].Type)
+	}
+	typ, err := nest(value.Struct, members...)
+	return expr{sql: "('{' || " + concatenated(entries) + " || '}')", typ: typ}, err
+}
+
+// elementAt is x[i]: NULL if there is no such member. Elements count from 1, or from -1 at the end.
+func elementAt(t *translator, a []expr) (expr, error) {
+	switch x := a[0]; {
+	case x.null:
+		return nullExpr, nil
+	case x.typ.Kind == value.Struct:
+		return structElement(t, a)
+	case x.typ.Kind == value.Array:
+		c, err := elements.of(x)
+		return fromToken("list_extract("+c.tokens+", "+t.bits(a[1])+")", c.typ), err
+	case x.typ.Kind == value.Map:
+		keys, _ := mapKeys.of(x)
+		vals, _ := mapValues.of(x)
+		at, err := t.position(keys, a[1])
+		return fromToken("list_extract("+vals.tokens+", "+at+")", vals.typ), err
+	}
+	return expr{}, wrongType(a[0], "an ARRAY, a MAP or a STRUCT")
+}
+
+// structElement finds a field by its name, or by its position from 1.
+func structElement(_ *translator, a []expr) (expr, error) {
+	if a[0].typ.Kind != value.Struct {
+		return expr{}, wrongType(a[0], "of type STRUCT")
+	}
+	which := a[1].lit
+	if which == nil {
+		return expr{}, doriserr.New(doriserr.Analysis, "struct_element only allows constant int or string second parameter")
+	}
+	fields := a[0].typ.Members()
+	i := slices.IndexFunc(fields, func(m value.Member) bool { return m.Name == strings.ToLower(which.text) })
+	if !which.string {
+		n, _ := strconv.Atoi(which.text)
+		i = n - 1
+	}
+	if i < 0 || i >= len(fields) {
+		return expr{}, doriserr.New(doriserr.Analysis, "the specified field %s was not found in %s", which.text, a[0].typ)
+	}
+	return fromToken("list_extract("+tokensOf(a[0], "values")+", "+itoa(i+1)+")", fields[i].Type), nil
+}
+
+func size(_ *translator, a []expr) (expr, error) {
+	if k := a[0].typ.Kind; k != value.Array && k != value.Map && !a[0].null {
+		return expr{}, wrongType(a[0], "an ARRAY or a MAP")
+	}
+	return result(bigType, "len(", tokensOf(a[0], "values"), ")")
+}
+
+// search is a function of $1, the position of its second argument in a part of its first.
+// It is NULL only if the first is.
+func search(p part, typ value.Type, sql string) function {
+	return function{2, 2, func(t *translator, a []expr) (expr, error) {
+		c, err := p.of(a[0])
+		if err != nil {
+			return expr{}, err
+		}
+		at, err := t.position(c, a[1])
+		return expr{sql: "CAST(CASE WHEN " + a[0].sql + " IS NOT NULL THEN " + expand(sql, at) + " END AS " + sqlType(typ) + ")", typ: typ}, err
+	}}
+}
+
+// arrayJoin leaves NULLs out, unless it has a text for them.
+func arrayJoin(t *translator, c column, a []expr) (expr, error) {
+	if slices.ContainsFunc(a, func(x expr) bool { return x.lit == nil }) {
+		return expr{}, unsupported("array_join with a separator or a replacement that is computed or NULL")
+	}
+	body := "nested_plain(__e)"
+	if len(a) == 2 {
+		body = "COALESCE(" + body + ", " + t.text(a[1]) + ")"
+	} else {
+		c.tokens = "list_filter(" + c.tokens + ", lambda __e: __e <> 'null')"
+	}
+	return result(stringType, joinList(c.each(body), t.text(a[0])))
+}
+
+func arrayExtreme(duck string) func(*translator, column, []expr) (expr, error) {
+	return func(_ *translator, c column, _ []expr) (expr, error) {
+		return c.member().with(duck + "(" + c.values() + ")"), scalars("an order", c.member())
+	}
+}
+
+func arraySum(t *translator, c column, _ []expr) (expr, error) {
+	n, typ := t.number(c.member()), doubleType
+	switch {
+	case n.class() == decimal:
+		typ = decimalType(value.MaxDecimalPrecision, int(n.typ.Scale))
+	case n.class() == integer && n.typ.Kind < value.BigInt:
+		typ = bigType
+	case n.class() == integer:
+		typ = largeType
+	}
+	return expr{sql: "CAST(list_sum(" + c.each(n.sql) + ") AS " + sqlType(typ) + ")", typ: typ}, scalars("a sum", c.member())
+}
+
+func arraySort(_ *translator, c column, _ []expr) (expr, error) {
+	if err := scalars("an order", c.member()); err != nil {
+		return expr{}, err
+	}
+	c.tokens = "list_select(" + c.tokens + ", list_grade_up(" + c.values() + ", 'ASC', 'NULLS FIRST'))"
+	return c.array()
+}
+
+// arrayConcat is NULL if an argument is.
+func arrayConcat(_ *translator, a []expr) (expr, error) {
+	typ := common(a)
+	if typ.Kind != value.Array {
+		return expr{}, doriserr.New(doriserr.Analysis, "array_concat needs arrays")
+	}
+	lists := make([]string, len(a))
+	for i, x := range a {
+		lists[i] = tokensOf(expr{sql: tokenOf(x, typ), typ: typ}, elements.name)
+	}
+	return column{"(" + strings.Join(lists, " || ") + ")", typ.Members()[0].Type}.array()
+}
+
+// collect is an aggregate function that makes an ARRAY of the tokens of its argument.
+func collect(token func(expr, value.Type) string, distinct string) function {
+	return function{1, 1, func(t *translator, a []expr) (expr, error) {
+		typ := memberType(a)
+		call := aggregate{name: "string_agg", distinct: distinct != "", arg: token(a[0], typ), further: ", ', '"}
+		call.call = "string_agg(" + distinct + call.arg + call.further + ")"
+		return arrayOf(typ, "COALESCE("+t.aggregated(call)+", '')")
+	}}
+}

@@ -1,0 +1,177 @@
+package value
+
+import (
+	"bytes"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Entries walks over the top level of the text of an ARRAY, a MAP or a STRUCT. It yields
+// tokens: null, a bare or a quoted text, or a nested value, as they are written.
+type Entries struct {
+	// Key and Value are the tokens of the present entry. Key is nil if it has none.
+	Key, Value []byte
+
+	rest []byte
+	kind Kind
+	more bool
+	bad  bool
+}
+
+// NewEntries starts before the first entry. The tokens alias text.
+func NewEntries(k Kind, text []byte) Entries {
+	ends := "{}"
+	if k == Array {
+		ends = "[]"
+	}
+	text = trimBlanks(text)
+	if len(text) < 2 || text[0] != ends[0] || text[len(text)-1] != ends[1] {
+		return Entries{bad: true}
+	}
+	rest := trimBlanks(text[1 : len(text)-1])
+	return Entries{rest: rest, kind: k, more: len(rest) > 0}
+}
+
+// Malformed reports whether Next has stopped at something that is not an entry.
+func (e *Entries) Malformed() bool { return e.bad }
+
+// Next moves to the next entry, and reports whether there is one.
+func (e *Entries) Next() bool {
+	if !e.more {
+		return false
+	}
+	// A field without a name may be a bare time, whose colons mean something else.
+	e.rest = trimBlanks(e.rest)
+	keyed := e.kind == Map || e.kind == Struct && len(e.rest) > 0 && e.rest[0]-'0' > 9 && e.rest[0] != '-'
+	var after byte
+	e.Key = nil
+	if e.Value, after = e.token(keyed); keyed && after == ':' && len(e.Value) > 0 {
+		e.Key = e.Value
+		e.Value, after = e.token(false)
+	}
+	e.bad = len(e.Value) == 0 || after != ',' && after != 0 || e.kind == Map && e.Key == nil
+	e.more = after == ',' && !e.bad
+	return !e.bad
+}
+
+// token reads a token and the byte after it, which is 0 at the end. The token is empty
+// if it is malformed.
+func (e *Entries) token(key bool) (token []byte, after byte) {
+	b, end := trimBlanks(e.rest), 0
+	switch {
+	case len(b) == 0:
+	case isQuote(b[0]):
+		end = quotedEnd(b)
+	case b[0] == '[' || b[0] == '{':
+		end = nestedEnd(b)
+	default:
+		for ; end < len(b) && b[end] != ',' && !(key && b[end] == ':'); end++ {
+			if c := b[end]; c == '[' || c == ']' || c == '{' || c == '}' {
+				return nil, 0
+			}
+		}
+	}
+	if e.rest = trimBlanks(b[end:]); len(e.rest) > 0 {
+		if after, e.rest = e.rest[0], e.rest[1:]; after == 0 {
+			return nil, 0
+		}
+	}
+	return trimBlanks(b[:end]), after
+}
+
+func isQuote(c byte) bool { return c == '"' || c == '\'' }
+
+// quotedEnd is the length of the quoted text that b starts with, 0 if it never ends.
+func quotedEnd(b []byte) int {
+	for i := 1; i < len(b); i++ {
+		switch b[i] {
+		case '\\':
+			i++
+		case b[0]:
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// nestedEnd is the length of the brackets or braces that b starts with, 0 if they never end.
+func nestedEnd(b []byte) int {
+	depth, last := 0, byte(0)
+	for i := 0; i < len(b); i++ {
+		switch c := b[i]; {
+		case isBlank(c):
+			continue
+		case c == '[' || c == '{':
+			depth++
+		case c == ']' || c == '}':
+			if depth--; depth == 0 {
+				return i + 1
+			}
+		case isQuote(c) && (last == '[' || last == '{' || last == ',' || last == ':'):
+			n := quotedEnd(b[i:])
+			if n == 0 {
+				return 0
+			}
+			i += n - 1
+		}
+		last = b[i]
+	}
+	return 0
+}
+
+// IsNullToken reports whether a token stands for NULL.
+func IsNullToken(token []byte) bool { return equalFold(token, "null") }
+
+// Unquote is the text that a token stands for, which may alias it. Escapes are JSON's and
+// \'. Any other backslash is part of the text, and half a surrogate pair gives invalid UTF-8.
+func Unquote(token []byte) []byte {
+	if len(token) < 2 || !isQuote(token[0]) {
+		return token
+	}
+	b := token[1 : len(token)-1]
+	if bytes.IndexByte(b, '\\') < 0 {
+		return b
+	}
+	out := make([]byte, 0, len(b))
+	for len(b) > 0 {
+		n := 1
+		switch {
+		case b[0] != '\\' || len(b) == 1:
+			out = append(out, b[0])
+		case b[1] == 'u' && hex4(b[2:]) >= 0:
+			switch n = jsonEscape(b); n {
+			case 0:
+				out, n = append(out, 0xff), 6
+			case 6:
+				out = utf8.AppendRune(out, rune(hex4(b[2:])))
+			default:
+				out = utf8.AppendRune(out, utf16.DecodeRune(rune(hex4(b[2:])), rune(hex4(b[8:]))))
+			}
+		case bytes.IndexByte(escapeLetters, b[1]) >= 0:
+			out, n = append(out, escapedBytes[bytes.IndexByte(escapeLetters, b[1])]), 2
+		default:
+			out = append(out, '\\')
+		}
+		b = b[n:]
+	}
+	return out
+}
+
+// The bytes that have an escape of one letter, and these letters.
+var escapedBytes, escapeLetters = []byte("\"\\\n\r\t\b\f/'"), []byte(`"\nrtbf/'`)
+
+// AppendQuoted appends the token of a text: a JSON string with no more escapes than it needs.
+func AppendQuoted(dst, text []byte) []byte {
+	const digits = "0123456789abcdef"
+	dst = append(dst, '"')
+	for _, c := range text {
+		if c >= ' ' && c != '"' && c != '\\' {
+			dst = append(dst, c)
+		} else if i := bytes.IndexByte(escapedBytes, c); i >= 0 {
+			dst = append(dst, '\\', escapeLetters[i])
+		} else {
+			dst = append(dst, '\\', 'u', '0', '0', digits[c>>4], digits[c&15])
+		}
+	}
+	return append(dst, '"')
+}
