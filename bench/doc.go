@@ -9,5 +9,6 @@
 // answer. Rows whose answer never came may be in the table or not.
 //
 // Start reading at Run, then at a Case: Ingest, KV or OLTP. A case gives each connection a
-// script, and loop plays them. Report is what the user gets.
+// script, and loop plays them. Report is what the user gets. Visible and ReadOwnWrites measure
+// waits rather than rates, and keep a pace of their own.
 package bench

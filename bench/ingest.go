@@ -17,7 +17,7 @@ type Ingest struct {
 	Unique bool
 	Format Format
 	Mode   string
-	// Interval is the table's group_commit_interval_ms.
+	// Interval is the table's group_commit_interval_ms, or AutoInterval.
 	Interval    time.Duration
 	Connections int
 	// Either Rows or Bytes is the size of a request.
@@ -27,7 +27,7 @@ type Ingest struct {
 func (c Ingest) names() (test, variant string) {
 	test = c.Mode
 	if c.Mode != Off {
-		test += fmt.Sprintf(" %d ms", c.Interval.Milliseconds())
+		test += " " + intervalName(c.Interval)
 	}
 	test += ", " + string(c.Format)
 	if c.Unique {

@@ -22,7 +22,7 @@ import (
 // Report is everything that one command measured.
 type Report struct {
 	Title string `json:"title"`
-	// Unit is what is counted: rows or queries.
+	// Unit is what is counted: rows, queries, reads or versions.
 	Unit    string    `json:"unit"`
 	Results []*Result `json:"results"`
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -179,14 +180,7 @@ func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d tim
 			return err
 		}
 	}
-	if s.Profile != nil && s.Doris {
-		profiled := make(chan struct{})
-		go func() {
-			defer close(profiled)
-			s.Profile(ctx, s.Target, d)
-		}()
-		defer func() { <-profiled }()
-	}
+	defer s.profile(ctx, d)()
 	before := readUsage(s.PIDs)
 	p, err := s.play(ctx, l, "measuring", d)
 	if err != nil {
@@ -198,6 +192,15 @@ func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d tim
 		r.Mismatches.add(text, n)
 	}
 	return nil
+}
+
+// profile starts the profile of a measurement, if one is wanted; wait returns when it has ended.
+func (s *session) profile(ctx context.Context, d time.Duration) (wait func()) {
+	var profiling sync.WaitGroup
+	if s.Profile != nil && s.Doris {
+		profiling.Go(func() { s.Profile(ctx, s.Target, d) })
+	}
+	return profiling.Wait
 }
 
 // play returns once the server has done all that it acknowledged.

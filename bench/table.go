@@ -84,7 +84,9 @@ func (t *Table) createDoris(path string, m model, buckets, replicas int) string 
 	if m.rowStore {
 		props += `, "store_row_column" = "true"`
 	}
-	if m.interval > 0 {
+	if m.interval == AutoInterval {
+		props += `, "group_commit_interval_ms" = "auto"`
+	} else if m.interval > 0 {
 		props += fmt.Sprintf(`, "group_commit_interval_ms" = "%d"`, m.interval.Milliseconds())
 	}
 	return fmt.Sprintf("CREATE TABLE %s (%s) ENGINE=OLAP %s KEY(%s) DISTRIBUTED BY HASH(%s) BUCKETS %d PROPERTIES (%s)",

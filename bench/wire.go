@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/sha1"
 	"encoding/binary"
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -246,6 +248,23 @@ func (c *Conn) Prepare(sql string) (id uint32, params int, err error) {
 		return 0, 0, err
 	}
 	return binary.LittleEndian.Uint32(p[1:]), params, c.skip(int(binary.LittleEndian.Uint16(p[5:])))
+}
+
+// insert runs an INSERT and returns the transaction id that Doris' answer names.
+func (c *Conn) insert(sql string) (txnID int64, err error) {
+	if err := c.command(comQuery, sql); err != nil {
+		return 0, err
+	}
+	p, err := c.read()
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := bytes.Cut(p, []byte("'txnId':'"))
+	id, _, _ := bytes.Cut(rest, []byte("'"))
+	if txnID, err = strconv.ParseInt(string(id), 10, 64); err != nil {
+		return 0, fmt.Errorf("the answer to an INSERT names no transaction: %q", p)
+	}
+	return txnID, nil
 }
 
 // Close ends the connection.

@@ -27,7 +27,7 @@ var parts = []struct {
 	run  func(*page)
 }{
 	{"stream-load", streamLoad}, {"jdbc", jdbc}, {"sync", syncInserts}, {"durable", durable},
-	{"upsert", upserts}, {"kv", kv}, {"point", pointReads}, {"oltp", oltp},
+	{"upsert", upserts}, {"kv", kv}, {"point", pointReads}, {"oltp", oltp}, {"contract", contract},
 }
 
 func main() {

@@ -22,7 +22,7 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchRowsCommand())
+	c.AddCommand(benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
 	return c
 }
 

@@ -45,7 +45,8 @@ func vary[T any](cases []bench.Ingest, values []T, set func(*bench.Ingest, T)) (
 // ingestFlags are what stream-load and insert share. Lists multiply.
 type ingestFlags struct {
 	modes, formats, models []string
-	intervals, connections []int
+	intervals              []string
+	connections            []int
 	rows, bytes            []int
 	columns                int
 }
@@ -54,26 +55,27 @@ func (f *ingestFlags) add(c *cobra.Command) {
 	p := c.Flags()
 	p.IntSliceVar(&f.connections, "connections", f.connections, "numbers of connections")
 	p.StringSliceVar(&f.modes, "mode", f.modes, "modes of group commit: async, sync, off")
-	p.IntSliceVar(&f.intervals, "interval-ms", nil, "values of group_commit_interval_ms (default 10 for sync, 1000 for async)")
+	p.StringSliceVar(&f.intervals, "interval-ms", nil, "values of group_commit_interval_ms, or auto (default 10 for sync, 1000 for async)")
 	p.IntVar(&f.columns, "table-columns", f.columns, "3: (int, varchar, int); 5: a web log like httplogs; 16: like TPC-H's lineitem")
 }
 
 func (f *ingestFlags) plan(how string) (benchPlan, error) {
 	table, err := bench.TableByColumns(f.columns)
+	given, badInterval := parseIntervals(f.intervals)
 	err = errors.Join(err, among("mode", f.modes, bench.Async, bench.Sync, bench.Off),
-		atLeast(1, "connections", f.connections...), atLeast(1, "interval-ms", f.intervals...))
+		atLeast(1, "connections", f.connections...), badInterval)
 	if err != nil {
 		return benchPlan{}, err
 	}
 	var cases []bench.Ingest
 	for _, mode := range f.modes {
-		intervals := f.intervals
+		intervals := given
 		if intervals == nil || mode == bench.Off {
 			// With Doris' 10 s, a short run would end before its first commit.
-			intervals = []int{map[string]int{bench.Async: 1000, bench.Sync: 10}[mode]}
+			intervals = []time.Duration{map[string]time.Duration{bench.Async: time.Second, bench.Sync: 10 * time.Millisecond}[mode]}
 		}
-		for _, ms := range intervals {
-			cases = append(cases, bench.Ingest{Table: table, Mode: mode, Interval: time.Duration(ms) * time.Millisecond})
+		for _, interval := range intervals {
+			cases = append(cases, bench.Ingest{Table: table, Mode: mode, Interval: interval})
 		}
 	}
 	cases = vary(cases, f.formats, func(c *bench.Ingest, v string) { c.Format = bench.Format(v) })
