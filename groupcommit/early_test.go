@@ -202,6 +202,24 @@ func TestEarlySealWithoutANextGroup(t *testing.T) {
 	})
 }
 
+// TestEarlySealAfterAFailedGroup: a commit that has failed is no longer under way.
+func TestEarlySealAfterAFailedGroup(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		tb := tableWithInterval(1, meta.AutoIntervalMs)
+		p.with(func() { p.refuses["Write"] = doriserr.New(doriserr.ExceededLimit, "the disk is full") })
+		if _, err := p.add(newLoad(tb, false, 0, 1)); err == nil {
+			t.Fatal("the load did not fail")
+		}
+		p.with(func() { clear(p.refuses) })
+		begin := time.Now()
+		if p.mustAdd(newLoad(tb, false, 1, 1)); time.Since(begin) > 20*ms {
+			t.Errorf("the next load took %v", time.Since(begin))
+		}
+	})
+}
+
 // TestRationsOfSeals: many tables share a hundred automatic seals a second, in turn, and a
 // reader does not stand in their line.
 func TestRationsOfSeals(t *testing.T) {

@@ -18,7 +18,7 @@ var readMutations = []mutation{
 	{"H134: the backend keeps it over a commit", "groupcommit/early.go", `t.lane(g.async).committing--
 		t.sealEarly()`, `t.lane(g.async).committing--`, "groupcommit", "TestRandomReaders"},
 	{"H134: and over a begin", "groupcommit/open.go", `t.sealEarly()`, ``, "groupcommit", "TestRandomReaders"},
-	{"H134: and over a commit that fails", "groupcommit/queue.go", `q.leaveLane()`, ``, "groupcommit", "TestRandomReaders"},
+	{"H134: and over a commit that fails", "groupcommit/queue.go", `q.leaveLane()`, ``, "groupcommit", "TestEarlySealAfterAFailedGroup"},
 	{"H135: nobody waits for a dead backend", "fe/exec/visibility.go", `be != nil && !be.Alive`, `be != nil && false`, "fe/exec", "TestWhatAReaderHears"},
 	{"H135: strict does not go on", "fe/exec/own_writes.go", `!r.Strict && `, ``, "fe/exec", "TestWhatAReaderHears"},
 }
