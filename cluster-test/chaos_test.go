@@ -109,6 +109,7 @@ func createTable(tb testing.TB, c *cluster) {
 		"CREATE DATABASE " + database,
 		"CREATE TABLE " + database + "." + table + ` (id BIGINT NOT NULL, note VARCHAR(64) NULL) DUPLICATE KEY(id)
 			DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "300")`,
+		createContract,
 	}, createKeyTables()...) {
 		if _, err := db.ExecContext(c.ctx, stmt); err != nil {
 			tb.Fatalf("%s: %s", stmt, err)
@@ -173,7 +174,7 @@ func (c *cluster) settle(w *workload) {
 		if _, missing := w.check(ids); len(missing) > 0 {
 			return fmt.Errorf("%d acknowledged loads are missing:\n%s", len(missing), firstOf(missing))
 		}
-		return c.checkKeys(ctx, w)
+		return errors.Join(c.checkKeys(ctx, w), c.checkContract(ctx, w))
 	})
 	wrong, missing := w.check(ids)
 	wrong = append(wrong, missing...)

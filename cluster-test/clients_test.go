@@ -60,13 +60,15 @@ type workload struct {
 	// checked is the number of registers whose history was checked.
 	checked atomic.Int64
 	cells   cells
+	// good and bad are the rows of the contract's clients.
+	good, bad *ledger
 }
 
 func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	tb.Cleanup(cancel)
-	w := &workload{ledger: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
+	w := &workload{ledger: newLedger(), good: newLedger(), bad: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
 	number := 0
 	next := func() (r *rand.Rand, first int64) {
 		number++
@@ -92,6 +94,14 @@ func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 			k := &keyClient{workload: w, db: c.open(anyFE, database, nil), r: r, next: first}
 			w.wg.Go(func() { k.run(ctx, step) })
 		}
+	}
+	for i := range 4 {
+		r, first := next()
+		k := &contractClient{workload: w, db: c.open(anyFE, database, nil), r: r}
+		if i%2 == 1 {
+			k.stream = &streamer{http: c.http()}
+		}
+		w.wg.Go(func() { k.run(ctx, first) })
 	}
 	newest := &atomic.Int64{}
 	for _, fe := range c.fes {

@@ -115,7 +115,10 @@ func (s *streamer) load(ctx context.Context, body []byte, label string) (existin
 }
 
 // reply is an answer of a BE, or of an FE, which only fills in Status and Msg.
-type reply struct{ Status, ExistingJobStatus, Message, Msg string }
+type reply struct {
+	Status, ExistingJobStatus, Message, Msg string
+	TxnID                                   int64 `json:"TxnId"`
+}
 
 // put sends one request to the database's path at any FE.
 func (s *streamer) put(ctx context.Context, path string, body []byte, header map[string]string) (m reply, err error) {

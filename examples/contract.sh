@@ -1,0 +1,79 @@
+#!/usr/bin/env bash
+# The write contract (docs/contract.md) in a minute. Three frontends and three backends run on
+# this machine. 500 clients (contract/main.go) write, read their rows back at once, repeat every
+# tenth load at another node and send bad rows, while a backend and the leading frontend are killed.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+bin=$PWD/bin/dorisgo
+[ -x "$bin" ] || make build
+# shellcheck source=examples/cluster.sh
+. examples/cluster.sh
+
+dir=$(mktemp -d)
+declare -A pid
+trap 'kill -9 "${pid[@]}" 2>/dev/null || true; wait 2>/dev/null; rm -rf "$dir"' EXIT
+GOFLAGS=${GOFLAGS:--trimpath -tags=netgo,osusergo,duckdb_arrow,grpcnotrace} go build -o "$dir/clients" ./examples/contract
+
+mapfile -t p < <(free_ports 27)
+common=(--set listen_host=127.0.0.1 --set advertise_host=127.0.0.1 --set cluster_token=an-example-token
+  --set "frontends=127.0.0.1:${p[6]},127.0.0.1:${p[7]},127.0.0.1:${p[8]}")
+mysql=127.0.0.1:${p[0]},127.0.0.1:${p[1]},127.0.0.1:${p[2]}
+
+# start NODE: fe0 to fe2, or be0 to be2.
+start() {
+  local i=${1#?e} own
+  case $1 in
+  fe*) own=(query_port="${p[i]}" http_port="${p[3 + i]}" rpc_port="${p[6 + i]}" edit_log_port="${p[9 + i]}" fe_gossip_port="${p[12 + i]}" meta_dir="$dir/$1") ;;
+  be*) own=(webserver_port="${p[15 + i]}" be_port="${p[18 + i]}" be_gossip_port="${p[21 + i]}" heartbeat_service_port="${p[24 + i]}" storage_root_path="$dir/$1" storage_ballast_bytes=-1) ;;
+  esac
+  "$bin" "${1%?}" start "${common[@]}" "${own[@]/#/--set=}" >"$dir/$1.out" 2>>"$dir/$1.log" &
+  pid[$1]=$!
+}
+ready() {
+  for _ in $(seq 600); do
+    grep -qs '^ready' "$dir/$1.out" && return
+    sleep 0.1
+  done
+  echo "$1 did not get ready:" >&2
+  tail "$dir/$1.log" >&2
+  exit 1
+}
+say() { printf '%3d s  %s\n' "$SECONDS" "$1"; }
+sql() { "$bin" sql -H "$mysql" "$@"; }
+# cell SQL COLUMN [PATTERN]: a column of the first row that matches.
+cell() { sql -D demo -o csv -e "$1" | awk -F, -v name="$2" -v row="${3:-}" 'NR == 1 { for (i = 1; i <= NF; i++) if ($i == name) c = i; next } $0 ~ row && !n++ { print $c }'; }
+# node ROLE FIRST PORT: the node that has a port of the three from p[FIRST] on.
+node() { for i in 0 1 2; do [ "${p[$2 + i]}" != "$3" ] || echo "$1$i"; done; }
+crash() {
+  say "kill -9 $1, $2"
+  kill -9 "${pid[$1]}"
+  wait "${pid[$1]}" 2>/dev/null || true
+  sleep 8
+  say "$1 starts again"
+  start "$1"
+  ready "$1"
+}
+
+SECONDS=0
+for n in fe{0..2} be{0..2}; do start $n; done
+for n in fe{0..2} be{0..2}; do ready $n; done
+sql -e 'CREATE DATABASE demo;
+CREATE TABLE demo.readings (client INT, n INT, celsius DOUBLE) DUPLICATE KEY(client, n) DISTRIBUTED BY HASH(client) BUCKETS 3
+PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "auto", "bad_rows_table" = "true")' >/dev/null
+
+say "${CLIENTS:=500} clients begin"
+"$dir/clients" -frontends "$mysql" -clients "$CLIENTS" -for 40s &
+pid[clients]=$!
+sleep 8
+for _ in $(seq 100); do
+  backend=$(sql -D demo -o csv -e "SHOW LOAD WHERE Token = '0-1'" | sed -n 's/.*"Backend"":""\([0-9]*\).*/\1/p' | head -1)
+  [ -z "$backend" ] || break
+  sleep 0.3
+done
+crash "$(node be 15 "$(cell 'SHOW BACKENDS' HttpPort "^$backend,")")" "the backend that takes the table's loads"
+sleep 5
+crash "$(node fe 0 "$(cell "SHOW FRONTENDS WHERE IsMaster = 'true'" QueryPort)")" "the leading frontend"
+wait "${pid[clients]}"
+unset 'pid[clients]'
+sql -D demo -e 'SELECT column_name, reason, line FROM readings$rejected LIMIT 2'
+say "each row is there once, and each bad one in readings\$rejected"
