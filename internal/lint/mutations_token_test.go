@@ -8,7 +8,7 @@ var tokenMutations = []mutation{
 	{"H150: and in snapshots", "meta/txn/image.go", `b.hold(h)`, `_ = h`, "meta", "TestTokensBelongToATableForAWhile"},
 	{"H150: a slow decision keeps the rows", "groupcommit/commit.go", `for b.txn.Claim != nil &&`, `for false &&`, "groupcommit", "TestASlowDecisionKeepsTheRows"},
 	{"H151: the window alone is not enough", "meta/txn/window.go", `open := b.MayHoldTokens(table)`, `var open []*Txn`, "groupcommit", "TestRandomTokens"},
-	{"H151: a WAL keeps only the tokens of its time", "meta/txn/window.go", `t.BeginFSM() <= h.CommitFSM+reach`, `true`, "groupcommit", "TestARetryWhileTheFirstBackendIsAway"},
+	{"H151: a WAL keeps only the tokens of its time", "meta/txn/window.go", `last >= h.BeginFSM-reach`, `last >= 0`, "groupcommit", "TestARetryWhileTheFirstBackendIsAway"},
 	{"H152: a late load is refused", "groupcommit/token.go", `t.BeginFSM <= beginBy`, `true`, "groupcommit", "TestRandomTokens"},
 	{"H153: the sum counts", "meta/txn/window.go", `use.sum != t.Sum`, `false`, "groupcommit", "TestTheAnswersOfRepeats"},
 	{"H153: also in a queue", "groupcommit/add.go", `e.sum != token.Sum`, `false`, "groupcommit", "TestOtherRowsUnderAQueuedToken"},
