@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/duck"
+	"dorisgo/query/exec"
 	"dorisgo/storage"
 	"dorisgo/value"
 )
@@ -20,6 +21,10 @@ type parquet struct{ db *duck.DB }
 
 // WriteParquet implements storage.Codec.
 func (p parquet) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	if spec.Runs != nil {
+		info, err := p.db.FoldParquet(ctx, path, spec.Columns, exec.Runs(spec.Runs))
+		return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
+	}
 	if len(spec.Files) > 0 {
 		info, err := p.db.MergeParquet(ctx, path, relation(spec), spec.SortKey)
 		return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
@@ -59,12 +64,25 @@ func (p parquet) SumRows(ctx context.Context, spec *storage.FileSpec) (sum uint6
 
 // ReadParquet implements storage.Codec.
 func (p parquet) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+	q := selectAll(relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}}))
+	if f.Keys != nil {
+		onlyListed(q, f)
+	}
+	return p.read(ctx, q)
+}
+
+// Fold implements storage.Codec.
+func (p parquet) Fold(ctx context.Context, runs []storage.Run, cols []value.Column) iter.Seq2[*block.Block, error] {
+	keys := slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key })
+	return p.read(ctx, selectAll(duck.TableInput{Name: "t", Columns: cols, Keys: keys, Runs: exec.Runs(runs)}))
+}
+
+func selectAll(t duck.TableInput) *duck.Query {
+	return &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(t.Columns)}
+}
+
+func (p parquet) read(ctx context.Context, q *duck.Query) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
-		in := relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}})
-		q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)}
-		if f.Keys != nil {
-			onlyListed(q, f)
-		}
 		r, err := p.db.Query(ctx, q)
 		if err != nil {
 			yield(nil, err)

@@ -48,6 +48,10 @@ type TableInput struct {
 	Rows iter.Seq2[*block.Block, error]
 	// Files must exist until the Rows are closed.
 	Files []File
+	// Runs add one row for each value of Keys that they have. Keys need not be among Columns.
+	// The runs of a tablet are in version order.
+	Runs []Run
+	Keys []value.Column
 }
 
 // create makes the relation on the query's connection. With hotFile, its hot rows may go
@@ -59,12 +63,12 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 	if len(in.Columns) == 0 {
 		return fmt.Errorf("duck: relation %q has no columns", in.Name)
 	}
-	hot := in.Name
-	if len(in.Files) > 0 {
+	hot, view := in.Name, len(in.Files)+len(in.Runs) > 0
+	if view {
 		hot += ":hot"
 	}
 	var parts []string
-	if len(in.Blocks) > 0 || in.Rows != nil || len(in.Files) == 0 {
+	if len(in.Blocks) > 0 || in.Rows != nil || !view {
 		if err := c.createTable(ctx, hot, in.Columns); err != nil {
 			return err
 		}
@@ -80,8 +84,15 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 			}
 		}
 	}
-	if len(in.Files) == 0 {
+	if !view {
 		return nil
+	}
+	if len(in.Runs) > 0 {
+		folded, err := c.fold(ctx, &in, false)
+		if err != nil {
+			return err
+		}
+		parts = append(parts, folded)
 	}
 	scans, err := c.scans(ctx, &in)
 	if err != nil {
@@ -168,8 +179,9 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 }
 
 // scanFiles reads columns by their unique ids. Column names inside files are
-// for people: the schema map gives each id its present name and type.
-func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
+// for people: the schema map gives each id its present name and type. virtual are
+// further columns that DuckDB's reader has.
+func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...string) string {
 	var sel, schema strings.Builder
 	for i, col := range cols {
 		if i > 0 {
@@ -191,6 +203,9 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool) string {
 		}
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
 			col.UniqueID, quoteString(col.Name), quoteString(fileType(col.Type)), def)
+	}
+	for _, name := range virtual {
+		sel.WriteString(", f." + name)
 	}
 	extra := ""
 	if rows := rowsIn(list); rows > 0 {

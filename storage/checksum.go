@@ -31,6 +31,9 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 		return out, nil
 	}
 	cols := tablet.Newest(s.rowsets).Columns
+	if s.aggregated() {
+		return s.foldedSum(ctx, cols)
+	}
 	add := func(spec *FileSpec) error {
 		sum, rows, err := e.opts.Codec.SumRows(ctx, spec)
 		filtered := len(spec.Files) > 0 && len(spec.Files[0].Without) > 0

@@ -33,6 +33,8 @@ type Codec interface {
 	// SumRows adds up a hash of each of the rows (block.SumRows), which depends
 	// neither on their order nor on where they are.
 	SumRows(ctx context.Context, spec *FileSpec) (sum uint64, rows int64, err error)
+	// Fold yields one row of cols for each key in runs, in any order. cols include all keys.
+	Fold(ctx context.Context, runs []Run, cols []value.Column) iter.Seq2[*block.Block, error]
 }
 
 // FileSpec says what goes into a Parquet file.
@@ -50,6 +52,8 @@ type FileSpec struct {
 	Chunks iter.Seq2[[]byte, error]
 	// Files are files to be merged. They are read with Columns, as block.Project would.
 	Files []File
+	// Runs, if they are set instead of all but Columns, are folded and sorted by key.
+	Runs []Run
 }
 
 // FileInfo describes a written file.

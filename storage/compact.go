@@ -32,6 +32,9 @@ func (e *Engine) Compact(ctx context.Context, tabletID int64) (bool, error) {
 		if inputs = e.compactInputs(t, policy, series, upTo); inputs == nil {
 			inputs = t.graph.PurgeRun(upTo)
 		}
+		if inputs == nil {
+			inputs = t.graph.FoldRun(upTo)
+		}
 		if rs := t.graph.Unclean(upTo); inputs == nil && rs != nil {
 			inputs, run = []*tablet.Rowset{rs}, e.clean
 		} else if rs == nil && t.graph.Deletes(upTo).Last() != 0 {

@@ -17,6 +17,9 @@ import (
 // live rows and, with a sequence column, the deletes above the version forgotten. It ends with
 // the first error.
 func (s *Snapshot) Contents(ctx context.Context, cols []value.Column, forgotten int64) iter.Seq2[*block.Block, error] {
+	if s.aggregated() {
+		return s.folded(ctx, cols)
+	}
 	return func(yield func(*block.Block, error) bool) {
 		pass := func(b *block.Block, err error) bool { return yield(b, err) && err == nil }
 		for in, err := range s.Inline(ctx) {

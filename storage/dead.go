@@ -203,6 +203,9 @@ func (e *Engine) mergeLimit(t *tabletState) int64 {
 // writeMerged writes the file of a flush or compaction: the inputs' rows that are alive
 // at the visible version. spec describes all of their rows.
 func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec) (err error) {
+	if value.Aggregated(out.Columns) {
+		return e.writeFolded(ctx, t, inputs, out)
+	}
 	if !pk.Unique(out.Columns) {
 		if err := e.applyDeletes(ctx, t, inputs, out, spec); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"dorisgo/value"
 )
 
-// A DELETE in a DUPLICATE tablet is an inline rowset with a predicate and no rows.
+// A DELETE in a DUPLICATE or AGGREGATE tablet is an inline rowset with a predicate and no rows.
 // Readers and merges apply it to older rowsets. Compaction visits each older file for it,
 // and then a flush drops it (docs/protocol.md, H82).
 
@@ -64,8 +64,8 @@ func (e *Engine) rowsLeft(ctx context.Context, f File) (n int64, _ error) {
 	return n, nil
 }
 
-// applyDeletes takes the rows that visible DELETEs hide out of the spec of a merge.
-func (e *Engine) applyDeletes(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec) error {
+// purge returns the visible DELETEs that a merge applies to its inputs, and notes them in out.
+func (e *Engine) purge(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) hidden {
 	for _, in := range inputs {
 		out.Purged = max(out.Purged, in.Purged)
 	}
@@ -74,12 +74,20 @@ func (e *Engine) applyDeletes(ctx context.Context, t *tabletState, inputs []*tab
 	d := t.graph.Deletes(max(e.mergeLimit(t), purged))
 	h := hiddenBy(d, inputs)
 	t.mu.Unlock()
+	if h != nil {
+		// A read that still gets the older form of any file must also get the DELETEs that
+		// this merge drops.
+		out.Purged = max(d.Last(), purged)
+	}
+	return h
+}
+
+// applyDeletes takes the rows that visible DELETEs hide out of the spec of a merge.
+func (e *Engine) applyDeletes(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec) error {
+	h := e.purge(t, inputs, out)
 	if h == nil {
 		return nil
 	}
-	// A read that still gets the older form of any file must also get the DELETEs that
-	// this merge drops.
-	out.Purged = max(d.Last(), purged)
 	spec.Rows = 0
 	if inputs[0].Kind == rowset.Inline {
 		return h.flushSpec(ctx, t, inputs, spec)

@@ -22,7 +22,9 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 		if err != nil {
 			return err
 		}
-		if info.Rows != spec.Rows {
+		if spec.Runs != nil {
+			rec.Rows = info.Rows
+		} else if info.Rows != spec.Rows {
 			return corrupt("%d rows were written instead of %d", info.Rows, spec.Rows)
 		}
 		rec.Kind = rowset.File

@@ -121,7 +121,7 @@ func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, ent
 	}
 	b := t.root.db.NewBatch()
 	defer b.Close()
-	nodes, err := publishRowsets(b, rowsets, version, u)
+	nodes, err := publishRowsets(b, rowsets, version, entry.countsAs, u)
 	err = errors.Join(err, t.record(b, func(r *tabletRecord) { r.hole = version + 1 }))
 	if err == nil {
 		err = t.root.apply(b)

@@ -17,7 +17,7 @@ type Publish struct {
 	// Visible is the partition's visible version when the order was given, 0 if
 	// it is not known (Engine.Visible).
 	Visible int64
-	// CountsAs and Forget decide, in UNIQUE KEY tables, which row of a key wins, so
+	// CountsAs and Forget decide, in UNIQUE and AGGREGATE tablets, which row of a key wins, so
 	// every order for a version must carry the same values. The rows lose to those of
 	// versions that count as more than CountsAs; 0 means Version. Deletes of versions
 	// through Forget no longer keep a row out; it never falls from version to version.
@@ -255,7 +255,7 @@ func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish,
 	for _, t := range s.holed {
 		errs = append(errs, t.record(b, func(r *tabletRecord) { r.hole = p.Version }))
 	}
-	nodes, err := publishRowsets(b, s.rowsets, p.Version, u)
+	nodes, err := publishRowsets(b, s.rowsets, p.Version, p.CountsAs, u)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return err
 	}
@@ -277,13 +277,16 @@ func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish,
 
 // publishRowsets puts into a batch that rowsets become live at a version. Those
 // of a tablet are next to each other.
-func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version int64, u upserts) ([]*tablet.Rowset, error) {
+func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs int64, u upserts) ([]*tablet.Rowset, error) {
 	var errs []error
 	nodes := make([]*tablet.Rowset, len(rowsets))
 	var buf []byte
 	for i, rs := range rowsets {
 		node := &tablet.Rowset{Record: rs.Record}
 		node.Start, node.End, node.Seq = version, version, uint32(i)
+		if node.Unfolded() {
+			node.CountsAs = countsAs
+		}
 		// In a UNIQUE tablet Seq is part of the rows' addresses, on which replicas agree.
 		if p := u[rs.tablet]; p != nil && i > 0 && rowsets[i-1].tablet == rs.tablet {
 			node.Seq = nodes[i-1].Seq + 1

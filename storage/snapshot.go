@@ -57,7 +57,7 @@ type File struct {
 	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key
 	// columns, by which a reader can skip most of the file.
 	Keys *block.Block
-	// Without, in a DUPLICATE tablet, are the predicates of later DELETEs. Readers must
+	// Without, unless the tablet is UNIQUE, are the predicates of later DELETEs. Readers must
 	// leave out the rows that match one; Rows includes them.
 	Without []block.Predicate
 }

@@ -22,6 +22,8 @@ type Column struct {
 	Sequence bool
 	// RowStore marks the columns of a UNIQUE KEY table that are also stored row by row.
 	RowStore bool
+	// Aggregation is set for the value columns of an AGGREGATE KEY table; see also Group.
+	Aggregation Aggregation
 	// Default is the text of the value that rows written before the column existed
 	// have; nil means NULL.
 	Default *string

@@ -208,7 +208,7 @@ func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send s
 	}
 }
 
-// sendRelation sends the rows of a relation. Only its files need the engine.
+// sendRelation sends the rows of a relation. Only its files and runs need the engine.
 func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins pins, send sender) error {
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
 		return err
@@ -218,10 +218,11 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 			return err
 		}
 	}
-	if len(in.Files) == 0 {
+	if len(in.Files)+len(in.Runs) == 0 {
 		return nil
 	}
-	q := &duck.Query{SQL: `SELECT * FROM "t"`, Tables: []duck.TableInput{{Name: "t", Columns: in.Columns, Files: in.Files}}, Types: value.Types(in.Columns)}
+	rest := duck.TableInput{Name: "t", Columns: in.Columns, Files: in.Files, Runs: in.Runs, Keys: in.Keys}
+	q := &duck.Query{SQL: `SELECT * FROM "t"`, Tables: []duck.TableInput{rest}, Types: value.Types(in.Columns)}
 	return e.compute(ctx, q, pins, func(c *bepb.QueryChunk) error {
 		if c.Block == nil {
 			return nil
@@ -232,7 +233,7 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 
 // input pins a relation's tablets here, and prepares the queries for its other rows.
 func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableInput, error) {
-	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns)}
+	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys)}
 	first := len(f.pins)
 	for _, tablet := range t.Tablets {
 		s, err := f.pin(ctx, tablet)
@@ -266,6 +267,13 @@ func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableIn
 
 // addLocal adds a pinned tablet's inline rows and files.
 func (e *Executor) addLocal(ctx context.Context, in *duck.TableInput, s *storage.Snapshot) error {
+	switch runs, err := s.Runs(ctx); {
+	case err != nil:
+		return e.failed(s.TabletID, err)
+	case runs != nil:
+		in.Runs = append(in.Runs, Runs(runs)...)
+		return nil
+	}
 	var rows *block.Block
 	var have []value.Column
 	flush := func() error {
@@ -302,4 +310,14 @@ func (e *Executor) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns, Without: f.Without})
 	}
 	return nil
+}
+
+// Runs describes the rowsets of an AGGREGATE tablet to the engine.
+func Runs(runs []storage.Run) []duck.Run {
+	out := make([]duck.Run, len(runs))
+	for i, r := range runs {
+		file := duck.File{Path: r.File.Path, Rows: r.File.Rows, Without: r.File.Without}
+		out[i] = duck.Run{Rows: r.Rows, Columns: r.Columns, File: file, Bytes: r.Bytes, Rank: r.Rank}
+	}
+	return out
 }

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -52,7 +53,15 @@ func (p *profile) receiving(r *bepb.QueryRequest, remote bool, take sender) send
 }
 
 // read counts a relation's rows on this backend.
-func (p *profile) read(ctx context.Context, db *duck.DB, in *duck.TableInput) error {
+func (p *profile) read(ctx context.Context, db *duck.DB, from *duck.TableInput) error {
+	in := &duck.TableInput{Columns: slices.Concat(from.Columns, from.Keys), Blocks: slices.Clip(from.Blocks), Files: slices.Clip(from.Files)}
+	for _, r := range from.Runs {
+		if r.Rows != nil {
+			in.Blocks = append(in.Blocks, r.Rows)
+		} else {
+			in.Files = append(in.Files, r.File)
+		}
+	}
 	for _, b := range in.Blocks {
 		p.own.RowsRead += int64(b.Rows())
 		p.own.BytesRead += int64(b.MemSize())

@@ -210,6 +210,11 @@ func (codec) SumRows(context.Context, *storage.FileSpec) (uint64, int64, error) 
 	return 0, 0, errors.ErrUnsupported
 }
 
+// Fold implements storage.Codec: no query asks for it.
+func (codec) Fold(context.Context, []storage.Run, []value.Column) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
+}
+
 // ReadParquet implements storage.Codec: no query asks for it.
 func (codec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }

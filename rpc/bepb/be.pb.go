@@ -999,7 +999,9 @@ type ColumnDesc struct {
 	Sequence     bool    `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	RowStore     bool    `protobuf:"varint,12,opt,name=row_store,json=rowStore,proto3" json:"row_store,omitempty"`
 	// The members of an ARRAY, a MAP or a STRUCT, as between its angle brackets.
-	Of            string `protobuf:"bytes,14,opt,name=of,proto3" json:"of,omitempty"`
+	Of string `protobuf:"bytes,14,opt,name=of,proto3" json:"of,omitempty"`
+	// A value.Aggregation.
+	Aggregation   uint32 `protobuf:"varint,20,opt,name=aggregation,proto3" json:"aggregation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1123,6 +1125,13 @@ func (x *ColumnDesc) GetOf() string {
 		return x.Of
 	}
 	return ""
+}
+
+func (x *ColumnDesc) GetAggregation() uint32 {
+	if x != nil {
+		return x.Aggregation
+	}
+	return 0
 }
 
 type Rowset struct {
@@ -3628,7 +3637,9 @@ type QueryTable struct {
 	// parts are queries whose rows belong to the relation as well.
 	Parts []*QueryPart `protobuf:"bytes,7,rep,name=parts,proto3" json:"parts,omitempty"`
 	// blocks are rows that come with the request, in the block codec.
-	Blocks        [][]byte `protobuf:"bytes,6,rep,name=blocks,proto3" json:"blocks,omitempty"`
+	Blocks [][]byte `protobuf:"bytes,6,rep,name=blocks,proto3" json:"blocks,omitempty"`
+	// Of an AGGREGATE KEY table, all key columns: the tablets give one row for each key.
+	Keys          []*ColumnDesc `protobuf:"bytes,8,rep,name=keys,proto3" json:"keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3701,6 +3712,13 @@ func (x *QueryTable) GetParts() []*QueryPart {
 func (x *QueryTable) GetBlocks() [][]byte {
 	if x != nil {
 		return x.Blocks
+	}
+	return nil
+}
+
+func (x *QueryTable) GetKeys() []*ColumnDesc {
+	if x != nil {
+		return x.Keys
 	}
 	return nil
 }
@@ -5185,7 +5203,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rLoadDataReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xf1\x02\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x93\x03\n" +
 	"\n" +
 	"ColumnDesc\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
@@ -5202,7 +5220,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"deleteSign\x12\x1a\n" +
 	"\bsequence\x18\v \x01(\bR\bsequence\x12\x1b\n" +
 	"\trow_store\x18\f \x01(\bR\browStore\x12\x0e\n" +
-	"\x02of\x18\x0e \x01(\tR\x02ofB\x10\n" +
+	"\x02of\x18\x0e \x01(\tR\x02of\x12 \n" +
+	"\vaggregation\x18\x14 \x01(\rR\vaggregationB\x10\n" +
 	"\x0e_default_value\"\xb4\x01\n" +
 	"\x06Rowset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +
@@ -5408,7 +5427,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xf0\x01\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\x9e\x02\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -5416,7 +5435,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x03 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
 	"\atablets\x18\x04 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12-\n" +
 	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
-	"\x06blocks\x18\x06 \x03(\fR\x06blocksJ\x04\b\x05\x10\x06\"S\n" +
+	"\x06blocks\x18\x06 \x03(\fR\x06blocks\x12,\n" +
+	"\x04keys\x18\b \x03(\v2\x18.dorisgo.bepb.ColumnDescR\x04keysJ\x04\b\x05\x10\x06\"S\n" +
 	"\vSharedQuery\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
 	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\\\n" +
@@ -5703,66 +5723,67 @@ var file_bepb_be_proto_depIdxs = []int32{
 	12, // 33: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	44, // 34: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
 	52, // 35: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	53, // 36: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	53, // 37: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	51, // 38: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	50, // 39: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	12, // 40: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	54, // 41: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	55, // 42: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	73, // 43: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	12, // 44: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	74, // 45: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	12, // 46: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	57, // 47: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	75, // 48: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	64, // 49: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	66, // 50: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	65, // 51: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	69, // 52: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	19, // 53: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	53, // 54: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	62, // 55: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	3,  // 56: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	60, // 57: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	58, // 58: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	34, // 59: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	36, // 60: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	40, // 61: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	15, // 62: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	17, // 63: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	42, // 64: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	23, // 65: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	76, // 66: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	77, // 67: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	78, // 68: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	67, // 69: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	6,  // 70: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	9,  // 71: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	20, // 72: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	56, // 73: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	63, // 74: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	4,  // 75: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	61, // 76: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	59, // 77: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	35, // 78: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	37, // 79: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	41, // 80: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	16, // 81: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	18, // 82: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	43, // 83: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	25, // 84: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	79, // 85: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	80, // 86: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	81, // 87: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	68, // 88: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	8,  // 89: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	11, // 90: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	72, // [72:91] is the sub-list for method output_type
-	53, // [53:72] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	12, // 36: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	53, // 37: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	53, // 38: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	51, // 39: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	50, // 40: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	12, // 41: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	54, // 42: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	55, // 43: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	73, // 44: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	12, // 45: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	74, // 46: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	12, // 47: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	57, // 48: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	75, // 49: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	64, // 50: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	66, // 51: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	65, // 52: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	69, // 53: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	19, // 54: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	53, // 55: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	62, // 56: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	3,  // 57: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	60, // 58: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	58, // 59: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	34, // 60: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	36, // 61: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	40, // 62: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	15, // 63: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	17, // 64: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	42, // 65: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	23, // 66: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	76, // 67: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	77, // 68: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	78, // 69: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	67, // 70: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	6,  // 71: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	9,  // 72: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	20, // 73: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	56, // 74: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	63, // 75: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	4,  // 76: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	61, // 77: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	59, // 78: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	35, // 79: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	37, // 80: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	41, // 81: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	16, // 82: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	18, // 83: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	43, // 84: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	25, // 85: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	79, // 86: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	80, // 87: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	81, // 88: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	68, // 89: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	8,  // 90: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	11, // 91: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	73, // [73:92] is the sub-list for method output_type
+	54, // [54:73] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }

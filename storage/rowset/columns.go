@@ -28,6 +28,7 @@ const (
 	flagSequence
 	flagRowStore
 	flagDefault
+	flagAggregation
 )
 
 // AppendColumns appends the encoding of a column list (docs/format/rowset.md).
@@ -55,6 +56,9 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		if c.Default != nil {
 			flags |= flagDefault
 		}
+		if c.Aggregation != value.NoAggregation {
+			flags |= flagAggregation
+		}
 		dst = binary.AppendUvarint(dst, uint64(uint32(c.UniqueID)))
 		dst = append(dst, byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
 		dst = binary.AppendUvarint(dst, uint64(c.Type.Length))
@@ -63,6 +67,9 @@ func AppendColumns(dst []byte, cols []value.Column) []byte {
 		dst = append(dst, c.Name...)
 		if flags&flagDefault != 0 {
 			dst = append(binary.AppendUvarint(dst, uint64(len(*c.Default))), *c.Default...)
+		}
+		if flags&flagAggregation != 0 {
+			dst = append(dst, byte(c.Aggregation))
 		}
 		if c.Type.IsNested() {
 			dst = append(binary.AppendUvarint(dst, uint64(len(c.Type.Of))), c.Type.Of...)
@@ -90,7 +97,7 @@ func DecodeColumns(src []byte) ([]value.Column, error) {
 		c.Type.Precision, c.Type.Scale = r.Byte(), r.Byte()
 		c.Type.Length = uint32(r.Uvarint())
 		flags := r.Byte()
-		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence|flagRowStore|flagDefault) != 0 {
+		if flags&^(flagNullable|flagKey|flagDeleteSign|flagSequence|flagRowStore|flagDefault|flagAggregation) != 0 {
 			r.Fail(errors.New("unknown column flags"))
 		}
 		c.Nullable, c.Key = flags&flagNullable != 0, flags&flagKey != 0
@@ -99,6 +106,11 @@ func DecodeColumns(src []byte) ([]value.Column, error) {
 		text := func() string { return string(r.Bytes(int(min(r.Uvarint(), uint64(r.Len())+1)))) }
 		if c.Name = text(); flags&flagDefault != 0 {
 			c.Default = new(text())
+		}
+		if flags&flagAggregation != 0 {
+			if c.Aggregation = value.Aggregation(r.Byte()); c.Aggregation == value.NoAggregation || !c.Aggregation.Known() {
+				r.Fail(errors.New("unknown aggregation"))
+			}
 		}
 		if c.Type.IsNested() {
 			c.Type.Of = text()

@@ -23,6 +23,7 @@ func FuzzDecodeRecord(f *testing.F) {
 
 func FuzzDecodeColumns(f *testing.F) {
 	f.Add(AppendColumns(nil, columns()))
+	f.Add(AppendColumns(nil, aggregateColumns()))
 	f.Add(AppendColumns(nil, nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		cols, err := DecodeColumns(b)

@@ -45,7 +45,7 @@ type Meta struct {
 	// Checksum is the CRC32C of the data in the block codec, 0 for a rowset
 	// that a flush or compaction made.
 	Checksum uint32
-	// Delete, in a DUPLICATE tablet, hides the rows of earlier versions that it matches.
+	// Delete, in a DUPLICATE or AGGREGATE tablet, hides the rows of earlier versions that it matches.
 	// Such a rowset has no rows and is always inline.
 	Delete block.Predicate
 }

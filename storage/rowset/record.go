@@ -43,6 +43,9 @@ type Record struct {
 	// Purged is the version whose dead or deleted rows a flush or compaction left
 	// out, 0 for any other rowset. It serves no read below that.
 	Purged int64
+	// CountsAs, in an AGGREGATE tablet, is the earlier version that a load's rows count as,
+	// 0 if they count as End.
+	CountsAs int64
 	// ReplacedBy is the rowset that holds its rows now, ReplacedAtMs when that
 	// happened (wall clock, 0 = it is not replaced).
 	ReplacedBy   ID
@@ -62,8 +65,9 @@ func (r *Record) DiskBytes() int64 {
 }
 
 // recordVersion starts a record. Version 1 had no FileChecksum. Version 2 has no
-// Purged, and is still written where that is 0. Version 4 is written only with a Delete.
-const recordVersion = 4
+// Purged, and is still written where that is 0. Version 4 is written only with a Delete,
+// version 5 only with CountsAs.
+const recordVersion = 5
 
 // AppendRecord appends the encoding of a record (docs/format/rowset.md).
 func AppendRecord(dst []byte, r *Record) []byte {
@@ -71,6 +75,8 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	switch {
 	case r.Delete != nil:
 		version = 4
+	case r.CountsAs != 0:
+		version = 5
 	case r.Purged != 0:
 		version = 3
 	}
@@ -94,6 +100,9 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	}
 	if version > 2 {
 		dst = binary.AppendUvarint(dst, uint64(r.Purged))
+	}
+	if version == 5 {
+		return binary.AppendUvarint(dst, uint64(r.CountsAs))
 	}
 	return block.AppendPredicate(dst, r.Delete)
 }
@@ -132,7 +141,10 @@ func DecodeRecord(src []byte) (Record, error) {
 	if version > 2 {
 		r.Purged = in.Int64()
 	}
-	if version > 3 {
+	if version == 5 {
+		r.CountsAs = in.Int64()
+	}
+	if version == 4 {
 		var err error
 		if r.Delete, err = block.DecodePredicate(in.Bytes(max(in.Len(), 1))); err != nil {
 			in.Fail(err)

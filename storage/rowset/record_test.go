@@ -22,6 +22,13 @@ func columns() []value.Column {
 	}
 }
 
+func aggregateColumns() []value.Column {
+	cols := columns()
+	cols[0].Aggregation, cols[1].Aggregation, cols[2].Aggregation = value.Group, value.ReplaceIfNotNull, value.Sum
+	cols[2].Default = new("0")
+	return cols
+}
+
 func id(b byte) (id ID) {
 	for i := range id {
 		id[i] = b + byte(i)
@@ -50,7 +57,9 @@ func records() []Record {
 	merged.Merges = 3
 	purged := merged
 	purged.Purged = 150
-	return []Record{pending, live, replaced, file, merged, purged}
+	late := live
+	late.CountsAs = 4
+	return []Record{pending, live, replaced, file, merged, purged, late}
 }
 
 func TestGolden(t *testing.T) {
@@ -59,6 +68,7 @@ func TestGolden(t *testing.T) {
 	for _, r := range records() {
 		fmt.Fprintf(&sb, "record %x\n", AppendRecord(nil, &r))
 	}
+	fmt.Fprintf(&sb, "columns %x\n", AppendColumns(nil, aggregateColumns()))
 	if *update {
 		if err := os.WriteFile("testdata/golden.txt", []byte(sb.String()), 0o644); err != nil {
 			t.Fatal(err)
@@ -74,9 +84,10 @@ func TestGolden(t *testing.T) {
 }
 
 func TestRoundTrip(t *testing.T) {
-	got, err := DecodeColumns(AppendColumns(nil, columns()))
-	if err != nil || !reflect.DeepEqual(got, columns()) {
-		t.Errorf("columns: %+v, %v", got, err)
+	for _, want := range [][]value.Column{columns(), aggregateColumns()} {
+		if got, err := DecodeColumns(AppendColumns(nil, want)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("columns: %+v, %v", got, err)
+		}
 	}
 	for _, want := range records() {
 		if got, err := DecodeRecord(AppendRecord(nil, &want)); err != nil || !reflect.DeepEqual(got, want) {

@@ -93,6 +93,11 @@ func (c Codec) SumRows(_ context.Context, spec *storage.FileSpec) (sum uint64, r
 	return sum, rows, nil
 }
 
+// Fold implements storage.Codec. AGGREGATE tablets are tested with DuckDB, in package be.
+func (Codec) Fold(context.Context, []storage.Run, []value.Column) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
+}
+
 // ReadParquet implements storage.Codec. Its blocks are small, so that files have several.
 func (c Codec) ReadParquet(_ context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	const rows = 8

@@ -1,0 +1,264 @@
+package duck
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+// Run is a rowset of an AGGREGATE KEY table. To fold runs is to make one row of all that
+// have the same key. The result does not depend on which neighbours were folded before,
+// except for the rounding of floating-point sums.
+type Run struct {
+	// Rows have the columns Columns. They are nil if the run is File, whose Without
+	// may test only keys.
+	Rows    *block.Block
+	Columns []value.Column
+	File    File
+	// Bytes is about how much memory all of its rows take.
+	Bytes int64
+	// Rank decides whose values replace whose: the higher one wins, then the later run, then
+	// the later row. A file of FoldParquet keeps the ranks of its values instead.
+	Rank int64
+}
+
+// The ids of the columns in which folded files keep ranks (docs/format/rowset.md): the row's,
+// and one for each REPLACE_IF_NOT_NULL column, whose value may be older than its row.
+const (
+	rowRankID   = 1<<30 + 3
+	valueRankID = 1<<30 + 1<<29
+)
+
+func rankColumn(id int32) value.Column {
+	return value.Column{UniqueID: id, Name: fmt.Sprintf("__DORIS_RANK_%d__", id), Type: value.Type{Kind: value.BigInt}, Nullable: true}
+}
+
+// rankColumns follow cols in a folded file. The row's rank is there even if nothing
+// replaces yet, since ALTER TABLE may add such a column.
+func rankColumns(cols []value.Column) []value.Column {
+	ranks := []value.Column{rankColumn(rowRankID)}
+	for _, c := range cols {
+		if c.Aggregation == value.ReplaceIfNotNull {
+			ranks = append(ranks, rankColumn(valueRankID+c.UniqueID))
+		}
+	}
+	return ranks
+}
+
+// FoldParquet folds runs into a new file, sorted by key, as WriteParquet does. cols are all
+// of the table's columns.
+func (d *DB) FoldParquet(ctx context.Context, path string, cols []value.Column, runs []Run) (info FileInfo, err error) {
+	in, stored := TableInput{Name: "input", Columns: cols, Runs: runs}, slices.Concat(cols, rankColumns(cols))
+	var sortCols []int
+	for i, c := range cols {
+		if c.Key {
+			in.Keys, sortCols = append(in.Keys, c), append(sortCols, i)
+		}
+	}
+	err = d.run(ctx, func(ctx context.Context, c *conn) error {
+		query, err := c.fold(ctx, &in, true)
+		if err != nil {
+			return err
+		}
+		if err := c.createTable(ctx, "rows", stored); err != nil {
+			return err
+		}
+		if err := c.exec(ctx, `INSERT INTO "rows" `+query); err != nil {
+			return err
+		}
+		if info.Rows, err = c.bigint(ctx, `SELECT count(*) FROM "rows"`); err != nil {
+			return err
+		}
+		info.Bytes, err = c.copyTo(ctx, path, stored, sortCols, info.Rows)
+		return err
+	})
+	return info, err
+}
+
+// folding reads runs. Its SELECTs give cols, ranks and "place", a row's place among all.
+type folding struct {
+	runs []Run
+	// cols are named by innerName, so that none clashes with a column of ours or DuckDB's.
+	cols, ranks []value.Column
+}
+
+func innerName(c value.Column) string { return fmt.Sprint("c", c.UniqueID) }
+
+// fold is the SELECT of a relation's folded runs, withRanks followed by their rankColumns.
+// Conditions on keys pass through it to the files; those on values apply to its result.
+func (c *conn) fold(ctx context.Context, in *TableInput, withRanks bool) (string, error) {
+	f := folding{runs: in.Runs, ranks: rankColumns(in.Columns)}
+	for _, col := range slices.Concat(in.Keys, in.Columns) {
+		if !slices.ContainsFunc(f.cols, func(o value.Column) bool { return o.UniqueID == col.UniqueID }) {
+			col.Name = innerName(col)
+			f.cols = append(f.cols, col)
+		}
+	}
+	sources := f.scans()
+	if slices.ContainsFunc(in.Runs, func(r Run) bool { return r.Rows != nil }) {
+		hot, err := f.hot(ctx, c, in.Name+":runs")
+		if err != nil {
+			return "", err
+		}
+		sources = append(sources, hot)
+	}
+	over, clause := "", "GROUP BY %s"
+	if c.textsMayOverflow(in) {
+		over, clause = " OVER w", "WINDOW w AS (PARTITION BY %s) QUALIFY row_number() OVER w = 1"
+	}
+	var list, keys []string
+	for _, col := range in.Columns {
+		list = append(list, fmt.Sprintf("CAST(%s AS %s) AS %s", folded(col, over), sqlType(col.Type), quoteIdent(col.Name)))
+	}
+	for i := 0; withRanks && i < len(f.ranks); i++ {
+		rank := "max(" + f.ranks[i].Name + ")"
+		if i > 0 {
+			rank += fmt.Sprintf(" FILTER (WHERE runs.c%d IS NOT NULL)", f.ranks[i].UniqueID-valueRankID)
+		}
+		list = append(list, rank+over)
+	}
+	for _, col := range in.Keys {
+		keys = append(keys, "runs."+innerName(col))
+	}
+	return fmt.Sprintf("SELECT %s FROM (%s) AS runs "+clause, strings.Join(list, ", "), strings.Join(sources, " UNION ALL "), strings.Join(keys, ", ")), nil
+}
+
+// textsMayOverflow reports whether a fold needs a window instead of GROUP BY. That is a few
+// times slower, but DuckDB cannot spill the texts that the aggregates of groups hold.
+func (c *conn) textsMayOverflow(in *TableInput) bool {
+	const share = 8 // of the memory, which other statements need too
+	var bytes int64
+	for _, r := range in.Runs {
+		bytes += r.Bytes
+	}
+	return bytes > c.in.memory/share && slices.ContainsFunc(in.Columns, func(c value.Column) bool { return !c.Key && c.Type.IsVar() })
+}
+
+// folded is the expression for a column's value for a key. over follows each aggregate function.
+func folded(col value.Column, over string) string {
+	v := "runs." + innerName(col)
+	latest := func(function string, rank int32) string {
+		if col.Type.Kind == value.Float {
+			v = "CAST(" + v + " AS DOUBLE)" // or -0 becomes 0
+		}
+		return fmt.Sprintf("%s(%s, CAST(%s AS HUGEINT) * %s + runs.place)", function, v, rankColumn(rank).Name, twoTo64) + over
+	}
+	switch col.Aggregation {
+	case value.Sum:
+		return sumOf(v, col.Type, over)
+	case value.Min, value.Max:
+		if k := col.Type.Kind; k == value.Float || k == value.Double {
+			v += " + 0" // 0 and -0 are equal, and either might win
+		}
+		return col.Aggregation.String() + "(" + v + ")" + over
+	case value.Replace:
+		return latest("arg_max_null", rowRankID)
+	case value.ReplaceIfNotNull:
+		return latest("arg_max", valueRankID+col.UniqueID)
+	}
+	return v
+}
+
+// firstPlace is the place of the first row of run i.
+func firstPlace(i int) int64 { return int64(i) << 32 }
+
+// hot copies the runs that are in memory to a table, and returns its SELECT.
+func (f *folding) hot(ctx context.Context, c *conn, table string) (string, error) {
+	n, number := len(f.cols), value.Type{Kind: value.BigInt}
+	cols := slices.Concat(f.cols, []value.Column{{Name: "run_rank", Type: number}, {Name: "place", Type: number}})
+	if err := c.createTable(ctx, table, cols); err != nil {
+		return "", err
+	}
+	_, err := c.fillTable(ctx, table, cols, func(yield func(*block.Block, error) bool) {
+		out := block.New(value.Types(cols)) // several runs, since most are tiny
+		for i, r := range f.runs {
+			if r.Rows == nil {
+				continue
+			}
+			b, err := r.Rows.Project(r.Columns, f.cols)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for j := range n {
+				out.Col(j).AppendColumn(b.Col(j))
+			}
+			for row := range int64(b.Rows()) {
+				out.Col(n).AppendInt64(r.Rank)
+				out.Col(n + 1).AppendInt64(firstPlace(i) + row)
+			}
+			if out.EndRows(b.Rows()); out.Rows() >= vectorSize {
+				if !yield(out, nil) {
+					return
+				}
+				out.Reset()
+			}
+		}
+		yield(out, nil)
+	})
+	list := f.names()
+	for _, rank := range f.ranks {
+		list += ", run_rank AS " + rank.Name
+	}
+	return "SELECT " + list + ", place FROM " + quoteIdent(table), err
+}
+
+func (f *folding) names() string {
+	names := make([]string, len(f.cols))
+	for i, c := range f.cols {
+		names[i] = c.Name
+	}
+	return strings.Join(names, ", ")
+}
+
+// scans are the SELECTs over the files: one for all that have the same rows deleted.
+func (f *folding) scans() (out []string) {
+	var filters []string
+	runs := map[string][]int{}
+	for i, r := range f.runs {
+		if r.Rows != nil {
+			continue
+		}
+		filter := "TRUE"
+		for _, p := range r.File.Without {
+			terms := make([]string, len(p))
+			for j, t := range p {
+				terms[j] = termSQL(innerName(t.Column), t)
+			}
+			filter += " AND (" + strings.Join(terms, " AND ") + ") IS NOT TRUE"
+		}
+		if runs[filter] == nil {
+			filters = append(filters, filter)
+		}
+		runs[filter] = append(runs[filter], i)
+	}
+	for _, filter := range filters {
+		out = append(out, f.scan(runs[filter])+" WHERE "+filter)
+	}
+	return out
+}
+
+// scan is the SELECT over some runs that are files.
+func (f *folding) scan(runs []int) string {
+	var files []File
+	var ranks, places []string
+	for _, i := range runs {
+		files = append(files, f.runs[i].File)
+		ranks, places = append(ranks, strconv.FormatInt(f.runs[i].Rank, 10)), append(places, strconv.FormatInt(firstPlace(i), 10))
+	}
+	byFile := func(numbers []string) string {
+		return "CAST([" + strings.Join(numbers, ", ") + "] AS BIGINT[])[CAST(file_index AS BIGINT) + 1]"
+	}
+	list := f.names()
+	for _, rank := range f.ranks {
+		// A file that is older than a column has no rank for it, and that of a load has none at all.
+		list += fmt.Sprintf(", coalesce(s.%s, s.%s, %s) AS %[1]s", rank.Name, f.ranks[0].Name, byFile(ranks))
+	}
+	return fmt.Sprintf("SELECT %s, %s + file_row_number AS place FROM (%s) AS s",
+		list, byFile(places), scanFiles(slices.Concat(f.cols, f.ranks), files, true, "file_index", "file_row_number"))
+}

@@ -1,0 +1,119 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/block"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// An AGGREGATE tablet stores the rows of loads as they came. Readers and merges fold them:
+// they make one row of all that have the same key (docs/protocol.md, H160).
+
+// Run is a rowset of an AGGREGATE tablet, to be folded with its neighbours.
+type Run struct {
+	// Rows have the columns Columns. They are nil if the run is File.
+	Rows    *block.Block
+	Columns []value.Column
+	File    File
+	// Bytes is the size of all its rows in the block codec, estimated for a merged file.
+	Bytes int64
+	// Rank is the version that a load's rows count as. Values replace those of lower ranks,
+	// then those of earlier runs, then those of earlier rows. The Codec keeps the ranks in
+	// the files that it folds.
+	Rank int64
+}
+
+// runsOf reads the inline ones among rowsets, and leaves out hidden rows.
+func runsOf(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset, h hidden) (runs []Run, err error) {
+	inline := map[*tablet.Rowset]*block.Block{}
+	readErr := inlineData(ctx, db, rowsets, func(rs *tablet.Rowset, data []byte) bool {
+		if inline[rs], err = decodeInline(rs, data); err == nil && len(h[rs]) > 0 {
+			inline[rs], err = inline[rs].Without(rs.Columns, h[rs])
+		}
+		return err == nil
+	})
+	if err := errors.Join(readErr, err); err != nil {
+		return nil, err
+	}
+	for _, rs := range rowsets {
+		r := Run{Rows: inline[rs], Columns: rs.Columns, Bytes: rs.Bytes, Rank: cmp.Or(rs.CountsAs, rs.End)}
+		if rs.Kind == rowset.File {
+			r.File = h.file(t, rs)
+		}
+		runs = append(runs, r)
+	}
+	return runs, nil
+}
+
+func (s *Snapshot) aggregated() bool {
+	return len(s.rowsets) > 0 && value.Aggregated(s.rowsets[0].Columns)
+}
+
+// Runs are the rowsets of an AGGREGATE tablet in version order. They are nil if Inline and
+// Files need no folding: in another kind of tablet, or if all rows are in one merged file.
+// Errors are those of Inline.
+func (s *Snapshot) Runs(ctx context.Context) ([]Run, error) {
+	if !s.aggregated() {
+		return nil, nil
+	}
+	filled := slices.DeleteFunc(slices.Clone(s.rowsets), func(rs *tablet.Rowset) bool { return rs.Rows == 0 })
+	if len(filled) == 0 || len(filled) == 1 && !filled[0].Unfolded() {
+		return nil, nil
+	}
+	runs, err := runsOf(ctx, s.db, s.state, filled, s.hidden)
+	return runs, s.e.noteDamage(s.state, err)
+}
+
+// folded yields an AGGREGATE tablet as rows of cols, which include all keys.
+func (s *Snapshot) folded(ctx context.Context, cols []value.Column) iter.Seq2[*block.Block, error] {
+	runs, err := runsOf(ctx, s.db, s.state, s.rowsets, s.hidden)
+	if err != nil {
+		return func(yield func(*block.Block, error) bool) { yield(nil, s.e.noteDamage(s.state, err)) }
+	}
+	return s.e.opts.Codec.Fold(ctx, runs, cols)
+}
+
+// foldedSum is the Checksum of an AGGREGATE tablet. It leaves out floating-point sums,
+// whose rounding depends on what a replica has merged.
+func (s *Snapshot) foldedSum(ctx context.Context, cols []value.Column) (out ContentSum, _ error) {
+	cols = slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool {
+		return c.Aggregation == value.Sum && (c.Type.Kind == value.Float || c.Type.Kind == value.Double)
+	})
+	ids := make([]int32, len(cols))
+	for i := range cols {
+		ids[i] = cols[i].UniqueID
+	}
+	for b, err := range s.folded(ctx, cols) {
+		if err != nil {
+			return out, err
+		}
+		out.Sum += b.SumRows(ids)
+		out.Rows += int64(b.Rows())
+	}
+	return out, nil
+}
+
+// writeFolded is writeMerged for an AGGREGATE tablet.
+func (e *Engine) writeFolded(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) error {
+	runs, err := runsOf(ctx, t.root.db, t, inputs, e.purge(t, inputs, out))
+	if err != nil {
+		return err
+	}
+	before := out.Rows
+	if err := e.writeFile(ctx, t, &out.Record, &FileSpec{Columns: out.Columns, Runs: runs}); err != nil {
+		return err
+	}
+	if out.Rows < before {
+		out.Bytes = int64(float64(out.Bytes) * float64(out.Rows) / float64(before))
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package value
+
+import "math/big"
+
+// Aggregation says how a column of an AGGREGATE KEY table combines the rows of one key.
+// The numbers are on disk: only append.
+type Aggregation uint8
+
+// The aggregations. All but Replace ignore NULL.
+const (
+	NoAggregation Aggregation = iota
+	// Group marks the key columns in the stored form of such a table, which may have no others.
+	Group
+	Sum
+	Min
+	Max
+	Replace
+	ReplaceIfNotNull
+)
+
+var aggregationNames = [...]string{Sum: "SUM", Min: "MIN", Max: "MAX", Replace: "REPLACE", ReplaceIfNotNull: "REPLACE_IF_NOT_NULL"}
+
+// ParseAggregation finds an aggregation by its name in upper case, NoAggregation if there is none.
+func ParseAggregation(name string) Aggregation {
+	for a := Sum; a.Known(); a++ {
+		if a.String() == name {
+			return a
+		}
+	}
+	return NoAggregation
+}
+
+// Known reports whether this build has the aggregation.
+func (a Aggregation) Known() bool { return int(a) < len(aggregationNames) }
+
+// String is the name in a column's definition, empty for NoAggregation and Group.
+func (a Aggregation) String() string {
+	if !a.Known() {
+		return "UNKNOWN"
+	}
+	return aggregationNames[a]
+}
+
+// Replaces reports whether the result depends on the order of the rows.
+func (a Aggregation) Replaces() bool { return a == Replace || a == ReplaceIfNotNull }
+
+// Takes reports whether a column of a type may have the aggregation.
+func (a Aggregation) Takes(t Type) bool {
+	switch t.Kind {
+	case TinyInt, SmallInt, Int, BigInt, LargeInt, Float, Double, Decimal:
+		return true
+	case Date, DateTime, Time, Char, VarChar, String:
+		return a != Sum
+	}
+	return a != Sum && a != Min && a != Max
+}
+
+// Aggregated reports whether stored columns are those of an AGGREGATE KEY table.
+func Aggregated(cols []Column) bool { return len(cols) > 0 && cols[0].Aggregation != NoAggregation }
+
+// WrapSum is high * 2^64 + low, wrapped around into the range from least to most, which
+// contains 0. low is not negative. Unlike an error or a clamp, wrapping gives the same total
+// however a sum is split into parts.
+func WrapSum(high, low, least, most Int128) Int128 {
+	if hi, ok := high.Add(Int128FromInt64(low.Hi)).Int64(); ok {
+		if v := (Int128{Hi: hi, Lo: low.Lo}); v.Cmp(least) >= 0 && v.Cmp(most) <= 0 {
+			return v
+		}
+	}
+	n, first, size := high.Big(), least.Big(), most.Big()
+	size.Sub(size, first).Add(size, big.NewInt(1))
+	n.Lsh(n, 64).Add(n, low.Big()).Sub(n, first).Mod(n, size).Add(n, first)
+	v, _ := Int128FromBig(n)
+	return v
+}
