@@ -17,7 +17,7 @@ import (
 // deleteTries is how often a DELETE asks for its commit while loads fill new partitions.
 const deleteTries = 10
 
-// deleteWhere is finish for a DELETE in a DUPLICATE KEY table.
+// deleteWhere is finish for a DELETE in a table without a UNIQUE KEY.
 func (l *loads) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, wait time.Duration) (sink.Outcome, error) {
 	if _, err := l.sink.AwaitEarlier(ctx, tx, wait); err != nil {
 		l.abort(ctx, tx, err)

@@ -115,7 +115,7 @@ func TestWrongTables(t *testing.T) {
 		return fmt.Sprintf("CREATE TABLE x (%s) %s DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES (\"replication_num\" = \"1\"%s)", columns, keys, properties)
 	}
 	const dup = "DUPLICATE KEY(id)"
-	s.refused(table("id INT, v INT SUM", "AGGREGATE KEY(id)", ""), 0, "AGGREGATE KEY")
+	s.refused(table("id INT, v INT BITMAP_UNION", "AGGREGATE KEY(id)", ""), 0, "BITMAP_UNION")
 	for name, typ := range map[string]string{
 		"json": "ARRAY<JSON>", "members": "MAP", "Duplicate": "STRUCT<a: INT, a: INT>", "BITMAP": "BITMAP", "HLL": "HLL", "VARIANT": "VARIANT",
 		"QUANTILE_STATE": "QUANTILE_STATE", "IPV4": "IPV4", "IPV6": "IPV6", "Time": "TIME(7)", "nosuch": "NOSUCH",

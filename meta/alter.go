@@ -127,6 +127,10 @@ func (t *Table) Altered(def *Table) (*Table, error) {
 			return nil, err
 		}
 	}
+	// Keys that become one have no order.
+	if next.Replaces() && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Key && next.ColumnByID(c.UniqueID) < 0 }) {
+		return nil, doriserr.New(doriserr.Analysis, "Can not drop key column when table has value column with REPLACE aggregation method")
+	}
 	return &next, nil
 }
 
@@ -186,6 +190,11 @@ func (t *Table) checkColumn(c *Column) error {
 		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s", c.Name)
 	case was.Key != c.Key && t.Keys != DuplicateKeys:
 		return needsNewTable("making column %s a part of the key", c.Name)
+	case was.Aggregation != c.Aggregation:
+		return doriserr.New(doriserr.Analysis, "Can not change aggregation type: column %s", c.Name)
+	case c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces() && was.Type != c.Type && !widens(was.Type, c.Type):
+		// To convert and then aggregate would not give what the table shows now.
+		return needsNewTable("changing %s column %s from %s to %s", c.Aggregation, c.Name, was.Type, c.Type)
 	case was.Name == t.Sequence() && was.Type != c.Type && !widens(was.Type, c.Type):
 		return needsNewTable("changing sequence column %s from %s to %s", c.Name, was.Type, c.Type)
 	}
@@ -205,8 +214,9 @@ func (t *Table) NeedsRewrite(next *Table) bool {
 		}
 		was := &t.Columns[i]
 		indexed := was.Key || was.Name == t.Sequence()
-		hashed := slices.Contains(t.DistCols, i) && (t.Partitioned() || t.Buckets > 1)
-		return !widens(was.Type, c.Type) || indexed && !sameKeyBytes(was.Type, c.Type) || hashed && !was.Type.IsVar()
+		hashed := slices.Contains(t.HashColumns(), i) && (t.Partitioned() || t.Buckets > 1)
+		// Where a sum has wrapped around in the narrower type depends on what a replica has merged.
+		return !widens(was.Type, c.Type) || c.Aggregation == value.Sum || indexed && !sameKeyBytes(was.Type, c.Type) || hashed && !was.Type.IsVar()
 	})
 }
 

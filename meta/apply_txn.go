@@ -156,7 +156,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 		if err != nil {
 			return Result{ID: t.ID, Txn: t}, err
 		}
-		if table.Keys == DuplicateKeys && table.SchemaVersion != t.SchemaVersion && hasPredicate(c.Partitions) {
+		if table.Keys != UniqueKeys && table.SchemaVersion != t.SchemaVersion && hasPredicate(c.Partitions) {
 			return Result{ID: t.ID, Txn: t}, doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 		}
 		c.Ordered, c.Sequenced = table.Ordered(), table.Sequence() != ""

@@ -104,6 +104,9 @@ func (t *Table) Stored() []value.Column {
 			cols[i].DeleteSign, cols[i].Sequence = cols[i].Name == DeleteSignColumn, cols[i].Name == t.Sequence()
 			cols[i].RowStore = t.inRowStore(i)
 		}
+		if t.Keys == AggregateKeys && cols[i].Key {
+			cols[i].Aggregation = value.Group
+		}
 	}
 	return cols
 }
@@ -127,6 +130,8 @@ type Column struct {
 	// Initial is the value of rows that were written before the column was added; nil is
 	// NULL. Unlike Default, it changes only with the type.
 	Initial *string
+	// Aggregation is set for the value columns of an AGGREGATE KEY table.
+	Aggregation value.Aggregation
 }
 
 // TypeName is the type as it was declared.
@@ -134,7 +139,7 @@ func (c *Column) TypeName() string { return cmp.Or(c.Declared, c.Type.String()) 
 
 // Stored is the column as rows are stored and read with it.
 func (c *Column) Stored() value.Column {
-	return value.Column{UniqueID: c.UniqueID, Name: c.Name, Type: c.Type, Nullable: c.Nullable, Key: c.Key, Default: c.Initial}
+	return value.Column{UniqueID: c.UniqueID, Name: c.Name, Type: c.Type, Nullable: c.Nullable, Key: c.Key, Default: c.Initial, Aggregation: c.Aggregation}
 }
 
 // DefaultKind tells literal defaults from evaluated ones.

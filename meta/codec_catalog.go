@@ -125,7 +125,7 @@ func viewFromPB(p *metapb.View) *View {
 func columnToPB(c Column) *metapb.Column {
 	p := &metapb.Column{
 		UniqueId: c.UniqueID, Name: c.Name, Nullable: c.Nullable, Key: c.Key, Comment: c.Comment,
-		Declared: c.Declared, AutoIncrement: c.AutoIncrement, OnUpdate: c.OnUpdate, Initial: c.Initial,
+		Declared: c.Declared, AutoIncrement: c.AutoIncrement, OnUpdate: c.OnUpdate, Initial: c.Initial, Aggregation: uint32(c.Aggregation),
 		Type: &metapb.Type{Kind: uint32(c.Type.Kind), Precision: uint32(c.Type.Precision), Scale: uint32(c.Type.Scale), Length: c.Type.Length, Of: c.Type.Of},
 	}
 	if d := c.Default; d != nil {
@@ -138,7 +138,7 @@ func columnFromPB(p *metapb.Column) Column {
 	t := p.GetType()
 	c := Column{
 		UniqueID: p.GetUniqueId(), Name: p.GetName(), Nullable: p.GetNullable(), Key: p.GetKey(), Comment: p.GetComment(),
-		Declared: p.GetDeclared(), AutoIncrement: p.GetAutoIncrement(), OnUpdate: p.GetOnUpdate(), Initial: p.Initial,
+		Declared: p.GetDeclared(), AutoIncrement: p.GetAutoIncrement(), OnUpdate: p.GetOnUpdate(), Initial: p.Initial, Aggregation: value.Aggregation(p.GetAggregation()),
 		Type: value.Type{Kind: value.Kind(t.GetKind()), Precision: uint8(t.GetPrecision()), Scale: uint8(t.GetScale()), Length: t.GetLength(), Of: t.GetOf()},
 	}
 	if d := p.GetDefault(); d != nil {

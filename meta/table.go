@@ -30,8 +30,23 @@ func (t *Table) GroupInterval() time.Duration {
 }
 
 // Ordered reports whether the order of writes decides between the rows of a key
-// (docs/protocol.md, rule 14).
+// (docs/protocol.md, rule 14). It never changes, so it includes AGGREGATE KEY tables
+// that do not Replace yet.
 func (t *Table) Ordered() bool { return t.Keys != DuplicateKeys && t.Sequence() == "" }
+
+// Replaces reports whether the table has a REPLACE or REPLACE_IF_NOT_NULL column.
+func (t *Table) Replaces() bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Aggregation.Replaces() })
+}
+
+// HashColumns are the indexes of the columns that choose a row's bucket, none if chance does.
+// The rows of an AGGREGATE KEY must meet in one tablet even if the table is distributed at random.
+func (t *Table) HashColumns() []int {
+	if len(t.DistCols) == 0 && t.Keys == AggregateKeys {
+		return t.KeyColumns()
+	}
+	return t.DistCols
+}
 
 // Sequence names the column whose highest value wins among the rows of a key, if any.
 func (t *Table) Sequence() string {

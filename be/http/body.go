@@ -109,6 +109,8 @@ type source struct {
 	tooMany func(firstError string) error
 	// bad is nil unless the table keeps bad rows; lossless is the same list if none may be lost.
 	bad, lossless *badrows.List
+	// negated are the columns whose signs header negative changes.
+	negated []int
 }
 
 // newSource makes the decoder of a load's headers for its body. ctx is the
@@ -119,6 +121,9 @@ func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log
 	s := &source{bad: bad, body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
 	if !h.ratioSet {
 		s.lossless = bad
+	}
+	if h.negative {
+		s.negated = sumColumns(l.plan.Table)
 	}
 	filter, err := partition.NewFilter(l.plan.Table, h.partitions)
 	if err != nil {
@@ -174,12 +179,16 @@ func (s *source) fill(b *block.Block, n int) error {
 			s.share.b.turns.Release(1)
 		}()
 	}
+	first := b.Rows()
 	err := s.dec.Decode(s.rows, n)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 	if err := s.rows.Flush(); err != nil {
 		return err
+	}
+	for _, i := range s.negated {
+		b.Col(i).Negate(first)
 	}
 	if s.done = err != nil; !s.done {
 		return s.checkKept()

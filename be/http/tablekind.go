@@ -8,6 +8,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // Update modes of unique_key_update_mode.
@@ -108,7 +109,7 @@ func (h *head) checkFlexible() error {
 
 // checkKind refuses what the table's kind does not take.
 func (h *head) checkKind(t *meta.Table) error {
-	unique := t.Keys != meta.DuplicateKeys
+	unique := t.Keys == meta.UniqueKeys
 	switch {
 	case h.merge != "" && !unique:
 		return doriserr.New(doriserr.Analysis, "load by MERGE or DELETE is only supported in unique tables.")
@@ -116,12 +117,21 @@ func (h *head) checkKind(t *meta.Table) error {
 		return doriserr.New(doriserr.Analysis, "Only unique key merge on write support partial update")
 	case h.hiddenColumns != "" && !unique:
 		return doriserr.New(doriserr.Analysis, "header hidden_columns: %s: table %s has no hidden columns, only unique tables have", h.hiddenColumns, t.Name)
-	case h.negative:
+	case h.negative && sumColumns(t) == nil:
 		return doriserr.New(doriserr.Analysis, "header negative: true: table %s has no SUM columns, only aggregate tables have", t.Name)
 	case h.update == updateFlexible && h.statement != nil:
 		return invalid("Don't support flexible partial update when 'sql' is specified")
 	}
 	return nil
+}
+
+func sumColumns(t *meta.Table) (sums []int) {
+	for i := range t.Columns {
+		if t.Columns[i].Aggregation == value.Sum {
+			sums = append(sums, i)
+		}
+	}
+	return sums
 }
 
 // fields are the names of a row's fields, nil for the table's visible columns. Those of

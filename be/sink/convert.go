@@ -13,8 +13,8 @@ import (
 // DataQuality error, which does not quote the value: those who list jobs may not be allowed
 // to read it.
 //
-// A UNIQUE KEY must convert back to what it was, or two keys could become one. Of a delete
-// only key and sequence value matter; it is left out if no converted row can have its key.
+// A UNIQUE KEY or AGGREGATE KEY must convert back to what it was, or two keys could become one.
+// Of a delete only key and sequence value matter; it is left out if no converted row can have its key.
 func Convert(rows *block.Block, have, want []value.Column) (*block.Block, error) {
 	before := slices.Clone(want)
 	for i := range before {
@@ -29,7 +29,7 @@ func Convert(rows *block.Block, have, want []value.Column) (*block.Block, error)
 	sign := slices.IndexFunc(want, func(c value.Column) bool { return c.DeleteSign })
 	out, void := block.New(value.Types(want)), map[int32]bool{}
 	for i, c := range want {
-		for _, row := range retype(out.Col(i), rows.Col(i), c.Nullable, c.Key && sign >= 0) {
+		for _, row := range retype(out.Col(i), rows.Col(i), c.Nullable, c.Key && (sign >= 0 || value.Aggregated(want))) {
 			if sign < 0 || rows.Col(sign).Int64(row) == 0 {
 				return nil, doriserr.New(doriserr.DataQuality, "a value of column %s does not survive the schema change from %s to %s", c.Name, before[i].Type, c.Type)
 			}

@@ -129,16 +129,16 @@ func share(n, workers int, f func(i int)) {
 // split gives each bucket the numbers of its rows, in the order of order; RANDOM
 // distribution puts a whole block into one bucket, another one each time.
 func split(t *meta.Table, part *meta.Partition, b *block.Block, order []int32) [][]int32 {
-	n := len(part.Tablets)
+	n, hashed := len(part.Tablets), t.HashColumns()
 	switch {
 	case n == 0:
 		return nil
 	case n == 1:
 		return [][]int32{order}
-	case len(t.DistCols) == 0:
+	case len(hashed) == 0:
 		parts := make([][]int32, n)
 		parts[rand.IntN(n)] = order
 		return parts
 	}
-	return b.RowsByBucket(t.DistCols, n, order)
+	return b.RowsByBucket(hashed, n, order)
 }

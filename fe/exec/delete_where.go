@@ -2,10 +2,12 @@ package exec
 
 import (
 	"context"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
+	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/query/point"
 	"dorisgo/rpc/bepb"
@@ -16,11 +18,19 @@ import (
 // scan applies until the rows are gone.
 const maxPredicateBytes = 64 << 10
 
-// deleteWhere runs a DELETE in a DUPLICATE KEY table. It stores the condition and reads no
-// row, so it reports none as affected, like Doris.
+// modelName describes a table without a UNIQUE KEY in a message.
+func modelName(t *meta.Table) string {
+	if t.Keys == meta.AggregateKeys {
+		return "an AGGREGATE KEY table"
+	}
+	return "a DUPLICATE KEY table"
+}
+
+// deleteWhere runs a DELETE in a table without a UNIQUE KEY. It stores the condition and reads
+// no row, so it reports none as affected, like Doris.
 func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.ResultWriter) error {
 	id, t := s.newID(), u.table
-	if err := s.checkAutocommit("a DELETE from a DUPLICATE KEY table"); err != nil {
+	if err := s.checkAutocommit("a DELETE from " + modelName(t)); err != nil {
 		return err
 	}
 	if u.stmt.Where == "" {
@@ -28,8 +38,13 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.Resu
 	}
 	predicate := point.Predicate(point.From{DB: u.db, Alias: u.stmt.Alias, Table: t}, []byte(u.stmt.Where), s.vars.Location())
 	if predicate == nil {
-		return doriserr.New(doriserr.Unsupported, "a DELETE from DUPLICATE KEY table %s takes only tests of its columns, joined by AND: "+
-			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE, JSON or a nested type), and IS [NOT] NULL", t.Name)
+		return doriserr.New(doriserr.Unsupported, "a DELETE from %s, %s, takes only tests of its columns, joined by AND: "+
+			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE, JSON or a nested type), and IS [NOT] NULL", t.Name, modelName(t))
+	}
+	// The predicate meets rows before they are aggregated.
+	if t.Keys == meta.AggregateKeys && slices.ContainsFunc(predicate, func(test block.Term) bool { return !test.Column.Key }) {
+		return doriserr.New(doriserr.Analysis, "delete predicate on value column only supports Unique table with merge-on-write enabled "+
+			"and Duplicate table, but Table[%s] is an Aggregate table.", t.Name)
 	}
 	item := &bepb.LoadItem{
 		RequestId: id[:], TableId: t.ID, SchemaVersion: t.SchemaVersion, Label: txn.InsertLabel(id),

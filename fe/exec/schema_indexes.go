@@ -147,9 +147,11 @@ func columnKey(t *meta.Table, c *meta.Column) (mark string) {
 	return mark
 }
 
-// columnExtra is EXTRA as MySQL has it.
+// columnExtra is EXTRA as MySQL has it, or the column's aggregation.
 func columnExtra(c *meta.Column) string {
 	switch {
+	case c.Aggregation != value.NoAggregation:
+		return c.Aggregation.String()
 	case c.AutoIncrement:
 		return "auto_increment"
 	case c.OnUpdate:

@@ -28,7 +28,7 @@ const (
 
 // boundUpdate is an UPDATE or DELETE that the user may run.
 type boundUpdate struct {
-	// Update is nil for a DELETE from a DUPLICATE KEY table.
+	// Update is nil for a DELETE from a table without a UNIQUE KEY.
 	*change.Update
 	stmt  *dml.Statement
 	db    string
@@ -62,7 +62,7 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 	case !stmt.Delete:
 		err = doriserr.New(doriserr.Analysis, "Only unique table could be updated. UPDATE needs a UNIQUE KEY, which %s lacks", u.table.Name)
 	case stmt.With+stmt.Joins+stmt.Order+stmt.Limit != "":
-		err = doriserr.New(doriserr.Unsupported, "DELETE from a DUPLICATE KEY table takes PARTITION and WHERE, and no other clause")
+		err = doriserr.New(doriserr.Unsupported, "DELETE from %s takes PARTITION and WHERE, and no other clause", modelName(u.table))
 	}
 	return u, err
 }

@@ -132,6 +132,11 @@ var mutations = []mutation{
 	{"H143: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
 	{"H144: a wrong clock erases no bad rows", "fe/exec/badrows.go", `s.checkClock(now)`, `error(nil)`, "fe/exec", "TestTrimBadRows"},
 
+	{"H160: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
+	{"H160: so does a value in a merged file", "duck/fold.go", `rank += fmt.Sprintf(" FILTER`, `_ = fmt.Sprintf(" FILTER`, "be", "TestAggregateModel"},
+	{"H160: a wider sum is rewritten", "meta/alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},
+	{"H160: copied rows replace no later ones", "meta/commit_shadow.go", `table.Keys != DuplicateKeys`, `table.Keys == UniqueKeys`, "internal/testcluster", "TestAggregateKey"},
+
 	{"H16: a deposed leader is not obeyed", "be/rpc/server.go", `metaEpoch == o.metaEpoch && term < o.term`, `false`, "be", "TestOrdersOfADeposedLeader"},
 	{"H16: nor by a backend that was restarted", "be/node.go", `server.ObeySince(n.identity.MetaEpoch, n.term)`, ``, "be", "TestARestartedBackendKnowsWhoLeads"},
 }

@@ -8,7 +8,7 @@ var rewriteMutations = []mutation{
 	{"H121: void deletes do not", "be/sink/mirror.go", `if rows.Rows() > 0 {`, `if true {`, "internal/testcluster", "TestRewrite"},
 	{"H122: older WALs come first", "meta/apply_rewrite.go", `(x.ID < t.Rewrite.Since || `, `(`, "meta", "TestRewriteRules"},
 	{"H123: passed groups come first", "meta/apply_rewrite.go", ` || x.CountsAs(sh.Source) != 0`, ``, "meta", "TestRewriteRules"},
-	{"H123: copies rank lowest", "meta/commit_shadow.go", `Oldest: table.Keys == UniqueKeys,`, ``, "meta", "TestRewriteRules"},
+	{"H123: copies rank lowest", "meta/commit_shadow.go", `Oldest: table.Keys != DuplicateKeys,`, ``, "meta", "TestRewriteRules"},
 	{"H123: deletes are kept", "meta/commit_shadow.go", `s.tables[u.TableID].Rewrite != nil`, `false`, "meta", "TestRewriteRules"},
 	{"H124: the switch breaks no precommit", "meta/apply_rewrite.go", ` && len(s.switchAwaits(t)) == 0`, ``, "meta", "TestRewriteRules"},
 }

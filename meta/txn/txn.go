@@ -96,7 +96,7 @@ type PartitionCommit struct {
 	PartitionID int64
 	// Version is given by the commit; 0 before.
 	Version int64
-	// In a UNIQUE KEY table the rows rank just above those of version CountsAs, if it is
+	// In a UNIQUE KEY or AGGREGATE KEY table the rows rank just above those of version CountsAs, if it is
 	// not 0, and deletes through version Forget no longer keep rows out (rule 14).
 	CountsAs, Forget int64
 	// Mirrors is the partition of which this one was the shadow when the rows were written, or 0 (rule 17).

@@ -143,10 +143,23 @@ func (r *reader) parts(f *translate.Fragment, places map[int64]share) (out []*be
 func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	ref := &r.Statement.Tables[i]
 	t := &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(ref.Stored()), Blocks: r.Blocks[i]}
+	if keys := foldKeys(ref.Table); keys != nil {
+		t.Keys = schema.ToPB(keys)
+	}
 	for _, tb := range tablets {
 		t.Tablets = append(t.Tablets, tb.on(at))
 	}
 	return t
+}
+
+// foldKeys are the keys of an AGGREGATE KEY table, which a scan reads whether the statement
+// names them or not. All rows of a key are in one tablet, so each backend folds its own, and
+// the rest of the plan sees an ordinary table.
+func foldKeys(t *meta.Table) (keys []value.Column) {
+	for i := 0; t.Keys == meta.AggregateKeys && i < len(t.Columns) && t.Columns[i].Key; i++ {
+		keys = append(keys, t.Columns[i].Stored())
+	}
+	return keys
 }
 
 // gathered is a table whose rows come to one backend. Others leave out what the statement

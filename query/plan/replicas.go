@@ -88,9 +88,11 @@ func (r *reader) table(i int) error {
 	if t == nil {
 		return doriserr.New(doriserr.UnknownTable, "Table [%s] was dropped while the query was planned", ref.Table.Name)
 	}
-	for i := 0; i < len(ref.Columns) && t.SchemaVersion != ref.Table.SchemaVersion; i++ {
-		if err := t.CheckReadable(ref.Table.Columns[ref.Columns[i]].Stored()); err != nil {
-			return err
+	if t.SchemaVersion != ref.Table.SchemaVersion {
+		for _, c := range append(ref.Stored(), foldKeys(ref.Table)...) {
+			if err := t.CheckReadable(c); err != nil {
+				return err
+			}
 		}
 	}
 	if err := t.CheckLayout(ref.Table); err != nil {

@@ -166,6 +166,8 @@ type Column struct {
 	OnUpdate      bool                   `protobuf:"varint,9,opt,name=on_update,json=onUpdate,proto3" json:"on_update,omitempty"`
 	Declared      string                 `protobuf:"bytes,10,opt,name=declared,proto3" json:"declared,omitempty"`
 	Initial       *string                `protobuf:"bytes,11,opt,name=initial,proto3,oneof" json:"initial,omitempty"`
+	// A value.Aggregation.
+	Aggregation   uint32 `protobuf:"varint,20,opt,name=aggregation,proto3" json:"aggregation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -275,6 +277,13 @@ func (x *Column) GetInitial() string {
 		return *x.Initial
 	}
 	return ""
+}
+
+func (x *Column) GetAggregation() uint32 {
+	if x != nil {
+		return x.Aggregation
+	}
+	return 0
 }
 
 type Index struct {
@@ -2740,7 +2749,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
 	"\x05scale\x18\x03 \x01(\rR\x05scale\x12\x16\n" +
 	"\x06length\x18\x04 \x01(\rR\x06length\x12\x0e\n" +
-	"\x02of\x18\x05 \x01(\tR\x02of\"\xee\x02\n" +
+	"\x02of\x18\x05 \x01(\tR\x02of\"\x90\x03\n" +
 	"\x06Column\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12(\n" +
@@ -2753,7 +2762,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\ton_update\x18\t \x01(\bR\bonUpdate\x12\x1a\n" +
 	"\bdeclared\x18\n" +
 	" \x01(\tR\bdeclared\x12\x1d\n" +
-	"\ainitial\x18\v \x01(\tH\x00R\ainitial\x88\x01\x01B\n" +
+	"\ainitial\x18\v \x01(\tH\x00R\ainitial\x88\x01\x01\x12 \n" +
+	"\vaggregation\x18\x14 \x01(\rR\vaggregationB\n" +
 	"\n" +
 	"\b_initial\"\x9c\x01\n" +
 	"\x05Index\x12\x12\n" +

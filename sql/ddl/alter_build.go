@@ -84,7 +84,10 @@ func (b *builder) addColumn(d *ColumnDef, at position) error {
 	if c.Initial, err = b.initial(&c, d); err != nil {
 		return err
 	}
-	c.UniqueID, c.Key = b.t.NextColumnID, d.Key
+	if err := b.checkAddedAggregation(&c); err != nil {
+		return err
+	}
+	c.UniqueID, c.Key = b.t.NextColumnID, d.Key || b.t.Keys == meta.AggregateKeys && d.Aggregate == ""
 	b.t.NextColumnID++
 	if c.Key {
 		return b.place(c, d, at, len(b.t.KeyColumns()))

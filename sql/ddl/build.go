@@ -159,6 +159,11 @@ func (b *builder) keys() error {
 	if d := b.c.primaryKey(); d != nil {
 		return b.primaryKeys(d)
 	}
+	if n := b.c.impliedAggregateKeys(); b.t.Keys == 0 && n > 0 && !b.t.MySQL {
+		b.t.Keys = meta.AggregateKeys
+		b.markKeys(n)
+		return nil
+	}
 	if b.t.Keys == 0 {
 		b.t.Keys = meta.DuplicateKeys
 		switch n := b.defaultKeys(); {
@@ -263,9 +268,9 @@ func (b *builder) role(c *meta.Column, d *ColumnDef) error {
 		return keyTypeError(c)
 	case d.Key:
 		return analysis("Column[%s] is not in the key clause", c.Name)
-	case b.t.Keys == meta.AggregateKeys && d.Aggregate == "":
-		return analysis("should set aggregation type to non-key column in aggregate key table")
-	case b.t.Keys != meta.AggregateKeys && d.Aggregate != "":
+	case b.t.Keys == meta.AggregateKeys:
+		return checkAggregation(c, d)
+	case d.Aggregate != "":
 		return analysis("Cannot specify aggregation type %s of column %s in a table that is not an AGGREGATE KEY table", d.Aggregate, c.Name)
 	}
 	return nil
@@ -350,22 +355,19 @@ func hashTypeError(c *meta.Column) error {
 
 // randomRefused says that rows of one key must meet in one bucket.
 func (b *builder) randomRefused() bool {
-	if b.t.Keys == meta.AggregateKeys {
-		return slices.ContainsFunc(b.c.Columns, func(d ColumnDef) bool { return strings.HasPrefix(d.Aggregate, "REPLACE") })
-	}
-	return b.t.Keys == meta.UniqueKeys
+	return b.t.Keys == meta.UniqueKeys || b.t.Replaces()
 }
 
-// model refuses the table models that cannot be written yet, and what a model rules out.
+// model refuses what the table model rules out.
 func (b *builder) model() error {
-	// Scans skip replaced rows by DuckDB's column of this name, which a file must not have.
-	if b.t.Keys == meta.UniqueKeys && b.index("file_row_number") >= 0 {
-		return analysis("The column name file_row_number is reserved in UNIQUE KEY tables: choose another one")
+	// Scans find replaced rows by DuckDB's column of this name, which a file must not have.
+	if b.t.Keys != meta.DuplicateKeys && b.index("file_row_number") >= 0 {
+		return analysis("The column name file_row_number is reserved in %s KEY tables: choose another one", strings.ToUpper(keysName(b.t.Keys)))
 	}
-	if b.t.Keys != meta.AggregateKeys {
-		return nil
+	if b.t.Keys == meta.AggregateKeys && b.t.AutoColumn() >= 0 {
+		return analysis("the auto increment is only supported in duplicate table and unique table.")
 	}
-	return unsupported("table model %s KEY", strings.ToUpper(keysName(b.t.Keys)))
+	return nil
 }
 
 func keysName(k meta.KeysType) string {

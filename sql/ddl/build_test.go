@@ -93,9 +93,16 @@ func TestBuildErrors(t *testing.T) {
 		"create table t (a int) distributed by hash(a) buckets 101":                    "the number of buckets is 101, at most 100",
 		"create table t (a int) unique key(a) distributed by random buckets 1":         "Should not be distributed by random when keys type is unique",
 		"create table t (a int, b int) unique key(a) distributed by hash(b)":           "Distribution column[b] is not key column",
+		"create table t (a int, b date sum)":                                           "Aggregate type SUM is not compatible with primitive type DATE",
+		"create table t (a int, b json max)":                                           "Aggregate type MAX is not compatible with primitive type JSON",
+		"create table t (a int, b int sum, c int)":                                     "should set aggregation type",
+		"create table t (a double, b int sum)":                                         "Float or double can not used as a key",
+		"create table t (a int, b int replace_if_not_null not null)":                   "REPLACE_IF_NOT_NULL column must be nullable",
+		"create table t (a bigint auto_increment, b int sum)":                          "only supported in duplicate table and unique table",
+		"create table t (a int, b int sum) distributed by hash(b)":                     "Distribution column[b] is not key column",
 		"create table t (a int, b int) aggregate key(a)":                               "should set aggregation type to non-key column in aggregate key table",
 		"create table t (a int, b int replace) aggregate key(a) distributed by random": "Should not be distributed by random when keys type is aggregate",
-		"create table t (a int, b int sum)":                                            "Cannot specify aggregation type SUM of column b",
+		"create table t (a int, b int sum) duplicate key(a)":                           "Cannot specify aggregation type SUM of column b",
 		"create table t (a int default 'x')":                                           "Invalid default value 'x' for column a",
 		"create table t (a varchar(2) default 'abc')":                                  "Invalid default value 'abc' for column a",
 		"create table t (a int default current_timestamp)":                             "Types other than DATETIME and DATETIMEV2 cannot use current_timestamp as the default value",
@@ -113,10 +120,10 @@ func TestBuildErrors(t *testing.T) {
 		}
 	}
 	for sql, want := range map[string]string{
-		"create table t (a int, b int sum) aggregate key(a) distributed by hash(a) buckets 1": "table model AGGREGATE KEY is not supported",
-		"create table t (a int) engine=mysql":                                                 "ENGINE=MYSQL is not supported: leave it out, every table is ENGINE=OLAP",
-		"create table t (a int) rollup (r (a))":                                               "ROLLUP is not supported",
-		"create table t (a bitmap)":                                                           "type bitmap is not supported",
+		"create table t (a int, b int hll_union) aggregate key(a)": "aggregation type HLL_UNION of column b is not supported",
+		"create table t (a int) engine=mysql":                      "ENGINE=MYSQL is not supported: leave it out, every table is ENGINE=OLAP",
+		"create table t (a int) rollup (r (a))":                    "ROLLUP is not supported",
+		"create table t (a bitmap)":                                "type bitmap is not supported",
 	} {
 		_, err := build(t, sql)
 		if !doriserr.Is(err, doriserr.Unsupported) || !strings.Contains(err.Error(), want) {

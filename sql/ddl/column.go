@@ -45,7 +45,7 @@ func (b *builder) column(d *ColumnDef) (meta.Column, error) {
 	}
 	c := meta.Column{
 		Name: d.Name, Type: t, Declared: declared, Nullable: d.Nullable && !d.AutoIncrement, Default: d.Default,
-		OnUpdate: d.OnUpdate, AutoIncrement: d.AutoIncrement, Comment: d.Comment,
+		OnUpdate: d.OnUpdate, AutoIncrement: d.AutoIncrement, Comment: d.Comment, Aggregation: value.ParseAggregation(d.Aggregate),
 	}
 	switch e, _ := errors.AsType[*value.TypeError](err); {
 	case e != nil && e.Unsupported:

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // ShowCreate is the statement that SHOW CREATE TABLE shows, with the
@@ -75,6 +76,9 @@ func appendColumn(b []byte, t *meta.Table, c *meta.Column) []byte {
 	}
 	b = append(token.AppendName(b, c.Name), ' ')
 	b = append(b, c.TypeName()...)
+	if c.Aggregation != value.NoAggregation {
+		b = append(b, " "+c.Aggregation.String()...)
+	}
 	if c.Nullable {
 		b = append(b, " NULL"...)
 	} else {

@@ -6,6 +6,7 @@ import (
 
 	"vitess.io/vitess/go/vt/sqlparser"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/sql/token"
 )
@@ -20,6 +21,9 @@ func (c Tables) Table(_, name string) (*meta.Table, bool) { return c[name], true
 func (t *translator) withUncommitted(tbl *meta.Table, parts sqlparser.Partitions, src *source, sc *scope) (string, error) {
 	if len(parts) > 0 {
 		return "", unsupported("PARTITION or TABLET on a table that the open transaction has changed")
+	}
+	if tbl.Keys == meta.AggregateKeys {
+		return "", doriserr.New(doriserr.Unsupported, "AGGREGATE KEY table %s cannot be read by the transaction that has inserted into it: COMMIT first", tbl.Name)
 	}
 	text := "SELECT * FROM a UNION ALL SELECT * FROM b"
 	if tbl.Keys == meta.UniqueKeys {
