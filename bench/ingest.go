@@ -15,6 +15,9 @@ type Ingest struct {
 	Table *Table
 	// Unique takes a UNIQUE KEY table, and has every second row replace an earlier one.
 	Unique bool
+	// Tokens gives each request a group_commit_token: a number of the session's for a prepared
+	// statement, and otherwise a text of its own.
+	Tokens bool
 	Format Format
 	Mode   string
 	// Interval is the table's group_commit_interval_ms, or AutoInterval.
@@ -32,6 +35,9 @@ func (c Ingest) names() (test, variant string) {
 	test += ", " + string(c.Format)
 	if c.Unique {
 		test += ", unique"
+	}
+	if c.Tokens {
+		test += ", tokens"
 	}
 	size := english.Plural(c.Rows, "row", "")
 	if c.Bytes > 0 {
@@ -63,7 +69,7 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 	}
 	var l loop
 	defer l.close()
-	w := writer{name: name, table: c.Table, unique: c.Unique, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
+	w := writer{name: name, table: c.Table, unique: c.Unique, tokens: c.Tokens, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
 	if err := w.connect(ctx, s, &l, c.Connections); err != nil {
 		return err
 	}

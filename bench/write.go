@@ -30,13 +30,17 @@ type writer struct {
 	// table has the columns that are sent; if partial, the server's has more.
 	table           *Table
 	unique, partial bool
-	source          source
-	format          Format
-	mode            string
-	batch           int // rows per request
+	// tokens gives each request a group_commit_token.
+	tokens bool
+	source source
+	format Format
+	mode   string
+	batch  int // rows per request
 	// limit is the number of rows to send, 0 for no end. Prepared statements have none.
 	limit int64
 	sent  int64
+	// connected counts the connections to which tokens were given.
+	connected int
 }
 
 // connect adds n connections to a loop. A server without Stream Load gets each load as one INSERT.
@@ -53,6 +57,9 @@ func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error 
 			if w.partial {
 				set += ", enable_unique_key_partial_update = true, enable_insert_strict = false"
 			}
+			if w.connected++; w.tokens && w.format == Prepared {
+				set += fmt.Sprintf(", group_commit_token = 'connection %d'", w.connected)
+			}
 			if err := c.Exec(set); err != nil {
 				return nil, err
 			}
@@ -60,7 +67,11 @@ func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error 
 		head, tail := w.insert(s)
 		if w.format == Text {
 			return w.script(func(buf []byte, rows int) []byte {
-				return seal(append(w.appendRows(query(buf, head), rows), tail...))
+				b := query(buf, "")
+				if w.tokens {
+					b = append(strconv.AppendInt(append(b, "/* group_commit_token='"...), w.sent, 10), "' */ "...)
+				}
+				return seal(append(w.appendRows(append(b, head...), rows), tail...))
 			}), nil
 		}
 		st, err := prepare(c, head+w.table.placeholders(w.batch)+tail, bytes.Repeat(w.table.paramTypes(), w.batch))
@@ -101,10 +112,18 @@ func (w *writer) connectHTTP(ctx context.Context, s *session, l *loop, n int) er
 		head += "partial_columns: true\r\ncolumns: " + w.table.names(w.table.Columns()) + "\r\n"
 	}
 	const gap = "            \r\n\r\n" // for the length, once it is known
+	const tokenGap = "                    \r\n"
+	if w.tokens {
+		head += "group_commit_token: " + tokenGap
+	}
+	token := len(head) - len(tokenGap)
 	head += "Content-Length: " + gap
 	load := func(buf []byte, rows int) []byte {
 		b := w.appendRows(append(buf[:0], head...), rows)
 		copy(b[len(head)-len(gap):], strconv.Itoa(len(b)-len(head)))
+		if w.tokens {
+			copy(b[token:], strconv.FormatInt(w.sent, 10))
+		}
 		return b
 	}
 	for i := range n {

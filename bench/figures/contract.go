@@ -4,8 +4,27 @@ import "dorisgo/bench"
 
 // contract measures what the promises of docs/contract.md cost.
 func contract(p *page) {
+	tokens(p)
 	readsAfterWrites(p)
 	intervals(p)
+}
+
+func tokens(p *page) {
+	const both = " --tokens false,true --connections 32 --rounds 5" + async + short
+	all := p.bench(alone+"insert --rows 1 --table-columns 3 --format prepared,text"+both, alone+"stream-load --size 100B --table-columns 3 --format csv"+both)
+	head("rows/s (per busy core)", "without tokens", "with tokens", "ratio", coresHead)
+	for _, format := range []string{"prepared", "text", "csv"} {
+		test, variant := "async 250 ms, "+format, insert(1, 32)
+		if format == "csv" {
+			variant = "100 B, 32 connections"
+		}
+		without, with := all.of(ours, test, variant), all.of(ours, test+", tokens", variant)
+		row(format, withCore(without), withCore(with), ratio(with.Rate, without.Rate), cores(with))
+		if format != "csv" {
+			p.atLeast("one-row INSERTs with tokens, of those without: "+format, 0.9, with.Rate, without.Rate)
+		}
+	}
+	note("Prepared statements take the session's numbers, texts have a comment, and csv is a Stream Load of 100 bytes, whose backend asks the leader.\n")
 }
 
 func readsAfterWrites(p *page) {

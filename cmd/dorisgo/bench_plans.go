@@ -49,6 +49,7 @@ type ingestFlags struct {
 	connections            []int
 	rows, bytes            []int
 	columns                int
+	tokens                 []bool
 }
 
 func (f *ingestFlags) add(c *cobra.Command) {
@@ -56,6 +57,7 @@ func (f *ingestFlags) add(c *cobra.Command) {
 	p.IntSliceVar(&f.connections, "connections", f.connections, "numbers of connections")
 	p.StringSliceVar(&f.modes, "mode", f.modes, "modes of group commit: async, sync, off")
 	p.StringSliceVar(&f.intervals, "interval-ms", nil, "values of group_commit_interval_ms, or auto (default 10 for sync, 1000 for async)")
+	p.BoolSliceVar(&f.tokens, "tokens", []bool{false}, "whether each load has a group_commit_token: false, true")
 	p.IntVar(&f.columns, "table-columns", f.columns, "3: (int, varchar, int); 5: a web log like httplogs; 16: like TPC-H's lineitem")
 }
 
@@ -80,6 +82,7 @@ func (f *ingestFlags) plan(how string) (benchPlan, error) {
 	}
 	cases = vary(cases, f.formats, func(c *bench.Ingest, v string) { c.Format = bench.Format(v) })
 	cases = vary(cases, f.models, func(c *bench.Ingest, v string) { c.Unique = v == "unique" })
+	cases = vary(cases, f.tokens, func(c *bench.Ingest, v bool) { c.Tokens = v })
 	cases = append(
 		vary(cases, f.rows, func(c *bench.Ingest, n int) { c.Rows = n }),
 		vary(cases, f.bytes, func(c *bench.Ingest, n int) { c.Bytes = n })...)

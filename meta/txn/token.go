@@ -129,5 +129,6 @@ func (h *Holder) Err() error {
 	return nil
 }
 
-// ErrTokensTaken refuses a commit for which Book.Taken lists tokens.
-var ErrTokensTaken error = doriserr.New(doriserr.Conflict, "other transactions have stored some of the loads under their tokens")
+// ErrTokensTaken refuses a commit for which Book.Taken lists tokens. Clients see it only
+// if their group could not be written again.
+var ErrTokensTaken error = doriserr.New(doriserr.Conflict, "the load was not stored, because its group also held repeats of stored loads: send it again")
