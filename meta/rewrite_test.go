@@ -17,13 +17,16 @@ type rewriteWorld struct {
 	tableID, owner int64
 }
 
-func newRewriteWorld(t *testing.T) *rewriteWorld {
+func newRewriteWorld(t *testing.T, edits ...func(*Table)) *rewriteWorld {
 	w := &rewriteWorld{T: t, s: New()}
 	w.do(&InitCluster{ClusterID: "c"})
 	w.do(&CreateDatabase{Name: "d"})
 	w.owner = w.do(&RegisterBackend{UUID: "b", Host: "b"}).ID
 	def := sampleTable("t", w.owner)
 	def.Props.SequenceCol = ""
+	for _, edit := range edits {
+		edit(def)
+	}
 	w.tableID = w.do(&CreateTable{DB: "d", Table: def}).ID
 	w.publish(w.commit(w.begin(false), w.source()))
 	return w
@@ -227,5 +230,20 @@ func TestRewriteRules(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) { run(newRewriteWorld(t)) })
+	}
+}
+
+func TestASwitchKeepsColocation(t *testing.T) {
+	w := newRewriteWorld(t, func(def *Table) { def.Props.ColocateWith = "g" })
+	def, twin := *w.table(), *w.table()
+	def.DistCols, twin.Name = []int{1}, "twin"
+	w.do(&AlterTable{Table: &def, Distributed: true})
+	w.do(&CreateTable{DB: "d", Table: &twin})
+	w.do(w.step(AddShadow))
+	w.do(w.step(CutShadow))
+	w.publish(w.copyOf(0))
+	w.publish(w.copyOf(1))
+	if w.do(w.step(SwitchShadows)); w.table().Rewritten != 0 || w.table().Rewrite != nil {
+		t.Error("the job was not cancelled, although a table with the old buckets has joined the group")
 	}
 }

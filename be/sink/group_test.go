@@ -178,6 +178,28 @@ func TestConvert(t *testing.T) {
 	}
 }
 
+// A WAL from before a heavy change deletes the key '01', which is not the new key 1.
+func TestConvertAfterARewrite(t *testing.T) {
+	now := table(meta.UniqueKeys, []int{0}, []int64{1})
+	now.Columns = []meta.Column{{Name: "k", Type: value.Type{Kind: value.Int}, Key: true}, {UniqueID: 1, Name: meta.DeleteSignColumn, Type: value.Type{Kind: value.TinyInt}}}
+	now.SchemaVersion, now.Rewritten = 2, 2
+	h := &wal.Header{TableID: now.ID, SchemaVersion: 1, Columns: now.Stored()}
+	h.Columns[0].Type = value.Type{Kind: value.VarChar, Length: 9}
+	rows := block.New(value.Types(h.Columns))
+	for _, k := range []string{"01", "2"} {
+		rows.Col(0).AppendBytes([]byte(k))
+		rows.Col(1).AppendInt64(1)
+		rows.EndRow()
+	}
+	_, out, err := Groups{Sink: &Sink{Catalog: catalogOf(t, now)}}.Convert(t.Context(), h, rows)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out.Rows() != 1 || out.Col(0).Int64(0) != 2 {
+		t.Errorf("rows %v", dump(out))
+	}
+}
+
 func dump(b *block.Block) (out [][]string) {
 	for i := range b.Rows() {
 		var r []string

@@ -219,6 +219,15 @@ func TestBackupStatements(t *testing.T) {
 	s.exec("RESTORE SNAPSHOT e.two FROM r")
 	s.jobEnds("SHOW RESTORE FROM e", "damaged")
 	s.refused("USE e", "Unknown database")
+
+	// The next backup replaces that object. It does not save the job, which a load holds up.
+	c.streamLoader(t, 0)(strings.NewReader("3\tc"), "two_phase_commit", "true")
+	s.exec("ALTER TABLE t DISTRIBUTED BY HASH(k) BUCKETS 2")
+	s.job("BACKUP SNAPSHOT d.three TO r ON (t)")
+	s.job("RESTORE SNAPSHOT e.three FROM r")
+	s.want("SELECT k FROM e.t ORDER BY k", "1", "2")
+	s.want("SHOW ALTER TABLE COLUMN FROM e")
+	s.exec("DROP SNAPSHOT three ON r")
 	s.exec("DROP SNAPSHOT two ON r")
 	if left := objects(); len(left) > 0 {
 		t.Errorf("left: %v", left)

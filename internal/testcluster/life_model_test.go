@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-var lifeSeeds = flag.Uint64("life-seeds", 2, "how many runs TestTableLifeModel makes")
+var lifeSeeds = flag.Uint64("life-seeds", 4, "how many runs TestTableLifeModel makes")
 
 // lifeModel is table d.t, which has a partition for each p, and what it should hold. Groups
 // never end by age, so rows stay in their WAL until a step makes them commit.
@@ -154,6 +154,7 @@ func (m *lifeModel) mistake() {
 	what := []string{"TABLE t", "DATABASE d"}[m.IntN(2)]
 	if m.do("DROP %s", what); m.IntN(2) == 0 {
 		m.revive()
+		poll(m.t, time.Minute, func() bool { return m.c.BEs[0].Node.Groups.Recovering() == 0 })
 	}
 	m.do("RECOVER %s", what)
 	m.exec("USE d")

@@ -420,17 +420,15 @@ func TestRewriteSurvives(t *testing.T) {
 			acknowledged := r.keepLoading()
 
 			const predicate = "DELETE FROM d.t WHERE v IS NULL"
-			r.runTo(meta.SwitchShadows, retypeBoth)
-			for range meta.MaxSetbacks - 1 {
+			r.runTo(meta.AddShadow, retypeBoth)
+			for !r.c.table(t, "d", "t").Rewrite.Blocks() {
+				r.runTo(meta.SwitchShadows)
 				r.exec(predicate)
 				r.runTo(meta.AddShadow)
-				r.runTo(meta.SwitchShadows)
 			}
-			r.exec(predicate)
-			if r.runTo(meta.AddShadow); step != meta.AddShadow {
+			if step != meta.AddShadow {
 				r.runTo(step)
 			}
-			r.await("Msg", "blocked")
 			label := r.insert("INSERT INTO t VALUES (-3, '01')").label
 			r.must(r.c.FEs[0].Node.Raft.CatchUp(t.Context(), true))
 			owner := r.c.holder(t, "d", label)
