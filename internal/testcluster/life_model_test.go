@@ -154,7 +154,10 @@ func (m *lifeModel) mistake() {
 	what := []string{"TABLE t", "DATABASE d"}[m.IntN(2)]
 	if m.do("DROP %s", what); m.IntN(2) == 0 {
 		m.revive()
-		poll(m.t, time.Minute, func() bool { return m.c.BEs[0].Node.Groups.Recovering() == 0 })
+		poll(m.t, time.Minute, func() bool {
+			left, known := m.c.BEs[0].Node.Groups.Recovering()
+			return known && left == 0
+		})
 	}
 	m.do("RECOVER %s", what)
 	m.exec("USE d")

@@ -13,6 +13,8 @@ CREATE TABLE counted (k BIGINT NOT NULL AUTO_INCREMENT(100), at DATETIME(3) DEFA
 CREATE TABLE orm (mail VARCHAR(9) NOT NULL UNIQUE, id INT UNSIGNED AUTO_INCREMENT PRIMARY KEY, e ENUM('a', 'b') DEFAULT 'b', CHECK (id > 0), FOREIGN KEY (id) REFERENCES ids (id)) ENGINE=InnoDB AUTO_INCREMENT=7
 INSERT INTO orm (mail) VALUES ('x')
 ALTER TABLE orm MODIFY mail VARCHAR(5) NOT NULL, DISTRIBUTED BY HASH(id) BUCKETS 3
+CREATE TABLE sums (k INT, s BIGINT SUM DEFAULT "0", lo DATE MIN, hi INT MAX, r STRING REPLACE, n INT REPLACE_IF_NOT_NULL) AGGREGATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
+CREATE TABLE nested (k INT, at TIME(3), a ARRAY<DECIMAL(9,2)>, m MAP<STRING, ARRAY<INT>>, s STRUCT<x:INT, y:VARCHAR(5)>) DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
 CREATE TABLE heap (a TEXT, b INT) ENGINE=InnoDB
 CREATE TABLE hourly (at DATETIME NOT NULL) AUTO PARTITION BY RANGE (date_trunc(at, 'hour')) () DISTRIBUTED BY RANDOM BUCKETS AUTO PROPERTIES ("partition.retention_count" = "30")
 INSERT INTO hourly VALUES ('2024-01-01 10:11:12'), ('9999-12-31 23:59:59')
@@ -28,7 +30,7 @@ func TestShowCreateTableMakesTheSameTable(t *testing.T) {
 		s.exec(statement)
 	}
 	names, err := s.rows("SELECT table_name FROM information_schema.tables WHERE table_schema = 'd' AND table_type = 'BASE TABLE'")
-	if err != nil || len(names) < 19 {
+	if err != nil || len(names) < 21 {
 		t.Fatal(names, err)
 	}
 	s.exec("CREATE DATABASE e")
