@@ -81,8 +81,13 @@ func (f *ForeignFile) Read(ctx context.Context, columns []int) (*ForeignRows, er
 // they are. Dates stay texts, since the engine allows years that Doris does not.
 func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
 	out := &ForeignRows{file: f}
-	exprs := make([]string, len(columns))
+	exprs, options := make([]string, len(columns)), ""
 	for i, c := range columns {
+		// to_json would spell the bytes of a binary member as \xNN. Older writers store all
+		// strings that way.
+		if f.cols[c].nested() && strings.Contains(f.cols[c].typ, "BLOB") {
+			options = ", binary_as_string = true"
+		}
 		expr, isHex := f.cols[c].text()
 		if wanted != nil && f.cols[c].typ == sqlType(wanted[i]) && !slices.Contains([]value.Kind{value.Date, value.DateTime, value.Time}, wanted[i].Kind) {
 			expr = quoteIdent(f.cols[c].name)
@@ -94,7 +99,7 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 		exprs = []string{"'' AS c0"} // the rows count
 		out.hex = []bool{false}
 	}
-	rows, err := f.db.Query(ctx, &Query{SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM read_parquet(" + quoteString(f.path) + ")"})
+	rows, err := f.db.Query(ctx, &Query{SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM read_parquet(" + quoteString(f.path) + options + ")"})
 	if err != nil {
 		return nil, f.wrong(err)
 	}

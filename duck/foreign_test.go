@@ -88,6 +88,8 @@ func TestForeignTypes(t *testing.T) {
 		{"[CAST('12345678901234567.89' AS DECIMAL(38,2))]", "[12345678901234567.89]"},
 		{"[TIMESTAMPTZ '2024-02-29 01:02:03+00']", `["2024-02-29 01:02:03+00"]`},
 		{"MAP {1: [CAST('nan' AS DOUBLE), NULL]}", `{"1":[NaN,null]}`},
+		{`[encode('é''\')]`, `["é'\\"]`},
+		{"{'a': MAP {encode('é'): 1}}", `{"a":{"é":1}}`},
 		{"CAST(NULL AS VARCHAR)", "NULL"},
 		{"CAST(NULL AS BLOB)", "NULL"},
 	} {
@@ -107,6 +109,25 @@ func TestForeignTypes(t *testing.T) {
 }
 
 // TestForeignRows: many rows in order, columns in the order that was asked for.
+// TestForeignBinaryMembers: one that is not UTF-8 fails the reads of its column, and no others.
+func TestForeignBinaryMembers(t *testing.T) {
+	d, dir := open(t)
+	path := foreign(t, d, dir, "binary.parquet", `SELECT ['\xFF'::BLOB] AS bad, '\xFF'::BLOB AS plain, encode('é') AS good, [encode('é')] AS list`)
+	f, err := d.OpenForeign(t.Context(), path, "the body")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := readForeign(t, f, 0); !doriserr.Is(err, doriserr.DataQuality) {
+		t.Errorf("the bad list: %q, %v", got, err)
+	}
+	if got, err := readForeign(t, f, 1); err != nil || !slices.Equal(got, []string{"\xff"}) {
+		t.Errorf("the plain column: %q, %v", got, err)
+	}
+	if got, err := readForeign(t, f, 2, 3); err != nil || !slices.Equal(got, []string{`é | ["é"]`}) {
+		t.Errorf("the good columns: %q, %v", got, err)
+	}
+}
+
 func TestForeignRows(t *testing.T) {
 	d, dir := open(t)
 	path := foreign(t, d, dir, "rows.parquet", "SELECT range AS a, 'x' || range AS b, CAST('y' || range AS BLOB) AS c FROM range(10000)")
