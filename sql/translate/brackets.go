@@ -5,7 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"vitess.io/vitess/go/vt/sqlparser"
+
 	"dorisgo/doriserr"
+	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
@@ -18,8 +21,8 @@ var beforeValue = []string{
 // isOperand reports whether a token is a word that may be a column or a function.
 func (k tok) isOperand() bool { return k.isWord() && !slices.ContainsFunc(beforeValue, k.is) }
 
-// brackets has [a, b] become array(a, b), {k: v} map(k, v), {a, b} struct(a, b), and x[i]
-// element_at(x, i).
+// brackets turns [a, b] into array(a, b), {k: v} into map(k, v), {a, b} into struct(a, b), x[i]
+// into element_at(x, i), and x.f into struct_element(x, 'f') where the grammar takes no such name.
 func (r *rewriter) brackets() {
 	type level struct {
 		// at is the opening token; start that of the whole value, with what it is a subscript of.
@@ -27,8 +30,8 @@ func (r *rewriter) brackets() {
 		keyed     bool
 	}
 	var levels []level
-	// closed is the start of the value that the last closing token has ended.
-	closed := 0
+	// last is the latest value that is more than a name.
+	last := span{-1, -1}
 	for i := 0; i < len(r.toks); i++ {
 		switch k, top := r.toks[i], len(levels)-1; {
 		case k.text == "[" && i > 0 && r.toks[i-1].is("JOIN"):
@@ -39,14 +42,22 @@ func (r *rewriter) brackets() {
 				levels[top+1].start--
 			}
 		case k.text == "[":
-			levels = append(levels, level{at: i, start: r.subscripted(i, closed)})
+			levels = append(levels, level{at: i, start: r.valueBefore(i, last)})
+		case k.text == "." && i > 0 && i+1 < len(r.toks) && r.toks[i+1].isField():
+			if start := r.valueBefore(i, last); last.end == i-1 || r.isFullName(start, i) {
+				field := sqlparser.NewStrLiteral(token.Name([]byte(r.toks[i+1].text)))
+				r.insert(r.toks[start].start, " struct_element(")
+				r.replace(k.start, r.toks[i+1].end, ", "+sqlparser.String(field)+")")
+				i++
+				last = span{start, i}
+			}
 		case top < 0:
 		case k.text == ":" && r.toks[levels[top].at].text == "{":
 			levels[top].keyed = true
 			r.replace(k.start, k.end, ", ")
 		case k.text == ")", k.text == "]", k.text == "}":
 			l, first := levels[top], r.toks[levels[top].at]
-			levels, closed = levels[:top], l.start
+			levels, last = levels[:top], span{l.start, i}
 			text := " struct("
 			switch pair := first.text + k.text; {
 			case pair == "[]" && l.start < l.at:
@@ -65,21 +76,63 @@ func (r *rewriter) brackets() {
 	}
 }
 
-// subscripted is the first token of the value in front of the bracket toks[i], or i if the
-// bracket begins one.
-func (r *rewriter) subscripted(i, closed int) int {
+// span is the first and the last token of a value.
+type span struct{ start, end int }
+
+// isField reports whether a token after a dot is a name, and not the fraction of a number.
+func (k tok) isField() bool { return k.isWord() && (k.text[0] < '0' || k.text[0] > '9') }
+
+// fullName is the number of tokens in db.table.column, the longest name that the grammar takes.
+const fullName = 5
+
+// isFullName reports whether the tokens from start up to end are such a name, with or without
+// the catalog.
+func (r *rewriter) isFullName(start, end int) bool {
+	if r.isCatalog(start) {
+		start += 2
+	}
+	return end-start == fullName
+}
+
+// valueBefore returns the first token of the value in front of toks[i], or i if there is none.
+func (r *rewriter) valueBefore(i int, last span) int {
 	switch {
 	case i == 0:
 		return i
-	case strings.Contains(")]}", r.toks[i-1].text):
-		return closed
+	case last.end == i-1:
+		return last.start
 	case !r.toks[i-1].isOperand():
 		return i
 	}
-	for i--; i >= 2 && r.toks[i-1].text == "." && r.toks[i-2].isWord(); {
-		i -= 2
+	// The bound keeps an endless chain from taking quadratic time.
+	start := i - 1
+	for start >= 2 && i-start < fullName+2 && r.toks[start-1].text == "." && r.toks[start-2].isWord() {
+		start -= 2
 	}
-	return i
+	return start
+}
+
+// lambdaOrSlice explains the syntax error of a statement that has x -> … or a[i:j], and is nil
+// for any other. JSON's arrow is followed by a path in quotes.
+func lambdaOrSlice(toks []tok) error {
+	var open []string
+	for i, k := range toks {
+		switch k.text {
+		case "[", "{":
+			open = append(open, k.text)
+		case "]", "}":
+			open = open[:max(len(open)-1, 0)]
+		case ":":
+			if len(open) > 0 && open[len(open)-1] == "[" {
+				return doriserr.New(doriserr.Unsupported, "a slice of an array is not supported: use subscripts, or LATERAL VIEW explode")
+			}
+		case "-":
+			if i+2 < len(toks) && toks[i+1].text == ">" && (toks[i+2].isWord() || toks[i+2].text == "(") {
+				return doriserr.New(doriserr.Unsupported, "a lambda function is not supported: use LATERAL VIEW explode")
+			}
+		}
+	}
+	return nil
 }
 
 // castNested is cast for a type with angle brackets. It returns the type's last token, or i if

@@ -56,6 +56,9 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 		if name := tableFunction(toks); name != "" {
 			return nil, unsupported("table function %s()", name)
 		}
+		if err := lambdaOrSlice(toks); err != nil {
+			return nil, err
+		}
 		msg := err.Error()
 		if token.HasKeys([]byte(text)) { // a stray quote hid a table function
 			msg, _, _ = strings.Cut(msg, " near ")
