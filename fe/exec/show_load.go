@@ -22,6 +22,10 @@ import (
 // groupsTime is how long SHOW LOAD waits for backends to describe their groups.
 const groupsTime = 3 * time.Second
 
+// errLoadWhere is also the warning of a SHOW LOAD that names no load, whose empty result would
+// read as "not stored".
+var errLoadWhere = doriserr.New(doriserr.Analysis, `SHOW LOAD finds a load by WHERE TxnId = n, WHERE Label = "l" or WHERE Token = "t" [AND TokenNumber = n]`)
+
 // loadStatus is how far a transaction has come. Its exported fields are JobDetails.
 type loadStatus struct {
 	txn *txn.Txn
@@ -57,6 +61,7 @@ func showLoad(ctx context.Context, s *Session, st *ddl.Show) (*result, error) {
 	r := &result{columns: []string{"JobId", "Label", "State", "Progress", "Type", "EtlInfo", "TaskInfo", "ErrorMsg", "CreateTime", "EtlStartTime", "EtlFinishTime",
 		"LoadStartTime", "LoadFinishTime", "URL", "JobDetails", "TransactionId", "ErrorTablets", "User", "Comment", "FirstErrorMsg"}}
 	if st.Where == nil {
+		s.warn(errLoadWhere.Error())
 		return r, nil
 	}
 	asked := map[string]string{}
@@ -66,13 +71,16 @@ func showLoad(ctx context.Context, s *Session, st *ddl.Show) (*result, error) {
 			if v, ok := st.Where.Equal(c); ok {
 				asked[c] = v
 			} else if c != "label" {
-				return nil, doriserr.New(doriserr.Analysis, `Where clause should looks like one of: WHERE TxnId = n, WHERE Label = "l", WHERE Token = "t" [AND TokenNumber = n]`)
+				return nil, errLoadWhere
 			}
 		default:
 			if r.column(c) < 0 {
 				return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'where clause'", c)
 			}
 		}
+	}
+	if len(asked) == 0 {
+		s.warn(errLoadWhere.Error())
 	}
 	found, err := s.findLoads(ctx, st.DB, asked)
 	if err != nil {

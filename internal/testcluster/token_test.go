@@ -121,6 +121,12 @@ func TestWhereIsMyRow(t *testing.T) {
 	for _, where := range []string{"TxnId = 1000000", "Label = 'l'", "Token = 'y'", "Token = 'x' AND TokenNumber = 2", "TxnId = " + txn + " AND State = 'FINISHED'"} {
 		s.want("SHOW LOAD WHERE " + where)
 	}
+	for _, where := range []string{"", "WHERE Label LIKE 'group%'", "WHERE State = 'PENDING'"} {
+		s.want("SHOW LOAD " + where)
+		if warning, _ := s.column("SHOW WARNINGS", "Message"); !strings.Contains(warning, "TxnId = n") {
+			t.Errorf("SHOW LOAD %s warns %q", where, warning)
+		}
+	}
 	s.refused("SHOW LOAD WHERE TxnId = 1 OR TxnId = 2", "TxnId = n")
 	s.exec("CREATE USER stranger")
 	connectAs(t, c, 0, "stranger").want("SHOW LOAD WHERE TxnId = " + txn)
