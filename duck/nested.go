@@ -20,7 +20,7 @@ import (
 // by the rules of package value.
 
 // nested_tokens(value, part) has the tokens of the "keys", the "values" or the "distinct"
-// values of a canonical text, each behind a line feed, which no token contains.
+// values of a canonical text, each preceded by a line feed, which no token contains.
 //
 //export dorisgo_nested_tokens
 func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {

@@ -55,7 +55,7 @@ func TestStreamLoadTokens(t *testing.T) {
 		"at most 128":      {"group_commit_token", strings.Repeat("x", 129)},
 		"two_phase_commit": {"group_commit_token", "x", "two_phase_commit", "true"},
 		"needs header":     {"group_commit_token_number", "1"},
-		"from 1 on":        {"group_commit_token", "x", "group_commit_token_number", "0"},
+		"positive integer": {"group_commit_token", "x", "group_commit_token_number", "0"},
 	} {
 		if r := load(strings.NewReader("4\t4\n"), headers...); r.Status != "Fail" || !strings.Contains(r.Message, text) {
 			t.Errorf("%v: %+v", headers, *r)

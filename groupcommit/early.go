@@ -85,7 +85,7 @@ func (q *queue) follow() {
 	q.followed = true
 }
 
-// sealEarly seals q if it is time, and otherwise sees to it that it is called again.
+// sealEarly seals q if it is time, and otherwise arranges to be called again.
 // t.mu is held.
 func (q *queue) sealEarly() {
 	t, m, lane := q.t, q.t.m, q.t.lane(q.async)

@@ -283,5 +283,8 @@ func (m *Mapping) typeName(col int) string {
 	if t.Kind == value.String {
 		return "STRING"
 	}
+	if t.IsNested() {
+		return t.String() // the names of fields keep their case
+	}
 	return strings.ToUpper(fmt.Sprint(t))
 }

@@ -9,7 +9,7 @@ import (
 // Entries walks over the top level of the text of an ARRAY, a MAP or a STRUCT. It yields
 // tokens: null, a bare or a quoted text, or a nested value, as they are written.
 type Entries struct {
-	// Key and Value are the tokens of the present entry. Key is nil if it has none.
+	// Key and Value are the tokens of the current entry. Key is nil if it has none.
 	Key, Value []byte
 
 	rest []byte

@@ -11,9 +11,9 @@ import (
 	"dorisgo/sql/badrows"
 )
 
-// keepsBadRows prepares a load into a table with bad_rows_table, and returns nil for any other.
+// badRowsList prepares a load into a table with bad_rows_table, and returns nil for any other.
 // Without a ratio of its own such a load passes if it loses no row and has a good one.
-func (l *request) keepsBadRows() *badrows.List {
+func (l *request) badRowsList() *badrows.List {
 	if l.plan.Rejected == nil {
 		return nil
 	}

@@ -117,7 +117,7 @@ type source struct {
 // load's.
 func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log load.ErrorSink) (*source, error) {
 	h, body, hint := l.head, l.input, l.length
-	bad := l.keepsBadRows()
+	bad := l.badRowsList()
 	s := &source{bad: bad, body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
 	if !h.ratioSet {
 		s.lossless = bad

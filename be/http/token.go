@@ -60,7 +60,7 @@ func setToken(h *head, name, v string, _ Limits) error {
 
 func setTokenNumber(h *head, name, v string, _ Limits) (err error) {
 	if h.tokenNumber, err = strconv.ParseInt(v, 10, 64); err != nil || h.tokenNumber < 1 {
-		return invalid("Invalid %s: %s, must be a number from 1 on", name, v)
+		return invalid("Invalid %s: %s, must be a positive integer", name, v)
 	}
 	if h.token == "" {
 		return invalid("header %s needs header %s", name, tokenHeader)

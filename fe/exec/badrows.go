@@ -94,7 +94,7 @@ func (s *Session) checkLabelFree(db int64, label string) (err error) {
 	return err
 }
 
-// TrimBadRows holds the tables of bad rows to their owners' limits. The leader calls it.
+// TrimBadRows keeps the tables of bad rows within their owners' limits. The leader calls it.
 func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
 	var pairs [][2]*meta.Table
 	s.Node.View(func(st *meta.State) {
@@ -106,7 +106,7 @@ func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
 	})
 	for _, p := range pairs {
 		if err := s.trim(ctx, p[1], p[0].Props.BadRows, now); err != nil && ctx.Err() == nil && !doriserr.Is(err, doriserr.Conflict) {
-			s.Logger.Warn("cannot hold a table of bad rows to its limits", "table", p[1].Name, "table_id", p[1].ID, "err", err)
+			s.Logger.Warn("cannot trim a table of bad rows", "table", p[1].Name, "table_id", p[1].ID, "err", err)
 		}
 	}
 }

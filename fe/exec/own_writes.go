@@ -23,7 +23,7 @@ type ownWrites struct {
 
 type ownWrite struct {
 	txnID int64
-	// late is why a statement has stopped waiting for it; later ones do not begin to.
+	// late is why a statement stopped waiting for it. Later statements do not wait again.
 	late error
 }
 
@@ -53,7 +53,7 @@ func (s *Session) wrote(reply *bepb.LoadReply) {
 	o.list = append(o.list, ownWrite{txnID: reply.TxnId})
 }
 
-// reads is what the present statement waits for, by the session's variables and its own hints.
+// reads is what the current statement waits for, by the session's variables and its own hints.
 func (s *Session) reads() (session.Reads, error) {
 	if !token.MayHaveHint(s.text) {
 		return s.vars.Reads(), nil
@@ -182,7 +182,7 @@ func (s *Session) awaitWritesFor(ctx context.Context, tr *translate.Translated) 
 	return s.awaitWrites(ctx, tables...)
 }
 
-// mayWait reports whether a read by key has to come to its turn before it is read.
+// mayWait reports whether a read by key may have to wait for writes first.
 func (s *Session) mayWait(q pointQuery) bool {
 	r := s.vars.Reads()
 	return token.MayHaveHint(q.sql) || len(s.unseen(&r, q.plan.Table)) > 0

@@ -12,7 +12,7 @@ import (
 )
 
 // holdsUp is the transaction that a reader of transaction id still has to wait for, nil if
-// it sees all that it ever will. An error means that waiting is in vain: for now if its kind
+// it sees all that it ever will. An error means that waiting is pointless: for now if its kind
 // is Blocked, and otherwise for good (docs/protocol.md, rule 18).
 func holdsUp(st *meta.State, id int64) (*txn.Txn, error) {
 	t := st.Txn(id)
@@ -65,7 +65,7 @@ type watch struct {
 	id      int64
 	readers int // watches.mu guards it
 	cancel  context.CancelFunc
-	// done is closed when nothing holds the readers up any more, or err says why they wait in vain.
+	// done is closed when nothing holds the readers up any more, or err says why waiting is pointless.
 	done chan struct{}
 	err  error
 }

@@ -61,16 +61,18 @@ func checkReadOwnWrites(name, text string) (string, error) {
 	if strings.EqualFold(text, "strict") {
 		return "strict", nil
 	}
-	on, err := (&Variable{Name: name}).toBool(String(text))
-	if on.Int != 0 {
-		return "on", err
+	switch on, err := (&Variable{Name: name}).toBool(String(text)); {
+	case err != nil:
+		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': expected on, off or strict", name, text)
+	case on.Int != 0:
+		return "on", nil
 	}
-	return "off", err
+	return "off", nil
 }
 
 func checkTxnIDs(name, text string) (string, error) {
 	if _, ok := parseTxnIDs(text); !ok {
-		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': give up to %d transaction ids with commas, or '' for none",
+		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': expected at most %d transaction ids separated by commas, or '' for none",
 			name, text, maxReadAfter)
 	}
 	return text, nil

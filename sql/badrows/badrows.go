@@ -17,8 +17,8 @@ import (
 	"dorisgo/value"
 )
 
-// What is kept of one load: so many rows, whose lines and reasons have so many bytes
-// together, and each so many.
+// Limits on what is kept of one load: the number of rows, the total bytes of their lines and
+// reasons, and the bytes of a single line or reason.
 const (
 	MaxRows  = 10_000
 	MaxBytes = 4 << 20
@@ -102,18 +102,18 @@ func (l *List) CheckWhole() error {
 	case l.into.Props.BadRows.Full:
 		return doriserr.New(doriserr.DataQuality, "too many filtered rows: %s is full, truncate it or raise bad_rows_max_bytes", l.into.Name)
 	}
-	return doriserr.New(doriserr.DataQuality, "too many filtered rows: %s keeps at most %d rows and %d MB of a load, mend the rows or send smaller loads",
+	return doriserr.New(doriserr.DataQuality, "too many filtered rows: %s keeps at most %d rows and %d MB of a load, fix the rows or send smaller loads",
 		l.into.Name, MaxRows, MaxBytes>>20)
 }
 
-// NotKept words the failure of the load that was to store the rows. The good rows wait for that
+// NotKept wraps the failure of the load that was to store the rows. The good rows wait for that
 // one, so they are not stored either. The kind stays: an earlier try may have stored both.
 // It is nil if err is, or says that an earlier try's rows have been truncated.
 func (l *List) NotKept(err error) error {
 	if err == nil || doriserr.Is(err, doriserr.TokenUsed) {
 		return nil
 	}
-	return doriserr.New(doriserr.KindOf(err), "cannot keep the bad rows in %s, so the load was given up: %s", l.into.Name, err)
+	return doriserr.New(doriserr.KindOf(err), "cannot keep the bad rows in %s, so the load failed: %s", l.into.Name, err)
 }
 
 // Origin says where a load came from.

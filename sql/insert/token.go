@@ -96,7 +96,7 @@ func commentKey(comment []byte, noBackslash bool) (uint64, error) {
 		case string(name) == numberName:
 			n, err := strconv.ParseInt(string(bytes.Trim(value, "'")), 10, 64)
 			if number = n; err != nil || n < 1 {
-				return 0, wrongToken(numberName + " must be a number from 1 on")
+				return 0, wrongToken(numberName + " must be a positive integer")
 			}
 		default:
 			return 0, wrongToken("cannot read " + token.Shown(body[t.Pos:v.End]))

@@ -27,7 +27,7 @@ var tokenCases = []struct {
 	{sql: "/* group_commit_token='' */ INSERT", err: "1 to 128 bytes"},
 	{sql: "/* group_commit_token='" + strings.Repeat("x", 129) + "' */ INSERT", err: "1 to 128 bytes"},
 	{sql: "/* group_commit_token_number=2 */ INSERT", err: "1 to 128 bytes"},
-	{sql: "/* group_commit_token='a' group_commit_token_number=0 */ INSERT", err: "from 1 on"},
+	{sql: "/* group_commit_token='a' group_commit_token_number=0 */ INSERT", err: "positive integer"},
 	{sql: "/* group_commit_tokens='a' */ INSERT", err: "cannot read"},
 	{sql: "/* group_commit_token='a */ INSERT", err: "cannot read"},
 	{sql: "/* group_commit_token='a' */ INSERT /* group_commit_token_number=2 */", err: "two such comments"},

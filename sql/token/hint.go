@@ -60,7 +60,7 @@ func hints(sql []byte, noBackslash bool) iter.Seq[[]byte] {
 	}
 }
 
-// assignment reads an item of SET_VAR and the sign behind it; more says that another follows.
+// assignment reads an item of SET_VAR and the sign after it; more says that another follows.
 func (l *Lexer) assignment() (name, value string, more bool) {
 	src := l.Src
 	ends := func(t Token) bool { return t.Kind == EOF || t.Is(src, ')') }

@@ -56,7 +56,7 @@ func percentile(duck string) func(*translator, []expr) (expr, error) {
 // Rows in which either is NULL do not count.
 func extremeBy(duck string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
-		return a[0].with(t.agg(duck, "", list(a))), scalars("an order", a[1])
+		return a[0].with(t.agg(duck, "", list(a))), scalars("sorting", a[1])
 	}
 }
 

@@ -197,7 +197,7 @@ func arrayJoin(t *translator, c column, a []expr) (expr, error) {
 
 func arrayExtreme(duck string) func(*translator, column, []expr) (expr, error) {
 	return func(_ *translator, c column, _ []expr) (expr, error) {
-		return c.member().with(duck + "(" + c.values() + ")"), scalars("an order", c.member())
+		return c.member().with(duck + "(" + c.values() + ")"), scalars("sorting", c.member())
 	}
 }
 
@@ -215,7 +215,7 @@ func arraySum(t *translator, c column, _ []expr) (expr, error) {
 }
 
 func arraySort(_ *translator, c column, _ []expr) (expr, error) {
-	if err := scalars("an order", c.member()); err != nil {
+	if err := scalars("sorting", c.member()); err != nil {
 		return expr{}, err
 	}
 	c.tokens = "list_select(" + c.tokens + ", list_grade_up(" + c.values() + ", 'ASC', 'NULLS FIRST'))"

@@ -11,7 +11,7 @@ import (
 // lateralMark is the table and the function that rewrite makes of LATERAL VIEW.
 const lateralMark = "__lateral"
 
-// lateral has "LATERAL VIEW f(x) v AS c" become "JOIN __lateral ON __lateral(f(x), v, c)".
+// lateral turns "LATERAL VIEW f(x) v AS c" into "JOIN __lateral ON __lateral(f(x), v, c)".
 // toks[i] is a LATERAL.
 func (r *rewriter) lateral(i int) {
 	if i+3 >= len(r.toks) || !r.toks[i+1].is("VIEW") || r.toks[i+3].text != "(" || r.pairs[i+3] == 0 {
@@ -102,7 +102,7 @@ func (t *translator) lateralView(leftExpr sqlparser.TableExpr, view []sqlparser.
 	return left + " CROSS JOIN (SELECT " + strings.Join(items, ", ") + ") AS " + src.sql, sc.add(src)
 }
 
-// exploded are the columns that a function of LATERAL VIEW makes of its arguments.
+// exploded returns the columns that a function of LATERAL VIEW makes from its arguments.
 func (t *translator) exploded(name string, args []expr) (cols []column, err error) {
 	parts := []part{elements}
 	switch {
@@ -113,7 +113,7 @@ func (t *translator) exploded(name string, args []expr) (cols []column, err erro
 	case name == "explode_map" && len(args) == 1:
 		parts = []part{mapKeys, mapValues}
 	case name != "explode" || len(args) != 1:
-		return nil, unsupported("LATERAL VIEW of function %s with %d arguments", name, len(args))
+		return nil, doriserr.New(doriserr.Unsupported, "LATERAL VIEW takes explode(array), explode_map(map) or explode_split(text, separator), not this call of %s", name)
 	}
 	for _, p := range parts {
 		c, err := p.of(args[0])
