@@ -45,6 +45,7 @@ func TestBadRowsOfStreamLoads(t *testing.T) {
 	if r, err := streamLoad(t.Context(), a.beHTTP, "db", "t$rejected", strings.NewReader("x")); err != nil || !strings.Contains(r.Message, "can only be read") {
 		t.Errorf("%+v, %v", r, err)
 	}
+	s.run("SET read_own_writes = strict, read_own_writes_timeout_ms = 60000") // the good rows may be visible first
 	for _, mode := range []string{"async_mode", "off_mode", "sync_mode"} {
 		mustLoad(t, a.beHTTP, "db", "t", strings.NewReader("1\ta\nagain"), "group_commit", mode, "group_commit_token", "http")
 		s.run("SET group_commit = " + mode)
