@@ -153,6 +153,8 @@ func (t *table) repeat(l *Load) (joined, error) {
 		switch {
 		case j.orphaned(), g.settled() && g.left[j.key] != nil:
 			continue
+		case token.Key != 0 && g.epoch < l.Table.Emptied:
+			continue // its commit will drop its rows
 		case e.sum != token.Sum:
 			return joined{}, (&txn.Holder{TxnID: g.txnID.Load(), Match: txn.OtherRows}).Err()
 		case g.log != nil:

@@ -29,6 +29,8 @@ type group struct {
 	number int
 	// inLane says that its lane counts it as committing; table.mu guards it.
 	inLane bool
+	// epoch is that of the table when it took its loads; table.mu guards it.
+	epoch uint64
 
 	done    chan struct{} // closed when the others are known
 	outcome Outcome
@@ -44,7 +46,7 @@ func (t *table) newGroup(tb *meta.Table, async bool, label string) *group {
 		t.seen = append(t.seen, newRequests())
 	}
 	r := t.seen[len(t.seen)-1]
-	g := &group{t: t, tbl: tb, async: async, label: label, turn: newTurn(), seen: r, number: len(r.groups), done: make(chan struct{})}
+	g := &group{t: t, tbl: tb, epoch: tb.Epoch, async: async, label: label, turn: newTurn(), seen: r, number: len(r.groups), done: make(chan struct{})}
 	r.groups = append(r.groups, g)
 	r.left++
 	return g

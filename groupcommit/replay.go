@@ -401,7 +401,7 @@ func (p *parked) inspect() (unsound wal.Reason, detail, err error) {
 	}
 	p.t.mu.Lock()
 	defer p.t.mu.Unlock()
-	p.header, p.rows = h, rows
+	p.header, p.rows, p.epoch = h, rows, h.TableEpoch
 	for id, n := range seen {
 		p.seen.put(id, place{p.number, n})
 	}

@@ -288,6 +288,35 @@ func TestOtherRowsUnderAQueuedToken(t *testing.T) {
 	})
 }
 
+// TestARepeatOfTruncatedRowsInAWAL: the first try will never be in the table, so it cannot
+// stand for a load that comes after the TRUNCATE.
+func TestARepeatOfTruncatedRowsInAWAL(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		f, tb := newFSM(t), testTable(1)
+		var full atomic.Bool
+		full.Store(true)
+		n := start(t, vfs.NewMem(), f, func(n *node, _ *Options) {
+			n.sink.before = func(_ context.Context, op string, _ Txn) error {
+				if op == "Write" && full.Load() {
+					return doriserr.New(doriserr.ExceededLimit, "the disk is full")
+				}
+				return nil
+			}
+		})
+		defer n.end()
+		first := n.mustAdd(withToken("x", tb, true, 1, 1))
+		time.Sleep(time.Minute)
+		if !f.truncate(1, 0) {
+			t.Fatal("TRUNCATE waits for a parked group")
+		}
+		emptied := *tb
+		emptied.Epoch, emptied.Emptied = f.table(1).Epoch, f.table(1).Emptied
+		if ack := n.mustAdd(withToken("x", &emptied, true, 1, 1)); ack.Duplicate || ack.TxnID == first.TxnID {
+			t.Errorf("%+v after %+v", ack, first)
+		}
+	})
+}
+
 // TestASyncRepeatSeesItsRows: it does not inherit the async answer, nor wait for the interval.
 func TestASyncRepeatSeesItsRows(t *testing.T) {
 	bubble(t, func(t *testing.T) {

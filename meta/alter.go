@@ -141,7 +141,7 @@ func (t *Table) PlacedAs(now *Table) *Table {
 		return now
 	}
 	out := *t
-	out.Partitions, out.Dropped, out.Epoch, out.ModIndex = now.Partitions, now.Dropped, now.Epoch, now.ModIndex
+	out.Partitions, out.Dropped, out.Epoch, out.Emptied, out.ModIndex = now.Partitions, now.Dropped, now.Epoch, now.Emptied, now.ModIndex
 	if out.Rewrite = now.Rewrite; t.SchemaVersion < now.Rewritten {
 		out.Rewrite, out.Successor = nil, now
 	}

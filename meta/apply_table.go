@@ -25,7 +25,7 @@ func (s *State) createTable(c *CreateTable) (Result, error) {
 		return Result{}, err
 	}
 	t := *c.Table
-	t.ID, t.DBID, t.RejectedID = 0, d.ID, 0
+	t.ID, t.DBID, t.RejectedID, t.Emptied = 0, d.ID, 0, 0
 	if err := s.checkColocation(&t); err != nil {
 		return Result{}, err
 	}
@@ -275,6 +275,9 @@ func (s *State) truncateTable(c *TruncateTable) (Result, error) {
 		return Result{}, err
 	}
 	next.ModIndex, next.Props.BadRows.Full = s.index, false
+	if len(old) == len(t.Partitions) {
+		next.Emptied = next.Epoch
+	}
 	next.Partitions = slices.Clone(t.Partitions)
 	for i, p := range s.newPartitions(old, next.Epoch) {
 		next.Partitions[slices.Index(t.Partitions, old[i])] = p

@@ -56,7 +56,9 @@ type Table struct {
 	// Epoch is the table epoch (docs/protocol.md): raised by TRUNCATE and DROP
 	// PARTITION.
 	Epoch uint64
-	Props Properties
+	// Emptied is the epoch that the last TRUNCATE of all partitions began, 0 before the first.
+	Emptied uint64
+	Props   Properties
 	// NextColumnID is the unique id of the next column to be added.
 	NextColumnID int32
 	// ModIndex is the raft index of the last change of this object, for

@@ -90,7 +90,7 @@ func tableToPB(t *Table) *metapb.Table {
 		Props: propertiesToPB(&t.Props), NextColumnId: t.NextColumnID, ModIndex: t.ModIndex, CreatedMs: t.CreatedMs, View: viewToPB(t.View),
 		Mysql: t.MySQL, Indexes: each(t.Indexes, indexToPB), AutoStart: t.AutoStart, AutoReserved: t.AutoReserved,
 		SchemaChanges: each(t.SchemaChanges, schemaChangeToPB), Rewrite: rewriteToPB(t.Rewrite), Rewritten: t.Rewritten,
-		RejectedId: t.RejectedID,
+		RejectedId: t.RejectedID, Emptied: t.Emptied,
 	}
 }
 
@@ -104,7 +104,7 @@ func tableFromPB(p *metapb.Table) *Table {
 		Props: propertiesFromPB(p.GetProps()), NextColumnID: p.GetNextColumnId(), ModIndex: p.GetModIndex(), CreatedMs: p.GetCreatedMs(), View: viewFromPB(p.GetView()),
 		MySQL: p.GetMysql(), Indexes: each(p.GetIndexes(), indexFromPB), AutoStart: p.GetAutoStart(), AutoReserved: p.GetAutoReserved(),
 		SchemaChanges: each(p.GetSchemaChanges(), schemaChangeFromPB), Rewrite: rewriteFromPB(p.GetRewrite()), Rewritten: p.GetRewritten(),
-		RejectedID: p.GetRejectedId(),
+		RejectedID: p.GetRejectedId(), Emptied: p.GetEmptied(),
 	}
 }
 

@@ -94,7 +94,7 @@ func TestOptionalFieldsSurviveTheLog(t *testing.T) {
 	for _, c := range []Command{
 		&RegisterBackend{UUID: "u", Dirs: []BackendDir{{UUID: "r", BootEpoch: 7}}, Durable: []DurableVersion{{8, 9}}},
 		&CreateTable{Table: &Table{CreatedMs: 1, Props: Properties{ColocateWith: "g"}}, WallMs: 2},
-		&CreateTable{Table: &Table{RejectedID: 1, Props: Properties{BadRows: BadRows{true, 2, 3, true}}}},
+		&CreateTable{Table: &Table{RejectedID: 1, Emptied: 4, Props: Properties{BadRows: BadRows{true, 2, 3, true}}}},
 		&SettlePartition{PartitionID: 1, Forget: 3, Through: 7, Groups: []uint64{8}},
 		&ReportDurable{BackendID: 1, BootEpoch: 2, Counted: 3},
 		&RegisterFrontend{RequestID: [16]byte{4}, Frontend: Frontend{ID: "fe", Number: 5, BootEpoch: 6, FeatureLevel: 7}},

@@ -192,6 +192,14 @@ func (p placement) TruncatedEpoch(tableID int64) uint64 {
 	return 0
 }
 
+// EmptiedEpoch implements txn.CommitPlacement.
+func (p placement) EmptiedEpoch(tableID int64) uint64 {
+	if t := p.s.tables[tableID]; t != nil {
+		return t.Emptied
+	}
+	return 0
+}
+
 // place makes a table's partitions known to the transaction rules.
 func (s *State) place(t *Table) {
 	for _, p := range t.AllPartitions() {

@@ -153,3 +153,19 @@ func TestWhereIsMyRow(t *testing.T) {
 		t.Errorf("the replay: %+v", l)
 	}
 }
+
+// TestTokensAndPartitions: a TRUNCATE of the table refuses repeats, and nothing else does.
+func TestTokensAndPartitions(t *testing.T) {
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", columns, "PARTITION BY RANGE(id) (PARTITION a VALUES LESS THAN (10), PARTITION b VALUES LESS THAN (20)) "+fmt.Sprintf(props, 1, 1, 20))
+	const insert = "/* group_commit_token='x' */ INSERT INTO t VALUES (11, 'a', 1)"
+	for _, change := range []string{"TRUNCATE TABLE t PARTITION (a)", "ALTER TABLE t DROP PARTITION a", "TRUNCATE TABLE t"} {
+		s.exec(insert)
+		s.want("SELECT id FROM t", "11")
+		s.exec(change)
+	}
+	s.refused(insert, "before the table was truncated")
+	s.exec("ALTER TABLE t ADD PARTITION c VALUES LESS THAN (30)")
+	s.refused(insert, "before the table was truncated")
+}

@@ -30,6 +30,8 @@ func (p *place) PartitionEpoch(table, partition int64) (uint64, bool) {
 
 func (p *place) TruncatedEpoch(int64) uint64 { return p.epoch }
 
+func (p *place) EmptiedEpoch(int64) uint64 { return p.epoch }
+
 // desk is a Book with a catalog and the calls that tests make all the time.
 type desk struct {
 	*testing.T

@@ -50,6 +50,9 @@ type CommitPlacement interface {
 	PartitionEpoch(tableID, partitionID int64) (epoch uint64, ok bool)
 	// TruncatedEpoch is the lowest PartitionEpoch of a table.
 	TruncatedEpoch(tableID int64) uint64
+	// EmptiedEpoch is the epoch that the last TRUNCATE of a whole table began. Partitions that
+	// are added later, or wait in the recycle bin, lower TruncatedEpoch but not this one.
+	EmptiedEpoch(tableID int64) uint64
 }
 
 // Commit decides COMMITTED and gives each partition that got rows its next

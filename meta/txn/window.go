@@ -99,7 +99,7 @@ func (b *Book) Holder(tableID int64, t Token, place CommitPlacement) (best *Hold
 		h := &Holder{Key: t.Key, TxnID: c.TxnID, Label: c.Label}
 		if use.sum != t.Sum {
 			h.Match = OtherRows
-		} else if c.TableEpoch < place.TruncatedEpoch(tableID) {
+		} else if c.TableEpoch < place.EmptiedEpoch(tableID) {
 			h.Match = Truncated
 		}
 		if best == nil || h.Match < best.Match {

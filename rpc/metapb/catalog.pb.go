@@ -1672,6 +1672,7 @@ type Table struct {
 	Rewrite       *Rewrite            `protobuf:"bytes,120,opt,name=rewrite,proto3" json:"rewrite,omitempty"`
 	Rewritten     int32               `protobuf:"varint,121,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	RejectedId    int64               `protobuf:"varint,140,opt,name=rejected_id,json=rejectedId,proto3" json:"rejected_id,omitempty"`
+	Emptied       uint64              `protobuf:"varint,150,opt,name=emptied,proto3" json:"emptied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1891,6 +1892,13 @@ func (x *Table) GetRewritten() int32 {
 func (x *Table) GetRejectedId() int64 {
 	if x != nil {
 		return x.RejectedId
+	}
+	return 0
+}
+
+func (x *Table) GetEmptied() uint64 {
+	if x != nil {
+		return x.Emptied
 	}
 	return 0
 }
@@ -2896,7 +2904,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\xf7\a\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\x92\b\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -2930,7 +2938,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\arewrite\x18x \x01(\v2\x17.dorisgo.metapb.RewriteR\arewrite\x12\x1c\n" +
 	"\trewritten\x18y \x01(\x05R\trewritten\x12 \n" +
 	"\vrejected_id\x18\x8c\x01 \x01(\x03R\n" +
-	"rejectedIdJ\x04\b\x05\x10\x06\"P\n" +
+	"rejectedId\x12\x19\n" +
+	"\aemptied\x18\x96\x01 \x01(\x04R\aemptiedJ\x04\b\x05\x10\x06\"P\n" +
 	"\x04View\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
