@@ -151,14 +151,15 @@ func (s *Session) findLoad(ctx context.Context, id int64, find func(*meta.State)
 	return found, err
 }
 
-// findToken lists the transactions that have a token. Without any, it lists those that may
-// have it, since "not stored" would invite the client to load again under a new one (H156).
+// findToken lists the transactions that have a token, in any table. For tables without one it
+// lists those that may have it, since "not stored" would invite the client to load again under
+// a new one (H156).
 func (s *Session) findToken(ctx context.Context, db *meta.Database, key uint64) ([]*loadStatus, error) {
 	mine := s.rights()
 	look := func() (stored, open []*loadStatus) {
 		s.srv.Node.View(func(state *meta.State) {
 			for _, table := range state.Tables(db.ID) {
-				if !mine.Allow(priv.Load, meta.Scope{DB: db.Name, Table: table.Name}) {
+				if table.IsRejected() || !mine.Allow(priv.Load, meta.Scope{DB: db.Name, Table: table.Name}) {
 					continue
 				}
 				held := state.TokenHeldBy(table.ID, key)
@@ -179,25 +180,29 @@ func (s *Session) findToken(ctx context.Context, db *meta.Database, key uint64) 
 		return stored, open
 	}
 	stored, open := look()
-	if len(stored) > 0 || len(open) == 0 {
+	if len(open) == 0 {
 		return stored, nil
 	}
 	has, lacks := s.askOwners(ctx, open, key)
-	if len(has) > 0 {
-		return has, nil
-	}
 	// A backend does not list a group that it has committed meanwhile.
-	if err := s.prove(ctx); err != nil {
-		return nil, err
+	if len(has) < len(open) {
+		if err := s.prove(ctx); err != nil {
+			return nil, err
+		}
+		stored, _ = look()
 	}
-	if stored, _ = look(); len(stored) > 0 {
-		return stored, nil
+	in := func(list []*loadStatus, l *loadStatus) bool {
+		return slices.ContainsFunc(list, func(o *loadStatus) bool { return o.txn.TableID == l.txn.TableID })
 	}
-	open = slices.DeleteFunc(open, func(l *loadStatus) bool { return slices.Contains(lacks, l) })
+	found := slices.Concat(stored, slices.DeleteFunc(has, func(l *loadStatus) bool { return in(stored, l) }))
+	// Beside an answer, only a silent backend's WAL is worth a row: any running load may have any token.
+	open = slices.DeleteFunc(open, func(l *loadStatus) bool {
+		return slices.Contains(lacks, l) || in(found, l) || len(found) > 0 && !l.txn.HasWAL()
+	})
 	for _, l := range open {
 		l.Stage, l.Why = "not known", "this transaction may have the token: "+l.Why+". It is safe to send the load again with the same token"
 	}
-	return open, nil
+	return append(found, open...), nil
 }
 
 // askOwners has backends describe the undecided groups in list, or those of them with a

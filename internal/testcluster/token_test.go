@@ -154,6 +154,29 @@ func TestWhereIsMyRow(t *testing.T) {
 	}
 }
 
+// TestATokenInTwoTables: tokens belong to tables, so the load into one says nothing about the other.
+func TestATokenInTwoTables(t *testing.T) {
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", columns, fmt.Sprintf(props, 1, 1, 3_600_000))
+	s.exec("CREATE TABLE u LIKE t")
+	s.exec("/* group_commit_token='x' */ INSERT INTO t VALUES (1, 'a', 1)")
+	s.exec("SET group_commit = async_mode")
+	s.exec("/* group_commit_token='x' */ INSERT INTO u VALUES (1, 'a', 1)")
+	if l := s.load("Token = 'x'"); l.state != "FINISHED" {
+		t.Errorf("in the first table: %+v", l)
+	}
+	const pending = "Token = 'x' AND State = 'PENDING'"
+	if l := s.load(pending); l.Stage != "queued" {
+		t.Errorf("in the second table: %+v", l)
+	}
+	c.FreezeBackend(0, true)
+	defer c.FreezeBackend(0, false)
+	if l := s.load(pending); l.Stage != "not known" {
+		t.Errorf("while its backend is silent: %+v", l)
+	}
+}
+
 // TestTokensAndPartitions: a TRUNCATE of the table refuses repeats, and nothing else does.
 func TestTokensAndPartitions(t *testing.T) {
 	c := start(t, 1, 1)
