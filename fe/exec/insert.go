@@ -184,10 +184,10 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	if on, looks := onDuplicate(c, st); looks {
 		return s.upsert(ctx, c, st, on, rows, &res, w)
 	}
-	if err := s.generated(res.FirstID, w); err != nil {
-		return 0, err
-	}
 	if s.gathers() {
+		if err := s.generated(res.FirstID, w); err != nil {
+			return 0, err
+		}
 		return int64(res.Loaded), s.addToTransaction(c, h.Label, mode, rows, &res, w)
 	}
 	if res.Loaded == 0 {
@@ -473,6 +473,11 @@ func (s *Session) awaitApplied(ctx context.Context, reply *bepb.LoadReply) {
 // packet with the label.
 func (s *Session) answer(ctx context.Context, c *cachedTarget, st *statement, res *insert.Result, reply *bepb.LoadReply, w *mysql.ResultWriter) error {
 	s.awaitApplied(ctx, reply)
+	if !reply.Duplicate { // the ids that a repeat drew belong to no row
+		if err := s.generated(res.FirstID, w); err != nil {
+			return err
+		}
+	}
 	status := "PREPARE"
 	if !reply.Group {
 		status = txnStateName(reply.State)

@@ -50,9 +50,6 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		if err := in.run(ctx, st.id, tr); err != nil {
 			return 0, err
 		}
-		if err := s.generated(in.result.FirstID, w); err != nil {
-			return 0, err
-		}
 		return int64(in.result.Loaded), s.answer(ctx, c, st, &in.result, in.outcome, w)
 	}
 	out := &collector{conv: insert.NewConverter(c.target), rows: block.New(c.table.Types()), budget: s.info.Budget}

@@ -177,6 +177,18 @@ func TestATokenInTwoTables(t *testing.T) {
 	}
 }
 
+// TestARepeatReportsNoIDs: those that it drew belong to no row.
+func TestARepeatReportsNoIDs(t *testing.T) {
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", "n INT, id BIGINT NOT NULL AUTO_INCREMENT", fmt.Sprintf(props, 1, 1, 3_600_000))
+	s.exec("SET group_commit = async_mode")
+	for range 2 {
+		s.exec("/* group_commit_token='x' */ INSERT INTO t (n) VALUES (1)")
+		s.want("SELECT last_insert_id()", "1")
+	}
+}
+
 // TestTokensAndPartitions: a TRUNCATE of the table refuses repeats, and nothing else does.
 func TestTokensAndPartitions(t *testing.T) {
 	c := start(t, 1, 1)
