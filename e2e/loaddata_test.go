@@ -51,8 +51,18 @@ func TestLoadData(t *testing.T) {
 	s.run("ROLLBACK")
 	want("SELECT * FROM db.t ORDER BY id", "[[1 a 1] [2 b,c 7] [3 d 7]]")
 
+	s.refused("/* group_commit_token='a' */ "+load("", many), 1235, "SET group_commit_token")
+	for range 2 {
+		s.run("SET group_commit_token = 'a'")
+		s.refused(strings.Replace(load("", ""), "db.t", "db.none", 1), 1051)
+		want("SELECT @@group_commit_token_number", "[[2]]")
+		s.run(load("", "5\tonce\t1\n"))
+	}
+	want("SHOW WARNINGS", "duplicate")
+	s.run("SET group_commit_token = ''")
+
 	s.run("SET autocommit = 0")
 	s.run(load("", many))
 	want("SHOW WARNINGS", "ROLLBACK does not undo it")
-	want("SELECT count(*) FROM db.t", "[[100003]]")
+	want("SELECT count(*) FROM db.t", "[[100004]]")
 }

@@ -2,6 +2,7 @@ package behttp
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -51,6 +52,9 @@ func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Count
 			return o.counts, nil, doriserr.New(doriserr.KindOf(o.err), "%s. %s", strings.TrimSuffix(o.err.Error(), "."), text)
 		}
 		warnings = append(warnings, text)
+	}
+	if o.duplicate && o.err == nil {
+		warnings = append(warnings, fmt.Sprintf("duplicate: transaction %d has stored these rows under the same token", o.txnID))
 	}
 	if o.status == statusPublishTimeout {
 		warnings = append(warnings, o.message)

@@ -22,6 +22,9 @@ const changeTimeout = 30 * time.Second
 // command runs what sql/ddl reads.
 func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) error {
 	stmt, err := ddl.ParseMode(string(sql), s.vars.NoBackslashEscapes())
+	if st, ok := stmt.(*ddl.LoadData); ok && err == nil {
+		err = s.giveToken(st, sql)
+	}
 	if err != nil {
 		return err
 	}

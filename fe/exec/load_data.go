@@ -31,11 +31,6 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 		Db: db.Name, Table: t.Name, User: s.vars.User, Client: s.info.RemoteAddr.String(),
 		Headers: map[string][]byte{"label": []byte(label), "timezone": []byte(s.vars.Location().String())},
 	}
-	if token := s.vars.Text("group_commit_token"); token != "" {
-		head.Headers["group_commit_token"] = []byte(token)
-		head.Headers["group_commit_token_number"] = []byte(itoa(s.vars.Int("group_commit_token_number")))
-		s.vars.NextToken()
-	}
 	for name, v := range st.Headers {
 		head.Headers[name] = []byte(v)
 	}

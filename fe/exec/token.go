@@ -1,10 +1,13 @@
 package exec
 
 import (
+	"maps"
+
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/ddl"
 	"dorisgo/sql/insert"
 )
 
@@ -37,10 +40,31 @@ func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMod
 	return &bepb.LoadReply{Label: stored.Label, TxnId: stored.TxnID, State: int32(txn.Visible), Group: mode != meta.OffMode, Duplicate: true}, nil
 }
 
-// refuseToken keeps the client of an UPDATE or DELETE from relying on a token in a comment.
+// refuseToken keeps the client of an UPDATE or DELETE from relying on a token: a batch that
+// is repeated would run it again.
 func (s *Session) refuseToken(sql []byte) error {
-	if _, key, err := insert.CutToken(sql, s.vars.NoBackslashEscapes()); key != 0 || err != nil {
+	if s.vars.Text("group_commit_token") != "" || s.hasTokenComment(sql) {
 		return noToken("UPDATE and DELETE")
+	}
+	return nil
+}
+
+func (s *Session) hasTokenComment(sql []byte) bool {
+	_, key, err := insert.CutToken(sql, s.vars.NoBackslashEscapes())
+	return key != 0 || err != nil
+}
+
+// giveToken gives a LOAD DATA the session's next token. It comes before all else that can
+// fail, or the statements behind it would have other numbers when the batch is repeated.
+func (s *Session) giveToken(st *ddl.LoadData, sql []byte) error {
+	if s.hasTokenComment(sql) {
+		return doriserr.New(doriserr.Unsupported, "LOAD DATA takes no token from a comment: run SET group_commit_token = 'text' before it")
+	}
+	if token := s.vars.Text("group_commit_token"); token != "" {
+		headers := map[string]string{"group_commit_token": token, "group_commit_token_number": itoa(s.vars.Int("group_commit_token_number"))}
+		maps.Copy(headers, st.Headers)
+		st.Headers = headers
+		s.vars.NextToken()
 	}
 	return nil
 }

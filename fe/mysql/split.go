@@ -165,6 +165,9 @@ func nextStatement(sql []byte, noBackslash bool) (stmt, rest []byte) {
 		}
 		stmt, rest = trimEnd(sql[:i]), sql[i+1:]
 		if blank(rest) {
+			if bytes.Contains(rest, []byte("group_commit_token")) {
+				stmt = sql // without its token, a repeat would be stored again
+			}
 			return stmt, nil
 		}
 		if !blank(stmt) {

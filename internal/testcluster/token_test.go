@@ -31,6 +31,15 @@ func TestTokens(t *testing.T) {
 				return s.try(fmt.Sprintf("INSERT INTO t (id) SELECT n + %d FROM one -- group_commit_token='%s'", id, token))
 			},
 			func(s *session, token string, id int) error {
+				return s.try(fmt.Sprintf("INSERT INTO t (id) VALUES (%d); /* group_commit_token='%s' */", id, token))
+			},
+			func(s *session, token string, id int) error {
+				return s.try(fmt.Sprintf("INSERT INTO t (id) SELECT n + ? FROM one; -- group_commit_token='%s'", token), id)
+			},
+			func(s *session, token string, id int) error {
+				return s.try(fmt.Sprintf("INSERT INTO t (id) VALUES (?); /* group_commit_token='%s' */;", token), id)
+			},
+			func(s *session, token string, id int) error {
 				s.exec(fmt.Sprintf("SET group_commit_token = '%s'", token))
 				defer s.exec("SET group_commit_token = ''")
 				return s.try("INSERT INTO t SET id = ?", id)
@@ -54,23 +63,25 @@ func TestTokens(t *testing.T) {
 			}
 		}
 	}
-	s.eventually(time.Minute, "SELECT COUNT(*), COUNT(DISTINCT id), MAX(id) FROM t", "12,12,12")
+	s.eventually(time.Minute, "SELECT COUNT(*), COUNT(DISTINCT id), MAX(id) FROM t", "21,21,21")
 
 	// A batch has numbers, which failed statements take too.
 	for _, s := range []*session{s, other} {
 		s.exec("SET group_commit_token = 'batch'")
-		s.exec("INSERT INTO t (id) VALUES (20)")
-		s.refused("INSERT INTO t (id) VALUE 21", "mismatched")
-		s.exec("INSERT INTO t (id) VALUES (20)")
+		s.exec("INSERT INTO t (id) VALUES (50)")
+		s.refused("INSERT INTO t (id) VALUE 51", "mismatched")
+		s.exec("INSERT INTO t (id) VALUES (50)")
 		s.want("SELECT @@group_commit_token_number", "4")
 	}
 	s.exec("SET group_commit_token = 'batch', group_commit_token_number = 3")
-	s.exec("INSERT INTO t (id) VALUES (20)")
-	s.want("SELECT COUNT(*) FROM t WHERE id = 20", "2")
+	s.exec("INSERT INTO t (id) VALUES (50)")
+	s.want("SELECT COUNT(*) FROM t WHERE id = 50", "2")
 
 	s.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT)")
 	s.refused("INSERT INTO u VALUES (1, 1) ON DUPLICATE KEY UPDATE n = n + 1", "group_commit_token is not supported")
 	s.refused("/* group_commit_token='a' */ UPDATE u SET n = n + 1 WHERE id = 1", "group_commit_token is not supported")
+	s.refused("UPDATE u SET n = n + 1 WHERE id = 1", "group_commit_token is not supported")
+	s.refused("DELETE FROM u WHERE id = 1", "group_commit_token is not supported")
 	s.exec("BEGIN")
 	s.refused("INSERT INTO u VALUES (1, 1)", "group_commit_token is not supported")
 	s.exec("ROLLBACK")
@@ -78,7 +89,7 @@ func TestTokens(t *testing.T) {
 
 	s.exec("TRUNCATE TABLE t")
 	other.exec("SET group_commit_token = 'batch'")
-	other.refused("INSERT INTO t (id) VALUES (20)", "before the table was truncated")
+	other.refused("INSERT INTO t (id) VALUES (50)", "before the table was truncated")
 }
 
 // load is what SHOW LOAD says in its first row.
