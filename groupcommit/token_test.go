@@ -439,3 +439,48 @@ func TestManyTokensSealAGroup(t *testing.T) {
 		}
 	})
 }
+
+// TestARecordOfAnEarlierLifeAnswersNoRepeat: it may never have been synced.
+func TestARecordOfAnEarlierLifeAnswersNoRepeat(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		f, a, tb := newFSM(t), newHost("a"), testTable(1)
+		first := a.start(t, f, nil).mustAdd(withToken("x", tb, true, 1, 1))
+		a.crash()
+		var full atomic.Bool
+		full.Store(true)
+		n := a.start(t, f, func(n *node) {
+			n.sink.before = func(_ context.Context, op string, _ Txn) error {
+				if op == "Write" && full.Load() {
+					return doriserr.New(doriserr.ExceededLimit, "the disk is full")
+				}
+				return nil
+			}
+		})
+		defer n.end()
+		if ack := n.mustAdd(withToken("x", tb, true, 1, 1)); ack.TxnID == first.TxnID {
+			t.Errorf("%+v after %+v", ack, first)
+		}
+		full.Store(false)
+		time.Sleep(time.Hour)
+		wantRows(t, f, 1, 1)
+	})
+}
+
+func TestALargeLoadThatComesLateIsRefused(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		f, tb := newFSM(t), testTable(1)
+		n := start(t, vfs.NewMem(), f, nil)
+		defer n.end()
+		n.mustAdd(newLoad(tb, false, 0, 1))
+		l := withToken("x", tb, false, 1, 1)
+		l.Bytes = 2 << 20
+		if _, err := f.check(l); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		if _, err := n.add(l); !doriserr.Is(err, doriserr.ExceededLimit) {
+			t.Errorf("an hour after its first look: %v", err)
+		}
+		wantRows(t, f, 1, 0)
+	})
+}

@@ -117,6 +117,27 @@ func TestLateVisibility(t *testing.T) {
 	})
 }
 
+// TestARepeatWaitsForItsFirstTry: having no rows, it is VISIBLE before they are.
+func TestARepeatWaitsForItsFirstTry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1)
+		c.setAnswer(func(context.Context, *meta.Backend, *bepb.PublishRequest) error {
+			return doriserr.New(doriserr.Unknown, "connection refused")
+		})
+		m := c.manager()
+		defer lead(m, 1)()
+		first := c.do(c.begin("t1")).Txn
+		repeat := &meta.CommitTxn{TxnID: c.begin("t1").TxnID, Claim: txn.Claim{Repeats: 1, Holders: []int64{first.ID}}}
+		if out, err := m.Commit(t.Context(), repeat, time.Second); err != nil || out.State != txn.Committed {
+			t.Errorf("%+v, %v", out, err)
+		}
+		c.setAnswer(nil)
+		if out, err := m.Commit(t.Context(), repeat, time.Minute); err != nil || out.State != txn.Visible {
+			t.Errorf("after the BE is back: %+v, %v", out, err)
+		}
+	})
+}
+
 // TestTermEndsWhileClientsWait: they are sent to the next leader at once.
 func TestTermEndsWhileClientsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

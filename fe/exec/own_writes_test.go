@@ -182,6 +182,12 @@ func TestWhatAReaderHears(t *testing.T) {
 		{"late and strict", "read_own_writes=strict", "a", nil, "5s error: " + late, "5s error: " + late},
 		{"late and named", "read_own_writes=on read_after_txn=1", "a", nil, "5s error: " + late, "5s error: " + late},
 		{"committed is not visible", "read_after_txn=1", "a", func(w *readWorld, g *txn.Txn) { w.commit(g) }, "5s error: " + late, "5s error: " + late},
+		{"left out as a repeat", "read_own_writes=strict", "a", func(w *readWorld, g *txn.Txn) {
+			holder := w.begin("a", w.backends[1])
+			w.commit(holder)
+			w.do(&meta.CommitTxn{TxnID: g.ID, Owner: g.Owner, Claim: txn.Claim{Repeats: 1, Holders: []int64{holder.ID}}})
+			later((*readWorld).publish)(w, holder)
+		}, "1s", "0s"},
 		{"dead", "read_own_writes=on", "a", die, "0s warning: " + dead, "0s warning: " + dead},
 		{"dies meanwhile", "read_own_writes=strict", "a", later(die), "1s error: " + dead, "0s error: " + dead},
 		{"dies after the commit", "read_own_writes=strict", "a", func(w *readWorld, g *txn.Txn) {

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/value"
 )
 
@@ -73,4 +74,16 @@ func FuzzText(f *testing.F) {
 			t.Errorf("%d bytes, valid %v, unchanged %v", len(got), utf8.ValidString(got), unchanged)
 		}
 	})
+}
+
+// TestToken: other bad rows of the same load are not a repeat.
+func TestToken(t *testing.T) {
+	token := func(row int64) txn.Token {
+		l := newList()
+		l.Add(row, "bad", []byte("x"))
+		return l.Token(txn.Token{Key: 1, Sum: 2})
+	}
+	if first, again, other := token(1), token(1), token(2); first != again || first == other {
+		t.Errorf("%v, then %v; for another row %v", first, again, other)
+	}
 }

@@ -46,6 +46,20 @@ func TestCutToken(t *testing.T) {
 	}
 }
 
+func TestSumCoversParameters(t *testing.T) {
+	seen := map[uint32]bool{}
+	for _, p := range []Params{
+		{nulls: []byte{0}, values: []byte{1}}, {nulls: []byte{0}, values: []byte{2}}, {nulls: []byte{0}}, {nulls: []byte{1}},
+		{nulls: []byte{0}, long: [][]byte{[]byte("a")}}, {nulls: []byte{0}, long: [][]byte{[]byte("b")}},
+	} {
+		sum := Sum([]byte("(?)"), 0, &p)
+		if seen[sum] {
+			t.Errorf("%+v has the sum of other parameters", p)
+		}
+		seen[sum] = true
+	}
+}
+
 func FuzzCutToken(f *testing.F) {
 	for _, c := range tokenCases {
 		f.Add([]byte(c.sql), false)
