@@ -18,7 +18,7 @@ func TestRequests(t *testing.T) {
 		return id
 	}
 	var table table
-	g := table.newGroup(nil, true, "")
+	g := table.newGroup(testTable(1), true, "")
 	r := g.seen
 	if g, _ := r.find(draw()); g != nil {
 		t.Fatal("an id is found in an empty set")
@@ -65,7 +65,7 @@ func TestSharedRequests(t *testing.T) {
 		var groups []*group
 		id := func(i int) [16]byte { return [16]byte{byte(i + 1)} }
 		for i := range 100 {
-			g := table.newGroup(nil, true, "")
+			g := table.newGroup(testTable(1), true, "")
 			g.seen.put(id(i), place{g.number, i})
 			groups = append(groups, g)
 			time.Sleep(sharedFor / 30)
