@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
@@ -20,9 +21,6 @@ const (
 // group_commit_token_number=n, and other pairs, as ORMs write them. rest is a part of sql
 // unless the comment stands in the middle.
 func CutToken(sql []byte, noBackslash bool) (rest []byte, key uint64, err error) {
-	if !bytes.Contains(sql, []byte(tokenName)) {
-		return sql, 0, nil
-	}
 	from, to := tokenComment(sql, noBackslash)
 	if from < 0 {
 		return sql, 0, nil
@@ -31,69 +29,66 @@ func CutToken(sql []byte, noBackslash bool) (rest []byte, key uint64, err error)
 		return nil, 0, err
 	}
 	switch before, after := sql[:from], sql[to:]; {
-	case token.OnlyBlank(before) && !bytes.Contains(before, []byte(tokenName)):
+	case token.OnlyBlank(before):
 		rest = after
 	case len(bytes.Trim(after, "; \t\r\n")) == 0:
 		rest = before
 	default:
 		rest = slices.Concat(before, []byte(" "), after)
 	}
-	if bytes.Contains(rest, []byte(tokenName)) {
-		if from, _ := tokenComment(rest, noBackslash); from >= 0 {
-			return nil, 0, wrongToken("the statement has two such comments")
-		}
+	if from, _ := tokenComment(rest, noBackslash); from >= 0 {
+		return nil, 0, wrongToken("the statement has two such comments")
 	}
 	return rest, key, nil
 }
 
 // tokenComment finds the first comment that mentions a token; from is -1 without one.
 func tokenComment(sql []byte, noBackslash bool) (from, to int) {
-	lex := token.Lexer{Src: sql, NoBackslash: noBackslash}
-	for {
-		p := lex.Pos
-		t := lex.Next()
-		for gap := sql[:t.Pos]; p < len(gap); p = to {
-			end := "\n"
-			switch to = p + 1; gap[p] {
-			case '/':
-				to, end = p+2, "*/"
-			case '#', '-':
-			default:
-				continue
+	if indexName(sql) >= 0 { // nearly all statements are spared the lexer
+		for c := range token.Comments(sql, noBackslash) {
+			if indexName(sql[c.Pos:c.End]) >= 0 {
+				return c.Pos, c.End
 			}
-			if n := bytes.Index(gap[to:], []byte(end)); n >= 0 {
-				to += n + len(end)
-			} else {
-				to = len(gap)
-			}
-			if bytes.Contains(gap[p:to], []byte(tokenName)) {
-				return p, to
-			}
-		}
-		if t.Kind == token.EOF || t.Kind == token.Unterminated {
-			return -1, -1
 		}
 	}
+	return -1, -1
 }
+
+// indexName is the position of tokenName in b, in any case, or -1.
+func indexName(b []byte) int {
+	const bar = len("group")
+	for p := 0; p+len(tokenName) <= len(b); p++ {
+		n := bytes.IndexByte(b[p+bar:], '_')
+		if p += n; n < 0 || p+len(tokenName) > len(b) {
+			break
+		}
+		if isName(b[p:p+len(tokenName)], tokenName) {
+			return p
+		}
+	}
+	return -1
+}
+
+func isName(b []byte, name string) bool { return bytes.EqualFold(b, []byte(name)) }
 
 // commentKey reads a comment that mentions a token.
 func commentKey(comment []byte, noBackslash bool) (uint64, error) {
 	body := bytes.TrimSuffix(comment, []byte("*/"))
-	lex := token.Lexer{Src: body, Pos: bytes.Index(body, []byte(tokenName)), NoBackslash: noBackslash}
+	lex := token.Lexer{Src: body, Pos: indexName(body), NoBackslash: noBackslash}
 	var buf [txn.MaxTokenText]byte
 	text, number := buf[:0], int64(1)
 	for t := lex.Next(); t.Kind != token.EOF && t.Kind != token.Unterminated; t = lex.Next() {
 		name := body[t.Pos:t.End]
-		if t.Kind != token.Word || !bytes.HasPrefix(name, []byte(tokenName)) {
+		if t.Kind != token.Word || indexName(name) != 0 {
 			continue
 		}
 		equals, v := lex.Next(), lex.Next()
 		switch value := body[v.Pos:v.End]; {
 		case !equals.Is(body, '='):
 			return 0, wrongToken("there is no = after " + token.Shown(name))
-		case string(name) == tokenName && v.Kind == token.String:
+		case isName(name, tokenName) && v.Kind == token.String:
 			text = token.Unquote(text[:0], value, noBackslash)
-		case string(name) == numberName:
+		case isName(name, numberName):
 			n, err := strconv.ParseInt(string(bytes.Trim(value, "'")), 10, 64)
 			if number = n; err != nil || n < 1 {
 				return 0, wrongToken(numberName + " must be a positive integer")
@@ -112,10 +107,11 @@ func wrongToken(why string) error {
 	return doriserr.New(doriserr.Parse, "a token in a comment is written /* %s='text' */: %s", tokenName, why)
 }
 
-// Sum is txn.TokenSum of an INSERT: of its text from valuesPos on, and of its parameters
-// unless p is nil.
-func Sum(sql []byte, valuesPos int, p *Params) uint32 {
-	sum := txn.TokenSum(0, bytes.Trim(sql[valuesPos:], "; \t\r\n"))
+// Sum is txn.TokenSum of an INSERT: of its column list, its values, and its parameters unless
+// p is nil.
+func Sum(sql []byte, h *Header, p *Params) uint32 {
+	sum := txn.TokenSum(0, []byte(strings.Join(h.Columns, ",")))
+	sum = txn.TokenSum(sum, bytes.Trim(sql[h.ValuesPos:], "; \t\r\n"))
 	if p != nil {
 		sum = txn.TokenSum(txn.TokenSum(sum, p.nulls), p.values)
 		for _, long := range p.long {

@@ -19,6 +19,7 @@ var tokenCases = []struct {
 	{sql: "INSERT/*+ SET_VAR(group_commit_token='it''s', group_commit_token_number=7) */INTO t VALUES (1)", rest: "INSERT INTO t VALUES (1)", text: "it's", number: 7},
 	{sql: "INSERT INTO t VALUES (1)/*action='a',group_commit_token='b',group_commit_token_number='2',route='/'*/", rest: "INSERT INTO t VALUES (1)", text: "b", number: 2},
 	{sql: "/* one */ -- group_commit_token='a'\nINSERT INTO t VALUES (1)", rest: "INSERT INTO t VALUES (1)", text: "a", number: 1},
+	{sql: "/* a_b GROUP_COMMIT_TOKEN='a' Group_Commit_Token_Number=3 */INSERT INTO t_ VALUES (1)", rest: "INSERT INTO t_ VALUES (1)", text: "a", number: 3},
 	{sql: "INSERT INTO t VALUES (1)# group_commit_token='a'", rest: "INSERT INTO t VALUES (1)", text: "a", number: 1},
 	{sql: `INSERT INTO t VALUES ('\' /* group_commit_token=''a'' */')`, rest: `INSERT INTO t VALUES ('\' /* group_commit_token=''a'' */')`},
 	{sql: "INSERT INTO t (group_commit_token) VALUES (1)", rest: "INSERT INTO t (group_commit_token) VALUES (1)"},
@@ -52,11 +53,30 @@ func TestSumCoversParameters(t *testing.T) {
 		{nulls: []byte{0}, values: []byte{1}}, {nulls: []byte{0}, values: []byte{2}}, {nulls: []byte{0}}, {nulls: []byte{1}},
 		{nulls: []byte{0}, long: [][]byte{[]byte("a")}}, {nulls: []byte{0}, long: [][]byte{[]byte("b")}},
 	} {
-		sum := Sum([]byte("(?)"), 0, &p)
+		sum := Sum([]byte("(?)"), &Header{}, &p)
 		if seen[sum] {
 			t.Errorf("%+v has the sum of other parameters", p)
 		}
 		seen[sum] = true
+	}
+}
+
+func TestSum(t *testing.T) {
+	sum := func(sql string) uint32 {
+		h, err := ParseHeader([]byte(sql))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return Sum([]byte(sql), &h, nil)
+	}
+	for sql, same := range map[string]bool{
+		"/* try 2 */ insert into db.t (`a`,b) values(1, 2);": true,
+		"INSERT INTO t (b, a) VALUES (1, 2)":                 false,
+		"INSERT INTO t (a, b) VALUES (1, 3)":                 false,
+	} {
+		if got := sum(sql) == sum("INSERT INTO t (a, b) VALUES (1, 2)"); got != same {
+			t.Errorf("%s: same is %v", sql, got)
+		}
 	}
 }
 

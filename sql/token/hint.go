@@ -15,7 +15,12 @@ func MayHaveHint(sql []byte) bool { return bytes.Contains(sql, hintStart) }
 // of an item without one is the item itself: whoever knows the name will refuse that.
 func SetVars(sql []byte, noBackslash bool) iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
-		for hint := range hints(sql, noBackslash) {
+		for c := range Comments(sql, noBackslash) {
+			hint, ok := bytes.CutPrefix(sql[c.Pos:c.End], hintStart)
+			if !ok {
+				continue
+			}
+			hint = bytes.TrimSuffix(hint, []byte("*/"))
 			l := Lexer{Src: hint}
 			for t := l.Next(); t.Kind != EOF; t = l.Next() {
 				if !t.IsWord(hint, "SET_VAR") || !l.Next().Is(hint, '(') {
@@ -32,25 +37,26 @@ func SetVars(sql []byte, noBackslash bool) iter.Seq2[string, string] {
 	}
 }
 
-// hints yields what stands between /*+ and */.
-func hints(sql []byte, noBackslash bool) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+// Comments yields the comments of a text with their delimiters, a line's with its end.
+func Comments(sql []byte, noBackslash bool) iter.Seq[Span] {
+	return func(yield func(Span) bool) {
 		l := Lexer{Src: sql, NoBackslash: noBackslash}
 		for {
 			p := l.Pos
 			t := l.Next()
 			for p < t.Pos { // blanks and whole comments
+				start := p
 				switch sql[p] {
 				case '#', '-':
 					p = lineEnd(sql, p)
 				case '/':
-					end := p + 2 + bytes.Index(sql[p+2:], []byte("*/"))
-					if sql[p+2] == '+' && !yield(sql[p+3:end]) {
-						return
-					}
-					p = end + 2
+					p += 4 + bytes.Index(sql[p+2:], []byte("*/"))
 				default:
 					p++
+					continue
+				}
+				if !yield(Span{start, p}) {
+					return
 				}
 			}
 			if t.Kind == EOF {
