@@ -50,7 +50,9 @@ func TestStreamLoadTokens(t *testing.T) {
 		}
 	}
 	mustLoad(t, a.feHTTP, "db", "t", strings.NewReader("1\t1\n"), "group_commit_token", "smalloff_mode", "group_commit_token_number", "2")
+	mustLoad(t, a.feHTTP, "db", "t", strings.NewReader("4\t4\n"), "group_commit_token", "other")
 	for text, headers := range map[string][]string{
+		"other rows":       {"group_commit_token", "other", "columns", "n, id"},
 		"is empty":         {"group_commit_token", ""},
 		"at most 128":      {"group_commit_token", strings.Repeat("x", 129)},
 		"two_phase_commit": {"group_commit_token", "x", "two_phase_commit", "true"},
@@ -61,7 +63,7 @@ func TestStreamLoadTokens(t *testing.T) {
 			t.Errorf("%v: %+v", headers, *r)
 		}
 	}
-	if n := s.value("SELECT COUNT(*) FROM t"); n != "300004" {
-		t.Errorf("%s rows, want 300004", n)
+	if n := s.value("SELECT COUNT(*) FROM t"); n != "300005" {
+		t.Errorf("%s rows, want 300005", n)
 	}
 }

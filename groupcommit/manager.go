@@ -217,6 +217,9 @@ func (m *Manager) Stop(ctx context.Context) error {
 	m.starting.Lock()
 	m.stopOnce.Do(func() { close(m.stop) })
 	m.starting.Unlock()
+	if ctx.Err() != nil {
+		m.cancel() // or a quick commit would slip through
+	}
 	m.eachTable(func(t *table) { t.sealAll(SealStop) })
 	done := make(chan struct{})
 	go func() {

@@ -26,6 +26,8 @@ type head struct {
 
 	token       string
 	tokenNumber int64 // 0 without the header
+	// meaning begins the sum of a load with a token.
+	meaning uint32
 
 	json    bool
 	parquet bool
@@ -138,6 +140,7 @@ func Headers(yield func(name, does string) bool) {
 // counts on it for a safe retry.
 func parseHead(header http.Header, l Limits) (*head, error) {
 	h := &head{timeout: l.Timeout}
+	hasToken := header.Get(tokenHeader) != ""
 	for _, r := range headerRules {
 		v := header.Get(r.name)
 		if v == "" {
@@ -148,6 +151,9 @@ func parseHead(header http.Header, l Limits) (*head, error) {
 				return h, errEmptyToken
 			}
 			continue
+		}
+		if hasToken {
+			h.note(r.name, v)
 		}
 		if err := r.check(h, r.name, v, l); err != nil {
 			return h, err

@@ -82,6 +82,7 @@ func parseStatement(r *http.Request, l Limits) (h *head, db, table string, err e
 	if err == nil && h.parquet {
 		err = unsupported("format parquet is not supported by _http_stream, send it by _stream_load")
 	}
+	h.note("sql", sql)
 	h.statement, h.partitions = st, st.Partitions
 	h.csv.AnyWidth = !st.Star && h.namesLines == 0
 	return h, st.DB, st.Table, err

@@ -3,6 +3,7 @@ package behttp
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strconv"
 
 	"dorisgo/meta/txn"
@@ -11,7 +12,7 @@ import (
 // Token is a load's group_commit_token, zero if it has none.
 type Token struct {
 	Key uint64
-	// Sum covers the uncompressed body. It is valid once all rows have been read.
+	// Sum covers the uncompressed body, and the headers that give it its meaning. It is valid once all rows have been read.
 	Sum func() uint32
 }
 
@@ -28,8 +29,18 @@ func (h *head) withToken(body io.Reader) (Token, io.Reader) {
 	if h.token == "" {
 		return Token{}, body
 	}
-	r := &summed{r: body}
+	r := &summed{r: body, sum: h.meaning}
 	return Token{txn.TokenKey(h.token, cmp.Or(h.tokenNumber, 1)), func() uint32 { return r.sum }}, r
+}
+
+// mayDiffer are the headers that a repeat may change.
+var mayDiffer = []string{"group_commit", "label", "timeout", "comment", "compress_type", "Content-Encoding", "max_filter_ratio", "exec_mem_limit", tokenHeader, "group_commit_token_number"}
+
+// note adds a header to what makes a load the same one.
+func (h *head) note(name, v string) {
+	if !slices.Contains(mayDiffer, name) {
+		h.meaning = txn.TokenSum(h.meaning, []byte(name+":"+v+"\n"))
+	}
 }
 
 type summed struct {
