@@ -28,7 +28,7 @@ type loadedRow struct {
 }
 
 // aggregateModel keeps every row of an AGGREGATE tablet, beside two replicas that flush,
-// compact and restart at different times.
+// compact and restart at different times, and clone from each other.
 type aggregateModel struct {
 	*testing.T
 	rng      *rand.Rand
@@ -39,6 +39,8 @@ type aggregateModel struct {
 	schemas [][]value.Column
 	version int64
 	rows    []loadedRow
+	// away is the replica that misses the next versions, if any.
+	away *storage.Engine
 }
 
 const modelKeys = 12
@@ -76,19 +78,27 @@ func (m *aggregateModel) publish(schemaVersion int, b *block.Block, countsAs int
 	}}
 	binary.BigEndian.PutUint64(rs.ID[:], uint64(m.version))
 	for _, e := range m.replicas {
-		m.must(e.WritePending(m.Context(), m.version, 1, []storage.PendingRowset{rs}))
+		if e == m.away {
+			continue
+		}
+		write, late := func() { m.must(e.WritePending(m.Context(), m.version, 1, []storage.PendingRowset{rs})) }, m.rng.IntN(4) == 0
+		if !late {
+			write()
+		}
 		_, err := e.Publish(m.Context(), storage.Publish{
 			PartitionID: 1, Version: m.version, TxnID: m.version, Visible: m.version, CountsAs: countsAs,
 			Tablets: []storage.PublishTablet{{TabletID: 1, RowsetID: rs.ID}},
 		})
-		m.must(err)
+		if m.must(err); late {
+			write()
+		}
 	}
 }
 
-// load adds a few rows or a file of them. Some loads count as an earlier version.
-func (m *aggregateModel) load() {
+// load adds a few rows or a file of them. A passed load counts as an earlier version.
+func (m *aggregateModel) load(passed bool) {
 	schemaVersion, countsAs := max(0, len(m.schemas)-1-m.rng.IntN(5)/4), int64(0)
-	if m.rng.IntN(3) == 0 {
+	if passed {
 		countsAs = max(1, m.version-m.rng.Int64N(8))
 	}
 	cols := m.schemas[schemaVersion]
@@ -204,11 +214,40 @@ func (m *aggregateModel) compare() {
 	}
 }
 
+// repair lets replica i miss some versions, which the other one may merge with older ones, and
+// then clones what it lacks.
+func (m *aggregateModel) repair(i int) {
+	ctx, to, from := m.Context(), m.replicas[i], m.replicas[1-i]
+	m.away = to
+	for range 1 + m.rng.IntN(3) {
+		if m.load(false); m.rng.IntN(2) == 0 {
+			m.must(from.Flush(ctx, 1))
+			_, err := from.Compact(ctx, 1)
+			m.must(err)
+		}
+	}
+	m.load(true)
+	m.away = nil
+	target, err := to.BeginClone(ctx, 1, m.version, storage.TabletReplica{TabletID: 1, ReplicaID: 1})
+	m.must(err)
+	source, err := from.OpenClone(ctx, 1, 1, target.Ends(), m.version)
+	m.must(err)
+	for n, rs := range source.Rowsets {
+		r, err := source.Read(ctx, n)
+		m.must(err)
+		m.must(errors.Join(target.Add(ctx, rs, r), r.Close()))
+	}
+	_, err = target.Finish(ctx, source.Keep, source.Through)
+	m.must(errors.Join(err, source.Close(), target.Close()))
+}
+
 func (m *aggregateModel) step() {
 	i := m.rng.IntN(2)
 	switch e, n := m.replicas[i], m.rng.IntN(40); {
+	case n < 16:
+		m.load(m.rng.IntN(3) == 0)
 	case n < 20:
-		m.load()
+		m.repair(i)
 	case n < 28:
 		m.must(e.Flush(m.Context(), 1))
 	case n < 36:
@@ -227,15 +266,20 @@ func (m *aggregateModel) step() {
 	m.check(m.replicas[i])
 }
 
-func runAggregateModel(t *testing.T, seed uint64, steps int) {
+func newAggregateModel(t *testing.T, seed uint64) *aggregateModel {
 	m := &aggregateModel{T: t, rng: rand.New(rand.NewPCG(seed, 0)), dirs: [2]string{t.TempDir(), t.TempDir()}, version: 1}
 	var err error
 	m.db, err = duck.Open(duck.Options{Dirs: m.dirs[:], Threads: 1})
 	m.must(err)
 	m.open(0)
 	m.open(1)
-	defer func() { m.must(errors.Join(m.replicas[0].Close(), m.replicas[1].Close(), m.db.Close())) }()
+	t.Cleanup(func() { m.must(errors.Join(m.replicas[0].Close(), m.replicas[1].Close(), m.db.Close())) })
 	m.schemas = [][]value.Column{{{Name: "k", Type: value.Type{Kind: value.Int}, Nullable: true, Key: true, Aggregation: value.Group}}}
+	return m
+}
+
+func runAggregateModel(t *testing.T, seed uint64, steps int) {
+	m := newAggregateModel(t, seed)
 	for how := value.Sum; how.Known(); how++ {
 		m.addColumn(how, nil)
 	}
@@ -248,6 +292,7 @@ func runAggregateModel(t *testing.T, seed uint64, steps int) {
 	e := m.replicas[0]
 	m.must(e.Flush(t.Context(), 1))
 	for again := true; again; {
+		var err error
 		again, err = e.Compact(t.Context(), 1)
 		m.must(err)
 	}
@@ -267,4 +312,23 @@ func TestAggregateModel(t *testing.T) {
 	for seed := range *aggregateSeeds {
 		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) { runAggregateModel(t, seed+1, 70) })
 	}
+}
+
+func TestRoundedSumsAreNoDamage(t *testing.T) {
+	m := newAggregateModel(t, 0)
+	m.addColumn(value.Sum, nil)
+	m.columns()[1].Type = value.Type{Kind: value.Double}
+	for _, v := range []string{"1e16", "1", "1"} {
+		b := block.New(value.Types(m.columns()))
+		b.Col(0).AppendInt64(1)
+		m.must(b.Col(1).AppendText([]byte(v), &block.ConvertOptions{}))
+		b.EndRow()
+		m.publish(1, b, 0, nil)
+		if v != "1" {
+			m.must(m.replicas[0].Flush(t.Context(), 1))
+		}
+	}
+	m.must(m.replicas[0].Flush(t.Context(), 1)) // it has 1e16 + 2, the other (1e16 + 1) + 1
+	m.rows = []loadedRow{{}}
+	m.compare()
 }

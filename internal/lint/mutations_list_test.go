@@ -133,7 +133,10 @@ var mutations = []mutation{
 	{"H144: a wrong clock erases no bad rows", "fe/exec/badrows.go", `s.checkClock(now)`, `error(nil)`, "fe/exec", "TestTrimBadRows"},
 
 	{"H160: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
+	{"H160: also if its rows arrive after the publish", "storage/fill.go", `version, entry.countsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
+	{"H160: and in a clone", "storage/clonetarget.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
 	{"H160: so does a value in a merged file", "duck/fold.go", `rank += fmt.Sprintf(" FILTER`, `_ = fmt.Sprintf(" FILTER`, "be", "TestAggregateModel"},
+	{"H160: checksums leave out rounded sums", "storage/fold.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
 	{"H160: a wider sum is rewritten", "meta/alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},
 	{"H160: copied rows replace no later ones", "meta/commit_shadow.go", `table.Keys != DuplicateKeys`, `table.Keys == UniqueKeys`, "internal/testcluster", "TestAggregateKey"},
 

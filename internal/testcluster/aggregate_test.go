@@ -38,6 +38,7 @@ func TestAggregateKey(t *testing.T) {
 		run  func()
 	}{
 		{"loads", r.aggregateLoads}, {"definition", r.aggregateDefinition}, {"plans", r.aggregatePlans}, {"rewrite", r.aggregateRewrite},
+		{"clone", r.aggregateClone},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r.session = connect(t, r.c, 0)
@@ -165,6 +166,28 @@ func (r *rewriting) aggregateRewrite() {
 	r.runTo(jobEnd)
 	r.exec("INSERT INTO t VALUES (2, 7, 1000, 'wide', NULL)")
 	r.want(allRows, "1,7,-127,new,2", "2,7,1002,wide,4")
+
+	r.all("CREATE TABLE texts (k VARCHAR(2), n INT SUM) DISTRIBUTED BY HASH(k) BUCKETS 1", "INSERT INTO texts VALUES ('1', 1), ('01', 2)")
+	r.exec("ALTER TABLE texts MODIFY k INT")
+	r.await("Msg", "a value of column k does not survive")
+}
+
+// aggregateClone: new replicas get a folded file, a DELETE and loads, of which one counts as older.
+func (r *rewriting) aggregateClone() {
+	r.create(aggregateColumns, "AGGREGATE KEY(k)"+oneBucket+`, "replication_num" = "1")`)
+	r.exec("INSERT INTO t VALUES (1, 1, 'old', 1), (2, 1, 'old', 1), (3, 1, 'old', 1)")
+	r.runTo(txnmgr.CopyStep, "ALTER TABLE t MODIFY n INT SUM")
+	r.exec("INSERT INTO t VALUES (1, 2, 'new', NULL), (1, 4, 'newer', NULL)")
+	tablet := r.c.table(r.t, "d", "t").Rewrite.Shadows[0].Tablets[0]
+	for _, be := range r.c.BEs {
+		r.must(be.Node.Engine.Flush(r.t.Context(), tablet.ID))
+	}
+	r.runTo(jobEnd)
+	r.all("DELETE FROM t WHERE k = 2", "INSERT INTO t VALUES (2, 8, 'again', NULL)", `ALTER TABLE t SET ("replication_num" = "3")`)
+	r.c.whole(r.t.(*testing.T), "t", 3)
+	r.exec("INSERT INTO t VALUES (3, 16, 'last', NULL)")
+	r.c.sameAggregates(r.t, 3)
+	r.want(allRows, "1,7,newer,1", "2,8,again,NULL", "3,17,last,1")
 }
 
 // TestAReplayAddsButDoesNotReplace: the ordering backend dies with rows in its WAL, and later
