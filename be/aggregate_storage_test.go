@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"dorisgo/block"
@@ -311,6 +312,38 @@ var aggregateSeeds = flag.Uint64("aggregate-seeds", 2, "how many histories TestA
 func TestAggregateModel(t *testing.T) {
 	for seed := range *aggregateSeeds {
 		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) { runAggregateModel(t, seed+1, 70) })
+	}
+}
+
+// The rows that a fold keeps may be far larger than the average one. Readers choose by a run's
+// size whether its texts fit into memory, and compactions how much to merge.
+func TestAFoldedFileKnowsItsSize(t *testing.T) {
+	const length = 100_000
+	m := newAggregateModel(t, 0)
+	m.addColumn(value.ReplaceIfNotNull, nil)
+	m.columns()[1].Type = value.Type{Kind: value.String}
+	b := block.New(value.Types(m.columns()))
+	for range 100 {
+		b.Col(0).AppendInt64(1)
+		if b.Rows() > 0 {
+			b.Col(1).AppendNull()
+		} else {
+			m.must(b.Col(1).AppendText([]byte(strings.Repeat("x", length)), &block.ConvertOptions{}))
+		}
+		b.EndRow()
+	}
+	e := m.replicas[0]
+	m.publish(1, b, 0, nil)
+	_, err := e.Compact(t.Context(), 1)
+	m.must(err)
+	m.publish(1, b, 0, nil)
+	s, err := e.Snapshot(t.Context(), 1, 1, m.version)
+	m.must(err)
+	defer s.Close()
+	runs, err := s.Runs(t.Context())
+	m.must(err)
+	if r := runs[0]; r.File.Rows != 1 || r.Bytes < length || r.Bytes > length+100 {
+		t.Errorf("%d rows in %d bytes, want one of about %d", r.File.Rows, r.Bytes, length)
 	}
 }
 

@@ -23,7 +23,7 @@ type parquet struct{ db *duck.DB }
 func (p parquet) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
 	if spec.Runs != nil {
 		info, err := p.db.FoldParquet(ctx, path, spec.Columns, exec.Runs(spec.Runs))
-		return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
+		return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes, RowBytes: info.RowBytes}, err
 	}
 	if len(spec.Files) > 0 {
 		info, err := p.db.MergeParquet(ctx, path, relation(spec), spec.SortKey)

@@ -74,6 +74,9 @@ func (d *DB) FoldParquet(ctx context.Context, path string, cols []value.Column, 
 		if info.Rows, err = c.bigint(ctx, `SELECT count(*) FROM "rows"`); err != nil {
 			return err
 		}
+		if info.RowBytes, err = c.rowBytes(ctx, cols, info.Rows); err != nil {
+			return err
+		}
 		info.Bytes, err = c.copyTo(ctx, path, stored, sortCols, info.Rows)
 		return err
 	})

@@ -19,6 +19,8 @@ type FileInfo struct {
 	Rows int64
 	// Bytes is the size of the file.
 	Bytes int64
+	// RowBytes is about how much memory its rows take. Only FoldParquet sets it.
+	RowBytes int64
 }
 
 // WriteParquet writes the rows of blocks, which have the columns cols, to a new
@@ -115,6 +117,18 @@ func (c *conn) groupRows(ctx context.Context, cols []value.Column, rows int64) (
 	if rows <= least {
 		return most, nil
 	}
+	bytes, err := c.rowBytes(ctx, cols, rows)
+	if err != nil {
+		return 0, err
+	}
+	return max(least, min(most, c.in.memory/groupsInMemory/(bytes/rows))), nil
+}
+
+// rowBytes is about how much memory some columns of the TEMP table "rows" take.
+func (c *conn) rowBytes(ctx context.Context, cols []value.Column, rows int64) (int64, error) {
+	if rows == 0 {
+		return 0, nil
+	}
 	width, lengths := 0, "0"
 	for _, col := range cols {
 		if !col.Type.IsVar() {
@@ -124,7 +138,7 @@ func (c *conn) groupRows(ctx context.Context, cols []value.Column, rows int64) (
 		width, lengths = width+stringWidth, lengths+", sum(strlen("+quoteIdent(col.Name)+"))"
 	}
 	texts, err := c.bigint(ctx, `SELECT CAST(list_sum([`+lengths+`]) AS BIGINT) FROM "rows" LIMIT 1`)
-	return max(least, min(most, c.in.memory/groupsInMemory/(int64(width)+texts/rows))), err
+	return int64(width)*rows + texts, err
 }
 
 // copyTo copies the TEMP table "rows" to a temporary name and makes the file durable under path.

@@ -60,4 +60,6 @@ type FileSpec struct {
 type FileInfo struct {
 	Rows  int64
 	Bytes int64
+	// RowBytes, if Runs were folded, is about the size of the rows in the block codec.
+	RowBytes int64
 }

@@ -23,7 +23,7 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 			return err
 		}
 		if spec.Runs != nil {
-			rec.Rows = info.Rows
+			rec.Rows, rec.Bytes = info.Rows, info.RowBytes
 		} else if info.Rows != spec.Rows {
 			return corrupt("%d rows were written instead of %d", info.Rows, spec.Rows)
 		}

@@ -108,12 +108,5 @@ func (e *Engine) writeFolded(ctx context.Context, t *tabletState, inputs []*tabl
 	if err != nil {
 		return err
 	}
-	before := out.Rows
-	if err := e.writeFile(ctx, t, &out.Record, &FileSpec{Columns: out.Columns, Runs: runs}); err != nil {
-		return err
-	}
-	if out.Rows < before {
-		out.Bytes = int64(float64(out.Bytes) * float64(out.Rows) / float64(before))
-	}
-	return nil
+	return e.writeFile(ctx, t, &out.Record, &FileSpec{Columns: out.Columns, Runs: runs})
 }
