@@ -22,6 +22,12 @@ CREATE TABLE pairs (s VARCHAR(80), b BOOLEAN) AUTO PARTITION BY LIST (s, b) () D
 INSERT INTO pairs VALUES ('a', 1), ('A', 1), (NULL, NULL), ('', 0), ('NULL', 0), ('ü"\\\n', 0), (repeat('x', 80), 1)
 CREATE TABLE weeks (d DATE) PARTITION BY RANGE(d) (PARTITION old VALUES LESS THAN ('2001-01-01')) PROPERTIES ("dynamic_partition.time_unit" = "WEEK", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "w", "dynamic_partition.buckets" = "2", "dynamic_partition.start_day_of_week" = "3", "dynamic_partition.time_zone" = "Asia/Tokyo", "dynamic_partition.reserved_history_periods" = "[2000-01-01,2000-12-31]")
 ALTER TABLE weeks SET ("dynamic_partition.enable" = "false")
+CREATE TABLE summed (d DATE, at TIME(2), n BIGINT SUM NOT NULL DEFAULT "1" COMMENT 'c', low TIME(6) MIN DEFAULT '-1:00:00.5', high VARCHAR(9) MAX, seen DATETIME REPLACE DEFAULT CURRENT_TIMESTAMP, m MAP<STRING, INT> REPLACE_IF_NOT_NULL) AGGREGATE KEY(d, at) AUTO PARTITION BY LIST (d) () DISTRIBUTED BY HASH(at) BUCKETS 1
+ALTER TABLE summed ADD tags ARRAY<INT> REPLACE NOT NULL DEFAULT [], MODIFY high STRING MAX
+CREATE TABLE implied (k INT, n DECIMAL(9,2) SUM)
+CREATE TABLE counters (k INT, n INT UNSIGNED SUM, e ENUM('a', 'b') MAX) ENGINE=InnoDB AGGREGATE KEY(k)
+CREATE TABLE deep (k INT, a ARRAY<ARRAY<DECIMAL(9,2)>> NOT NULL DEFAULT [], m MAP<VARCHAR(9), ARRAY<DATETIME(3)>>, s STRUCT<` + "`select`:TIME(1), `Two words`" + `:STRUCT<c:CHAR(2), b:BOOLEAN>>) DISTRIBUTED BY HASH(k) BUCKETS 1
+CREATE TABLE nested_mysql (k TIME PRIMARY KEY, a ARRAY<TEXT> NOT NULL DEFAULT [], s STRUCT<l:LARGEINT, d:DATE>)
 CREATE TABLE copied DISTRIBUTED BY HASH(k) BUCKETS 1 AS SELECT k, v + 1 AS w FROM dup`
 
 func TestShowCreateTableMakesTheSameTable(t *testing.T) {
@@ -30,7 +36,7 @@ func TestShowCreateTableMakesTheSameTable(t *testing.T) {
 		s.exec(statement)
 	}
 	names, err := s.rows("SELECT table_name FROM information_schema.tables WHERE table_schema = 'd' AND table_type = 'BASE TABLE'")
-	if err != nil || len(names) < 21 {
+	if err != nil || len(names) < 26 {
 		t.Fatal(names, err)
 	}
 	s.exec("CREATE DATABASE e")
