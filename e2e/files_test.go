@@ -114,7 +114,7 @@ func fillEveryType(s *session) (schema, casts string, rows int) {
 	for _, t := range tables {
 		defs += fmt.Sprintf(", %s %s", t.name, t.typ)
 		schema += fmt.Sprintf(";%s:%s", t.name, t.typ)
-		if strings.HasPrefix(t.typ.String(), "datetime") { // Parquet always has six digits
+		if strings.Contains(t.typ.String(), "time") { // Parquet has six digits for a DATETIME, and a string for a TIME
 			casts += fmt.Sprintf(", CAST(%s AS %s)", t.name, t.typ)
 		} else {
 			casts += ", " + t.name

@@ -296,6 +296,12 @@ var schemaEntry = regexp.MustCompile(`^\s*([^:]*[^:\s])\s*:\s*(\w+)\s*(?:\(\s*(\
 
 func (p *properties) csvSchema() (cols []value.Column) {
 	for entry := range strings.FieldsFuncSeq(p.text("csv_schema"), func(r rune) bool { return r == ';' }) {
+		if name, typ, _ := strings.Cut(entry, ":"); strings.Contains(typ, "<") && strings.TrimSpace(name) != "" {
+			nested, err := value.ParseNestedType(strings.TrimSpace(typ))
+			p.check("csv_schema", err)
+			cols = append(cols, value.Column{Name: strings.TrimSpace(name), Type: nested})
+			continue
+		}
 		m := schemaEntry.FindStringSubmatch(entry)
 		if m == nil {
 			p.fail("invalid csv_schema at %q: write name:type;name:type", entry)
