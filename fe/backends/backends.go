@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,8 @@ type Backends struct {
 	pool *peer.Pool
 	// local is the BE in this process, nil if there is none.
 	local atomic.Pointer[localBackend]
+	// lives maps a BE's id to the boot epoch that the last call was meant for.
+	lives sync.Map
 }
 
 // Loader takes loads and reads by key in this process; be.Node implements it.
@@ -48,6 +51,9 @@ func node(b *meta.Backend) peer.Node {
 }
 
 func (b *Backends) client(be *meta.Backend) (bepb.BackendClient, error) {
+	if last, ok := b.lives.Swap(be.ID, be.BootEpoch); ok && last.(uint64) < be.BootEpoch {
+		b.pool.Restarted(node(be))
+	}
 	return b.pool.Backend(node(be))
 }
 

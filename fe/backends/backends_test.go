@@ -50,3 +50,31 @@ func TestNobodyElseObeys(t *testing.T) {
 		}
 	})
 }
+
+// TestARestartedBackendIsDialledAtOnce: a failed dial to its last life does not fail the first
+// query of this one.
+func TestARestartedBackendIsDialledAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		being := func(uuid string) *peer.Self {
+			s := peer.NewSelf("")
+			s.Become(func() peer.Identity { return peer.Identity{UUID: uuid, Cluster: "c", MetaEpoch: 1} })
+			return s
+		}
+		pipes := &peer.Pipes{}
+		pipes.Listen("be:9060").Close()
+		pool := peer.NewPool(being("fe"), pipes)
+		defer pool.Close()
+		b, be := New(pool), meta.Backend{ID: 1, UUID: "be", Host: "be", RPCPort: 9060, BootEpoch: 1}
+		if _, err := b.Status(t.Context(), &be); err == nil {
+			t.Fatal("a dead backend answered")
+		}
+		srv := peer.NewServer(being("be"))
+		bepb.RegisterBackendServer(srv, bepb.UnimplementedBackendServer{})
+		go srv.Serve(pipes.Listen("be:9060"))
+		defer srv.Stop()
+		be.BootEpoch++
+		if _, err := b.Status(t.Context(), &be); err == nil || !strings.Contains(err.Error(), "not implemented") {
+			t.Errorf("the call did not arrive: %v", err)
+		}
+	})
+}

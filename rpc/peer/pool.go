@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/test/bufconn"
@@ -106,6 +107,20 @@ func (p *Pool) Backend(n Node) (bepb.BackendClient, error) {
 		return nil, err
 	}
 	return bepb.NewBackendClient(c), nil
+}
+
+// Restarted ends the pause after failed dials to a backend, in which calls fail at once.
+func (p *Pool) Restarted(n Node) {
+	to := service{n, bepb.Backend_ServiceDesc.ServiceName}
+	p.mu.Lock()
+	c := p.conns[to]
+	if c == nil || c.GetState() != connectivity.TransientFailure {
+		p.mu.Unlock()
+		return
+	}
+	delete(p.conns, to)
+	p.mu.Unlock()
+	c.Close() // it may wait for a dial, which asks for mu
 }
 
 func (p *Pool) conn(to service) (*grpc.ClientConn, error) {
