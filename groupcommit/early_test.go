@@ -131,7 +131,7 @@ func TestAutomaticInterval(t *testing.T) {
 	}
 }
 
-// TestALongCommitSlowsNobodyElse: a commit that waited for its table is no measure.
+// TestALongCommitSlowsNobodyElse: a commit that waited for its table does not count.
 func TestALongCommitSlowsNobodyElse(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		p := startPaced(t, nil)

@@ -204,7 +204,7 @@ func TestRandomReaders(t *testing.T) {
 			r := &randomRun{t: t, rng: rand.New(rand.NewPCG(seed, 8))}
 			f := newFSM(t)
 			n := start(t, vfs.NewMem(), f, func(n *node, o *Options) {
-				o.MaxWALsPerTable, o.ReplayRetryInterval = -1, 100*time.Millisecond
+				o.MaxWALsPerTable, o.ReplayRetryInterval, o.ReplayRetryMax = -1, 100*time.Millisecond, 200*time.Millisecond
 				n.sink.before = func(_ context.Context, op string, x Txn) error { return r.fault(op, f.open(x.ID)) }
 			})
 			defer n.end()

@@ -153,7 +153,7 @@ func (s *Session) awaitWrites(ctx context.Context, tables ...*meta.Table) error 
 func lenient(r *session.Reads, id int64) bool { return !r.Strict && !slices.Contains(r.After, id) }
 
 // giveUp notes why a statement did not get the rows of a transaction. If they will never
-// come, the session hears that once.
+// come, the session reports that once.
 func (o *ownWrites) giveUp(txnID int64, why error) {
 	switch i := o.find(txnID); {
 	case i < 0:

@@ -137,8 +137,8 @@ const (
 	sealPause = 50 * time.Millisecond
 )
 
-// askForSeal tells the backend of an async group that readers wait for it, until it has
-// heard that. It only hurries the commit: nothing depends on the answer.
+// askForSeal notifies the backend of an async group that readers wait for it, and retries until
+// that succeeds. It only hurries the commit: nothing depends on the answer.
 func (s *Server) askForSeal(ctx context.Context, id int64) {
 	for {
 		var be *meta.Backend
