@@ -31,7 +31,7 @@ func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMod
 	if s.txn != nil || !s.vars.Autocommit() {
 		return nil, noToken("an INSERT within a transaction")
 	}
-	st.token.Sum = insert.Sum(st.text, c.header, st.params)
+	st.token.Sum = insert.Sum(st.text, c.header, st.params, s.vars.NoBackslashEscapes())
 	var stored *txn.Holder
 	s.srv.Node.View(func(state *meta.State) { stored, st.beginBy, err = state.CheckToken(c.table.ID, st.token) })
 	if stored == nil {

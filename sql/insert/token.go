@@ -108,10 +108,17 @@ func wrongToken(why string) error {
 }
 
 // Sum is txn.TokenSum of an INSERT: of its column list, its values, and its parameters unless
-// p is nil.
-func Sum(sql []byte, h *Header, p *Params) uint32 {
+// p is nil. Comments do not count, since tracing tools write a new one for each try.
+func Sum(sql []byte, h *Header, p *Params, noBackslash bool) uint32 {
+	const blank = "; \t\r\n"
 	sum := txn.TokenSum(0, []byte(strings.Join(h.Columns, ",")))
-	sum = txn.TokenSum(sum, bytes.Trim(sql[h.ValuesPos:], "; \t\r\n"))
+	values, from := sql[h.ValuesPos:], 0
+	if bytes.Contains(values, []byte("/*")) || bytes.Contains(values, []byte("--")) || bytes.IndexByte(values, '#') >= 0 {
+		for c := range token.Comments(values, noBackslash) {
+			sum, from = txn.TokenSum(sum, bytes.Trim(values[from:c.Pos], blank)), c.End
+		}
+	}
+	sum = txn.TokenSum(sum, bytes.Trim(values[from:], blank))
 	if p != nil {
 		sum = txn.TokenSum(txn.TokenSum(sum, p.nulls), p.values)
 		for _, long := range p.long {

@@ -53,7 +53,7 @@ func TestSumCoversParameters(t *testing.T) {
 		{nulls: []byte{0}, values: []byte{1}}, {nulls: []byte{0}, values: []byte{2}}, {nulls: []byte{0}}, {nulls: []byte{1}},
 		{nulls: []byte{0}, long: [][]byte{[]byte("a")}}, {nulls: []byte{0}, long: [][]byte{[]byte("b")}},
 	} {
-		sum := Sum([]byte("(?)"), &Header{}, &p)
+		sum := Sum([]byte("(?)"), &Header{}, &p, false)
 		if seen[sum] {
 			t.Errorf("%+v has the sum of other parameters", p)
 		}
@@ -67,12 +67,14 @@ func TestSum(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return Sum([]byte(sql), &h, nil)
+		return Sum([]byte(sql), &h, nil, false)
 	}
 	for sql, same := range map[string]bool{
-		"/* try 2 */ insert into db.t (`a`,b) values(1, 2);": true,
-		"INSERT INTO t (b, a) VALUES (1, 2)":                 false,
-		"INSERT INTO t (a, b) VALUES (1, 3)":                 false,
+		"/* try 2 */ insert into db.t (`a`,b) values(1, 2);":     true,
+		"INSERT INTO t (a, b) VALUES (1, 2) /* trace=7 */; -- x": true,
+		"INSERT INTO t (a, b) VALUES (1, 2) /* x */, (3, 4)":     false,
+		"INSERT INTO t (b, a) VALUES (1, 2)":                     false,
+		"INSERT INTO t (a, b) VALUES (1, 3)":                     false,
 	} {
 		if got := sum(sql) == sum("INSERT INTO t (a, b) VALUES (1, 2)"); got != same {
 			t.Errorf("%s: same is %v", sql, got)
