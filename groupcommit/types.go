@@ -116,7 +116,7 @@ type BeginRequest struct {
 	Life time.Duration
 }
 
-// Written is what a Sink's Write tells its Commit; opaque to this package. nil is no rows.
+// Written passes from a Sink's Write to its Commit; opaque to this package. nil means no rows.
 type Written any
 
 // Outcome is a decision for COMMITTED.
