@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -420,11 +421,15 @@ func commandFromPB(p *metapb.Command) (Command, error) {
 	}
 }
 
-// newer reports whether a message has a field, at any depth, that this build does not
-// know.
+// newer reports whether a message has a field, at any depth, that a later build added. A
+// reserved field is unknown too, but an earlier build wrote it.
 func newer(m protoreflect.Message) (found bool) {
-	if len(m.GetUnknown()) > 0 {
-		return true
+	for unknown := m.GetUnknown(); len(unknown) > 0; {
+		number, _, size := protowire.ConsumeField(unknown)
+		if size < 0 || !m.Descriptor().ReservedRanges().Has(number) {
+			return true
+		}
+		unknown = unknown[size:]
 	}
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -17,22 +16,14 @@ import (
 	"dorisgo/rpc/metapb"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
-
 const (
 	goldenCommands = "testdata/commands-v1.txt"
 	goldenSnapshot = "testdata/snapshot-v1.bin"
 )
 
-// golden compares with a checked-in file. A change of it is a change of the
-// format: raise the version and keep the old file.
-func golden(t *testing.T, path string, got []byte) []byte {
+// golden reads a frozen file. What a later level adds gets files of its own beside it.
+func golden(t *testing.T, path string) []byte {
 	t.Helper()
-	if *update {
-		if err := os.WriteFile(path, got, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +63,7 @@ func TestCommandsSurviveTheLog(t *testing.T) {
 		}
 		fmt.Fprintf(&lines, "%s %s\n", CommandName(c), hex.EncodeToString(data))
 	}
-	want := golden(t, goldenCommands, []byte(lines.String()))
+	want := golden(t, goldenCommands)
 	if lines.String() != string(want) {
 		t.Error("commands have another form than in " + goldenCommands)
 	}
@@ -86,6 +77,27 @@ func TestCommandsSurviveTheLog(t *testing.T) {
 		if c, err := DecodeCommand(data); err != nil || !reflect.DeepEqual(c, all[i]) {
 			t.Errorf("line %d of %s reads as %+v, %v", i+1, goldenCommands, c, err)
 		}
+	}
+}
+
+// TestFirstReleaseIsRead: its tables have a field that is reserved now.
+func TestFirstReleaseIsRead(t *testing.T) {
+	for line := range strings.Lines(string(golden(t, "testdata/commands-0.1.0.txt"))) {
+		name, text, _ := strings.Cut(strings.TrimSpace(line), " ")
+		data, err := hex.DecodeString(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c, err := DecodeCommand(data); err != nil || CommandName(c) != name {
+			t.Errorf("%s reads as %+v, %v", name, c, err)
+		}
+	}
+	s, err := Restore(bytes.NewReader(golden(t, "testdata/snapshot-0.1.0.bin")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if table := s.TableByName(s.DatabaseByName("d").ID, "t"); !table.Columns[0].Key || table.Columns[1].Key {
+		t.Errorf("the key is lost: %+v", table.Columns)
 	}
 }
 
@@ -141,6 +153,11 @@ func TestNewerCommandsAreRefused(t *testing.T) {
 			column.ProtoReflect().SetUnknown([]byte{0xc0, 0x3e, 1})
 			p.Body = &metapb.Command_CreateTable{CreateTable: &metapb.CreateTable{Table: &metapb.Table{Columns: []*metapb.Column{{}, column}}}}
 		}),
+		"field behind a reserved one": newer(func(p *metapb.Command) {
+			table := &metapb.Table{}
+			table.ProtoReflect().SetUnknown([]byte{5 << 3, 1, 0xc0, 0x3e, 1})
+			p.Body = &metapb.Command_CreateTable{CreateTable: &metapb.CreateTable{Table: table}}
+		}),
 		"feature level": newer(func(p *metapb.Command) {
 			p.Body = &metapb.Command_RaiseFeatureLevel{RaiseFeatureLevel: &metapb.RaiseFeatureLevel{Level: FeatureLevel + 1}}
 		}),
@@ -166,7 +183,7 @@ func snapshotBytes(t *testing.T, s *State) []byte {
 
 func TestSnapshotIsTheGoldenOne(t *testing.T) {
 	got := snapshotBytes(t, applySamples(t))
-	want := golden(t, goldenSnapshot, got)
+	want := golden(t, goldenSnapshot)
 	if !bytes.Equal(got, want) {
 		t.Errorf("the same commands give another snapshot (%d bytes) than %s (%d bytes)", len(got), goldenSnapshot, len(want))
 	}
