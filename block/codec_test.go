@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
 	"math"
 	"os"
@@ -14,8 +13,6 @@ import (
 
 	"dorisgo/value"
 )
-
-var update = flag.Bool("update", false, "write the golden files anew")
 
 // goldenBlocks are small blocks of every shape that docs/format/block.md names.
 func goldenBlocks(t testing.TB) (names []string, blocks []*Block) {
@@ -49,11 +46,6 @@ func TestGolden(t *testing.T) {
 		fmt.Fprintf(&out, "# %s: %v\n%s%s\n", names[i], b.Types(), dump(b), hex.Dump(AppendEncoded(nil, b)))
 	}
 	const file = "testdata/block.golden"
-	if *update {
-		if err := os.WriteFile(file, []byte(out.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

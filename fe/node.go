@@ -149,7 +149,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		}
 	}
 	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.fail
-	rc.ClusterConfig = n.cfg.ClusterConfig
+	rc.ClusterConfig, rc.FeatureLevel = n.cfg.ClusterConfig, meta.FeatureLevel
 	if n.Raft, err = raftfsm.Open(rc); err != nil {
 		return fmt.Errorf("cannot open the metadata: %w", err)
 	}

@@ -15,13 +15,14 @@ import (
 //  1. raise FeatureLevel and say here what the new level brings;
 //  2. do it the new way only `if s.featureLevel >= N`, and keep the old way beside it;
 //  3. propose no command, and write no field, of level N before State.FeatureLevel is N;
-//  4. record logs at the new level: let newModel raise it, and run TestRecordedLogs.
+//  4. record logs at the new level: go test ./meta -run TestRecordedLogs -record.
 //
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts
 // as dead. That of an error is not.
 //
-// Level 1 is what the first release knows; until there is one, it may change.
-var FeatureLevel = 1 + uint32(len(trial))
+// A level that a release has is frozen (docs/releases.md). Level 1 is that of 0.1.0 and 0.2.0.
+// Level 2 brings:
+var FeatureLevel = 2 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The

@@ -50,7 +50,7 @@ func (m *model) startFrontend(t *rapid.T) {
 	fe.epoch++
 	fe.last, fe.open = 0, nil
 	fe.starts = append(fe.starts, &registration{c: &RegisterFrontend{
-		RequestID: [16]byte{254, byte(i), byte(fe.epoch), byte(fe.epoch >> 8)}, Frontend: Frontend{ID: fe.id, BootEpoch: fe.epoch},
+		RequestID: [16]byte{254, byte(i), byte(fe.epoch), byte(fe.epoch >> 8)}, Frontend: Frontend{ID: fe.id, BootEpoch: fe.epoch, FeatureLevel: FeatureLevel},
 	}})
 	if rapid.Bool().Draw(t, "registers at once") {
 		m.register(t, fe, fe.starts[len(fe.starts)-1])

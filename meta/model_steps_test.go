@@ -155,7 +155,7 @@ func (m *model) publish(t *rapid.T) {
 func (m *model) restart(t *rapid.T) {
 	b := rapid.IntRange(0, 2).Draw(t, "backend")
 	be := m.backends[b]
-	c := &RegisterBackend{UUID: fmt.Sprintf("be%d", b), Host: fmt.Sprintf("h%d", b), HeartbeatPort: 9050, LastBootEpoch: be.used, WallMs: 5}
+	c := &RegisterBackend{UUID: fmt.Sprintf("be%d", b), Host: fmt.Sprintf("h%d", b), HeartbeatPort: 9050, LastBootEpoch: be.used, WallMs: 5, FeatureLevel: FeatureLevel}
 	c.WALsReported = rapid.Bool().Draw(t, "reports WALs")
 	for _, x := range m.txns {
 		if x.backend == b && x.file {
@@ -505,7 +505,7 @@ func (m *model) loseRoot(t *rapid.T) {
 	i := slices.Index(m.backends, be)
 	be.roots++
 	c := &RegisterBackend{
-		UUID: fmt.Sprintf("be%d", i), Host: fmt.Sprintf("h%d", i), HeartbeatPort: 9050, LastBootEpoch: be.used,
+		UUID: fmt.Sprintf("be%d", i), Host: fmt.Sprintf("h%d", i), HeartbeatPort: 9050, LastBootEpoch: be.used, FeatureLevel: FeatureLevel,
 		Dirs: []BackendDir{{UUID: fmt.Sprint("root", be.roots)}}, AcceptLoss: []string{fmt.Sprint("root", be.roots-1)},
 	}
 	be.boot++

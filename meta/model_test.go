@@ -103,13 +103,14 @@ const modelOwners, modelBackends = 3, 5
 func newModel(t *rapid.T) *model {
 	m := &model{s: New(), views: map[string]string{}, parts: map[int64]*modelPartition{}, replicas: map[int64][]*modelReplica{}}
 	m.apply(t, &InitCluster{ClusterID: "c", MetaEpoch: 1})
+	m.apply(t, &RaiseFeatureLevel{Level: FeatureLevel})
 	m.apply(t, &SetConfig{Key: ConfigMaxRunningTxns, Value: "12"})
 	m.apply(t, &SetConfig{Key: ConfigLabelMax, Value: fmt.Sprint(modelLabelMax)})
 	m.db = m.apply(t, &CreateDatabase{Name: "d"}).ID
 	m.other = m.apply(t, &CreateDatabase{Name: "other"}).ID
 	m.fes = []*modelFrontend{{id: "fe0"}, {id: "fe1"}, {id: "fe2"}}
 	for i := range modelBackends {
-		res := m.apply(t, &RegisterBackend{UUID: fmt.Sprintf("be%d", i), Host: fmt.Sprintf("h%d", i), HeartbeatPort: 9050})
+		res := m.apply(t, &RegisterBackend{UUID: fmt.Sprintf("be%d", i), Host: fmt.Sprintf("h%d", i), HeartbeatPort: 9050, FeatureLevel: FeatureLevel})
 		m.backends = append(m.backends, &modelBackend{id: res.ID, boot: 1, alive: true})
 	}
 	for i, keys := range []KeysType{DuplicateKeys, UniqueKeys} {

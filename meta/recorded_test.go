@@ -19,7 +19,10 @@ import (
 	"dorisgo/doriserr"
 )
 
-var record = flag.Bool("record", false, "record logs at the newest feature level, in place of those that are there")
+var record = flag.Bool("record", false, "record logs at the newest feature level, unless a release has it")
+
+// releasedLevel is the newest feature level that a release has.
+const releasedLevel = 1
 
 // A file of recorded logs is compressed; each log is the number of its commands, these
 // with their lengths, and the hash of what they came to.
@@ -64,8 +67,8 @@ func TestRecordedLogs(t *testing.T) {
 		for i, l := range logs {
 			if !bytes.Equal(outcome(t, l.commands), l.outcome) {
 				t.Errorf(`log %d of %s has another outcome: Apply decides otherwise than a build that may run beside this one.
-Keep the old way for this feature level (level.go). As long as no release has the level, record it again:
-go test ./meta -run TestRecordedLogs -record`, i, path)
+Keep the old way for levels up to %d, which are released (level.go). Record a later one again:
+go test ./meta -run TestRecordedLogs -record`, i, path, releasedLevel)
 				break
 			}
 		}
@@ -119,6 +122,9 @@ func readLogs(t *testing.T, path string) (logs []recordedLog) {
 
 // recordLogs writes what the model test sends in some runs.
 func recordLogs(t *testing.T) {
+	if FeatureLevel <= releasedLevel {
+		t.Fatalf("level %d is released and its logs are frozen: raise FeatureLevel", FeatureLevel)
+	}
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })

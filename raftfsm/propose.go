@@ -120,7 +120,7 @@ func (n *Node) leaderless() error {
 	return doriserr.New(doriserr.NotLeader, "no frontend leads")
 }
 
-// initCluster gives a new cluster its identity.
+// initCluster gives a new cluster its identity and its feature level.
 func (n *Node) initCluster(ctx context.Context) error {
 	var known bool
 	n.View(func(s *meta.State) { known = s.ClusterID() != "" })
@@ -134,6 +134,13 @@ func (n *Node) initCluster(ctx context.Context) error {
 	c := &meta.InitCluster{ClusterID: id, MetaEpoch: 1, Config: n.cfg.ClusterConfig, NativeHash: n.cfg.NativeHash, SHA2Hash: n.cfg.SHA2Hash}
 	if _, err := n.Propose(ctx, c); err != nil {
 		return fmt.Errorf("cannot set the cluster id: %w", err)
+	}
+	if n.cfg.FeatureLevel <= 1 {
+		return nil
+	}
+	// Blocked means that the configuration holds the level.
+	if _, err := n.Propose(ctx, &meta.RaiseFeatureLevel{Level: n.cfg.FeatureLevel}); err != nil && !doriserr.Is(err, doriserr.Blocked) {
+		return fmt.Errorf("cannot set the feature level: %w", err)
 	}
 	return nil
 }

@@ -39,3 +39,20 @@ func TestCommandsHaveTheClustersLevel(t *testing.T) {
 		t.Errorf("a command from afterwards: %+v, %v", c, err)
 	}
 }
+
+func TestFeatureLevelOfANewCluster(t *testing.T) {
+	for hold, want := range map[string]uint32{"false": meta.FeatureLevel, "true": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newGroup(t, 1, func(c *Config) {
+				c.FeatureLevel, c.ClusterConfig = meta.FeatureLevel, map[string]string{meta.ConfigHoldLevel: hold}
+			})
+			defer g.close(t)
+			synctest.Wait()
+			g.nodes[0].View(func(st *meta.State) {
+				if st.FeatureLevel() != want {
+					t.Errorf("with %s = %s it begins at level %d, want %d", meta.ConfigHoldLevel, hold, st.FeatureLevel(), want)
+				}
+			})
+		})
+	}
+}

@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"encoding/hex"
-	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -36,11 +35,6 @@ func TestRecords(t *testing.T) {
 	fmt.Fprintf(&sb, "key lost root %x\nlost root %x\n", lostKey(testUUID), lost.encode())
 	sb.Write(identity{uuid: testUUID, bootEpoch: 12, ready: true}.encode())
 
-	if flag.Lookup("update").Value.String() == "true" {
-		if err := os.WriteFile("testdata/records.txt", []byte(sb.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile("testdata/records.txt")
 	if err != nil {
 		t.Fatal(err)

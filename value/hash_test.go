@@ -3,7 +3,6 @@ package value_test
 import (
 	"bytes"
 	"encoding/binary"
-	"flag"
 	"fmt"
 	"math"
 	"os"
@@ -13,8 +12,6 @@ import (
 	"dorisgo/value"
 	"dorisgo/value/valuetest"
 )
-
-var update = flag.Bool("update", false, "write the golden files anew")
 
 // TestBucketGolden holds the bucket hash to docs/format/bucket.md. A
 // difference means that rows on disk would be looked for in other tablets: it
@@ -32,11 +29,6 @@ func TestBucketGolden(t *testing.T) {
 		}
 	}
 	const file = "testdata/bucket.golden"
-	if *update {
-		if err := os.WriteFile(file, out.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

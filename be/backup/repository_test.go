@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -17,8 +16,6 @@ import (
 	"dorisgo/filestore"
 	"dorisgo/rpc/bepb"
 )
-
-var update = flag.Bool("update", false, "write the golden manifest")
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -127,11 +124,6 @@ func TestDropSparesWhatItDoesNotUnderstand(t *testing.T) {
 func FuzzManifest(f *testing.F) {
 	const path = "testdata/manifest"
 	want := commit("", "c/1/2").Manifest
-	if *update {
-		data, err := encodeManifest(want)
-		must(f, err)
-		must(f, os.WriteFile(path, data, 0o644))
-	}
 	golden, err := os.ReadFile(path)
 	must(f, err)
 	f.Add(golden)

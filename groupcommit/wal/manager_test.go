@@ -21,11 +21,11 @@ import (
 
 var update = flag.Bool("update", false, "write golden files anew")
 
-// golden compares got with testdata/name.
+// golden compares got with testdata/name. The files of the format's versions are frozen.
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name)
-	if *update {
+	if *update && name == "trace.txt" {
 		if err := os.WriteFile(path, got, 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,6 @@ package rowset
 
 import (
 	"encoding/hex"
-	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -11,8 +10,6 @@ import (
 
 	"dorisgo/value"
 )
-
-var update = flag.Bool("update", false, "write testdata/golden.txt")
 
 func columns() []value.Column {
 	return []value.Column{
@@ -69,11 +66,6 @@ func TestGolden(t *testing.T) {
 		fmt.Fprintf(&sb, "record %x\n", AppendRecord(nil, &r))
 	}
 	fmt.Fprintf(&sb, "columns %x\n", AppendColumns(nil, aggregateColumns()))
-	if *update {
-		if err := os.WriteFile("testdata/golden.txt", []byte(sb.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile("testdata/golden.txt")
 	if err != nil {
 		t.Fatal(err)
