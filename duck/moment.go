@@ -61,7 +61,7 @@ func location(zone string) (*time.Location, error) {
 	}
 	loc, err := time.LoadLocation(zone)
 	if err != nil {
-		return nil, fmt.Errorf("function moment: %w", err)
+		return nil, fmt.Errorf("time zone %s: %w", zone, err)
 	}
 	return loc, nil
 }

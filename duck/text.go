@@ -113,8 +113,11 @@ func dorisgo_convert_zone(info, input, output unsafe.Pointer) {
 		if from == nil || to == nil {
 			return "", false
 		}
-		t, err := time.ParseInLocation(time.DateTime, a[0], from)
-		return t.In(to).Format(time.DateTime + ".999999"), err == nil
+		clock, err := value.ParseDateTime([]byte(a[0]), value.MaxDateTimeScale, nil)
+		seconds := time.UnixMicro(clock).Unix()
+		utc := seconds - offsetOfClock(from, seconds)
+		clock += (utc + offsetAt(to, utc) - seconds) * 1e6
+		return string(value.AppendDateTime(nil, clock, value.MaxDateTimeScale)), err == nil && clock >= value.MinDateTime && clock <= value.MaxDateTime
 	})
 }
 

@@ -137,7 +137,9 @@ func (s *Session) translate(ctx context.Context, sql []byte, env *translate.Env)
 		env.Files = func(call *translate.FileCall) error { return s.bindFiles(ctx, call) }
 	}
 	err = s.translating(ctx, sql, func() (err error) {
-		tr, err = translate.Select(string(sql), env)
+		env := *env // a transaction keeps the original beyond this statement
+		env.Ended = ctx.Err
+		tr, err = translate.Select(string(sql), &env)
 		return err
 	})
 	if tables.refused != nil {

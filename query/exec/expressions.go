@@ -95,7 +95,7 @@ func (e *Expressions) Compile(ctx context.Context, s *load.ProgramSpec) (*load.P
 	if err != nil {
 		return nil, err
 	}
-	p, timed, err := e.translate(db, s)
+	p, timed, err := e.translate(ctx, db, s)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (e *Expressions) remember(key string, p *program) (kept, gone *program) {
 }
 
 // translate makes a program of a spec's expressions.
-func (e *Expressions) translate(db *duck.DB, s *load.ProgramSpec) (p *program, timed bool, err error) {
+func (e *Expressions) translate(ctx context.Context, db *duck.DB, s *load.ProgramSpec) (p *program, timed bool, err error) {
 	sources := make([]translate.Input, len(s.Sources))
 	for i, name := range s.Sources {
 		sources[i] = translate.Input{Name: name, Type: value.Type{Kind: value.String}, SQL: fmt.Sprintf("s%d", i)}
@@ -184,7 +184,7 @@ func (e *Expressions) translate(db *duck.DB, s *load.ProgramSpec) (p *program, t
 		if o.OverColumns {
 			inputs, used = columns, usedColumns
 		}
-		x, err := translate.NewScalar(o.Text, inputs, translate.ScalarOptions{Want: o.Want, Condition: o.Condition, Unknown: o.Unknown}, &translate.Env{Now: s.Now})
+		x, err := translate.NewScalar(o.Text, inputs, translate.ScalarOptions{Want: o.Want, Condition: o.Condition, Unknown: o.Unknown}, &translate.Env{Now: s.Now, Ended: ctx.Err})
 		if err != nil {
 			return nil, false, o.Wrap(err)
 		}

@@ -116,6 +116,10 @@ func notZero(r expr) expr {
 	if r.lit != nil && strings.Trim(r.lit.text, "0.-") != "" {
 		return r
 	}
+	if strings.Contains(r.sql, "NULLIF(") {
+		// The engine copies the argument of NULLIF. Nested ones would double where no limit sees it.
+		return expr{sql: "(CASE WHEN " + r.sql + " <> 0 THEN " + r.sql + " END)", typ: r.typ}
+	}
 	return expr{sql: "NULLIF(" + r.sql + ", 0)", typ: r.typ}
 }
 

@@ -208,6 +208,14 @@ func (t *translator) coerce(l, r expr) (expr, expr, error) {
 	return t.number(l), t.number(r), nil
 }
 
+// coerceAgain is coerce for an l that is written once for each of many r.
+func (t *translator) coerceAgain(l, r expr) (expr, expr, error) {
+	if err := t.take(len(l.sql), "a compared expression"); err != nil {
+		return l, r, err
+	}
+	return t.coerce(l, r)
+}
+
 // convert casts x to one of the types that common finds.
 func convert(x expr, typ value.Type) string {
 	switch (expr{typ: typ}).class() {

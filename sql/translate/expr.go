@@ -40,10 +40,6 @@ func (t *translator) expr(e sqlparser.Expr, sc *scope) (expr, error) {
 	return out, nil
 }
 
-func tooComplex(why string) error {
-	return doriserr.New(doriserr.Analysis, "the statement is too complex: %s", why)
-}
-
 func (t *translator) exprs(list []sqlparser.Expr, sc *scope) ([]expr, error) {
 	out := make([]expr, len(list))
 	for i, e := range list {
@@ -260,7 +256,7 @@ func (t *translator) caseExpr(e *sqlparser.CaseExpr, sc *scope) (expr, error) {
 		} else {
 			var c, l, r expr
 			if c, err = t.expr(w.Cond, sc); err == nil {
-				l, r, err = t.coerce(subject, c)
+				l, r, err = t.coerceAgain(subject, c)
 			}
 			conds[i] = l.sql + " = " + r.sql
 		}

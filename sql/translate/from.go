@@ -37,7 +37,11 @@ func (t *translator) tableExpr(te sqlparser.TableExpr, sc *scope) (string, error
 	defer t.leave()
 	switch te := te.(type) {
 	case *sqlparser.AliasedTableExpr:
-		return t.aliasedTable(te, sc)
+		sql, err := t.aliasedTable(te, sc)
+		if err != nil {
+			return "", err
+		}
+		return sql, t.take(columnRoom*len(sc.joined[len(sc.joined)-1].cols), "a table")
 	case *sqlparser.ParenTableExpr:
 		return t.parenthesis(te.Exprs, sc)
 	case *sqlparser.JoinTableExpr:
@@ -173,6 +177,9 @@ func (r *tableRef) restrict(names sqlparser.Partitions) error {
 
 // add puts a source into the scope; two must not answer to the same name.
 func (s *scope) add(src *source) error {
+	if len(s.joined) == maxJoined {
+		return doriserr.New(doriserr.Analysis, "Too many tables; %d can be joined at most", maxJoined)
+	}
 	for _, other := range s.sources {
 		if other.alias == src.alias && other.db == src.db {
 			return doriserr.New(doriserr.Analysis, "Not unique table/alias: '%s'", src.alias)
@@ -344,6 +351,9 @@ func columnsNamed(srcs []*source, name string) []*sourceColumn {
 // using compares one merged column and makes its bare name mean the side that
 // is never filled up with NULLs, or both if there is none.
 func (t *translator) using(name string, lefts, rights []*source, kind joinKind, sc *scope) (string, error) {
+	if err := t.ended(); err != nil {
+		return "", err
+	}
 	key := strings.ToLower(name)
 	ls, rs := columnsNamed(lefts, name), columnsNamed(rights, name)
 	if m := sc.merged[key]; m != nil && len(ls) > 1 {

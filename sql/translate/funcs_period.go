@@ -127,5 +127,5 @@ func convertZone(t *translator, a []expr) (expr, error) {
 			return expr{}, doriserr.New(doriserr.Analysis, "Invalid timezone: %s: %v", zone.lit.text, err)
 		}
 	}
-	return result(datetime(scaleOf(m.typ)), "CAST(convert_zone(CAST(", stampOf(m).sql, " AS VARCHAR), ", t.text(a[1]), ", ", t.text(a[2]), ") AS TIMESTAMP)")
+	return result(datetime(scaleOf(m.typ)), "CAST(convert_zone(strftime(", stampOf(m).sql, ", '%Y-%m-%d %H:%M:%S.%f'), ", t.text(a[1]), ", ", t.text(a[2]), ") AS TIMESTAMP)")
 }

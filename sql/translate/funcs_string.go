@@ -80,7 +80,7 @@ var stringFuncs = map[string]function{
 		var sb strings.Builder
 		sb.WriteString("(CASE")
 		for i, x := range a[1:] {
-			l, r, err := t.coerce(a[0], x)
+			l, r, err := t.coerceAgain(a[0], x)
 			if err != nil {
 				return expr{}, err
 			}

@@ -214,7 +214,7 @@ func (t *translator) groupExpr(ge sqlparser.Expr, sc *scope, q *query) (expr, er
 		if err != nil {
 			return expr{}, err
 		}
-		return q.items[i].expr, nil
+		return q.items[i].expr, t.take(len(q.items[i].sql), "a position in GROUP BY")
 	}
 	return t.expr(ge, sc)
 }

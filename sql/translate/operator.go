@@ -197,6 +197,10 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 	elems := map[string][]string{}
 	for _, r := range rs {
 		l2, r2, err := t.coerce(l, r)
+		if err == nil {
+			// A left side is looked up here, and not written: that costs far less.
+			err = t.take(len(l2.sql)/64, "a compared expression")
+		}
 		if err != nil {
 			return expr{}, err
 		}
@@ -291,7 +295,8 @@ func (t *translator) between(e *sqlparser.BetweenExpr, sc *scope) (expr, error) 
 		return expr{}, err
 	}
 	s := "(" + l1.sql + " BETWEEN " + from.sql + " AND " + to.sql + ")"
-	if l1.sql != l2.sql {
+	// The engine copies the left side of a BETWEEN. Nested ones would double where no limit sees it.
+	if l1.sql != l2.sql || strings.Contains(l1.sql, " BETWEEN ") {
 		s = "(" + l1.sql + " >= " + from.sql + " AND " + l2.sql + " <= " + to.sql + ")"
 	}
 	if !e.IsBetween {

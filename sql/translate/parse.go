@@ -17,9 +17,6 @@ var parser = sync.OnceValues(func() (*sqlparser.Parser, error) {
 	return sqlparser.New(sqlparser.Options{MySQLServerVersion: "8.0.30"})
 })
 
-// baseRoom is how many bytes of SQL even the shortest statement may become.
-const baseRoom = 8 << 20
-
 // parse reads one statement, which must be a SELECT or UNION.
 func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error) {
 	if !utf8.ValidString(sql) {
@@ -47,7 +44,7 @@ func (t *translator) parse(sql string) (stmt sqlparser.TableStatement, err error
 	if err != nil {
 		return nil, err
 	}
-	t.room = baseRoom + 32*len(sql)
+	t.room = baseRoom + roomPerByte*len(sql)
 	parsed, err := p.Parse(text)
 	if err != nil {
 		if lacksAlias(toks) {

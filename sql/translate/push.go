@@ -74,7 +74,7 @@ func (t *translator) owner(sql string) *source {
 // each derived table that they pass, and none is needed for a right answer.
 func (t *translator) spend(n int) bool {
 	t.spent += n
-	return t.spent < t.room
+	return t.spent < t.room && t.ended() == nil
 }
 
 // descend takes a filter down to the tables behind its source.

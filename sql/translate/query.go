@@ -184,9 +184,6 @@ func (t *translator) selectQuery(s *sqlparser.Select, parent *scope) (*query, er
 	if q.from, err = t.from(s.From, sc); err != nil {
 		return nil, err
 	}
-	if len(sc.joined) > maxJoined {
-		return nil, doriserr.New(doriserr.Analysis, "Too many tables; %d can be joined at most", maxJoined)
-	}
 	if s.Where != nil {
 		c, err := t.condition(s.Where.Expr, sc)
 		if err != nil {

@@ -114,6 +114,9 @@ func (t *translator) star(se *sqlparser.StarExpr, except *sqlparser.FuncExpr, sc
 			return doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'except list'", name)
 		}
 	}
+	if err := t.take(columnRoom*(len(q.items)-first), "*"); err != nil {
+		return err
+	}
 	switch {
 	case found && except != nil && (len(left) == 0 || len(q.items) == first):
 		return doriserr.New(doriserr.Analysis, "EXCEPT must name some columns, and leave others")

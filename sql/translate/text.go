@@ -2,7 +2,6 @@ package translate
 
 import (
 	"iter"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -56,12 +55,10 @@ func outermost(s string) (out []string) {
 	for {
 		i := strings.Index(s, open)
 		if i < 0 {
-			return out
+			return unique(out)
 		}
 		e := marked(s[i:])
-		if !slices.Contains(out, e) {
-			out = append(out, e)
-		}
+		out = append(out, e)
 		s = s[i+len(e):]
 	}
 }

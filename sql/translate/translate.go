@@ -63,6 +63,8 @@ type Env struct {
 	// Params allows parameters (?) whose values are not known yet. The translation
 	// then serves for its columns alone.
 	Params bool
+	// Ended is the Err of the statement's context, with which the translation stops; nil for none.
+	Ended func() error
 }
 
 // Translated is a statement for DuckDB.
@@ -150,7 +152,7 @@ type Column struct {
 // (max_expression_depth) is 1000.
 const maxDepth = 500
 
-// Select translates a SELECT or UNION. Errors are *doriserr.Error.
+// Select translates a SELECT or UNION. Errors are *doriserr.Error, or that of Env.Ended.
 func Select(sql string, env *Env) (*Translated, error) {
 	t := newTranslator(env)
 	stmt, err := t.parse(sql)
@@ -187,6 +189,9 @@ func Select(sql string, env *Env) (*Translated, error) {
 	out.whole = new(cutter).fragment(w.query(q))
 	if out.SQL = out.whole.SQL; room < 0 {
 		return nil, tooComplex("subqueries and functions are repeated too often")
+	}
+	if err := t.ended(); err != nil {
+		return nil, err
 	}
 	for _, ref := range t.tables {
 		out.Tables = append(out.Tables, ref.finish())
@@ -305,7 +310,7 @@ func (t *translator) enter() error {
 	if t.depth > maxDepth {
 		return tooDeep()
 	}
-	return nil
+	return t.ended()
 }
 
 func (t *translator) leave() { t.depth-- }

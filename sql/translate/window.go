@@ -247,6 +247,9 @@ func (s *scope) namedWindow(name sqlparser.IdentifierCI, depth int) (*sqlparser.
 	return s.inherit(s.named[i].WindowSpec, name.String(), depth)
 }
 
+// maxWindows is MySQL's limit too.
+const maxWindows = 127
+
 // namedWindows are the windows of a WINDOW clause.
 func namedWindows(s *sqlparser.Select) (out sqlparser.WindowDefinitions, err error) {
 	for _, list := range s.Windows {
@@ -254,7 +257,9 @@ func namedWindows(s *sqlparser.Select) (out sqlparser.WindowDefinitions, err err
 			if slices.ContainsFunc(out, func(o *sqlparser.WindowDefinition) bool { return o.Name.Equal(w.Name) }) {
 				return nil, doriserr.New(doriserr.Analysis, "Window '%s' is defined twice.", w.Name.String())
 			}
-			out = append(out, w)
+			if out = append(out, w); len(out) > maxWindows {
+				return nil, doriserr.New(doriserr.Analysis, "Too many windows in SELECT; %d can be named at most", maxWindows)
+			}
 		}
 	}
 	return out, nil

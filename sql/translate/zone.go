@@ -9,11 +9,17 @@ import (
 	"dorisgo/value"
 )
 
-// DuckDB knows time zones only through an extension that is not linked, so the
-// offsets of the session's zone go into the statement.
+// DuckDB knows time zones only through an extension that is not linked. The offsets of the
+// session's zone come from zone_offset, a function of package duck, unless there are few
+// enough to write into the statement: the engine then needs no call, and backends of earlier
+// releases, which lack the function, can answer.
 
-// zoneEnd is the year up to which changes of offset are followed.
-const zoneEnd = 2070
+const (
+	// maxOffsets is more than any zone has that has given up summer time.
+	maxOffsets = 100
+	// maxOffsetText bounds how much text the offsets of one call repeat.
+	maxOffsetText = 32 << 10
+)
 
 type offset struct {
 	// from is the first second of the offset since 1970, in UTC.
@@ -21,39 +27,62 @@ type offset struct {
 	seconds int
 }
 
-// offsets are the offsets of a zone from 1970 on.
-func offsets(loc *time.Location) []offset {
-	at := time.Unix(0, 0).In(loc)
-	var out []offset
-	for {
-		_, sec := at.Zone()
-		out = append(out, offset{at.Unix(), sec})
-		_, end := at.ZoneBounds()
-		if end.IsZero() || end.Year() >= zoneEnd {
+// offsets are all offsets that a zone ever has, or nil if there are more than maxOffsets.
+func offsets(loc *time.Location) (out []offset) {
+	at := time.UnixMicro(value.MinDateTime).In(loc)
+	for range maxOffsets {
+		_, seconds := at.Zone()
+		out = append(out, offset{at.Unix(), seconds})
+		// In a leap year that follows a rule, the end may be the time that was asked about.
+		if _, at = at.ZoneBounds(); at.IsZero() {
 			return out
 		}
-		at = end
 	}
+	return nil
 }
 
-// offsetAt is SQL for the offset in seconds at utc, SQL for seconds since 1970;
-// with local, utc is in local time instead.
-func offsetAt(loc *time.Location, utc string, local bool) string {
-	list := offsets(loc)
-	if len(list) == 1 {
+// offsetAt is SQL for the session's offset in seconds at when, SQL for seconds since 1970:
+// in UTC, or with local on the zone's clocks. Of a time that these show twice the first
+// counts, and one that they skip is the moment of the jump.
+func (t *translator) offsetAt(when string, local bool) string {
+	list := offsets(t.env.Now.Location())
+	switch {
+	case len(list) == 1:
 		return strconv.Itoa(list[0].seconds)
+	case list == nil || len(list)*len(when) > maxOffsetText:
+		return fmt.Sprintf("zone_offset(%s, %s, %t)", when, t.zone(), local)
 	}
 	var sb strings.Builder
 	sb.WriteString("(CASE")
 	for i := len(list) - 1; i > 0; i-- {
-		from := list[i].from
+		o, before := list[i], list[i-1].seconds
+		from, seconds := o.from, strconv.Itoa(o.seconds)
 		if local {
-			from += int64(list[i-1].seconds)
+			if from += int64(before); o.seconds > before {
+				seconds = fmt.Sprintf("least(%d, %s - (%d))", o.seconds, when, o.from)
+			}
 		}
-		fmt.Fprintf(&sb, " WHEN %s >= %d THEN %d", utc, from, list[i].seconds)
+		fmt.Fprintf(&sb, " WHEN %s >= %d THEN %s", when, from, seconds)
 	}
 	fmt.Fprintf(&sb, " ELSE %d END)", list[0].seconds)
 	return sb.String()
+}
+
+// utcMicros is SQL for the microseconds since 1970 of a timestamp in the session's zone.
+func (t *translator) utcMicros(stamp string) string {
+	offset := t.offsetAt("epoch_us(date_trunc('second', "+stamp+")) // 1000000", true)
+	return "(epoch_us(" + stamp + ") - " + offset + " * CAST(1000000 AS BIGINT))"
+}
+
+// localStamp is SQL for the timestamp in the session's zone of n, a count of 10^-scale seconds
+// since 1970; NULL before that, and after the year 9999.
+func (t *translator) localStamp(n string, scale uint8) string {
+	seconds := n
+	if scale > 0 {
+		seconds += " // " + powerOfTen(scale)
+	}
+	return expand("(CASE WHEN $1 >= 0 AND $2 <= "+lastSecond+" + 86400 THEN in_calendar(make_timestamp($1 * $4 + $3 * CAST(1000000 AS BIGINT))) END)",
+		n, seconds, t.offsetAt(seconds, false), powerOfTen(value.MaxDateTimeScale-scale))
 }
 
 // unixTimestamp is seconds since 1970 of a moment in the session's zone, with the
@@ -73,34 +102,40 @@ func unixTimestamp(t *translator, a []expr) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
-	micros := "epoch_us(" + stampOf(m).sql + ")"
-	seconds := micros + " // 1000000"
-	offset := offsetAt(t.env.Now.Location(), seconds, true)
+	micros := notNegative(t.utcMicros(stampOf(m).sql))
 	scale := int(scaleOf(m.typ))
 	if a[0].class() == text && a[0].lit == nil {
 		scale = value.MaxDateTimeScale
 	}
 	if scale == 0 {
-		return result(bigType, notNegative("("+seconds+" - "+offset+")"))
+		return result(bigType, "(", micros, " // 1000000)")
 	}
 	// The year 9999 has 12 digits.
 	typ := decimalType(12+scale, scale)
-	micros = notNegative("(" + micros + " - " + offset + " * CAST(1000000 AS BIGINT))")
 	return result(typ, "CAST(CAST(", micros, " AS DECIMAL(18,0)) * CAST('0.000001' AS DECIMAL(6,6)) AS ", sqlType(typ), ")")
 }
 
-// fromUnixtime is a text in the session's zone.
+// fromUnixtime is a text in the session's zone. It has the fraction digits of a DECIMAL, and
+// six for a DOUBLE or a text that has a fraction.
 func fromUnixtime(t *translator, a []expr) (expr, error) {
-	f := format{duck: "%Y-%m-%d %H:%M:%S"}
-	if len(a) == 2 {
-		var err error
-		if f, err = formatArg(a[1], false, dateSpecs); err != nil {
-			return expr{}, err
-		}
+	n := t.number(a[0])
+	var stamp string
+	switch n.class() {
+	case decimal:
+		stamp = t.localStamp("CAST(TRY_CAST("+n.sql+" AS DECIMAL(18,6)) * CAST(1000000 AS DECIMAL(20,0)) AS BIGINT)", value.MaxDateTimeScale)
+	case float:
+		stamp = t.localStamp("TRY_CAST("+n.sql+" * 1000000 AS BIGINT)", value.MaxDateTimeScale)
+	default:
+		stamp = t.localStamp("TRY_CAST("+n.sql+" AS BIGINT)", 0)
 	}
-	n := "CAST(" + t.number(a[0]).sql + " AS BIGINT)"
-	stamp := "make_timestamp((" + n + " + " + offsetAt(t.env.Now.Location(), n, false) + ") * 1000000)"
-	return result(stringType, "(CASE WHEN ", n, " BETWEEN 0 AND ", lastSecond, " THEN ", f.write(stamp), " END)")
+	if len(a) == 2 {
+		f, err := formatArg(a[1], false, dateSpecs)
+		return expr{sql: f.write(stamp), typ: stringType}, err
+	}
+	if n.class() == float {
+		return result(stringType, "replace(", asText(expr{sql: stamp, typ: datetime(value.MaxDateTimeScale)}), ", '.000000', '')")
+	}
+	return result(stringType, asText(expr{sql: stamp, typ: datetime(min(n.typ.Scale, value.MaxDateTimeScale))}))
 }
 
 // lastSecond ends the year 9999.
@@ -111,10 +146,7 @@ func powerOfTen(n uint8) string { return "CAST(1" + strings.Repeat("0", int(n)) 
 // fromEpoch makes a DATETIME in the session's zone of a count of 10^-scale seconds since 1970.
 func fromEpoch(scale uint8) function {
 	return function{1, 1, func(t *translator, a []expr) (expr, error) {
-		n := t.bits(a[0])
-		seconds := n + " // " + powerOfTen(scale)
-		return result(datetime(scale), expand("(CASE WHEN $1 >= 0 AND $2 <= "+lastSecond+" - $3 THEN make_timestamp($1 * $4) + to_seconds($3) END)",
-			n, seconds, offsetAt(t.env.Now.Location(), seconds, false), powerOfTen(value.MaxDateTimeScale-scale)))
+		return result(datetime(scale), t.localStamp(t.bits(a[0]), scale))
 	}}
 }
 
@@ -122,7 +154,6 @@ func fromEpoch(scale uint8) function {
 func toEpoch(scale uint8) function {
 	return function{1, 1, func(t *translator, a []expr) (expr, error) {
 		stamp, err := aStamp(t, a[0])
-		offset := offsetAt(t.env.Now.Location(), "epoch("+stamp+")", true)
-		return expr{sql: expand("(epoch_us($1 - to_seconds($2)) // $3)", stamp, offset, powerOfTen(value.MaxDateTimeScale-scale)), typ: bigType}, err
+		return expr{sql: "(" + t.utcMicros(stamp) + " // " + powerOfTen(value.MaxDateTimeScale-scale) + ")", typ: bigType}, err
 	}}
 }
