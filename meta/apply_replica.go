@@ -200,6 +200,12 @@ func (s *State) keepsPart(p *Partition, backendID int64, left []int64) bool {
 	})
 }
 
+// HasReplica reports whether a tablet of a partition has a replica on a BE.
+func (s *State) HasReplica(partitionID, tabletID, backendID int64) bool {
+	p := s.places[partitionID]
+	return p != nil && p.ids[tabletBackend{tabletID, backendID}] != 0
+}
+
 // tabletsOn are the tablets of a partition that have a replica on a BE.
 func (s *State) tabletsOn(partitionID, backendID int64) []int64 {
 	p := s.places[partitionID]

@@ -1,6 +1,7 @@
 package txnmgr
 
 import (
+	"maps"
 	"slices"
 
 	"dorisgo/meta"
@@ -30,6 +31,29 @@ func NewOrder(s *meta.State, backendID int64, term uint64) Order {
 
 // Empty reports whether there is nothing to publish.
 func (o *Order) Empty() bool { return len(o.Request.Versions) == 0 && len(o.Request.Bases) == 0 }
+
+// span is the first and the last transaction of a partition's versions.
+type span struct{ first, last int64 }
+
+// span is that of an order for one partition.
+func (o *Order) span() span {
+	v := o.Request.Versions
+	if len(v) == 0 {
+		return span{}
+	}
+	return span{v[0].TxnId, v[len(v)-1].TxnId}
+}
+
+// join adds an order for other partitions, unless that makes too many versions.
+func (o *Order) join(more *Order) bool {
+	if len(o.Request.Versions)+len(more.Request.Versions) > maxPublish {
+		return false
+	}
+	o.Request.Versions = append(o.Request.Versions, more.Request.Versions...)
+	o.Request.Bases = append(o.Request.Bases, more.Request.Bases...)
+	maps.Copy(o.Last, more.Last)
+	return true
+}
 
 // Collect adds a partition's versions above what the BE confirmed in this term
 // and life, by partition; whole says that none is left.

@@ -2,8 +2,8 @@ package txnmgr
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,10 +14,22 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// publisher sends one BE, for one term, what it has to publish: for each
-// partition the committed versions in order, starting above what the BE
-// reported durable. One order is under way at a time; what is committed
-// meanwhile goes with the next one, so that orders grow with the load.
+const (
+	// maxOrders is how many orders to one BE may be under way.
+	maxOrders = 256
+	// orderTime bounds an order. The BE finishes the version that it has begun, and a later
+	// order finds it published.
+	orderTime = 30 * time.Second
+	// The pause after a failure grows from the first to the second.
+	firstPublishPause, lastPublishPause = 20 * time.Millisecond, 2 * time.Second
+)
+
+// publisher sends one BE, for one term, what it has to publish: for each partition the
+// committed versions in order, starting above what the BE reported durable.
+//
+// A partition is in one order at a time; what is committed meanwhile goes with its next one,
+// so that orders grow with the load. Partitions share an order only if they wait for the same
+// transactions, so one that is slow or fails holds up no other (docs/protocol.md, rule 2).
 type publisher struct {
 	m         *Manager
 	backendID int64
@@ -25,8 +37,6 @@ type publisher struct {
 	// reports are those of all BEs of the term.
 	reports *reports
 	wake    chan struct{}
-	// reborn tells of a new life of the BE.
-	reborn chan struct{}
 
 	mu sync.Mutex
 	// todo are partitions that may have unpublished versions.
@@ -34,19 +44,46 @@ type publisher struct {
 	// all asks for a look at every partition: at the start and in each new
 	// life of the BE.
 	all bool
+	// busy are the partitions of orders that are under way, which underWay counts, and
+	// those that pause after a failure.
+	busy     map[int64]bool
+	underWay int
+	// pauses are the last ones of partitions whose last order failed.
+	pauses map[int64]time.Duration
+	// silent says that an order got no answer: none follows until the BE gives one.
+	silent bool
 	// through is what the BE confirmed in this term and life.
 	through map[int64]int64
-	life    uint64
-	// partly is set if a report was held back for a partition that was still to be ordered.
-	partly bool
-	// giveUp ends the order that is under way, nil without one.
-	giveUp context.CancelFunc
+	life    *life
+	// partly are transactions whose report waits for a partition that the BE has not confirmed.
+	partly map[int64]bool
+}
+
+// life stands for one life of a BE. Its end gives up the orders and pauses that were meant for it.
+type life struct {
+	context.Context //nolint:containedctx // a signal, and no call's
+	end             context.CancelFunc
+}
+
+func newLife() *life {
+	ctx, end := context.WithCancel(context.Background())
+	return &life{ctx, end}
+}
+
+// within is ctx, and also ends with the life.
+func (l *life) within(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(l, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }
 
 func newPublisher(m *Manager, backendID int64, term uint64, r *reports) *publisher {
 	return &publisher{
-		m: m, backendID: backendID, term: term, reports: r, wake: make(chan struct{}, 1), reborn: make(chan struct{}, 1),
-		todo: map[int64]bool{}, all: true, through: map[int64]int64{},
+		m: m, backendID: backendID, term: term, reports: r, wake: make(chan struct{}, 1), todo: map[int64]bool{}, all: true,
+		busy: map[int64]bool{}, pauses: map[int64]time.Duration{}, through: map[int64]int64{}, life: newLife(), partly: map[int64]bool{},
 	}
 }
 
@@ -64,11 +101,6 @@ func (p *publisher) dirty(parts []txn.PartitionCommit) {
 func (p *publisher) look() {
 	p.mu.Lock()
 	p.all = true
-	if p.partly {
-		// That partition may be gone, and only another order leads to another report.
-		p.partly = false
-		clear(p.through)
-	}
 	p.mu.Unlock()
 	p.signal()
 }
@@ -76,17 +108,13 @@ func (p *publisher) look() {
 // restart forgets what the BE confirmed in its former life.
 func (p *publisher) restart() {
 	p.mu.Lock()
-	p.all = true
+	p.all, p.silent = true, false
 	clear(p.through)
-	p.life++
-	if p.giveUp != nil {
-		p.giveUp()
-	}
+	clear(p.pauses)
+	clear(p.partly)
+	p.life.end()
+	p.life = newLife()
 	p.mu.Unlock()
-	select {
-	case p.reborn <- struct{}{}:
-	default:
-	}
 	p.signal()
 }
 
@@ -98,117 +126,207 @@ func (p *publisher) signal() {
 }
 
 func (p *publisher) run(ctx context.Context) {
-	const first, longest = 20 * time.Millisecond, 2 * time.Second
-	wait := first
+	var orders sync.WaitGroup
+	defer orders.Wait()
 	for {
-		order := p.next()
-		if order == nil {
-			select {
-			case <-ctx.Done():
-				return
-			case <-p.wake:
-			}
-			continue
+		p.awaitAnswer(ctx)
+		for _, o := range p.next() {
+			orders.Go(func() { p.carryOut(ctx, o) })
 		}
-		if err := p.send(ctx, order); err != nil {
-			if ctx.Err() != nil {
-				return
-			}
-			p.m.cfg.Logger.Warn("publish failed, will retry", "backend_id", p.backendID, "versions", len(order.Request.Versions), "err", err)
-			p.again(order)
-			select {
-			case <-ctx.Done():
-				return
-			case <-p.reborn:
-				wait = first
-				continue
-			case <-time.After(wait):
-			}
-			wait = min(2*wait, longest)
-			continue
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.wake:
 		}
-		wait = first
 	}
+}
+
+// awaitAnswer asks a silent BE with empty orders, so that one that is away costs a call for each
+// pause, however many partitions wait for it.
+func (p *publisher) awaitAnswer(ctx context.Context) {
+	p.mu.Lock()
+	silent, l := p.silent, p.life
+	p.mu.Unlock()
+	if !silent {
+		return
+	}
+	ctx, cancel := l.within(ctx)
+	defer cancel()
+	for pause := firstPublishPause; ; pause = min(2*pause, lastPublishPause) {
+		var o *order
+		p.m.cfg.Node.View(func(s *meta.State) { o = p.newOrder(s, l) })
+		if o.backend == nil {
+			break
+		}
+		call, done := context.WithTimeout(ctx, orderTime)
+		_, err := p.m.cfg.Orders.Publish(call, o.backend, o.Request)
+		if done(); err == nil || ctx.Err() != nil {
+			break
+		}
+		p.m.cfg.Logger.Warn("publish failed, will retry", "backend_id", p.backendID, "err", err)
+		if !rest(ctx, pause) {
+			break
+		}
+	}
+	p.mu.Lock()
+	p.silent = false
+	p.mu.Unlock()
 }
 
 // order is one Publish call.
 type order struct {
 	Order
 	backend *meta.Backend
-	life    uint64
+	life    *life
+	// again are transactions whose report may be due by now. Such an order has no versions.
+	again []int64
+	// unanswered says that the call itself failed.
+	unanswered bool
 }
 
-// next takes what is to be published, nil if there is nothing.
-func (p *publisher) next() *order {
+func (p *publisher) newOrder(s *meta.State, l *life) *order {
+	return &order{Order: NewOrder(s, p.backendID, p.term), backend: s.Backend(p.backendID), life: l}
+}
+
+// next takes the orders that are due. Each must be carried out.
+func (p *publisher) next() (orders []*order) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.all && len(p.todo) == 0 {
+	if !p.all && len(p.todo) == 0 || p.underWay >= maxOrders {
 		return nil
 	}
-	o := &order{life: p.life}
 	p.m.cfg.Node.View(func(s *meta.State) {
-		o.backend = s.Backend(p.backendID)
-		if o.backend == nil {
+		if s.Backend(p.backendID) == nil {
 			p.all = false
 			clear(p.todo)
 			return
 		}
 		if p.all {
-			p.all = false
-			for _, t := range s.Tables(0) {
-				p.addTable(t)
-			}
-			for _, r := range s.RecycledTables() {
-				p.addTable(r.Table)
-			}
+			orders = p.lookAtAll(s)
 		}
-		o.Order = NewOrder(s, p.backendID, p.term)
-		for id := range p.todo {
-			if len(o.Request.Versions) >= maxPublish {
-				break
-			}
-			if o.Collect(s, id, p.through) {
-				delete(p.todo, id)
-			}
-		}
+		orders = p.collect(s, orders)
 	})
-	if o.Request == nil || o.Empty() {
-		return nil
-	}
-	return o
+	p.underWay += len(orders)
+	return orders
 }
 
-func (p *publisher) addTable(t *meta.Table) {
-	for _, part := range t.AllPartitions() {
-		p.todo[part.ID] = true
+// lookAtAll takes up every partition, and the reports that wait: their partition may be gone.
+// p.mu is held.
+func (p *publisher) lookAtAll(s *meta.State) []*order {
+	p.all = false
+	tables := s.Tables(0)
+	for _, r := range s.RecycledTables() {
+		tables = append(tables, r.Table)
 	}
+	for _, t := range tables {
+		for _, part := range t.AllPartitions() {
+			p.todo[part.ID] = true
+		}
+	}
+	maps.DeleteFunc(p.pauses, func(id int64, _ time.Duration) bool { return s.Partition(id) == nil })
+	if len(p.partly) == 0 {
+		return nil
+	}
+	o := p.newOrder(s, p.life)
+	o.again = slices.Collect(maps.Keys(p.partly))
+	return []*order{o}
+}
+
+// collect adds to orders those for the partitions that are not busy. p.mu is held.
+func (p *publisher) collect(s *meta.State, orders []*order) []*order {
+	shared := map[span]*order{}
+	var o *order
+	for id := range p.todo {
+		if p.underWay+len(orders) >= maxOrders {
+			break
+		}
+		if p.busy[id] {
+			continue
+		}
+		if o == nil {
+			o = p.newOrder(s, p.life)
+		}
+		if o.Collect(s, id, p.through) {
+			delete(p.todo, id)
+		}
+		if o.Empty() {
+			continue
+		}
+		p.busy[id] = true
+		if with := shared[o.span()]; with == nil || !with.join(&o.Order) {
+			shared[o.span()], orders = o, append(orders, o)
+		}
+		o = nil
+	}
+	return orders
+}
+
+// carryOut sends an order and frees its partitions, after a pause if it failed.
+func (p *publisher) carryOut(ctx context.Context, o *order) {
+	ctx, cancel := o.life.within(ctx)
+	defer cancel()
+	err := p.send(ctx, o)
+	p.mu.Lock()
+	p.underWay--
+	if err != nil && o.life == p.life && ctx.Err() == nil {
+		pause, known := p.failed(o), o.unanswered && p.silent
+		p.silent = p.silent || o.unanswered
+		p.mu.Unlock()
+		p.signal()
+		if !known {
+			p.m.cfg.Logger.Warn("publish failed, will retry", "backend_id", p.backendID, "versions", len(o.Request.Versions), "err", err)
+		}
+		rest(ctx, pause)
+		p.mu.Lock()
+		for _, id := range o.again {
+			p.partly[id], p.all = true, true
+		}
+	}
+	for partition := range o.Last {
+		if delete(p.busy, partition); err == nil {
+			delete(p.pauses, partition)
+		} else {
+			p.todo[partition] = true
+		}
+	}
+	due := p.all || len(p.todo) > 0
+	p.mu.Unlock()
+	if due {
+		p.signal()
+	}
+}
+
+// failed has an order repeated, since its report may have failed after the BE did its part, and
+// returns the pause before that. p.mu is held.
+func (p *publisher) failed(o *order) time.Duration {
+	pause := firstPublishPause
+	for partition := range o.Last {
+		pause = min(max(pause, 2*p.pauses[partition]), lastPublishPause)
+	}
+	for partition := range o.Last {
+		p.pauses[partition] = pause
+		delete(p.through, partition)
+	}
+	return pause
 }
 
 // send gives the order, and the log the BE's answer.
 func (p *publisher) send(ctx context.Context, o *order) error {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, orderTime)
 	defer cancel()
-	if !p.during(o, cancel) {
-		return errReborn
+	if o.Empty() {
+		return p.report(ctx, o, &bepb.PublishReply{DoneTxnIds: o.again})
 	}
 	start := time.Now()
 	reply, err := p.m.cfg.Orders.Publish(ctx, o.backend, o.Request)
-	p.during(o, nil)
-	if err != nil {
+	if o.unanswered = err != nil; o.unanswered {
 		return err
 	}
 	p.m.observe("publish", start)
-	p.mu.Lock()
-	if o.life == p.life {
-		for _, partition := range o.Confirm(reply, p.through) {
-			p.todo[partition] = true
-		}
-	}
-	p.mu.Unlock()
 	if err := p.reportReplicas(ctx, o, reply); err != nil {
 		return err
 	}
-	if err := p.report(ctx, reply.DoneTxnIds); err != nil {
+	if err := p.report(ctx, o, reply); err != nil {
 		return err
 	}
 	for id, why := range reply.Failed {
@@ -231,69 +349,42 @@ func (p *publisher) reportReplicas(ctx context.Context, o *order, reply *bepb.Pu
 	return nil
 }
 
-// errReborn: the order was made for an earlier life of the BE.
-var errReborn = errors.New("the backend has restarted")
-
-// during notes how the order that is under way is given up; false says that
-// the BE has another life by now.
-func (p *publisher) during(o *order, giveUp context.CancelFunc) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.giveUp = giveUp
-	return o.life == p.life
-}
-
-// report tells the log that the BE published the transactions, those of which it
-// has rows: no other counts for a majority.
-func (p *publisher) report(ctx context.Context, ids []int64) error {
+// report takes down what the BE confirmed, and tells the log of the transactions that it has
+// published whole, those of which it has rows: no other counts for a majority. The log must
+// know of the holes by now, since any order may report a transaction that this one confirms.
+func (p *publisher) report(ctx context.Context, o *order, reply *bepb.PublishReply) error {
 	defer p.m.bump()
 	var waiting []int64
 	p.mu.Lock()
+	if o.life != p.life {
+		p.mu.Unlock()
+		return o.life.Err()
+	}
+	o.Confirm(reply, p.through)
+	for _, id := range reply.DoneTxnIds {
+		delete(p.partly, id)
+	}
 	p.m.cfg.Node.View(func(s *meta.State) {
-		for _, id := range Unreported(s, p.backendID, ids) {
+		for _, id := range Unreported(s, p.backendID, reply.DoneTxnIds) {
 			if p.confirmedAll(s, s.Txn(id)) {
 				waiting = append(waiting, id)
 			} else {
-				p.partly = true
+				p.partly[id] = true
 			}
 		}
 	})
 	p.mu.Unlock()
-	errs := make(chan error, len(waiting))
-	for _, id := range waiting {
-		go func() { errs <- p.reports.add(ctx, id, p.backendID) }()
-	}
-	var first error
-	for range waiting {
-		if err := <-errs; err != nil && first == nil {
-			first = err
-		}
-	}
-	return first
+	return p.reports.addAll(ctx, waiting, p.backendID)
 }
 
-// confirmedAll reports whether the BE, which has published a partition of t, has published
-// all its others: they may go in different orders (docs/protocol.md, H81). p.mu is held.
+// confirmedAll reports whether the BE has published all partitions of t that have rows for it:
+// they may go in different orders (docs/protocol.md, H81). p.mu is held.
 func (p *publisher) confirmedAll(s *meta.State, t *txn.Txn) bool {
-	here := func(tc txn.TabletCommit) bool { return s.ReplicaID(tc.TabletID, p.backendID) != 0 }
-	return len(t.Partitions) == 1 || !slices.ContainsFunc(t.Partitions, func(pc txn.PartitionCommit) bool {
-		return p.through[pc.PartitionID] < pc.Version && slices.ContainsFunc(pc.Tablets, here)
+	return !slices.ContainsFunc(t.Partitions, func(pc txn.PartitionCommit) bool {
+		return p.through[pc.PartitionID] < pc.Version && slices.ContainsFunc(pc.Tablets, func(tc txn.TabletCommit) bool {
+			return s.HasReplica(pc.PartitionID, tc.TabletID, p.backendID)
+		})
 	})
-}
-
-// again puts a failed order's partitions back. What the BE confirmed stays
-// confirmed.
-func (p *publisher) again(o *order) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for partition := range o.Last {
-		p.todo[partition] = true
-		if o.life == p.life {
-			// The report may have failed after the BE did its part: the order
-			// is repeated, and the BE answers it again.
-			delete(p.through, partition)
-		}
-	}
 }
 
 type publishError struct {

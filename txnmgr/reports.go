@@ -5,13 +5,15 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 )
 
 // reportHold is how long a BE's report of a publish waits for those of others.
 // BEs get their orders together, so that the others are a few milliseconds away
-// at most unless they are slow or absent; the BE's next order waits as well.
+// at most unless they are slow or absent; the partition's next order waits as well.
 const reportHold = 5 * time.Millisecond
 
 // reports gathers, for each transaction, the BEs that published it, until they
@@ -36,6 +38,18 @@ type report struct {
 }
 
 func newReports(m *Manager) *reports { return &reports{m: m, open: map[int64]*report{}} }
+
+// addAll is add for several transactions at the same time.
+func (r *reports) addAll(ctx context.Context, txnIDs []int64, backendID int64) error {
+	if len(txnIDs) == 1 {
+		return r.add(ctx, txnIDs[0], backendID)
+	}
+	var all errgroup.Group
+	for _, id := range txnIDs {
+		all.Go(func() error { return r.add(ctx, id, backendID) })
+	}
+	return all.Wait()
+}
 
 // add tells the log that a BE published a transaction, with the reports of other
 // BEs, and returns when the log knows, or when nothing depends on it any more. An

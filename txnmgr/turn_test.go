@@ -74,7 +74,10 @@ func TestTablesBecomeVisibleTogether(t *testing.T) {
 				c.do(&meta.TruncateTable{TableID: b.ID})
 				p.look()
 			}
-			if o := p.next(); o == nil || p.send(t.Context(), o) != nil || c.state(id) != want {
+			for _, o := range p.next() {
+				p.carryOut(t.Context(), o)
+			}
+			if c.state(id) != want {
 				t.Fatalf("truncated %t: %s after order %d, want %s", truncated, c.state(id), i, want)
 			}
 		}
