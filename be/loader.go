@@ -15,6 +15,7 @@ import (
 	"dorisgo/meta/priv"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/peer"
+	"dorisgo/value"
 )
 
 // Loader is what Stream Load needs of the node.
@@ -90,7 +91,7 @@ func (l *Loader) plan(db, table string) (*behttp.Plan, error) {
 		p.Rejected, _ = l.catalog.TableByID(t.RejectedID)
 	}
 	if zone, ok := l.catalog.Global("time_zone"); ok {
-		if loc, err := behttp.ParseZone(zone); err == nil {
+		if loc, err := value.ParseZone(zone); err == nil {
 			p.Location = loc
 		}
 	}

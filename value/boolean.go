@@ -1,6 +1,9 @@
 package value
 
-// ParseBool reads 0, 1, true or false in any case, blanks around.
+import "bytes"
+
+// ParseBool reads true, t, yes, on and their opposites in any case, or a number, of which
+// all but zero are true; blanks around.
 func ParseBool(b []byte) (bool, error) {
 	t := trimBlanks(b)
 	switch {
@@ -8,10 +11,16 @@ func ParseBool(b []byte) (bool, error) {
 		return t[0] == '1', nil
 	case equalFold(t, "true"):
 		return true, nil
-	case equalFold(t, "false"):
+	case equalFold(t, "false"), equalFold(t, "f"), equalFold(t, "no"), equalFold(t, "off"):
 		return false, nil
+	case equalFold(t, "t"), equalFold(t, "yes"), equalFold(t, "on"):
+		return true, nil
 	}
-	return false, NewConvError(Malformed, Type{Kind: Boolean}, b)
+	n, ok := scanNumber(t)
+	if !ok {
+		return false, NewConvError(Malformed, Type{Kind: Boolean}, b)
+	}
+	return len(bytes.TrimLeft(n.ip, "0"))+len(bytes.TrimLeft(n.fp, "0")) > 0, nil
 }
 
 // equalFold reports whether b is the lower-case ASCII word w in any case.

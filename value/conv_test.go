@@ -102,7 +102,9 @@ func TestIntegers(t *testing.T) {
 func TestBooleans(t *testing.T) {
 	runConv(t, Type{Kind: Boolean}, nil, []convCase{
 		{"0", "0", 0}, {"1", "1", 0}, {"true", "1", 0}, {"FALSE", "0", 0}, {" True ", "1", 0},
-		{"2", "", Malformed}, {"", "", Malformed}, {"yes", "", Malformed}, {"tru", "", Malformed}, {"01", "", Malformed},
+		{"t", "1", 0}, {"F", "0", 0}, {"YeS", "1", 0}, {"no", "0", 0}, {"ON", "1", 0}, {"\toff ", "0", 0},
+		{"2", "1", 0}, {"01", "1", 0}, {"-1", "1", 0}, {"0.001", "1", 0}, {"1e-999", "1", 0}, {"-0.0", "0", 0}, {"00e5", "0", 0},
+		{"", "", Malformed}, {"y", "", Malformed}, {"tru", "", Malformed}, {"nan", "", Malformed}, {"1x", "", Malformed},
 		{"\u212aalse", "", Malformed},
 	})
 }

@@ -32,21 +32,21 @@ func ParseDateIn(b []byte, loc *time.Location) (int32, error) {
 // ParseDateTime reads a DATETIME(scale) as microseconds since 1970-01-01
 // 00:00:00 without zone. A text that names a zone is converted to loc (nil:
 // UTC), another is kept as written; a date alone is its midnight. Fraction
-// digits after the scale round half up, which may carry into the next day.
-//
-// Dates are YYYY-M-D or YYYY/M/D (two digits of the year mean 1970 to 2069),
-// YYYYMMDD or YYMMDD; times H, H:M, H:M:S or HHMMSS, after a T, a colon or
-// blanks, with a fraction after the seconds; YYYYMMDDHHMMSS and YYMMDDHHMMSS in
-// one run. After a time a zone may stand: Z, UTC, GMT, or an offset such as
-// +08:00, +0800 or +8 between -13:59 and +14:00. Names of zones are not accepted.
+// digits after the scale round half up, which may carry into the next day, but
+// not beyond the calendar's last second: 9999-12-31 23:59:59.997 is how other
+// systems say "for ever". The spellings are those of scanStamp.
 func ParseDateTime(b []byte, scale uint8, loc *time.Location) (int64, error) {
 	s, bad := scanStamp(b)
 	if bad != 0 {
 		return 0, NewConvError(bad, Type{Kind: DateTime, Scale: scale}, b)
 	}
-	v := s.seconds(loc)*microsPerSecond + fractionMicros(s.frac, scale)
-	if v < MinDateTime || v > MaxDateTime {
+	whole := s.seconds(loc) * microsPerSecond
+	if whole < MinDateTime || whole > MaxDateTime {
 		return 0, NewConvError(OutOfRange, Type{Kind: DateTime, Scale: scale}, b)
+	}
+	v := whole + fractionMicros(s.frac, scale)
+	if v > MaxDateTime {
+		v -= int64(pow10[MaxDateTimeScale-scale])
 	}
 	return v, nil
 }
@@ -65,12 +65,12 @@ func fractionMicros(frac []byte, scale uint8) int64 {
 	return v * int64(pow10[MaxDateTimeScale-n])
 }
 
-// RoundDateTime rounds microseconds half up to scale digits of a second. The
-// result may lie one unit after MaxDateTime.
+// RoundDateTime rounds microseconds half up to scale digits of a second, but not
+// from within the calendar beyond its end.
 func RoundDateTime(micros int64, scale uint8) int64 {
 	unit := int64(pow10[MaxDateTimeScale-scale])
 	q := (micros + unit/2) / unit
-	if (micros+unit/2)%unit < 0 {
+	if (micros+unit/2)%unit < 0 || micros <= MaxDateTime && q*unit > MaxDateTime {
 		q--
 	}
 	return q * unit

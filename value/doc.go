@@ -24,14 +24,15 @@
 //
 //   - Numbers are converted by their decimal digits. Nothing wraps around and
 //     nothing loses leading digits: a value that does not fit is an error.
-//   - DECIMAL rounds half away from zero, DATETIME rounds half up; both may
-//     then be out of range.
+//   - DECIMAL rounds half away from zero, and may then be out of range.
+//     DATETIME rounds half up.
 //   - Integers may be spelled 1.0 or 1e2, and a fraction is cut off; 0x10 is
 //     malformed.
 //   - FLOAT and DOUBLE take nan, inf and infinity, and a number that is too large
 //     is an infinity.
 //   - Dates must exist: none is moved to the next month. What follows a legal
-//     start must be legal too. 24:00:00 is not a time.
+//     start must be legal too. 24:00:00 is not a time. The year comes first:
+//     nothing guesses between day and month.
 //   - Lengths of CHAR and VARCHAR are bytes. Invalid UTF-8 is refused.
 //   - JSON is kept as written except for blanks between tokens; repeated keys
 //     stay.

@@ -119,8 +119,8 @@ func nestedEnd(b []byte) int {
 	return 0
 }
 
-// IsNullToken reports whether a token stands for NULL.
-func IsNullToken(token []byte) bool { return equalFold(token, "null") }
+// IsNullToken reports whether a token stands for NULL: null, or \N as in CSV.
+func IsNullToken(token []byte) bool { return equalFold(token, "null") || string(token) == `\N` }
 
 // Unquote is the text that a token stands for, which may alias it. Escapes are JSON's and
 // \'. Any other backslash is part of the text, and half a surrogate pair gives invalid UTF-8.

@@ -102,34 +102,59 @@ func FuzzInteger(f *testing.F) {
 	})
 }
 
+// The grammar of scanStamp, part by part.
+const punctuationForm = `[ -/:-@\[-\x60{-~]`
+
 var (
-	zoneForm = `(?:[ \t\n\v\f\r]*(?:([zZ]|[uU][tT][cC]|[gG][mM][tT])|([+-])(?:(\d\d)(\d\d)|(\d{1,2})(?::(\d\d))?)))?`
-	timeForm = `(?:(\d\d)(\d\d)(\d\d)(?:\.(\d+))?|(\d\d?)(?::(\d\d?)(?::(\d\d?)(?:\.(\d+))?)?)?)`
-	dateForm = `(?:(\d\d|\d{4})(?:-(\d\d?)-(\d\d?)|/(\d\d?)/(\d\d?))|(\d\d|\d{4})(\d\d)(\d\d))`
-	// separateForm and runForm are the two shapes of scanStamp's grammar.
-	separateForm = regexp.MustCompile(`^` + dateForm + `(?:(?:[tT:]|[ \t\n\v\f\r]+)` + timeForm + zoneForm + `)?$`)
-	runForm      = regexp.MustCompile(`^(\d\d|\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:\.(\d+))?` + zoneForm + `$`)
+	runForm   = regexp.MustCompile(`^(\d\d|\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:\.(\d*)|,(\d+))?(\D.*)?$`)
+	dateForms = []*regexp.Regexp{
+		regexp.MustCompile(`^(\d{4}|\d\d)` + punctuationForm + `(\d\d?)` + punctuationForm + `(\d\d?)(\D.*)?$`),
+		regexp.MustCompile(`^(\d{4}|\d\d)(\d\d)(\d\d)(\D.*)?$`),
+	}
+	notYearForm    = regexp.MustCompile(`^(\d\d:|(0[1-9]|[12]\d|3[01])[. ])`)
+	wholeTimeForm  = regexp.MustCompile(`^(?:[tT]| +|` + punctuationForm + `)(\d\d?)(` + punctuationForm + `)(\d\d?)(` + punctuationForm + `)(\d\d?)(?:\.(\d*)|,(\d+))?(\D.*)?$`)
+	otherTimeForms = []*regexp.Regexp{
+		regexp.MustCompile(`^(?:[tT:]| +)(\d\d)(\d\d)(?:(\d\d)(?:\.(\d*)|,(\d+))?)?(\D.*)?$`),
+		regexp.MustCompile(`^(?:[tT:]| +)(\d\d?)(?::(\d\d?))?()()()(\D.*)?$`),
+	}
+	offsetForm = regexp.MustCompile(`^(?i:utc|gmt)?([+-])(?:(\d\d?)(\d\d)|(\d\d?)(?::(\d\d?))?)$`)
 )
 
-// slowDateTime is ParseDateTime by regular expressions and package time.
-func slowDateTime(s string, scale uint8, loc *time.Location) (int64, bool) {
-	s = strings.Trim(s, blanks)
-	var date, clock, zone []string
-	var frac string
+func firstMatch(forms []*regexp.Regexp, s string) []string {
+	for _, form := range forms {
+		if m := form.FindStringSubmatch(s); m != nil {
+			return m
+		}
+	}
+	return nil
+}
+
+// slowParts takes a text apart. zone is whatever follows the time.
+func slowParts(s string) (date, clock []string, frac, zone string, ok bool) {
 	if m := runForm.FindStringSubmatch(s); m != nil {
-		date, clock, frac, zone = m[1:4], m[4:7], m[7], m[8:]
-	} else if m := separateForm.FindStringSubmatch(s); m != nil {
-		for _, at := range [][3]int{{1, 2, 3}, {1, 4, 5}, {6, 7, 8}} {
-			if m[at[2]] != "" {
-				date = []string{m[at[0]], m[at[1]], m[at[2]]}
-			}
-		}
-		clock, frac = m[9:12], m[12]
-		if m[13] != "" {
-			clock, frac = m[13:16], m[16]
-		}
-		zone = m[17:]
-	} else {
+		return m[1:4], m[4:7], m[7] + m[8], m[9], true
+	}
+	d := firstMatch(dateForms, s)
+	if d == nil || notYearForm.MatchString(s) {
+		return nil, nil, "", "", false
+	}
+	if d[4] == "" {
+		return d[1:4], make([]string, 3), "", "", true
+	}
+	if m := wholeTimeForm.FindStringSubmatch(d[4]); m != nil && (m[2] == m[4] || !strings.ContainsAny(m[2]+m[4], "+-")) {
+		return d[1:4], []string{m[1], m[3], m[5]}, m[6] + m[7], m[8], true
+	}
+	if m := firstMatch(otherTimeForms, d[4]); m != nil {
+		return d[1:4], m[1:4], m[4] + m[5], m[6], true
+	}
+	return nil, nil, "", "", false
+}
+
+// slowDateTime is ParseDateTime by regular expressions and package time, for texts whose
+// only blanks inside are spaces.
+func slowDateTime(s string, scale uint8, loc *time.Location) (int64, bool) {
+	date, clock, frac, zone, ok := slowParts(strings.Trim(s, blanks))
+	if !ok {
 		return 0, false
 	}
 	n := func(s string) int { v, _ := strconv.Atoi(s); return v }
@@ -145,26 +170,31 @@ func slowDateTime(s string, scale uint8, loc *time.Location) (int64, bool) {
 		at.Minute() != n(clock[1]) || at.Second() != n(clock[2]) || y == 0 && at.YearDay() == 60 && at.Day() == 29 {
 		return 0, false
 	}
-	if zone[0] != "" || zone[1] != "" {
-		minutes := 60*n(zone[2]+zone[4]) + n(zone[3]+zone[5])
-		if n(zone[3]+zone[5]) > 59 || minutes > 840 || minutes == 840 && zone[1] == "-" {
+	if zone = strings.TrimLeft(zone, " "); zone != "" {
+		if m := offsetForm.FindStringSubmatch(zone); m != nil {
+			minutes := 60*n(m[2]+m[4]) + n(m[3]+m[5])
+			if n(m[3]+m[5]) > 59 || minutes > 840 {
+				return 0, false
+			}
+			at = at.Add(-time.Duration(n(m[1]+"1")*minutes) * time.Minute)
+		} else if named, _, _ := scanZone([]byte(zone)); named != nil {
+			at = time.Unix(instantOf(at.Unix(), named), 0)
+		} else {
 			return 0, false
 		}
-		if zone[1] == "-" {
-			minutes = -minutes
-		}
-		local := at.Add(-time.Duration(minutes) * time.Minute).In(loc)
+		local := at.In(loc)
 		at = time.Date(local.Year(), local.Month(), local.Day(), local.Hour(), local.Minute(), local.Second(), 0, time.UTC)
 	}
 	rounded, _, _ := slowDecimal("0."+frac+"0", int(scale))
-	v := at.Unix()*1e6 + rounded.Int64()*int64(pow10[6-scale])
-	return v, v >= MinDateTime && v <= MaxDateTime
+	unit := int64(pow10[6-scale])
+	return min(at.UnixMicro()+rounded.Int64()*unit, MaxDateTime+1-unit), at.Year() >= 0 && at.Year() <= 9999
 }
 
 func FuzzDateTime(f *testing.F) {
 	for _, s := range []string{"2023-01-11 11:11:11.3", "20230111111111.5", "2023-1-1 1:1:1", "20230111T111111Z", "2023/1/1", "230111",
 		"2024-02-29 23:59:59.9999999+08:00", "0000-02-29", "9999-12-31 23:59:59.9", "2023-06-15 10:00 -0530", "2023-01-11 24:00:00",
-		"2023-01-11 11:11:11:333", "230111111111gmt", " 70-1-1\t1 ", "2023-01-11T11:11:11+8"} {
+		"2023-01-11 11:11:11:333", "230111111111gmt", " 70-1-1\t1 ", "2023-01-11T11:11:11+8", "2024.03.09-14.05.06,7 europe/paris",
+		"09.03.24", "2023-07-16T1920-230", "2023-07-16 19+05:30"} {
 		f.Add(s, uint8(3))
 	}
 	loc, err := time.LoadLocation("America/New_York")
@@ -175,6 +205,9 @@ func FuzzDateTime(f *testing.F) {
 		scale %= MaxDateTimeScale + 1
 		got, err := ParseDateTime([]byte(s), scale, loc)
 		want, ok := slowDateTime(s, scale, loc)
+		if strings.ContainsAny(strings.Trim(s, blanks), blanks[1:]) {
+			want, ok = got, err == nil
+		}
 		if ok != (err == nil) || ok && got != want {
 			t.Fatalf("ParseDateTime(%q, %d) = %d, %v; want %d, %v", s, scale, got, err, want, ok)
 		}

@@ -8,32 +8,31 @@ type stamp struct {
 	hour, minute, second int
 	// frac is the digits of the fraction of a second; it aliases the text.
 	frac []byte
-	// offset is seconds east of UTC if zoned.
-	offset int
+	// If the text names a zone, it is zone, or else offset seconds east of UTC.
 	zoned  bool
+	zone   *time.Location
+	offset int
 }
 
 // scanStamp reads the texts that DATE and DATETIME accept, blanks around:
 //
-//	date   YYYY-M-D  YYYY/M/D  YY-M-D  YY/M/D  YYYYMMDD  YYMMDD
-//	time   H  H:M  H:M:S  HHMMSS, and after seconds .f of one digit or more
+//	date   YYYY-M-D  YY-M-D  YYYYMMDD  YYMMDD
+//	time   H  H:M  H:M:S  HHMM  HHMMSS, and after seconds .f or ,f
 //	both   date and time with a T, a colon or blanks between, or as one run of
 //	       digits YYYYMMDDHHMMSS or YYMMDDHHMMSS
-//	zone   after a time: Z UTC GMT +HH +HHMM +HH:MM (or -), blanks before
+//	zone   after a time, blanks before: see scanZone
 //
-// Months, days, hours, minutes and seconds have one or two digits. Two-digit
-// years are 1970 to 2069. It returns 0 or why the text is refused.
+// Any punctuation or a space may stand for the dashes, for both colons of H:M:S, and before
+// H:M:S. Months, days, hours, minutes and seconds have one or two digits. Two-digit years are
+// 1970 to 2069. It returns 0 or why the text is refused.
 func scanStamp(b []byte) (s stamp, bad ErrorKind) {
 	c := cursor{b: trimBlanks(b)}
 	withTime, ok := c.date(&s)
-	if !ok {
+	if !ok || len(c.b) > 0 && !withTime && !c.timeOfDate(&s) {
 		return s, Malformed
 	}
-	if len(c.b) > 0 || withTime {
-		if !withTime && !(c.separator() && c.time(&s)) {
-			return s, Malformed
-		}
-		if !c.zone(&s) || len(c.b) > 0 {
+	if len(c.b) > 0 {
+		if s.zone, s.offset, s.zoned = scanZone(trimBlanks(c.b)); !s.zoned {
 			return s, Malformed
 		}
 	}
@@ -74,26 +73,57 @@ func (c *cursor) skip(want byte) bool {
 	return true
 }
 
+func isLetter(c byte) bool { return c|0x20-'a' < 26 }
+
+// punctuation reads a space or a printable ASCII character that is no letter and no digit. It
+// returns 0 if there is none.
+func (c *cursor) punctuation() byte {
+	if len(c.b) == 0 {
+		return 0
+	}
+	p := c.b[0]
+	if p < ' ' || p > '~' || p-'0' < 10 || isLetter(p) {
+		return 0
+	}
+	c.b = c.b[1:]
+	return p
+}
+
 // date reads the date, and the time too if all is one run of digits.
 func (c *cursor) date(s *stamp) (withTime, ok bool) {
 	n := digitRun(c.b[:min(len(c.b), 15)])
 	switch n {
 	case 2, 4:
 		s.year = c.year(n)
-		sep := byte('-')
-		if len(c.b) > 0 && c.b[0] == '/' {
-			sep = '/'
+		if !c.skip('-') {
+			if p := c.punctuation(); p == 0 || n == 2 && !yearComesFirst(s.year%100, p) {
+				return false, false
+			}
 		}
-		return false, c.skip(sep) && c.short(&s.month) && c.skip(sep) && c.short(&s.day)
+		return false, c.short(&s.month) && (c.skip('-') || c.punctuation() != 0) && c.short(&s.day)
 	case 6, 8:
 		s.year, s.month, s.day = c.year(n-4), c.take(2), c.take(2)
 		return false, true
 	case 12, 14:
 		s.year, s.month, s.day = c.year(n-10), c.take(2), c.take(2)
 		c.clock(s)
-		return true, c.fraction(s)
+		c.fraction(s)
+		return true, true
 	}
 	return false, false
+}
+
+// yearComesFirst reports whether two digits and the punctuation after them begin a date.
+// Doris and MySQL always think so, but 10:11:12 is a time, and most who write 09.03.24 mean
+// the ninth of March.
+func yearComesFirst(digits int, punctuation byte) bool {
+	switch punctuation {
+	case ':':
+		return false
+	case '.', ' ':
+		return digits == 0 || digits > 31
+	}
+	return true
 }
 
 func (c *cursor) year(n int) int {
@@ -107,14 +137,17 @@ func (c *cursor) year(n int) int {
 	return y
 }
 
-// separator reads what stands between date and time.
-func (c *cursor) separator() bool {
-	if c.skip('T') || c.skip('t') || c.skip(':') {
-		return true
+// timeOfDate reads the time that follows a date, and what stands between them.
+func (c *cursor) timeOfDate(s *stamp) bool {
+	switch {
+	case isBlank(c.b[0]):
+		c.blanks()
+		return c.time(s)
+	case c.skip('T'), c.skip('t'), c.skip(':'):
+		return c.time(s)
 	}
-	n := len(c.b)
-	c.blanks()
-	return len(c.b) < n
+	// Only a whole time, since 2024-03-09-05:00 is a date with a zone.
+	return c.punctuation() != 0 && c.short(&s.hour) && c.minuteAndSecond(s)
 }
 
 func (c *cursor) blanks() {
@@ -127,63 +160,44 @@ func (c *cursor) blanks() {
 func (c *cursor) clock(s *stamp) { s.hour, s.minute, s.second = c.take(2), c.take(2), c.take(2) }
 
 func (c *cursor) time(s *stamp) bool {
-	if digitRun(c.b[:min(len(c.b), 7)]) == 6 {
+	switch digitRun(c.b[:min(len(c.b), 7)]) {
+	case 6:
 		c.clock(s)
-		return c.fraction(s)
-	}
-	if !c.short(&s.hour) {
-		return false
-	}
-	if !c.skip(':') {
+		c.fraction(s)
+		return true
+	case 4:
+		s.hour, s.minute = c.take(2), c.take(2)
 		return true
 	}
-	if !c.short(&s.minute) {
-		return false
-	}
-	if !c.skip(':') {
-		return true
-	}
-	return c.short(&s.second) && c.fraction(s)
+	return c.short(&s.hour) && (c.minuteAndSecond(s) || !c.skip(':') || c.short(&s.minute))
 }
 
-func (c *cursor) fraction(s *stamp) bool {
-	if !c.skip('.') {
-		return true
+// minuteAndSecond reads all that follows the hour of H:M:S.f, or nothing.
+func (c *cursor) minuteAndSecond(s *stamp) bool {
+	start := c.b
+	var minute, second int
+	if p := c.punctuation(); p != 0 && c.short(&minute) {
+		// A single sign begins a zone, as in 14+05:30 and 14:05-03.
+		q := c.punctuation()
+		if (q == p || q != 0 && !isSign(p) && !isSign(q)) && c.short(&second) {
+			s.minute, s.second = minute, second
+			c.fraction(s)
+			return true
+		}
 	}
-	n := digitRun(c.b)
-	s.frac, c.b = c.b[:n], c.b[n:]
-	return n > 0
+	c.b = start
+	return false
 }
 
-// zone reads an optional zone. Offsets go from -13:59 to +14:00, as in MySQL.
-func (c *cursor) zone(s *stamp) bool {
-	c.blanks()
-	if len(c.b) == 0 {
-		return true
+func isSign(c byte) bool { return c == '+' || c == '-' }
+
+// fraction reads a point and any digits, or a comma and at least one, as ISO 8601 and log4j
+// have it.
+func (c *cursor) fraction(s *stamp) {
+	if c.skip('.') || len(c.b) > 1 && c.b[1]-'0' < 10 && c.skip(',') {
+		n := digitRun(c.b)
+		s.frac, c.b = c.b[:n], c.b[n:]
 	}
-	s.zoned = true
-	if equalFold(c.b, "z") || equalFold(c.b, "utc") || equalFold(c.b, "gmt") {
-		c.b = nil
-		return true
-	}
-	neg := c.b[0] == '-'
-	if !c.skip('-') && !c.skip('+') {
-		return false
-	}
-	var h, m int
-	if digitRun(c.b) == 4 {
-		h, m = c.take(2), c.take(2)
-	} else if !c.short(&h) || c.skip(':') && (digitRun(c.b) != 2 || !c.short(&m)) {
-		return false
-	}
-	s.offset = h*3600 + m*60
-	if m > 59 || s.offset > 14*3600 || neg && s.offset == 14*3600 {
-		return false
-	}
-	if neg {
-		s.offset = -s.offset
-	}
-	return true
 }
 
 // seconds is the stamp without fraction in seconds since 1970-01-01 00:00:00,
@@ -195,9 +209,11 @@ func (s *stamp) seconds(loc *time.Location) int64 {
 		return sec
 	}
 	sec -= int64(s.offset)
+	if s.zone != nil && s.zone != time.UTC {
+		sec = instantOf(sec, s.zone)
+	}
 	if loc != nil {
-		_, east := time.Unix(sec, 0).In(loc).Zone()
-		sec += int64(east)
+		sec += offsetAt(loc, sec)
 	}
 	return sec
 }

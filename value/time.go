@@ -52,9 +52,20 @@ func (c *cursor) span(s *stamp) bool {
 		s.hour = first
 	default:
 		s.hour, s.minute, s.second = first/10000, first/100%100, first%100
-		return c.fraction(s)
+		if len(c.b) > 0 && c.b[0] == '.' { // the comma of 1,200 begins no fraction
+			c.fraction(s)
+		}
+		return true
 	}
-	return c.short(&s.minute) && (!c.skip(':') || c.short(&s.second) && c.fraction(s))
+	if !c.short(&s.minute) {
+		return false
+	}
+	if !c.skip(':') {
+		return true
+	}
+	ok := c.short(&s.second)
+	c.fraction(s)
+	return ok
 }
 
 // AppendTime appends [-]HH:MM:SS, with three digits of hours if it needs them, and, unless

@@ -9,7 +9,8 @@ func TestParseTime(t *testing.T) {
 		"7": "00:00:07.0", "1112": "00:11:12.0", "1011213.5": "101:12:13.5",
 		"2024-02-29 23:59:58.25": "23:59:58.3", "20240229010203": "01:02:03.0",
 		"839:00:00": "out of range", "838:59:59.1": "out of range", "1:60": "out of range", "61": "out of range", "999999999:00": "out of range",
-		"": "malformed", "-": "malformed", "1:": "malformed", "1:2:3:4": "malformed", "1:2.5": "malformed", "1:2:3.": "malformed",
+		"": "malformed", "-": "malformed", "1:": "malformed", "1:2:3:4": "malformed", "1:2.5": "malformed", "1,200": "malformed",
+		"1:2:3.": "01:02:03.0", "03:04:05,678": "03:04:05.7",
 		"noon": "malformed", "2024-02-29": "malformed", "--1:00": "malformed",
 	} {
 		micros, err := ParseTime([]byte(text), 1)

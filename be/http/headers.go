@@ -14,6 +14,7 @@ import (
 	"dorisgo/load/json"
 	"dorisgo/meta"
 	"dorisgo/sql/httpstream"
+	"dorisgo/value"
 )
 
 // head is what a Stream Load's headers ask for, checked as far as that needs no
@@ -329,8 +330,10 @@ func oneByte(field func(*head) *byte) func(*head, string, string, Limits) error 
 }
 
 func setZone(h *head, _, v string, _ Limits) (err error) {
-	h.location, err = ParseZone(v)
-	return err
+	if h.location, err = value.ParseZone(v); err != nil {
+		return invalid("Invalid timezone: %s: %v", v, err)
+	}
+	return nil
 }
 
 func setMemLimit(_ *head, _, v string, _ Limits) error {

@@ -98,10 +98,11 @@ func parseTimeUnit(d *meta.Dynamic, _, v string) error {
 }
 
 func parseZone(d *meta.Dynamic, name, v string) error {
-	if _, err := value.ParseZone(v); err != nil || v == "" {
+	loc, err := value.ParseZone(v)
+	if err != nil {
 		return bad("Invalid %s: unknown time zone '%s'", name, v)
 	}
-	d.Zone = v
+	d.Zone = loc.String()
 	return nil
 }
 
