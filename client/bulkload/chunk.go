@@ -19,8 +19,12 @@ type chunk struct {
 	// offset is that of the first byte in the source's unpacked bytes, size the
 	// number of bytes.
 	offset, size int64
-	label        string
-	headers      map[string]string
+	// rows says that it has more than head lines.
+	rows bool
+	// name is the label that follows from the bytes, label the one that they are sent
+	// under: another, if the rows of an earlier load are gone.
+	name, label string
+	headers     map[string]string
 	// table and sum are what the bytes are hashed with and to.
 	table string
 	sum   []byte

@@ -59,7 +59,7 @@ func (c *cutter) cut(ctx context.Context, s *Source) error {
 
 // one emits the chunk at an offset and returns its size, 0 at the source's end.
 func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter, offset int64, again bool) (size int64, err error) {
-	p := &part{hash: newHash(c.table)}
+	p := &part{hash: newHash(c.table), eol: c.form.delimiter}
 	if !again {
 		if p.spool, err = spoolFile(c.dir); err != nil {
 			return 0, err
@@ -106,7 +106,9 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 	if offset > 0 {
 		ch.headers = c.form.rest
 	}
-	ch.label = c.labels.next(ch.sum, offset)
+	ch.rows = offset > 0 || p.lines > int64(c.form.heads) || p.lines == int64(c.form.heads) && p.open
+	ch.name = c.labels.next(ch.sum, offset)
+	ch.label = ch.name
 	if at := p.text.end(); c.utf8 && at >= 0 {
 		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--check_utf8=false sends it anyway)", offset+at, s.Name)
 	}
@@ -120,6 +122,10 @@ type part struct {
 	size  int64
 	spool *os.File
 	text  utf8Check
+	// lines counts eol; open says that bytes follow the last.
+	eol   []byte
+	lines int64
+	open  bool
 }
 
 func (p *part) take(b []byte, check bool) error {
@@ -128,6 +134,7 @@ func (p *part) take(b []byte, check bool) error {
 	}
 	p.hash.Write(b)
 	p.size += int64(len(b))
+	p.lines, p.open = p.lines+int64(bytes.Count(b, p.eol)), !bytes.HasSuffix(b, p.eol)
 	if check {
 		p.text.write(b)
 	}

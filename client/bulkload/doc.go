@@ -4,7 +4,8 @@
 // A chunk's label is made of the prefix, a hash of the chunk's bytes and the
 // table, and its offset (label.go). The server takes a label once, so the same
 // chunk is loaded once, however often it is sent: after a lost answer, a killed
-// client, or by a second run from another machine. There is no local state.
+// client, or by a second run from another machine. There is no local state. Whether
+// the table still has the rows of a finished label, the server is asked (earlier.go).
 //
 // Invariants:
 //   - A retry of a chunk has the same label and the same bytes. Bytes that

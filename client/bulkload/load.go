@@ -22,6 +22,13 @@ type Server interface {
 	State(ctx context.Context, label string) (string, error)
 }
 
+// Adviser is a Server that knows what became of the rows of earlier loads, as
+// *streamload.Client is. With any other, a finished label counts as loaded.
+type Adviser interface {
+	Advise(ctx context.Context, label string) (*streamload.Advice, error)
+	Count(ctx context.Context) (int64, error)
+}
+
 // Options are what a run is made of.
 type Options struct {
 	Server Server
@@ -133,6 +140,11 @@ type run struct {
 	report *Report
 	// stopped says that no further chunk is worth sending.
 	stopped atomic.Bool
+	// unadvised says that the server does not know what became of earlier loads.
+	unadvised atomic.Bool
+	// counted guards empty: the table had no rows when the first finished label was met.
+	counted sync.Once
+	empty   bool
 }
 
 // all cuts and sends.
@@ -214,7 +226,7 @@ func (r *run) send(ctx context.Context, c *chunk, out *outcome) {
 		verdict := streamload.Again
 		if err != nil {
 			out.reason = err.Error()
-			lost = lost || !streamload.Unreachable(err)
+			lost = lost || !streamload.Unreachable(err) && !errors.Is(err, errNoAdvice)
 			if _, mine := errors.AsType[*streamload.SourceError](err); mine {
 				// The request was cut, so that nothing of it is loaded.
 				out.result = failed
@@ -235,7 +247,9 @@ func (r *run) send(ctx context.Context, c *chunk, out *outcome) {
 			out.result = loaded
 			return
 		case streamload.Already:
-			out.result = already
+			if out.result = already; try == 0 && waited == 0 && r.emptied(ctx, c) {
+				out.result, out.reason, out.reply = failed, errEmptied.Error(), nil
+			}
 			return
 		case streamload.BadData:
 			return
@@ -282,6 +296,10 @@ func (r *run) attempt(ctx context.Context, c *chunk) (*streamload.Reply, error) 
 		ctx, cancel = context.WithTimeout(ctx, r.o.Timeout)
 		defer cancel()
 	}
+	headers, reply, err := r.advise(ctx, c)
+	if reply != nil || err != nil {
+		return reply, err
+	}
 	var sent atomic.Int64
 	count := func(n int) {
 		sent.Add(int64(n))
@@ -289,7 +307,7 @@ func (r *run) attempt(ctx context.Context, c *chunk) (*streamload.Reply, error) 
 			r.o.Sent(int64(n))
 		}
 	}
-	reply, err := r.o.Server.Load(ctx, c.label, c.headers, c.body(r.o.Compress, count))
+	reply, err = r.o.Server.Load(ctx, c.label, headers, c.body(r.o.Compress, count))
 	if r.o.Sent != nil {
 		// The bytes of an answered chunk are counted by Done.
 		r.o.Sent(-sent.Load())

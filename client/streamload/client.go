@@ -144,7 +144,7 @@ func Unreachable(err error) bool {
 
 // follow sends the load to a node and to those that it redirects to.
 func (c *Client) follow(ctx context.Context, base *url.URL, label string, headers map[string]string, body Body) (*Reply, error) {
-	at := base.String() + "/api/" + url.PathEscape(c.o.DB) + "/" + url.PathEscape(c.o.Table) + "/_stream_load"
+	at := base.String() + c.path() + "_stream_load"
 	for range hops {
 		res, err := c.put(ctx, at, label, headers, body)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"net"
 	"strconv"
 
+	"dorisgo/fe/reload"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
@@ -40,6 +41,9 @@ type Frontend interface {
 	// names it (PREPARE, COMMITTED, VISIBLE, ABORTED, PRECOMMITTED), or UNKNOWN. An FE
 	// that cannot tell answers NotCurrent.
 	LoadState(ctx context.Context, db, label string) (string, error)
+	// LoadLabel says how to send a load that may have been made before. An FE that cannot
+	// tell at present answers NotCurrent.
+	LoadLabel(ctx context.Context, db, table, label string) (reload.Advice, error)
 
 	// WalSizes are the numbers of WAL files for each BE. An empty list asks for
 	// all BEs; an unknown BE is an error with the text

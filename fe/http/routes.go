@@ -47,6 +47,13 @@ var paths = []path{
 		Answer:  `{"msg":"success","code":0,"data":"VISIBLE","count":0}`,
 	}, (*Server).loadState, false},
 	{route.Doc{
+		Pattern: "GET /api/{db}/{table}/_load_label",
+		Does: "How to send a load with a `label` so that the table has its rows once, also after TRUNCATE or DROP. If `state` is\n" +
+			"`FINISHED` the rows are there, if `RUNNING` ask again. If it is empty, send the load under the answer's `label`, and with its `where`.",
+		Example: "/api/db/dt/_load_label?label=L",
+		Answer:  `{"msg":"success","code":0,"data":{"label":"L-rh","state":"","where":""},"count":0}`,
+	}, (*Server).loadLabel, false},
+	{route.Doc{
 		Pattern: "GET /api/{db}/{table}/_schema",
 		Does:    "The columns of a table.",
 		Example: "/api/db/dt/_schema",

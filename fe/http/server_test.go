@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/reload"
 	"dorisgo/internal/route/routetest"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -84,6 +85,10 @@ func (f *fakeFrontend) LoadState(_ context.Context, db, label string) (string, e
 		return "VISIBLE", nil
 	}
 	return "UNKNOWN", nil
+}
+
+func (f *fakeFrontend) LoadLabel(_ context.Context, _, _, label string) (reload.Advice, error) {
+	return reload.Advice{Label: label + "-rh"}, nil
 }
 
 func (f *fakeFrontend) CheckDecommission(_ context.Context, want []HostPort) error {

@@ -167,7 +167,8 @@ var rules = []Rule{
 	{"FE PUT /api/_http_stream", table, []Privilege{Load}},
 	{"FE PUT /api/{db}/{table}/_load", open, nil}, // refused to everybody
 	{"FE GET /api/{db}/get_load_state", within, []Privilege{Load}},
-	{"FE GET /api/{db}/{table}/_schema", table, []Privilege{Select}},
+	{"FE GET /api/{db}/{table}/_load_label", table, []Privilege{Load}},
+	{"FE GET /api/{db}/{table}/_schema", table, []Privilege{Select, Load}},
 	{"FE GET /api/{db}/{table}/_count", table, []Privilege{Select}},
 	{"FE GET /api/health", open, nil},
 	{"FE GET /api/bootstrap", open, nil}, // it says more to who has the cluster token

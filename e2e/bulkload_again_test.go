@@ -1,0 +1,48 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// TestLoadCommandAfterTruncate: the same command loads what a statement has removed, and no
+// row twice, for a user who may only load.
+func TestLoadCommandAfterTruncate(t *testing.T) {
+	t.Parallel()
+	a := startAlone(t)
+	s := connect(t, a.address(""))
+	s.run("CREATE DATABASE db")
+	s.run("CREATE USER loader")
+	s.run("GRANT LOAD_PRIV ON db.* TO loader")
+	const rows = "\\N\t\\N\n1\t\\N\n1\t2024-01-01\n9007199254740992\t2024-01-31\n9007199254740993\t2024-02-01\n9007199254740993\t\\N\n"
+	load := func(user, table string) (int, string) {
+		code, out, told := tool(t, rows, "load", "--url", fmt.Sprintf("127.0.0.1:%d", a.feHTTP), "-u", user, "--db", "db", "--table", table, "--max_byte_per_task", "50", "-")
+		return code, out + told
+	}
+	for table, partitions := range map[string]string{
+		"plain":  "",
+		"ranged": `PARTITION BY RANGE(k, d) (PARTITION a VALUES LESS THAN (1, "2024-01-01"), PARTITION b VALUES LESS THAN (9007199254740993), PARTITION c VALUES LESS THAN (MAXVALUE))`,
+		"listed": `PARTITION BY LIST(d) (PARTITION a VALUES IN (NULL), PARTITION b VALUES IN ("2024-01-01", "2024-01-31"), PARTITION c VALUES IN ("2024-02-01"))`,
+	} {
+		create := "CREATE TABLE db.@ (k BIGINT, d DATE) DUPLICATE KEY(k, d) " + partitions + " DISTRIBUTED BY HASH(k) BUCKETS 1"
+		steps := []string{create, "", "TRUNCATE TABLE db.@", "DROP TABLE db.@;" + create}
+		if partitions != "" {
+			steps = append(steps, "TRUNCATE TABLE db.@ PARTITION (a)", "TRUNCATE TABLE db.@ PARTITION (b)", "TRUNCATE TABLE db.@ PARTITION (a, c)")
+		}
+		for _, step := range append(steps, "") {
+			for stmt := range strings.FieldsFuncSeq(step, func(r rune) bool { return r == ';' }) {
+				s.run(strings.ReplaceAll(stmt, "@", table))
+			}
+			code, said := load("loader", table)
+			if got := s.value("SELECT concat(count(*), ' ', count(DISTINCT concat(ifnull(k, 0), ifnull(d, '')))) FROM db." + table); code != 0 || got != "6 6" {
+				t.Fatalf("%s after %q: exit code %d, rows and distinct rows %s\n%s", table, step, code, got, said)
+			}
+		}
+	}
+	s.run("DELETE FROM db.plain WHERE k > 0")
+	s.run("DELETE FROM db.plain WHERE k IS NULL")
+	if code, said := load("root", "plain"); code != 1 || !strings.Contains(said, "the table is empty now: give another --label") {
+		t.Errorf("after DELETE: exit code %d\n%s", code, said)
+	}
+}

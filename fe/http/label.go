@@ -1,0 +1,21 @@
+package fehttp
+
+import (
+	"net/http"
+
+	"dorisgo/meta/txn"
+)
+
+func (s *Server) loadLabel(w http.ResponseWriter, r *http.Request) {
+	label := r.URL.Query().Get("label")
+	if err := txn.CheckClientLabel(label); err != nil {
+		answer(w, http.StatusOK, codeBadRequest, err.Error())
+		return
+	}
+	advice, err := s.o.Frontend.LoadLabel(r.Context(), r.PathValue("db"), r.PathValue("table"), label)
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	ok(w, advice)
+}
