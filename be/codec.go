@@ -2,9 +2,7 @@ package be
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"slices"
 	"strings"
@@ -17,19 +15,34 @@ import (
 )
 
 // parquet makes the storage's files with DuckDB.
-type parquet struct{ db *duck.DB }
+type parquet struct {
+	db *duck.DB
+	// reserve does the work that is owed (storage.Owed); nil leaves it to db.
+	reserve *reserve
+}
+
+func (p parquet) engine(ctx context.Context) (*duck.DB, error) {
+	if p.reserve != nil && storage.Owed(ctx) {
+		return p.reserve.open()
+	}
+	return p.db, nil
+}
 
 // WriteParquet implements storage.Codec.
 func (p parquet) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	db, err := p.engine(ctx)
+	if err != nil {
+		return storage.FileInfo{}, err
+	}
 	if spec.Runs != nil {
-		info, err := p.db.FoldParquet(ctx, path, spec.Columns, exec.Runs(spec.Runs))
+		info, err := db.FoldParquet(ctx, path, spec.Columns, exec.Runs(spec.Runs))
 		return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes, RowBytes: info.RowBytes}, err
 	}
 	if len(spec.Files) > 0 {
-		info, err := p.db.MergeParquet(ctx, path, relation(spec), spec.SortKey)
+		info, err := db.MergeParquet(ctx, path, relation(spec), spec.SortKey)
 		return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
 	}
-	info, err := p.db.WriteParquet(ctx, path, spec.Columns, decoded(spec), spec.SortKey)
+	info, err := db.WriteParquet(ctx, path, spec.Columns, decoded(spec), spec.SortKey)
 	return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
 }
 
@@ -64,38 +77,21 @@ func (p parquet) SumRows(ctx context.Context, spec *storage.FileSpec) (sum uint6
 
 // ReadParquet implements storage.Codec.
 func (p parquet) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
-	q := selectAll(relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}}))
+	db, err := p.engine(ctx)
+	if err != nil {
+		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
+	}
+	t := relation(&storage.FileSpec{Columns: cols, Files: []storage.File{f}})
+	q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(cols), Wide: true}
 	if f.Keys != nil {
 		onlyListed(q, f)
 	}
-	return p.read(ctx, q)
+	return db.Blocks(ctx, q)
 }
 
 // Fold implements storage.Codec.
 func (p parquet) Fold(ctx context.Context, runs []storage.Run, cols []value.Column) iter.Seq2[*block.Block, error] {
-	keys := slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key })
-	return p.read(ctx, selectAll(duck.TableInput{Name: "t", Columns: cols, Keys: keys, Runs: exec.Runs(runs)}))
-}
-
-func selectAll(t duck.TableInput) *duck.Query {
-	return &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(t.Columns)}
-}
-
-func (p parquet) read(ctx context.Context, q *duck.Query) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) {
-		r, err := p.db.Query(ctx, q)
-		if err != nil {
-			yield(nil, err)
-			return
-		}
-		defer r.Close()
-		for {
-			b, err := r.Next(ctx)
-			if errors.Is(err, io.EOF) || !yield(b, err) || err != nil {
-				return
-			}
-		}
-	}
+	return p.db.Fold(ctx, cols, exec.Runs(runs))
 }
 
 // onlyListed narrows the query of a file, which reads its key columns, to the listed rows.
@@ -133,7 +129,7 @@ func relation(spec *storage.FileSpec) duck.TableInput {
 
 // decoded turns a spec's chunks into blocks, several chunks into one.
 func decoded(spec *storage.FileSpec) iter.Seq2[*block.Block, error] {
-	const enough = 64 << 10
+	const enough = 1 << 20 // bytes
 	return func(yield func(*block.Block, error) bool) {
 		types := value.Types(spec.Columns)
 		b := block.New(types)
@@ -145,7 +141,7 @@ func decoded(spec *storage.FileSpec) iter.Seq2[*block.Block, error] {
 				yield(nil, err)
 				return
 			}
-			if b.Rows() >= enough {
+			if b.Bytes() >= enough {
 				if !yield(b, nil) {
 					return
 				}

@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime"
+	"sync"
 	"time"
 
 	behttp "dorisgo/be/http"
@@ -62,18 +62,32 @@ func New(ctx context.Context, c *conf.BE, at Place) (*Node, error) {
 		}
 		at.HTTP = tls.NewListener(at.HTTP, certs.Server())
 	}
-	duck.CapProcess(c.ProcessMemory.Bytes(machine.Memory()))
-	cfg := config(c, roots, wals)
-	cfg.Place, cfg.NewHTTP = at, newHTTP(c, at.Logger)
+	if c.InlineLimit.Get() == 0 {
+		at.Logger.Warn("inline_rowset_max_bytes = 0 means the default, 1 MiB: set 1 to make a file of every rowset")
+	}
+	mem := divideMemory(c, machine.Memory())
+	duck.CapProcess(mem.engines)
+	cfg := config(c, mem, roots, wals)
+	cfg.Place, cfg.NewHTTP = at, newHTTP(c, mem, at.Logger)
 	return Start(ctx, cfg)
 }
 
+// LimitMemory makes the garbage of the whole process count against mem_limit, until stop is
+// called. It is for the program's main function, since it sets Go's memory limit.
+func LimitMemory(c *conf.BE) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	if limit := c.ProcessMemory.Bytes(machine.Memory()); limit > 0 {
+		wg.Go(func() { machine.ShareMemory(ctx, limit, duck.ReleaseMemory) })
+	}
+	return func() { cancel(); wg.Wait() }
+}
+
 // config is what comes from keys.
-func config(c *conf.BE, roots, wals []string) Config {
-	mem := machine.Memory()
+func config(c *conf.BE, mem memory, roots, wals []string) Config {
 	threads := c.QueryThreads.Int()
 	if threads == 0 {
-		threads = runtime.NumCPU()
+		threads = machine.Processors()
 	}
 	spill := c.SpillPath.Get()
 	if spill == "" {
@@ -83,7 +97,7 @@ func config(c *conf.BE, roots, wals []string) Config {
 		Roots: roots, WALDirs: wals,
 		WAL: wal.Options{Limit: c.WALDisk.String(), NoSync: !c.WALSync.Get()},
 		Groups: groupcommit.Options{
-			MemLimit: c.QueueMem.Get(), MaxWALsPerTable: walLimit(c), ReplayRetryNum: c.ReplayRetries.Int(),
+			MemLimit: mem.queue(), MaxWALsPerTable: walLimit(c), ReplayRetryNum: c.ReplayRetries.Int(),
 			ReplayRetryInterval: c.ReplayPause.Seconds(), ReplayRetryMax: c.ReplayPauseMax.Seconds(), ReplayThreads: c.ReplayThreads.Int(),
 			CommitTimeout: c.CommitRPC.Millis(),
 		},
@@ -91,12 +105,12 @@ func config(c *conf.BE, roots, wals []string) Config {
 			InlineLimitBytes: c.InlineLimit.Get(), FlushRowsets: c.FlushRowsets.Int(), FlushBytes: c.FlushBytes.Get(),
 			CompactMinFiles: c.CompactFiles.Int(), CompactMaxBytes: c.CompactBytes.Get(), MaxVersions: c.MaxVersions.Int(),
 			MinFreeBytes: c.FloodLeft.Get(), FullPercent: c.FloodPercent.Int(), BallastBytes: c.Ballast.Get(), TrashExpire: c.TrashSeconds.Seconds(),
-			CacheBytes: c.PageCache.Bytes(mem),
+			CacheBytes: mem.cache,
 		},
 		Duck: duck.Options{
-			Dirs: roots, TempDir: spill, MemoryLimitBytes: c.QueryMemory.Bytes(mem), Threads: threads, MaxConcurrent: c.QueryNum.Int(),
+			Dirs: roots, TempDir: spill, MemoryLimitBytes: mem.query, Threads: threads, MaxConcurrent: c.QueryNum.Int(),
 		},
-		FlushMemory: c.FlushMemory.Bytes(mem), LoadMemory: c.LoadMemory.Bytes(mem), ResultFiles: c.ResultBytes.Get,
+		FlushMemory: mem.flush, LoadMemory: mem.load, BlockBytes: mem.block(), ResultFiles: c.ResultBytes.Get,
 		WaitGroups: c.WaitInternal.Get, UserFiles: c.UserFiles.Get(), QueueTimeout: c.QueueTimeout.Seconds, SpillLimit: c.SpillBytes.Get(),
 	}
 }
@@ -109,7 +123,7 @@ func walLimit(c *conf.BE) int {
 }
 
 // newHTTP makes the HTTP server by its keys.
-func newHTTP(c *conf.BE, log *slog.Logger) func(*Node) (http.Handler, error) {
+func newHTTP(c *conf.BE, mem memory, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
 		store, err := errlog.Open(errlog.Options{Dir: n.ErrorLogDir(), Retention: time.Duration(c.ErrorLogHours.Get()) * time.Hour, Logger: log})
 		if err != nil {
@@ -127,17 +141,18 @@ func newHTTP(c *conf.BE, log *slog.Logger) func(*Node) (http.Handler, error) {
 			remember(f)
 		}
 		h, err := behttp.New(behttp.Options{
-			Loader: loader, Compile: n.Expressions.Compile, Spool: spool, OpenParquet: n.Expressions.OpenParquet, Errors: store, Advertise: n.HTTPAddr(), HTTPS: c.HTTPS.Get(), MemoryBytes: c.BodyMem.Get(),
+			Loader: loader, Compile: n.Expressions.Compile, Spool: spool, OpenParquet: n.Expressions.OpenParquet, Errors: store, Advertise: n.HTTPAddr(), HTTPS: c.HTTPS.Get(), MemoryBytes: mem.body(),
 			Limits: func() behttp.Limits {
 				l := behttp.DefaultLimits()
 				l.StreamingLoadMaxMB, l.StreamingLoadJSONMaxMB = c.MaxMB.Get(), c.MaxJSONMB.Get()
 				l.Forward = c.Forward.Get()
 				l.StringLimit, l.MemoryRows = c.StringLimit.Int(), c.FilterRows.Get()
-				l.MaxRowBytes, l.ErrorLogBytes = c.LineBytes.Int(), c.ErrorLogBytes.Get()
+				l.MaxRowBytes, l.ErrorLogBytes = int(mem.line()), c.ErrorLogBytes.Get()
+				l.BlockBytes = min(l.BlockBytes, int(mem.block()))
 				l.Timeout, l.MinTimeout, l.MaxTimeout = c.LoadTimeout.Seconds(), c.MinTimeout.Seconds(), c.MaxTimeout.Seconds()
 				return l
 			},
-			Settings: settings{c, func() { n.Groups.SetLimits(c.QueueMem.Get(), walLimit(c)) }},
+			Settings: settings{c, func() { n.Groups.SetLimits(mem.queue(), walLimit(c)) }},
 			Health:   n.Health, Finished: finished, Metrics: n.Metrics.Handler(), Profiles: profiles.Handler(c.Profiles.Get()), Registerer: n.Metrics.Registry(), Logger: log,
 		})
 		if err != nil {

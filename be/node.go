@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -49,6 +50,8 @@ type Config struct {
 	Duck        duck.Options
 	FlushMemory int64
 	LoadMemory  int64
+	// BlockBytes makes the blocks of large loads smaller than their defaults; 0 does not.
+	BlockBytes int64
 	// QueueTimeout bounds a statement's wait for its turn; nil means unbounded.
 	QueueTimeout func() time.Duration
 	// SpillLimit bounds what queries spill to Duck.TempDir, in bytes; 0 leaves it to DuckDB.
@@ -81,6 +84,7 @@ type Node struct {
 	Expressions *exec.Expressions
 
 	queries, flushes *duck.DB
+	reserve          reserve
 	files            *files.Service
 	executor         *exec.Executor
 	loads            *loads
@@ -131,6 +135,9 @@ func newNode(cfg Config) *Node {
 	}
 	if cfg.Heartbeat <= 0 {
 		cfg.Heartbeat = time.Second
+	}
+	if cfg.BlockBytes <= 0 {
+		cfg.BlockBytes = math.MaxInt32
 	}
 	if cfg.WaitGroups == nil {
 		cfg.WaitGroups = func() bool { return false }
@@ -195,6 +202,7 @@ func (n *Node) openEngines() (err error) {
 	if n.cfg.FlushMemory > 0 {
 		flush.MemoryLimitBytes = n.cfg.FlushMemory
 	}
+	n.reserve.sizeLike(flush)
 	if n.flushes, err = duck.Open(flush); err != nil {
 		return fmt.Errorf("cannot open the engine of flushes: %w", err)
 	}
@@ -219,7 +227,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.FS = n.cfg.FS
 	so.TimeSeries = newPolicies(n.Catalog).of
 	if so.Codec == nil {
-		so.Codec = parquet{n.flushes}
+		so.Codec = parquet{n.flushes, &n.reserve}
 	}
 	for _, r := range n.cfg.Roots {
 		so.Roots = append(so.Roots, storage.Root{Path: r})
@@ -341,6 +349,7 @@ func (n *Node) serve() error {
 	peers := &berpc.Peers{Self: n.ID, Engine: n.Engine, Catalog: n.Catalog, Pool: cfg.Pool}
 	n.sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
 	n.sink.Catalog = n.Catalog
+	n.sink.LimitStreams(2 * cfg.BlockBytes)
 	n.Metrics = bemetrics.New(n.Engine, n.WALs)
 	n.sink.Observe = n.Metrics.Step
 	g := cfg.Groups
@@ -373,7 +382,9 @@ func (n *Node) serve() error {
 	}
 	n.executor = server.Exec
 	server.ObeySince(n.identity.MetaEpoch, n.term)
-	server.ServeInsert, server.ServeLoadData = newInserter(n.loads, server.Exec.Query).serve, n.loadData
+	inserts := newInserter(n.loads, server.Exec.Query)
+	inserts.blockBytes = min(inserts.blockBytes, int(cfg.BlockBytes/2))
+	server.ServeInsert, server.ServeLoadData = inserts.serve, n.loadData
 	server.Copy = newCopier(n.loads, n.Engine).copyTablet
 	server.Register(n.rpc)
 	n.catchUp.since = time.Now()
@@ -467,7 +478,7 @@ func (n *Node) close() error {
 		errs = append(errs, n.Engine.Close())
 	}
 	errs = append(errs, n.Expressions.Close())
-	for _, db := range []*duck.DB{n.queries, n.flushes} {
+	for _, db := range []*duck.DB{n.queries, n.flushes, n.reserve.take()} {
 		if db != nil {
 			errs = append(errs, db.Close())
 		}

@@ -54,7 +54,7 @@ func newUpsertTablet(tb testing.TB, inlineBytes int64) *upsertTablet {
 	u.must(err)
 	tb.Cleanup(func() { u.must(u.db.Close()) })
 	u.e, err = storage.Open(tb.Context(), storage.Options{
-		Roots: []storage.Root{{Path: u.root}}, Codec: parquet{u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
+		Roots: []storage.Root{{Path: u.root}}, Codec: parquet{db: u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
 		CacheBytes: 256 << 20,
 	})
 	u.must(err)
@@ -123,7 +123,7 @@ func (u *upsertTablet) check() int64 {
 	if err != nil || info.Rows != int64(len(u.want)) || sum.Rows != info.Rows {
 		u.Fatalf("%d rows scanned and %d summed, want %d: %v", info.Rows, sum.Rows, len(u.want), err)
 	}
-	for b, err := range (parquet{u.db}).ReadParquet(u.Context(), storage.File{Path: path}, upsertColumns[:2]) {
+	for b, err := range (parquet{db: u.db}).ReadParquet(u.Context(), storage.File{Path: path}, upsertColumns[:2]) {
 		u.must(err)
 		for i := range b.Rows() {
 			if k, v := b.Col(0).Int64(i), b.Col(1).Int64(i); u.want[k] != v {

@@ -3,6 +3,7 @@
 // other with an error of the query that asked.
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,11 +22,22 @@ int duckdb_je_mallctl(const char *name, void *old, size_t *oldlen, void *new, si
 
 static _Atomic int64_t cap;
 static int statm = -1;
+static _Thread_local int passes;
 
 void duck_cap(int64_t bytes) {
 	if (statm < 0)
 		statm = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
 	atomic_store(&cap, bytes);
+}
+
+void duck_pass_cap(int on) { passes = on; }
+
+// Pages that were freed stay resident for a while. All arenas (4096) give them back.
+void duck_release(void) {
+	duckdb_je_mallctl("arena.4096.purge", NULL, NULL, NULL, 0);
+#ifdef __GLIBC__
+	malloc_trim(0);
+#endif
 }
 
 // resident is the memory that the kernel would have to find: without pages of files.
@@ -45,13 +57,12 @@ static int over(size_t n) {
 	static _Thread_local size_t since;
 	int64_t limit = atomic_load_explicit(&cap, memory_order_relaxed);
 	since += n;
-	if (limit == 0 || n < SMALL || since < STEP)
+	if (limit == 0 || n < SMALL || since < STEP || passes)
 		return 0;
 	since = 0;
 	if (n <= INT64_MAX / 2 && resident() + (int64_t)n <= limit)
 		return 0;
-	// Pages that were freed stay resident for a while: all arenas (4096) give them back.
-	duckdb_je_mallctl("arena.4096.purge", NULL, NULL, NULL, 0);
+	duck_release();
 	return n > INT64_MAX / 2 || resident() + (int64_t)n > limit;
 }
 

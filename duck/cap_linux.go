@@ -4,10 +4,27 @@ package duck
 #cgo LDFLAGS: -Wl,--wrap=duckdb_je_malloc -Wl,--wrap=duckdb_je_realloc -Wl,--wrap=_Znwm
 #include <stdint.h>
 void duck_cap(int64_t bytes);
+void duck_pass_cap(int on);
+void duck_release(void);
 */
 import "C"
+
+import "runtime"
 
 // CapProcess sets how much memory this process may have, all of it: Go's, each
 // instance's and what functions make of texts, which no instance counts. An
 // allocation of DuckDB's that would go beyond fails its query. 0 is no limit.
 func CapProcess(bytes int64) { C.duck_cap(C.int64_t(bytes)) }
+
+// ReleaseMemory gives the pages that DuckDB and C have freed back to the system.
+func ReleaseMemory() { C.duck_release() }
+
+// passCap exempts the calls of this goroutine from CapProcess, until it calls done.
+func passCap() (done func()) {
+	runtime.LockOSThread()
+	C.duck_pass_cap(1)
+	return func() {
+		C.duck_pass_cap(0)
+		runtime.UnlockOSThread()
+	}
+}

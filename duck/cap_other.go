@@ -4,3 +4,8 @@ package duck
 
 // CapProcess does nothing: only on Linux the linker lets us see DuckDB's allocations.
 func CapProcess(int64) {}
+
+// ReleaseMemory does nothing.
+func ReleaseMemory() {}
+
+func passCap() (done func()) { return func() {} }

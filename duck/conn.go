@@ -37,6 +37,9 @@ func (c *conn) call(ctx context.Context, fn func() error) error {
 	if err := ended(ctx); err != nil {
 		return err
 	}
+	if c.in.reserved {
+		defer passCap()() // with one thread, DuckDB works on its caller's
+	}
 	if ctx.Done() == nil {
 		return fn()
 	}

@@ -53,33 +53,17 @@ func rankColumns(cols []value.Column) []value.Column {
 // FoldParquet folds runs into a new file, sorted by key, as WriteParquet does. cols are all
 // of the table's columns.
 func (d *DB) FoldParquet(ctx context.Context, path string, cols []value.Column, runs []Run) (info FileInfo, err error) {
-	in, stored := TableInput{Name: "input", Columns: cols, Runs: runs}, slices.Concat(cols, rankColumns(cols))
-	var sortCols []int
-	for i, c := range cols {
-		if c.Key {
-			in.Keys, sortCols = append(in.Keys, c), append(sortCols, i)
-		}
-	}
-	err = d.run(ctx, func(ctx context.Context, c *conn) error {
-		query, err := c.fold(ctx, &in, true)
-		if err != nil {
-			return err
-		}
-		if err := c.createTable(ctx, "rows", stored); err != nil {
-			return err
-		}
-		if err := c.exec(ctx, `INSERT INTO "rows" `+query); err != nil {
-			return err
-		}
-		if info.Rows, err = c.bigint(ctx, `SELECT count(*) FROM "rows"`); err != nil {
-			return err
-		}
-		if info.RowBytes, err = c.rowBytes(ctx, cols, info.Rows); err != nil {
-			return err
-		}
-		info.Bytes, err = c.copyTo(ctx, path, stored, sortCols, info.Rows)
-		return err
-	})
+	var rowBytes int64
+	ranks := rankColumns(cols)
+	info, err = d.WriteParquet(ctx, path, slices.Concat(cols, ranks), func(yield func(*block.Block, error) bool) {
+		d.foldRanked(ctx, cols, runs)(func(b *block.Block, err error) bool {
+			if err == nil {
+				rowBytes += int64(b.Bytes() - 8*len(ranks)*b.Rows())
+			}
+			return yield(b, err)
+		})
+	}, keyColumns(cols))
+	info.RowBytes = rowBytes
 	return info, err
 }
 
@@ -92,16 +76,21 @@ type folding struct {
 
 func innerName(c value.Column) string { return fmt.Sprint("c", c.UniqueID) }
 
-// fold is the SELECT of a relation's folded runs, withRanks followed by their rankColumns.
-// Conditions on keys pass through it to the files; those on values apply to its result.
-func (c *conn) fold(ctx context.Context, in *TableInput, withRanks bool) (string, error) {
-	f := folding{runs: in.Runs, ranks: rankColumns(in.Columns)}
-	for _, col := range slices.Concat(in.Keys, in.Columns) {
+func newFolding(in *TableInput) *folding {
+	f := &folding{runs: in.Runs, ranks: rankColumns(in.Columns)}
+	for _, col := range slices.Concat(in.Columns, in.Keys) {
 		if !slices.ContainsFunc(f.cols, func(o value.Column) bool { return o.UniqueID == col.UniqueID }) {
 			col.Name = innerName(col)
 			f.cols = append(f.cols, col)
 		}
 	}
+	return f
+}
+
+// fold is the SELECT of a relation's folded runs. Conditions on keys pass through it to the
+// files; those on values apply to its result.
+func (c *conn) fold(ctx context.Context, in *TableInput) (string, error) {
+	f := newFolding(in)
 	sources := f.scans()
 	if slices.ContainsFunc(in.Runs, func(r Run) bool { return r.Rows != nil }) {
 		hot, err := f.hot(ctx, c, in.Name+":runs")
@@ -110,36 +99,41 @@ func (c *conn) fold(ctx context.Context, in *TableInput, withRanks bool) (string
 		}
 		sources = append(sources, hot)
 	}
+	return f.query(in, strings.Join(sources, " UNION ALL "), textsMayOverflow(in, c.in.memory)), nil
+}
+
+// query folds the rows of a SELECT, with a window or with GROUP BY.
+func (f *folding) query(in *TableInput, rows string, window bool) string {
 	over, clause := "", "GROUP BY %s"
-	if c.textsMayOverflow(in) {
+	if window {
 		over, clause = " OVER w", "WINDOW w AS (PARTITION BY %s) QUALIFY row_number() OVER w = 1"
 	}
 	var list, keys []string
 	for _, col := range in.Columns {
 		list = append(list, fmt.Sprintf("CAST(%s AS %s) AS %s", folded(col, over), sqlType(col.Type), quoteIdent(col.Name)))
 	}
-	for i := 0; withRanks && i < len(f.ranks); i++ {
-		rank := "max(" + f.ranks[i].Name + ")"
+	for i := 0; in.withRanks && i < len(f.ranks); i++ {
+		rank := "max(runs." + f.ranks[i].Name + ")"
 		if i > 0 {
 			rank += fmt.Sprintf(" FILTER (WHERE runs.c%d IS NOT NULL)", f.ranks[i].UniqueID-valueRankID)
 		}
-		list = append(list, rank+over)
+		list = append(list, rank+over+" AS "+f.ranks[i].Name)
 	}
 	for _, col := range in.Keys {
 		keys = append(keys, "runs."+innerName(col))
 	}
-	return fmt.Sprintf("SELECT %s FROM (%s) AS runs "+clause, strings.Join(list, ", "), strings.Join(sources, " UNION ALL "), strings.Join(keys, ", ")), nil
+	return fmt.Sprintf("SELECT %s FROM (%s) AS runs "+clause, strings.Join(list, ", "), rows, strings.Join(keys, ", "))
 }
 
 // textsMayOverflow reports whether a fold needs a window instead of GROUP BY. That is a few
 // times slower, but DuckDB cannot spill the texts that the aggregates of groups hold.
-func (c *conn) textsMayOverflow(in *TableInput) bool {
+func textsMayOverflow(in *TableInput, memory int64) bool {
 	const share = 8 // of the memory, which other statements need too
 	var bytes int64
 	for _, r := range in.Runs {
 		bytes += r.Bytes
 	}
-	return bytes > c.in.memory/share && slices.ContainsFunc(in.Columns, func(c value.Column) bool { return !c.Key && c.Type.IsVar() })
+	return bytes > memory/share && slices.ContainsFunc(in.Columns, func(c value.Column) bool { return !c.Key && c.Type.IsVar() })
 }
 
 // folded is the expression for a column's value for a key. over follows each aggregate function.
@@ -195,7 +189,7 @@ func (f *folding) hot(ctx context.Context, c *conn, table string) (string, error
 				out.Col(n).AppendInt64(r.Rank)
 				out.Col(n + 1).AppendInt64(firstPlace(i) + row)
 			}
-			if out.EndRows(b.Rows()); out.Rows() >= vectorSize {
+			if out.EndRows(b.Rows()); out.Rows() >= vectorSize || out.Bytes() >= resultBytes {
 				if !yield(out, nil) {
 					return
 				}
@@ -227,14 +221,7 @@ func (f *folding) scans() (out []string) {
 		if r.Rows != nil {
 			continue
 		}
-		filter := "TRUE"
-		for _, p := range r.File.Without {
-			terms := make([]string, len(p))
-			for j, t := range p {
-				terms[j] = termSQL(innerName(t.Column), t)
-			}
-			filter += " AND (" + strings.Join(terms, " AND ") + ") IS NOT TRUE"
-		}
+		filter := r.filter()
 		if runs[filter] == nil {
 			filters = append(filters, filter)
 		}
@@ -244,6 +231,19 @@ func (f *folding) scans() (out []string) {
 		out = append(out, f.scan(runs[filter])+" WHERE "+filter)
 	}
 	return out
+}
+
+// filter is the condition for the rows of a file that no DELETE hides.
+func (r *Run) filter() string {
+	filter := "TRUE"
+	for _, p := range r.File.Without {
+		terms := make([]string, len(p))
+		for j, t := range p {
+			terms[j] = termSQL(innerName(t.Column), t)
+		}
+		filter += " AND (" + strings.Join(terms, " AND ") + ") IS NOT TRUE"
+	}
+	return filter
 }
 
 // scan is the SELECT over some runs that are files.

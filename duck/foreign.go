@@ -99,7 +99,7 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 		exprs = []string{"'' AS c0"} // the rows count
 		out.hex = []bool{false}
 	}
-	rows, err := f.db.Query(ctx, &Query{SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM read_parquet(" + quoteString(f.path) + options + ")"})
+	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM read_parquet(" + quoteString(f.path) + options + ")"})
 	if err != nil {
 		return nil, f.wrong(err)
 	}

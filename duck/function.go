@@ -25,7 +25,7 @@ func registerFunctions(c *conn) error {
 			return err
 		}
 	}
-	return nil
+	return registerFeed(c)
 }
 
 func (f *function) register(c *conn) error {

@@ -47,5 +47,5 @@ func (c *conn) writeHotFile(ctx context.Context, table string, cols []value.Colu
 	c.hotFiles = append(c.hotFiles, path)
 	return path, c.exec(ctx, fmt.Sprintf(`COPY (WITH "rows" AS (FROM %s) %s) TO %s `+
 		"(FORMAT parquet, COMPRESSION uncompressed, DICTIONARY_SIZE_LIMIT 0, USE_TMP_FILE false, FIELD_IDS %s)",
-		quoteIdent(table), selectSorted(cols, nil), quoteString(path), fieldIDs(cols)))
+		quoteIdent(table), selectStored(cols), quoteString(path), fieldIDs(cols)))
 }

@@ -21,8 +21,9 @@ type instance struct {
 	// tempDir is its own directory in Options.TempDir, made on first use: all instances
 	// give their spill files the same names. It is empty if Options.TempDir is.
 	tempDir string
-	// memory is Options.MemoryLimitBytes.
-	memory int64
+	// memory is Options.MemoryLimitBytes, reserved Options.Reserved.
+	memory   int64
+	reserved bool
 
 	mu     sync.Mutex
 	refs   int
@@ -58,7 +59,7 @@ func openInstance(o Options) (*instance, error) {
 	if mapping.OpenExt("", &db, cfg, &msg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
-	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, refs: 1, closed: make(chan struct{})}
+	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, reserved: o.Reserved, refs: 1, closed: make(chan struct{})}
 	c, err := in.connect()
 	if err != nil {
 		in.release()

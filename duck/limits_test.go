@@ -76,7 +76,7 @@ func TestLimitsOfTypes(t *testing.T) {
 			ids[i] = fmt.Sprintf("%s: %d", quoteIdent(col.Name), col.UniqueID)
 		}
 		return c.exec(ctx, fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V1, COMPRESSION zstd, FIELD_IDS {%s})",
-			selectSorted(cols, nil), quoteString(old), strings.Join(ids, ", ")))
+			selectStored(cols), quoteString(old), strings.Join(ids, ", ")))
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -59,11 +59,11 @@ func (c *conn) fillTable(ctx context.Context, name string, cols []value.Column, 
 		if err != nil {
 			return rows, err
 		}
-		if b.NumCols() != len(cols) {
-			return rows, errColumns(name, b.NumCols(), len(cols))
+		if err := checkBlock(name, b, cols); err != nil {
+			return rows, err
 		}
 		for from := 0; from < b.Rows(); from += vectorSize {
-			if err := c.appendChunk(ctx, app, chunk, cols, b, from, min(from+vectorSize, b.Rows())); err != nil {
+			if err := c.appendChunk(ctx, app, chunk, b, from, min(from+vectorSize, b.Rows())); err != nil {
 				return rows, err
 			}
 		}
@@ -91,24 +91,25 @@ func appendError(app mapping.Appender) error {
 // appendChunk copies rows [from, to) of b. Long strings are not copied into the
 // chunk: its vectors point at the block's bytes, which stay pinned until the
 // table has its own copy.
-func (c *conn) appendChunk(ctx context.Context, app mapping.Appender, chunk mapping.DataChunk, cols []value.Column, b *block.Block, from, to int) error {
+func (c *conn) appendChunk(ctx context.Context, app mapping.Appender, chunk mapping.DataChunk, b *block.Block, from, to int) error {
 	var pins runtime.Pinner
 	defer pins.Unpin()
 	mapping.DataChunkReset(chunk)
-	for i, col := range cols {
-		src := b.Col(i)
-		if src.Type().Kind != col.Type.Kind || src.Type().Scale != col.Type.Scale {
-			return errType(col.Name, src.Type(), col.Type)
-		}
-		fillVector(mapping.DataChunkGetVector(chunk, mapping.IdxT(i)), &pins, src, from, to)
-	}
-	mapping.DataChunkSetSize(chunk, mapping.IdxT(to-from))
+	fillChunk(chunk, &pins, b, from, to)
 	return c.call(ctx, func() error {
 		if mapping.AppendDataChunk(app, chunk) == mapping.StateError {
 			return appendError(app)
 		}
 		return nil
 	})
+}
+
+// fillChunk writes rows [from, to) of b to an empty chunk of the same types.
+func fillChunk(chunk mapping.DataChunk, pins *runtime.Pinner, b *block.Block, from, to int) {
+	for i := range b.NumCols() {
+		fillVector(mapping.DataChunkGetVector(chunk, mapping.IdxT(i)), pins, b.Col(i), from, to)
+	}
+	mapping.DataChunkSetSize(chunk, mapping.IdxT(to-from))
 }
 
 // fillVector writes values [from, to) of src to a vector of the same type.

@@ -24,6 +24,10 @@ type Options struct {
 	Threads int
 	// MaxConcurrent is how many queries may be open; later ones wait. 0 means 8.
 	MaxConcurrent int
+	// Reserved is for work that must not fail, and is cut into pieces of a bounded size.
+	// MemoryLimitBytes only sizes these: neither it nor CapProcess refuses anything. Threads
+	// must be 1.
+	Reserved bool
 	// Logger hears of replaced instances; nil discards.
 	Logger *slog.Logger
 }
@@ -45,6 +49,9 @@ func (o Options) withDefaults() Options {
 }
 
 func (o Options) validate() error {
+	if o.Reserved && o.Threads != 1 {
+		return fmt.Errorf("duck: a reserved engine has one thread, not %d", o.Threads)
+	}
 	for _, d := range append([]string{o.TempDir}, o.Dirs...) {
 		if d != "" && !filepath.IsAbs(d) {
 			return fmt.Errorf("duck: directory %q is not absolute", d)
@@ -63,6 +70,9 @@ func (o Options) settings() []string {
 	spill := "90% of available disk space"
 	if o.SpillLimitBytes > 0 {
 		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
+	}
+	if o.Reserved {
+		o.MemoryLimitBytes = 1 << 50
 	}
 	return []string{
 		"SET autoinstall_known_extensions=false",
@@ -85,6 +95,7 @@ func (o Options) settings() []string {
 		"SET enable_external_file_cache=false",
 		"SET allowed_directories=[" + strings.Join(dirs, ", ") + "]",
 		"SET enable_external_access=false",
+		"SET allowed_configs=" + ownSettings,
 		"SET lock_configuration=true",
 	}
 }

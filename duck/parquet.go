@@ -31,47 +31,34 @@ type FileInfo struct {
 // own, renamed, and its directory fsynced: when WriteParquet returns, the file
 // is durable, and before it was complete nothing had its name. After an error
 // nothing is left behind. A path must never be used twice.
+//
+// It takes the same memory for any number of rows, and so does reading the file: row
+// groups are cut by bytes. It walks blocks once, which must not change afterwards.
 func (d *DB) WriteParquet(ctx context.Context, path string, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int) (info FileInfo, err error) {
+	s, err := d.sort(ctx, cols, blocks, sortCols)
+	if err != nil {
+		return info, err
+	}
+	defer s.close()
+	info.Rows = s.rows
 	err = d.run(ctx, func(ctx context.Context, c *conn) error {
-		if err := c.createTable(ctx, "rows", cols); err != nil {
-			return err
-		}
-		if info.Rows, err = c.fillTable(ctx, "rows", cols, blocks); err != nil {
-			return err
-		}
-		info.Bytes, err = c.copyTo(ctx, path, cols, sortCols, info.Rows)
+		info.Bytes, err = c.copyTo(ctx, path, cols, s)
 		return err
 	})
 	return info, err
 }
 
 // MergeParquet writes the rows of the relation in to a new file as WriteParquet
-// does, without bringing them into Go. Rows that are equal in sortCols come in
+// does. Rows that are equal in sortCols come in
 // the order of in: blocks first, then the files, each in its own order.
 func (d *DB) MergeParquet(ctx context.Context, path string, in TableInput, sortCols []int) (info FileInfo, err error) {
 	in.Name = "input"
-	err = d.run(ctx, func(ctx context.Context, c *conn) error {
-		if err := c.create(ctx, in, false); err != nil {
-			return err
-		}
-		if err := c.createTable(ctx, "rows", in.Columns); err != nil {
-			return err
-		}
-		// The table gives each row its number: a sort in DuckDB is not stable.
-		if err := c.exec(ctx, `INSERT INTO "rows" SELECT * FROM "input"`); err != nil {
-			return err
-		}
-		if info.Rows, err = c.bigint(ctx, `SELECT count(*) FROM "rows"`); err != nil {
-			return err
-		}
-		info.Bytes, err = c.copyTo(ctx, path, in.Columns, sortCols, info.Rows)
-		return err
-	})
-	return info, err
+	q := &Query{SQL: `FROM "input"`, Tables: []TableInput{in}, Types: value.Types(in.Columns), Wide: true}
+	return d.WriteParquet(ctx, path, in.Columns, d.Blocks(ctx, q), sortCols)
 }
 
-// selectSorted reads the TEMP table "rows" in file order and file types.
-func selectSorted(cols []value.Column, sortCols []int) string {
+// selectStored reads the relation "rows" in the types of files.
+func selectStored(cols []value.Column) string {
 	var sb strings.Builder
 	sb.WriteString("SELECT ")
 	for i, col := range cols {
@@ -86,14 +73,6 @@ func selectSorted(cols []value.Column, sortCols []int) string {
 		sb.WriteString(name)
 	}
 	sb.WriteString(` FROM "rows"`)
-	if len(sortCols) > 0 {
-		sb.WriteString(" ORDER BY ")
-		for _, i := range sortCols {
-			// Qualified: a cast column of the same name would sort as text.
-			sb.WriteString(`"rows".` + quoteIdent(cols[i].Name) + " ASC NULLS FIRST, ")
-		}
-		sb.WriteString(`"rows".rowid`)
-	}
 	return sb.String()
 }
 
@@ -102,51 +81,19 @@ const (
 	scanGroupRows = 122880
 	// lookupGroupRows is for files that are read by key, where one row unpacks its whole group.
 	lookupGroupRows = 16384
-	// groupsInMemory is how many row groups must fit into the memory limit. A writer holds its
-	// group several times over and cannot spill it, beside its sort and other writers.
-	groupsInMemory = 64
 )
 
-// groupRows chooses the size of row groups for the TEMP table "rows".
-func (c *conn) groupRows(ctx context.Context, cols []value.Column, rows int64) (int64, error) {
-	least, most := int64(vectorSize), int64(scanGroupRows)
+// groupRows is how many rows a row group has if they are narrow.
+func groupRows(cols []value.Column) int {
 	unique := slices.ContainsFunc(cols, func(c value.Column) bool { return c.DeleteSign })
 	if unique && !slices.ContainsFunc(cols, func(c value.Column) bool { return c.RowStore }) {
-		most = lookupGroupRows
+		return lookupGroupRows
 	}
-	if rows <= least {
-		return most, nil
-	}
-	bytes, err := c.rowBytes(ctx, cols, rows)
-	if err != nil {
-		return 0, err
-	}
-	return max(least, min(most, c.in.memory/groupsInMemory/(bytes/rows))), nil
+	return scanGroupRows
 }
 
-// rowBytes is about how much memory some columns of the TEMP table "rows" take.
-func (c *conn) rowBytes(ctx context.Context, cols []value.Column, rows int64) (int64, error) {
-	if rows == 0 {
-		return 0, nil
-	}
-	width, lengths := 0, "0"
-	for _, col := range cols {
-		if !col.Type.IsVar() {
-			width += col.Type.Width()
-			continue
-		}
-		width, lengths = width+stringWidth, lengths+", sum(strlen("+quoteIdent(col.Name)+"))"
-	}
-	texts, err := c.bigint(ctx, `SELECT CAST(list_sum([`+lengths+`]) AS BIGINT) FROM "rows" LIMIT 1`)
-	return int64(width)*rows + texts, err
-}
-
-// copyTo copies the TEMP table "rows" to a temporary name and makes the file durable under path.
-func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, sortCols []int, rows int64) (size int64, err error) {
-	group, err := c.groupRows(ctx, cols, rows)
-	if err != nil {
-		return 0, err
-	}
+// copyTo writes the rows of s under a temporary name and makes the file durable under path.
+func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, s *sorter) (size int64, err error) {
 	dir := filepath.Dir(path)
 	tmp := filepath.Join(dir, rand.Text()+".tmp")
 	defer func() {
@@ -155,9 +102,8 @@ func (c *conn) copyTo(ctx context.Context, path string, cols []value.Column, sor
 		}
 	}()
 	// The encodings of version 2 make smaller files, which are read faster.
-	sql := fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, USE_TMP_FILE false, FIELD_IDS %s, ROW_GROUP_SIZE %d)",
-		selectSorted(cols, sortCols), quoteString(tmp), fieldIDs(cols), group)
-	if err := c.exec(ctx, sql); err != nil {
+	options := fmt.Sprintf("PARQUET_VERSION V2, COMPRESSION zstd, FIELD_IDS %s, ROW_GROUP_SIZE %d", fieldIDs(cols), groupRows(cols))
+	if err := c.copyRows(ctx, s, cols, selectStored(cols), tmp, options); err != nil {
 		return 0, err
 	}
 	if size, err = c.files.sync(tmp); err != nil {
@@ -199,5 +145,5 @@ func (c *conn) bigint(ctx context.Context, sql string) (int64, error) {
 		return 0, err
 	}
 	defer destroyChunk(&chunk)
-	return r.read(chunk).Col(0).Int64(0), nil
+	return r.read(chunk, 0, 1).Col(0).Int64(0), nil
 }

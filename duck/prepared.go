@@ -225,7 +225,7 @@ func (p *Prepared) collect(ctx context.Context, r *Rows, rows int) (*block.Block
 		if chunk.Ptr == nil {
 			break
 		}
-		b := r.read(chunk)
+		b := r.read(chunk, 0, int(mapping.DataChunkGetSize(chunk)))
 		destroyChunk(&chunk)
 		if out == nil && b.Rows() == rows {
 			return b, nil

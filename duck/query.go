@@ -2,9 +2,13 @@ package duck
 
 import (
 	"context"
+	"errors"
+	"io"
+	"iter"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
+	"dorisgo/block"
 	"dorisgo/value"
 )
 
@@ -16,6 +20,9 @@ type Query struct {
 	// Types are hints for the result columns, Invalid where nothing is known:
 	// the fraction digits of a DateTime, JSON or the length of a string.
 	Types []value.Type
+	// Wide says that rows may be of any width, whatever Tables say. The result is then not
+	// computed ahead of its reader, and so by hardly more than one thread.
+	Wide bool
 }
 
 // Query starts q. The whole query, fetching included, is interrupted when ctx
@@ -30,6 +37,24 @@ func (d *DB) Query(ctx context.Context, q *Query) (*Rows, error) {
 		return nil, clientError(err)
 	}
 	return r, nil
+}
+
+// Blocks runs q and yields its rows. It ends with the first error.
+func (d *DB) Blocks(ctx context.Context, q *Query) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		r, err := d.Query(ctx, q)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		defer r.Close()
+		for {
+			b, err := r.Next(ctx)
+			if errors.Is(err, io.EOF) || !yield(b, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
@@ -54,7 +79,10 @@ func (r *Rows) start(q *Query) error {
 			return err
 		}
 	}
-	var err error
+	err := r.conn.fitBuffers(r.ctx, q)
+	if err != nil {
+		return err
+	}
 	if r.res, err = r.conn.query(r.ctx, q.SQL); err != nil {
 		r.res = mapping.Result{}
 		return err

@@ -17,6 +17,8 @@ type File struct {
 	// Rows is how many rows the file has, by which joins are planned; 0 if that
 	// is not known.
 	Rows int64
+	// RowBytes is about how much memory all of them take; 0 if that is not known.
+	RowBytes int64
 	// Deleted are the row numbers (from 0, ascending) that do not exist any
 	// more; nil for none.
 	Deleted []uint32
@@ -52,6 +54,8 @@ type TableInput struct {
 	// The runs of a tablet are in version order.
 	Runs []Run
 	Keys []value.Column
+	// withRanks adds the rankColumns to Columns, for a relation that has only Runs.
+	withRanks bool
 }
 
 // create makes the relation on the query's connection. With hotFile, its hot rows may go
@@ -88,7 +92,7 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 		return nil
 	}
 	if len(in.Runs) > 0 {
-		folded, err := c.fold(ctx, &in, false)
+		folded, err := c.fold(ctx, &in)
 		if err != nil {
 			return err
 		}
@@ -199,7 +203,7 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 		}
 		def := "CAST(NULL AS VARCHAR)"
 		if col.Default != nil {
-			def = quoteString(engineText(col.Type, *col.Default))
+			def = textSQL(engineText(col.Type, *col.Default))
 		}
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
 			col.UniqueID, quoteString(col.Name), quoteString(fileType(col.Type)), def)

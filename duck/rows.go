@@ -28,29 +28,34 @@ type Rows struct {
 	ctx    context.Context
 	closed bool
 	done   bool
+	// chunk is read from row at on.
+	chunk mapping.DataChunk
+	at    int
 }
 
 // Columns are the result's columns.
 func (r *Rows) Columns() []value.Column { return r.cols }
 
 // Next returns the next rows, never an empty block, and io.EOF after the last.
-// The block is the caller's. The query runs while Next is called; it is
+// The block is the caller's, and has a few megabytes at most, or one row. The query runs while Next is called; it is
 // interrupted when ctx or the context of Query ends. After an error only Close
 // is left to call.
 func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 	for !r.done {
-		chunk, err := r.fetch(ctx)
-		if err != nil {
-			r.done = true
-			r.db.inspect(r.conn.in, err)
-			return nil, clientError(err)
+		if r.chunk.Ptr == nil {
+			chunk, err := r.fetch(ctx)
+			if err != nil {
+				r.done = true
+				r.db.inspect(r.conn.in, err)
+				return nil, clientError(err)
+			}
+			if chunk.Ptr == nil {
+				r.done = true
+				break
+			}
+			r.chunk, r.at = chunk, 0
 		}
-		if chunk.Ptr == nil {
-			r.done = true
-			break
-		}
-		b := r.read(chunk)
-		mapping.DestroyDataChunk(&chunk)
+		b := r.piece()
 		if overflows(b) {
 			return nil, doriserr.New(doriserr.Analysis, "Arithmetic overflow: a DECIMAL has more than %d digits", value.MaxDecimalPrecision)
 		}
@@ -59,6 +64,37 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 		}
 	}
 	return nil, io.EOF
+}
+
+// piece reads the next rows of the chunk, and destroys it after the last.
+func (r *Rows) piece() *block.Block {
+	var texts []vector
+	for i, id := range r.raw {
+		if id == mapping.TypeVarchar {
+			texts = append(texts, vectorOf(r.chunk, i))
+		}
+	}
+	from, size := r.at, int(mapping.DataChunkGetSize(r.chunk))
+	r.at += fitting(size-from, resultBytes, func(i int) (n int) {
+		for _, v := range texts {
+			if !v.null(from + i) {
+				n += len(bytesAt(v.data, from+i))
+			}
+		}
+		return n
+	})
+	b := r.read(r.chunk, from, r.at)
+	if r.at == size {
+		r.dropChunk()
+	}
+	return b
+}
+
+func (r *Rows) dropChunk() {
+	if r.chunk.Ptr != nil {
+		mapping.DestroyDataChunk(&r.chunk)
+		r.chunk = mapping.DataChunk{}
+	}
 }
 
 // overflows finds the 39 digits that DuckDB lets a sum of decimals reach.
@@ -112,6 +148,7 @@ func (r *Rows) Close() error {
 	}
 	r.closed, r.done = true, true
 	r.cancel()
+	r.dropChunk()
 	mapping.DestroyResult(&r.res)
 	r.conn.close()
 	r.db.leave()
@@ -148,33 +185,33 @@ func refine(t, hint value.Type) value.Type {
 	return t
 }
 
-// read copies a chunk to a block.
-func (r *Rows) read(chunk mapping.DataChunk) *block.Block {
-	n := int(mapping.DataChunkGetSize(chunk))
+// read copies rows [from, to) of a chunk to a block.
+func (r *Rows) read(chunk mapping.DataChunk, from, to int) *block.Block {
 	b := block.New(r.types)
-	for i := range r.types {
-		vec := mapping.DataChunkGetVector(chunk, mapping.IdxT(i))
-		readVector(b.Col(i), r.raw[i], mapping.VectorGetData(vec), (*uint64)(mapping.VectorGetValidity(vec)), n)
+	for n, t := range r.types {
+		c, v, read := b.Col(n), vectorOf(chunk, n), reader(t, r.raw[n])
+		for i := from; i < to; i++ {
+			if v.null(i) {
+				c.AppendNull()
+			} else {
+				read(c, v.data, i)
+			}
+		}
 	}
-	for range n {
-		b.EndRow()
-	}
+	b.EndRows(to - from)
 	return b
 }
 
-func readVector(c *block.Column, id mapping.Type, data unsafe.Pointer, mask *uint64, n int) {
-	var valid []uint64
-	if mask != nil {
-		valid = unsafe.Slice(mask, (n+63)/64)
-	}
-	read := reader(c.Type(), id)
-	for i := range n {
-		if valid != nil && valid[i/64]&(1<<(i%64)) == 0 {
-			c.AppendNull()
-			continue
-		}
-		read(c, data, i)
-	}
+// vector is a column of a chunk. valid is nil if it has no NULL.
+type vector struct{ data, valid unsafe.Pointer }
+
+func vectorOf(chunk mapping.DataChunk, column int) vector {
+	vec := mapping.DataChunkGetVector(chunk, mapping.IdxT(column))
+	return vector{mapping.VectorGetData(vec), mapping.VectorGetValidity(vec)}
+}
+
+func (v vector) null(i int) bool {
+	return v.valid != nil && *at[uint64](v.valid, i/64)&(1<<(i%64)) == 0
 }
 
 // reader appends value i of a vector of the engine's type id.

@@ -41,11 +41,18 @@ func termSQL(column string, t block.Term) string {
 	values := make([]string, t.Values.Rows())
 	for i := range values {
 		text := engineText(typ, string(value.AppendText(nil, typ, t.Values.Col(0).Raw(i))))
-		// In hexadecimal, since a NUL would end the statement.
-		values[i] = fmt.Sprintf("CAST(decode(unhex('%x')) AS %s)", text, sqlType(typ))
+		values[i] = fmt.Sprintf("CAST(%s AS %s)", textSQL(text), sqlType(typ))
 	}
 	if len(values) == 0 {
 		return test
 	}
 	return test + " (" + strings.Join(values, ", ") + ")"
+}
+
+// textSQL is an expression for any text. A NUL would end the statement.
+func textSQL(text string) string {
+	if strings.Contains(text, "\x00") {
+		return fmt.Sprintf("decode(unhex('%x'))", text)
+	}
+	return quoteString(text)
 }

@@ -110,7 +110,7 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 
 func fileOf(t *tabletState, rs *tablet.Rowset) File {
 	return File{
-		Path: t.root.file(t.id, rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes,
+		Path: t.root.file(t.id, rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
 		Columns: storedColumns(rs), Start: rs.Start, End: rs.End,
 	}
 }

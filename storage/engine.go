@@ -49,6 +49,8 @@ type Engine struct {
 	stats          stats
 	// fileLookups has room for the lookups that read files.
 	fileLookups chan struct{}
+	// steps has room for the large steps of partial updates.
+	steps chan struct{}
 
 	// open is set once Open is done; healthy counts the roots in service.
 	open     atomic.Bool
@@ -120,7 +122,7 @@ func Open(ctx context.Context, opts Options) (e *Engine, err error) {
 		opts: opts, fs: opts.FS, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
-		flush: newWanted(), compact: newWanted(), fileLookups: make(chan struct{}, maxFileLookups),
+		flush: newWanted(), compact: newWanted(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 	}
 	defer func() {
 		if err != nil {

@@ -66,7 +66,7 @@ func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rows
 	if err != nil {
 		return err
 	}
-	m := &completer{p: p, before: *pinned, cols: out.Columns, rows: rows, step: rows.Rows()}
+	m := &completer{p: p, before: *pinned, cols: out.Columns, rows: rows, step: firstStep(pinned.rowsets)}
 	m.before.db, m.before.rowsets = c.staged, slices.Concat(pinned.rowsets, c.parts)
 	if err := c.write(ctx, m, out); err != nil {
 		return err
@@ -178,18 +178,47 @@ type completer struct {
 	from, step int
 }
 
+const (
+	// stepBytes is what a step aims at, in whole rows. It is given up at twice as much.
+	stepBytes = 4 << 20
+	// stepRows bounds the keys that a step looks up.
+	stepRows = 1 << 16
+	// maxSteps is how many steps of more than smallStep bytes run at a time. Publishes take
+	// turns step by step, so none waits for the whole of another.
+	maxSteps  = 2
+	smallStep = 256 << 10
+)
+
+// firstStep expects the rows of the rowset that has the widest.
+func firstStep(rowsets []*tablet.Rowset) int {
+	step := int64(stepRows)
+	for _, rs := range rowsets {
+		if rs.Rows > 0 && rs.Bytes > 0 {
+			step = min(step, stepBytes*rs.Rows/rs.Bytes)
+		}
+	}
+	return int(max(step, 1))
+}
+
 func (m *completer) done() bool { return m.from == m.rows.Rows() }
 
 // next returns the next whole rows, encoded. It adds them to the publish and counts them in out.
 func (m *completer) next(ctx context.Context, out *tablet.Rowset) ([]byte, error) {
+	from, left := m.from, m.rows.Rows()-m.from
+	if left*(stepBytes/smallStep) > m.step {
+		m.before.e.steps <- struct{}{}
+		defer func() { <-m.before.e.steps }()
+	}
+	m.step = min(m.step, max(left, 1))
 	whole, err := m.complete(ctx)
 	for m.step > 1 && doriserr.Is(err, doriserr.ExceededLimit) {
-		m.step /= 2
+		m.step = max(m.step/4, 1)
 		whole, err = m.complete(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
+	m.step = max(1, min(2*m.step, stepRows, (m.from-from)*(m.limit()/2)/(whole.Bytes()+1)))
 	data, position := block.AppendEncoded(nil, whole), int(out.Rows)
 	out.Rows += int64(whole.Rows())
 	out.Bytes += int64(len(data))
@@ -199,13 +228,16 @@ func (m *completer) next(ctx context.Context, out *tablet.Rowset) ([]byte, error
 	return data, m.p.Add(m.cols, whole, position)
 }
 
+// limit bounds the old rows of a step that has several keys.
+func (m *completer) limit() int { return int(min(2*stepBytes, m.before.e.opts.FlushMaxBytes)) }
+
 // complete takes a step, which ends with the last row of a key.
 func (m *completer) complete(ctx context.Context) (*block.Block, error) {
 	keys, to := rowset.KeyColumns(m.cols), min(m.from+m.step, m.rows.Rows())
 	for to < m.rows.Rows() && m.rows.CompareRows(keys, to-1, to) == 0 {
 		to++
 	}
-	limit := int(m.before.e.opts.FlushMaxBytes)
+	limit := m.limit()
 	if m.step == 1 {
 		limit = math.MaxInt
 	}

@@ -45,6 +45,8 @@ type File struct {
 	Path  string
 	Rows  int64
 	Bytes int64
+	// RowBytes is about the size of its rows in the block codec.
+	RowBytes int64
 	// Columns are those that the file was written with; UniqueID is the
 	// field_id in it.
 	Columns    []value.Column

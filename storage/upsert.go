@@ -63,6 +63,14 @@ func (u upserts) newCompletion(e *Engine, t *tabletState) *completion {
 	return c
 }
 
+// rowBytes is the size of the rows that wait in memory for the row stores.
+func (u upserts) rowBytes() (n int) {
+	for _, p := range u {
+		n += p.RowBytes()
+	}
+	return n
+}
+
 func (u upserts) close() {
 	for _, p := range u {
 		if p.whole != nil {
@@ -122,11 +130,14 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
-		if ctx, rs := context.Background(), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
+		if ctx, rs := owed(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
 			err = whole.addPart(ctx, p, rs, version)
 		} else {
 			err = e.addPart(ctx, p, t, rs)
 		}
+	}
+	if err == nil && u.rowBytes()+p.RowBytes() > stepBytes {
+		err = p.WriteAhead() // or a version would hold rows for each of its tablets
 	}
 	if err != nil && whole != nil {
 		whole.close()

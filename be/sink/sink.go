@@ -46,7 +46,8 @@ type Sink struct {
 	log    *slog.Logger
 	random io.Reader
 	// streams bounds the blocks of streamed loads that are being written.
-	streams *semaphore.Weighted
+	streams     *semaphore.Weighted
+	streamBytes int64
 	// builds bounds those that are sorted and encoded at the same time, so that
 	// small groups find a processor.
 	builds *semaphore.Weighted
@@ -66,7 +67,7 @@ type Sink struct {
 
 // New returns the sink of one life of a BE.
 func New(id Identity, leader peer.Caller, writer Writer, log *slog.Logger) *Sink {
-	return &Sink{id: id, leader: leader, writer: writer, log: log, random: rand.Reader, streams: semaphore.NewWeighted(streamBytes),
+	return &Sink{id: id, leader: leader, writer: writer, log: log, random: rand.Reader, streams: semaphore.NewWeighted(streamBytes), streamBytes: streamBytes,
 		builds: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1))), VisibleWait: 60 * time.Second, late: newLateness()}
 }
 

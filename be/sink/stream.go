@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -19,6 +20,12 @@ import (
 // to the replicas at a time, in bytes. Sorting and encoding need about twice as
 // much again.
 const streamBytes = 64 << 20
+
+// LimitStreams lowers streamBytes, before the first write.
+func (s *Sink) LimitStreams(bytes int64) {
+	s.streamBytes = min(bytes, streamBytes)
+	s.streams = semaphore.NewWeighted(s.streamBytes)
+}
 
 // WriteStream is Write for blocks as they come; next returns io.EOF at the end.
 // Each block becomes rowsets of its own, so that a load of any size takes the
@@ -44,7 +51,7 @@ func (s *Sink) WriteStream(ctx context.Context, tx Txn, t *meta.Table, next func
 			}
 			return nil, err
 		}
-		size := min(int64(b.Bytes()), streamBytes)
+		size := min(int64(b.Bytes()), s.streamBytes)
 		if err := s.streams.Acquire(ctx, size); err != nil {
 			return nil, errors.Join(g.Wait(), err)
 		}

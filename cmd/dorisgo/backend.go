@@ -54,6 +54,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if err != nil {
 		return err
 	}
+	defer be.LimitMemory(c)()
 	log, closeLog, err := newLogger(beLogKeys(c))
 	if err != nil {
 		return usageError{err}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dorisgo/be"
 	"dorisgo/conf"
 	"dorisgo/internal/version"
 	"dorisgo/standalone"
@@ -106,6 +107,7 @@ func runStandalone(cmd *cobra.Command, f standaloneFlags) error {
 	if err != nil {
 		return err
 	}
+	defer be.LimitMemory(bc)()
 	log, closeLog, err := newLogger(feLogKeys(fc))
 	if err != nil {
 		return usageError{err}

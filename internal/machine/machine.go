@@ -5,11 +5,19 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"runtime"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 )
+
+// processors is taken before anybody raises GOMAXPROCS.
+var processors = min(runtime.GOMAXPROCS(0), runtime.NumCPU())
+
+// Processors is how many processors this process may keep busy: the machine's, or fewer under
+// the CPU quota of a container.
+func Processors() int { return processors }
 
 // Memory is the memory in bytes that this process may count on: the machine's, or less
 // in a container.

@@ -48,8 +48,8 @@ func NewDecoder(m *load.Mapping, open func() (File, error)) *Decoder {
 	return &Decoder{m: m, open: open}
 }
 
-// checkRows is how many rows may pass before the block's size is looked at again.
-const checkRows = 256
+// checkBytes is about how many bytes of rows may pass before the block's size is looked at again.
+const checkBytes = 16 << 10
 
 // Decode implements load.Decoder.
 func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
@@ -58,7 +58,7 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 			return err
 		}
 	}
-	for n := 1; ; n++ {
+	for passed := 0; ; {
 		if d.block == nil || d.at == d.block.Rows() {
 			b, err := d.rows.Next()
 			if err != nil {
@@ -70,7 +70,10 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 		if err := r.Stopped(); err != nil {
 			return err
 		}
-		if n%checkRows == 0 && r.Block().Bytes() >= maxBytes {
+		if passed += len(d.line) + 1; passed < checkBytes {
+			continue
+		}
+		if passed = 0; r.Block().Bytes() >= maxBytes {
 			return nil
 		}
 	}

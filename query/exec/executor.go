@@ -307,7 +307,7 @@ func (e *Executor) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 		return err
 	}
 	for _, f := range s.Files() {
-		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns, Without: f.Without})
+		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, RowBytes: f.RowBytes, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns, Without: f.Without})
 	}
 	return nil
 }

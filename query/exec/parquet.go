@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/duck"
 	"dorisgo/load/parquet"
 )
@@ -47,7 +48,7 @@ func (p *parquetFile) Columns() []string { return p.f.Columns() }
 func (p *parquetFile) Read(columns []int) (parquet.Rows, error) {
 	rows, err := p.f.Read(p.ctx, columns)
 	if err != nil {
-		return nil, err
+		return nil, advised(err)
 	}
 	return parquetRows{p.ctx, rows}, nil
 }
@@ -62,5 +63,17 @@ type parquetRows struct {
 	rows *duck.ForeignRows
 }
 
-func (r parquetRows) Next() (*block.Block, error) { return r.rows.Next(r.ctx) }
-func (r parquetRows) Close() error                { return r.rows.Close() }
+func (r parquetRows) Next() (*block.Block, error) {
+	b, err := r.rows.Next(r.ctx)
+	return b, advised(err)
+}
+
+func (r parquetRows) Close() error { return r.rows.Close() }
+
+// advised says what to do about a body that does not fit into memory.
+func advised(err error) error {
+	if !doriserr.Is(err, doriserr.ExceededLimit) {
+		return err
+	}
+	return doriserr.Wrap(doriserr.ExceededLimit, err, "cannot read the Parquet body: write it with smaller row groups, or raise load_memory_limit and mem_limit")
+}

@@ -154,7 +154,7 @@ func (p *Publish) forgotten(e entry) bool {
 // Add takes the next rows of the current part, the first of which is at a position.
 func (p *Publish) Add(cols []value.Column, rows *block.Block, position int) (err error) {
 	for next := 0; next < rows.Rows() && err == nil; {
-		if err = p.writeAhead(); err == nil {
+		if err = p.WriteAhead(); err == nil {
 			next, err = p.addSome(cols, rows, position, next)
 		}
 	}
@@ -211,8 +211,11 @@ func (p *Publish) EndPart() {
 	p.marks, p.dead = append(p.marks, encodeMarks(p.dead)), nil
 }
 
-// writeAhead moves the changes so far out of memory.
-func (p *Publish) writeAhead() error {
+// RowBytes is the size of the row store's rows among the changes that are in memory.
+func (p *Publish) RowBytes() int { return p.rowBytes }
+
+// WriteAhead moves the changes so far out of memory.
+func (p *Publish) WriteAhead() error {
 	if len(p.changes) == 0 {
 		return nil
 	}

@@ -1,0 +1,58 @@
+package be
+
+import "dorisgo/conf"
+
+// memory divides mem_limit among the parts of a backend. A key that was set counts as it is;
+// the defaults shrink with the limit.
+type memory struct {
+	// limit is mem_limit, or all of the machine if there is none.
+	limit int64
+	// engines is the size of the process from which on DuckDB gets no more, 0 for none. The
+	// rest of the limit is for Go and for publishes, which cannot be refused.
+	engines                   int64
+	query, flush, load, cache int64
+	// queue, body and line are group_commit_queue_mem_limit, group_commit_body_mem_limit and
+	// csv_max_line_bytes as they are now.
+	queue, body, line func() int64
+}
+
+func divideMemory(c *conf.BE, machine int64) memory {
+	m, whole := memory{limit: machine}, machine
+	if limit := c.ProcessMemory.Bytes(machine); limit > 0 {
+		m.limit, m.engines = limit, limit/8*7
+		whole = min(machine, limit*10/9) // of which it is the default 90 %
+	}
+	isSet := func(key string) bool {
+		e, _ := c.Lookup(key)
+		return e.Source != "" || e.Value != e.Default
+	}
+	share := func(key string, v *conf.Size) int64 {
+		if isSet(key) {
+			return v.Bytes(machine)
+		}
+		return v.Bytes(whole)
+	}
+	atMost := func(key string, v *conf.Int, part int64) func() int64 {
+		if isSet(key) {
+			return v.Get
+		}
+		unset := v.Get()
+		return func() int64 {
+			if n := v.Get(); n != unset {
+				return n
+			}
+			return min(unset, m.part(part))
+		}
+	}
+	m.query, m.flush = share("query_memory_limit", &c.QueryMemory), share("flush_memory_limit", &c.FlushMemory)
+	m.load, m.cache = share("load_memory_limit", &c.LoadMemory), share("storage_page_cache_limit", &c.PageCache)
+	m.queue, m.body = atMost("group_commit_queue_mem_limit", &c.QueueMem, 16), atMost("group_commit_body_mem_limit", &c.BodyMem, 6)
+	m.line = atMost("csv_max_line_bytes", &c.LineBytes, 16)
+	return m
+}
+
+// part is one nth of the limit, but no less than a megabyte.
+func (m memory) part(n int64) int64 { return max(m.limit/n, 1<<20) }
+
+// block bounds a block of a large load, which is copied several times on its way into a file.
+func (m memory) block() int64 { return m.part(48) }

@@ -1,0 +1,107 @@
+package duck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+// DuckDB cuts its work by rows, and a row may have megabytes. This file has what cuts it by bytes.
+
+// pieceBytes is the size of a row group, and of what the engine is given at a time. A writer
+// holds its group several times over and cannot spill it, beside other writers and readers.
+func (o Options) pieceBytes() int { return int(min(max(o.MemoryLimitBytes/64, 1<<20), 16<<20)) }
+
+// runBytes is how much is sorted in memory.
+func (o Options) runBytes() int { return int(min(max(o.MemoryLimitBytes/8, 1<<20), 32<<20)) }
+
+// resultBytes bounds a block of a result, unless it is one row.
+const resultBytes = 4 << 20
+
+// fitting is how many of n rows, from the first on, fit into a chunk and into most bytes. One
+// always does.
+func fitting(n, most int, width func(row int) int) int {
+	n = min(n, vectorSize)
+	for i := range n {
+		if most -= width(i); most < 0 {
+			return max(i, 1)
+		}
+	}
+	return n
+}
+
+// widthOf returns a function for the size of a row of b.
+func widthOf(b *block.Block) func(row int) int {
+	fixed, texts := 0, []*block.Column(nil)
+	for i := range b.NumCols() {
+		if c := b.Col(i); c.Type().IsVar() {
+			fixed, texts = fixed+4, append(texts, c)
+		} else {
+			fixed += c.Type().Width()
+		}
+	}
+	return func(row int) int {
+		n := fixed
+		for _, c := range texts {
+			n += len(c.Raw(row))
+		}
+		return n
+	}
+}
+
+// textBytes estimates the texts of a row of the relation, in the file that has the widest.
+func (in *TableInput) textBytes() int64 {
+	var declared, widest int64
+	for _, c := range in.Columns {
+		if c.Type.IsVar() {
+			declared += cmp.Or(int64(c.Type.Length), resultBytes)
+		}
+	}
+	for _, f := range in.Files {
+		widest = max(widest, f.RowBytes/max(f.Rows, 1))
+	}
+	for _, r := range in.Runs {
+		if r.Rows == nil {
+			widest = max(widest, r.Bytes/max(r.File.Rows, 1))
+		}
+	}
+	return min(declared, widest)
+}
+
+// The settings that a connection may change for itself, although all others are locked.
+const ownSettings = "['streaming_buffer_size', 'enable_caching_operators', 'preserve_insertion_order']"
+
+// fitBuffers keeps the engine from gathering wide rows. It computes a result ahead until it
+// has a megabyte, for which each text counts as stringWidth, and after a filter or a join it
+// fills small chunks up.
+func (c *conn) fitBuffers(ctx context.Context, q *Query) error {
+	const gathered, ahead = 4 * resultBytes, 1 << 20
+	var width int64
+	if q.Wide {
+		width = gathered
+	}
+	for i := range q.Tables {
+		width = max(width, q.Tables[i].textBytes())
+	}
+	rows := max(1, gathered/max(width, 1))
+	if rows*stringWidth >= ahead {
+		return nil
+	}
+	return c.exec(ctx, fmt.Sprintf("SET streaming_buffer_size='%dB'; SET enable_caching_operators=%t", rows*stringWidth, rows >= int64(vectorSize)))
+}
+
+// checkBlock refuses a block whose columns are not cols.
+func checkBlock(table string, b *block.Block, cols []value.Column) error {
+	if b.NumCols() != len(cols) {
+		return errColumns(table, b.NumCols(), len(cols))
+	}
+	for i, col := range cols {
+		if t := b.Col(i).Type(); t.Kind != col.Type.Kind || t.Scale != col.Type.Scale {
+			return errType(col.Name, t, col.Type)
+		}
+	}
+	return nil
+}
