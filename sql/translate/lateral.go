@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strings"
 
 	"vitess.io/vitess/go/vt/sqlparser"
@@ -61,6 +62,7 @@ func lateralOf(j *sqlparser.JoinTableExpr) []sqlparser.Expr {
 // lateralView gives each row on the left one row for each member of a value. The forms
 // with _outer give one row of NULLs for a value that is empty or NULL.
 func (t *translator) lateralView(leftExpr sqlparser.TableExpr, view []sqlparser.Expr, sc *scope) (string, error) {
+	first := len(sc.joined)
 	left, err := t.tableExpr(leftExpr, sc)
 	if err != nil {
 		return "", err
@@ -89,17 +91,29 @@ func (t *translator) lateralView(leftExpr sqlparser.TableExpr, view []sqlparser.
 	if len(cols) != len(names)-1 {
 		return "", doriserr.New(doriserr.Analysis, "%s needs %d column names after AS", name, len(cols))
 	}
-	src := &source{alias: names[0], sql: quoteName("__d" + itoa(t.derived))}
+	prefix, host := "__DORIS_VIEW_"+itoa(t.derived), sc.joined[first].sql
 	t.derived++
-	items := make([]string, len(cols))
+	src := &source{alias: names[0], sql: host}
+	var lists, members, joined []string
 	for i, c := range cols {
 		if outer {
 			c.tokens = "COALESCE(nullif(" + c.tokens + ", []), ['null'])"
 		}
-		col := &sourceColumn{name: names[i+1], sql: quoteName("c" + itoa(i)), typ: c.member().typ}
-		src.cols, items[i] = append(src.cols, col), "unnest("+c.values()+") AS "+col.sql
+		col := &sourceColumn{name: names[i+1], sql: quoteName(prefix + "_" + itoa(i)), typ: c.member().typ}
+		src.cols = append(src.cols, col)
+		members = append(members, "unnest("+c.values()+") AS "+col.sql)
+		lists = append(lists, c.values()+" AS l"+itoa(i))
+		joined = append(joined, "unnest("+quoteName(prefix+"_LISTS")+".l"+itoa(i)+") AS "+col.sql)
 	}
-	return left + " CROSS JOIN (SELECT " + strings.Join(items, ", ") + ") AS " + src.sql, sc.add(src)
+	// A join on the value would carry its whole text along with each member. So the members
+	// become further columns of the table on the left, under its name.
+	if !slices.ContainsFunc(sc.joined[first:], func(s *source) bool { return s.sql != host }) {
+		return "(SELECT *, " + strings.Join(members, ", ") + " FROM " + left + ") AS " + host, sc.add(src)
+	}
+	// Several tables have no one name. DuckDB takes a join on a list by the row's number.
+	src.sql = quoteName(prefix)
+	return left + " CROSS JOIN (SELECT " + strings.Join(lists, ", ") + ") AS " + quoteName(prefix+"_LISTS") +
+		" CROSS JOIN (SELECT " + strings.Join(joined, ", ") + ") AS " + src.sql, sc.add(src)
 }
 
 // exploded returns the columns that a function of LATERAL VIEW makes from its arguments.
