@@ -35,7 +35,7 @@ type BE struct {
 	_ struct{} `section:"Storage"`
 
 	Roots        Text `key:"storage_root_path" default:"storage" doc:"storage directories, separated by semicolons"`
-	InlineLimit  Int  `key:"inline_rowset_max_bytes" default:"1048576" range:"0..67108864" doc:"rowsets up to this size are kept in the row store until a flush, in bytes; larger ones become Parquet files at once"`
+	InlineLimit  Int  `key:"inline_rowset_max_bytes" default:"1048576" range:"0..67108864" doc:"rowsets up to this size are kept in the row store until a flush, in bytes; larger ones become Parquet files at once. 0 means the default, and 1 makes a file of every rowset"`
 	FlushBytes   Int  `key:"tablet_flush_bytes" default:"33554432" range:"65536..4294967296" doc:"size of a tablet's inline rowsets that starts a flush, in bytes"`
 	FlushRowsets Int  `key:"tablet_flush_rowsets" default:"256" range:"2..100000" doc:"number of a tablet's inline rowsets that starts a flush"`
 	CompactFiles Int  `key:"compaction_min_files" default:"5" range:"2..64" doc:"number of neighbouring files of similar size in a tablet that starts a compaction"`
@@ -79,13 +79,13 @@ type BE struct {
 
 	_ struct{} `section:"Queries"`
 
-	ProcessMemory Size `key:"mem_limit" default:"90%" doc:"memory of the whole process, in bytes or in percent of the machine's (of its control group's, if that has less): a query that needs more fails. 0 is no limit"`
+	ProcessMemory Size `key:"mem_limit" default:"90%" doc:"memory of the whole process, in bytes or in percent of the machine's (of its control group's, if that has less): a query or load that needs more fails. The defaults of the other keys for memory shrink with it. 0 is no limit"`
 	QueryMemory   Size `key:"query_memory_limit" default:"40%" doc:"memory of all queries, in bytes or in percent of the machine's"`
 	SpoolBytes    Int  `key:"load_spool_limit" default:"10737418240" range:"1048576..1099511627776000" mutable:"true" doc:"disk space for Parquet bodies while they are loaded, in bytes; loads that exceed it are refused"`
 	LoadMemory    Size `key:"load_memory_limit" default:"10%" doc:"memory of expressions and of Parquet in loads, in bytes or in percent of the machine's"`
 	PageCache     Size `key:"storage_page_cache_limit" default:"5%" doc:"memory that caches key indexes, row stores and small rowsets, in bytes or in percent of the machine's"`
 	FlushMemory   Size `key:"flush_memory_limit" default:"15%" doc:"memory of flushes and compactions, in bytes or in percent of the machine's"`
-	QueryThreads  Int  `key:"query_threads" default:"0" range:"0..1024" doc:"threads of one query; 0 is the number of processors"`
+	QueryThreads  Int  `key:"query_threads" default:"0" range:"0..1024" doc:"threads of one query; 0 is the number of processors, or the CPU quota of the container"`
 	QueryNum      Int  `key:"query_max_concurrency" default:"16" range:"1..1024" doc:"queries at a time; more wait"`
 	QueueTimeout  Int  `key:"query_queue_timeout_second" default:"300" range:"1..86400" mutable:"true" doc:"how long a query waits for its turn before it fails"`
 	SpillBytes    Int  `key:"query_spill_limit" default:"107374182400" range:"1048576..1099511627776000" doc:"disk space for what queries cannot keep in memory, in bytes; no more than is free at the start"`

@@ -77,6 +77,9 @@ func (b *builder) place(c meta.Column, d *ColumnDef, at position, i int) error {
 }
 
 func (b *builder) addColumn(d *ColumnDef, at position) error {
+	if len(b.t.Visible()) >= maxColumns {
+		return errTooManyColumns
+	}
 	c, err := b.column(d)
 	if err := cmp.Or(b.columnName(d.Name), err); err != nil {
 		return err

@@ -65,6 +65,11 @@ func unsupported(format string, args ...any) error {
 	return doriserr.New(doriserr.Unsupported, format+" is not supported", args...)
 }
 
+// maxColumns is MySQL's limit. Tables that have more stay as they are, but cannot grow.
+const maxColumns = 4096
+
+var errTooManyColumns = analysis("Too many columns: a table may have %d at most", maxColumns)
+
 // clauses refuses what a table of ours cannot have.
 func (b *builder) clauses() error {
 	c := b.c
@@ -77,6 +82,8 @@ func (b *builder) clauses() error {
 		return unsupported("CLUSTER BY")
 	case len(c.Columns) == 0:
 		return analysis("table should contain at least one column")
+	case len(c.Columns) > maxColumns:
+		return errTooManyColumns
 	}
 	return CheckTableName(c.Name.Table)
 }
@@ -103,6 +110,9 @@ func (b *builder) columnName(name string) error {
 	}
 	if strings.HasPrefix(strings.ToUpper(name), "__DORIS_") {
 		return analysis("Disable to create table column with name start with __DORIS_: %s", name)
+	}
+	if strings.EqualFold(name, "__duckdb_field_id") { // DuckDB's own key among the field ids of a file
+		return analysis("The column name %s is reserved: choose another one", name)
 	}
 	if b.index(name) >= 0 {
 		return analysis("Duplicate column name '%s'", name)
