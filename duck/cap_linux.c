@@ -30,7 +30,7 @@ void duck_cap(int64_t bytes) {
 	atomic_store(&cap, bytes);
 }
 
-void duck_pass_cap(int on) { passes = on; }
+void duck_pass_cap(int more) { passes += more; }
 
 // Pages that were freed stay resident for a while. All arenas (4096) give them back.
 void duck_release(void) {

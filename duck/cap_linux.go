@@ -4,7 +4,7 @@ package duck
 #cgo LDFLAGS: -Wl,--wrap=duckdb_je_malloc -Wl,--wrap=duckdb_je_realloc -Wl,--wrap=_Znwm
 #include <stdint.h>
 void duck_cap(int64_t bytes);
-void duck_pass_cap(int on);
+void duck_pass_cap(int more);
 void duck_release(void);
 */
 import "C"
@@ -24,7 +24,7 @@ func passCap() (done func()) {
 	runtime.LockOSThread()
 	C.duck_pass_cap(1)
 	return func() {
-		C.duck_pass_cap(0)
+		C.duck_pass_cap(-1)
 		runtime.UnlockOSThread()
 	}
 }

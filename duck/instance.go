@@ -43,6 +43,9 @@ func RemoveLeftovers(tempDir string) error {
 }
 
 func openInstance(o Options) (*instance, error) {
+	if o.Reserved {
+		defer passCap()()
+	}
 	if o.TempDir != "" {
 		if err := os.MkdirAll(o.TempDir, 0o755); err != nil {
 			return nil, fmt.Errorf("duck: %w", err)

@@ -76,7 +76,7 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 		if err := c.createTable(ctx, hot, in.Columns); err != nil {
 			return err
 		}
-		rows, err := c.fillTable(ctx, hot, in.Columns, in.hotRows())
+		rows, err := c.fillTable(ctx, hot, in.Columns, in.HotRows())
 		if err != nil {
 			return err
 		}
@@ -238,8 +238,8 @@ func pathList(files []File) string {
 	return "[" + strings.Join(paths, ", ") + "]"
 }
 
-// hotRows are Blocks, then Rows.
-func (in *TableInput) hotRows() iter.Seq2[*block.Block, error] {
+// HotRows are Blocks, then Rows.
+func (in *TableInput) HotRows() iter.Seq2[*block.Block, error] {
 	if in.Rows == nil {
 		return sequence(in.Blocks)
 	}

@@ -119,6 +119,8 @@ type fragment struct {
 	// pins and results are released by close.
 	pins    pins
 	results []*result
+	// hotBytes is the size of the inline rows that are in memory.
+	hotBytes int
 }
 
 // pins are a statement's tablets here, at the versions that it reads.
@@ -213,7 +215,10 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
 		return err
 	}
-	for _, b := range in.Blocks {
+	for b, err := range in.HotRows() {
+		if err != nil {
+			return err
+		}
 		if err := send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, b)}); err != nil {
 			return err
 		}
@@ -260,54 +265,25 @@ func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableIn
 		in.Blocks = append(in.Blocks, b)
 	}
 	if len(t.Parts) > 0 {
-		in.Rows = f.partRows(ctx, t.Parts)
+		in.Rows = then(in.Rows, f.partRows(ctx, t.Parts))
 	}
 	return in, nil
 }
 
 // addLocal adds a pinned tablet's inline rows and files.
-func (e *Executor) addLocal(ctx context.Context, in *duck.TableInput, s *storage.Snapshot) error {
+func (f *fragment) addLocal(ctx context.Context, in *duck.TableInput, s *storage.Snapshot) error {
 	switch runs, err := s.Runs(ctx); {
 	case err != nil:
-		return e.failed(s.TabletID, err)
+		return f.failed(s.TabletID, err)
 	case runs != nil:
 		in.Runs = append(in.Runs, Runs(runs)...)
 		return nil
 	}
-	var rows *block.Block
-	var have []value.Column
-	flush := func() error {
-		if rows == nil || rows.Rows() == 0 {
-			return nil
-		}
-		b, err := rows.Project(have, in.Columns)
-		if err != nil {
-			return err
-		}
-		in.Blocks = append(in.Blocks, b)
-		rows = nil
-		return nil
-	}
-	for rs, err := range s.Inline(ctx) {
-		if err != nil {
-			return e.failed(s.TabletID, err)
-		}
-		if rows == nil || !value.SameColumns(have, rs.Columns) {
-			if err := flush(); err != nil {
-				return err
-			}
-			have = rs.Columns
-			rows = block.New(value.Types(have))
-		}
-		if _, err := block.DecodeAppend(rows, rs.Data); err != nil {
-			return e.failed(s.TabletID, doriserr.Wrap(doriserr.Corrupt, err, "rowset %s", rs.ID))
-		}
-	}
-	if err := flush(); err != nil {
+	if err := f.addInline(ctx, in, s); err != nil {
 		return err
 	}
-	for _, f := range s.Files() {
-		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, RowBytes: f.RowBytes, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns, Without: f.Without})
+	for _, p := range s.Files() {
+		in.Files = append(in.Files, duck.File{Path: p.Path, Rows: p.Rows, RowBytes: p.RowBytes, Deleted: p.Deleted, Except: p.Dead, ExceptBy: storage.AddressColumns, Without: p.Without})
 	}
 	return nil
 }

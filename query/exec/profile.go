@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
+	"dorisgo/block"
 	"dorisgo/duck"
 	"dorisgo/rpc/bepb"
 )
@@ -62,9 +63,22 @@ func (p *profile) read(ctx context.Context, db *duck.DB, from *duck.TableInput) 
 			in.Files = append(in.Files, r.File)
 		}
 	}
-	for _, b := range in.Blocks {
+	count := func(b *block.Block) {
 		p.own.RowsRead += int64(b.Rows())
 		p.own.BytesRead += int64(b.MemSize())
+	}
+	for _, b := range in.Blocks {
+		count(b)
+	}
+	if later := from.Rows; later != nil {
+		from.Rows = func(yield func(*block.Block, error) bool) {
+			later(func(b *block.Block, err error) bool {
+				if err == nil {
+					count(b)
+				}
+				return yield(b, err)
+			})
+		}
 	}
 	for _, f := range in.Files {
 		p.own.RowsRead += f.Rows

@@ -1,0 +1,116 @@
+package be
+
+import (
+	"bytes"
+	"context"
+	"iter"
+	"slices"
+	"testing"
+
+	"dorisgo/block"
+	"dorisgo/conf"
+	"dorisgo/duck"
+	"dorisgo/storage"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+func TestDivideMemory(t *testing.T) {
+	const machine = 10_000 << 20
+	for _, tc := range []struct {
+		sets []string
+		// want has, in MiB: engines, query, cache, queue, body, line.
+		want [6]int64
+	}{
+		{nil, [6]int64{7875, 4000, 500, 64, 256, 100}},
+		{[]string{"mem_limit=0"}, [6]int64{0, 4000, 500, 64, 256, 100}},
+		{[]string{"mem_limit=450M"}, [6]int64{393, 200, 25, 28, 75, 28}},
+		{[]string{"mem_limit=450M", "query_memory_limit=3%", "group_commit_queue_mem_limit=67108864"}, [6]int64{393, 300, 25, 64, 75, 28}},
+	} {
+		c := conf.DefaultBE()
+		if _, err := c.Load(conf.Source{Sets: tc.sets}); err != nil {
+			t.Fatal(err)
+		}
+		m := divideMemory(c, machine)
+		if got := [6]int64{m.engines >> 20, m.query >> 20, m.cache >> 20, m.queue() >> 20, m.body() >> 20, m.line() >> 20}; got != tc.want {
+			t.Errorf("%v: %v, want %v", tc.sets, got, tc.want)
+		}
+		if err := c.Set("csv_max_line_bytes", "209715200"); err != nil || m.line() != 200<<20 {
+			t.Errorf("%v: a changed key is %d: %v", tc.sets, m.line(), err)
+		}
+	}
+}
+
+// starved is a codec whose ordinary engine can be taken away.
+type starved struct {
+	*parquet
+	// widest is the largest chunk that a publish has written.
+	widest int
+}
+
+func (s *starved) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	if chunks := spec.Chunks; storage.Owed(ctx) {
+		spec.Chunks = iter.Seq2[[]byte, error](func(yield func([]byte, error) bool) {
+			chunks(func(p []byte, err error) bool {
+				s.widest = max(s.widest, len(p))
+				return yield(p, err)
+			})
+		})
+	}
+	return s.parquet.WriteParquet(ctx, path, spec)
+}
+
+// TestPartialUpdateOfWideRows publishes in small steps, and without the engine of flushes.
+func TestPartialUpdateOfWideRows(t *testing.T) {
+	const rows, size = 24, 1 << 20
+	u := &upsertTablet{TB: t, root: t.TempDir(), version: 1, columns: upsertColumns}
+	opts := duck.Options{Dirs: []string{u.root}, TempDir: t.TempDir(), MemoryLimitBytes: 16 << 20, Threads: 1}
+	db, err := duck.Open(opts)
+	u.must(err)
+	defer db.Close()
+	codec := &starved{parquet: &parquet{db: db, reserve: &reserve{}}}
+	codec.reserve.sizeLike(opts)
+	u.e, err = storage.Open(t.Context(), storage.Options{Roots: []storage.Root{{Path: u.root}}, Codec: codec, MinFreeBytes: -1})
+	u.must(err)
+	defer u.e.Close()
+	fill := func(v int64, text []byte) *block.Block {
+		b := block.New(value.Types(u.columns))
+		for k := range int64(rows) {
+			b.Col(0).AppendInt64(k)
+			b.Col(1).AppendInt64(v)
+			b.Col(2).AppendBytes(text)
+			b.Col(3).AppendInt64(0)
+			if b.NumCols() > 4 {
+				b.Col(4).AppendBytes([]byte("ggogi"))
+			}
+			b.EndRow()
+		}
+		return b
+	}
+	u.publish(fill(0, bytes.Repeat([]byte("x"), size)))
+	u.must(db.Close())
+	u.columns = append(slices.Clone(upsertColumns), rowset.GivenColumn)
+	u.publish(fill(1, nil))
+	if codec.widest == 0 || codec.widest > 8<<20 {
+		t.Errorf("the largest step had %d bytes", codec.widest)
+	}
+
+	codec.db = codec.reserve.take()
+	defer codec.db.Close()
+	s, err := u.e.Snapshot(t.Context(), 1, 1, u.version)
+	u.must(err)
+	defer s.Close()
+	updated := 0
+	for b, err := range s.Contents(t.Context(), upsertColumns, 0) {
+		u.must(err)
+		for i := range b.Rows() {
+			if b.Col(1).Int64(i) != 1 || len(b.Col(2).Raw(i)) != size {
+				t.Fatalf("key %d has %d and %d bytes", b.Col(0).Int64(i), b.Col(1).Int64(i), len(b.Col(2).Raw(i)))
+			}
+			updated++
+		}
+	}
+	if updated != rows {
+		t.Errorf("%d rows", updated)
+	}
+}
