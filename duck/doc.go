@@ -1,4 +1,4 @@
-// Package duck runs SQL, sorts rows and writes Parquet files with DuckDB. It is
+// Package duck runs SQL and writes Parquet files with DuckDB. It is
 // the only importer of DuckDB in the project: the rest sees blocks
 // (dorisgo/block) going in and coming out.
 //
@@ -21,7 +21,7 @@
 //   - DECIMALs are multiplied and divided to the last digit by functions of this
 //     package (TestDecimalFunctions); DuckDB would divide them as DOUBLEs.
 //   - SQL reaches no file outside Options.Dirs, no network and no extension, and
-//     cannot change a setting (TestNoExternalAccess).
+//     cannot change a limit (TestNoExternalAccess).
 //   - A Parquet file appears under its final name only complete and fsynced
 //     (TestWriteParquetIsDurable). Columns carry field_id = unique column id, so
 //     renamed, widened and later added columns are read from old files

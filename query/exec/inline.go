@@ -15,7 +15,7 @@ import (
 // megabytes of them, so the rest is read while the engine takes it, which can spill.
 const maxHotBytes = 16 << 20
 
-type blocks = iter.Seq2[*block.Block, error]
+type rowBlocks = iter.Seq2[*block.Block, error]
 
 // addInline adds a pinned tablet's inline rows to a relation.
 func (f *fragment) addInline(ctx context.Context, in *duck.TableInput, s *storage.Snapshot) error {
@@ -34,7 +34,7 @@ func (f *fragment) addInline(ctx context.Context, in *duck.TableInput, s *storag
 }
 
 // inlineRows yields neighbouring rowsets with the same columns as one block of cols.
-func (e *Executor) inlineRows(ctx context.Context, s *storage.Snapshot, cols []value.Column) blocks {
+func (e *Executor) inlineRows(ctx context.Context, s *storage.Snapshot, cols []value.Column) rowBlocks {
 	return func(yield func(*block.Block, error) bool) {
 		var rows *block.Block
 		var have []value.Column
@@ -66,7 +66,7 @@ func (e *Executor) inlineRows(ctx context.Context, s *storage.Snapshot, cols []v
 }
 
 // then yields the blocks of first, which may be nil, and then those of second.
-func then(first, second blocks) blocks {
+func then(first, second rowBlocks) rowBlocks {
 	if first == nil {
 		return second
 	}

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
-	"dorisgo/block"
 	"dorisgo/duck"
 	"dorisgo/rpc/bepb"
 )

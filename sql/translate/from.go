@@ -61,7 +61,7 @@ func (t *translator) parenthesis(list []sqlparser.TableExpr, sc *scope) (string,
 		if parts[i], err = t.tableExpr(te, sc); err != nil {
 			return "", err
 		}
-		if _, join := te.(*sqlparser.JoinTableExpr); join {
+		if _, join := te.(*sqlparser.JoinTableExpr); join && severalTables(te) {
 			parts[i] = "(" + parts[i] + ")"
 		}
 	}
@@ -262,7 +262,7 @@ func (t *translator) join(j *sqlparser.JoinTableExpr, sc *scope) (string, error)
 	if err != nil {
 		return "", err
 	}
-	if _, nested := j.RightExpr.(*sqlparser.JoinTableExpr); nested {
+	if _, nested := j.RightExpr.(*sqlparser.JoinTableExpr); nested && severalTables(j.RightExpr) {
 		right = "(" + right + ")"
 	}
 	natural := j.Join == sqlparser.NaturalJoinType || j.Join == sqlparser.NaturalLeftJoinType || j.Join == sqlparser.NaturalRightJoinType
@@ -303,7 +303,7 @@ func (t *translator) join(j *sqlparser.JoinTableExpr, sc *scope) (string, error)
 		sc.sources = sc.sources[:mid:mid]
 	case rightSide:
 		sc.sources = append(sc.sources[:start:start], rights...)
-		if _, nested := leftExpr.(*sqlparser.JoinTableExpr); nested {
+		if _, nested := leftExpr.(*sqlparser.JoinTableExpr); nested && severalTables(leftExpr) {
 			left = "(" + left + ")"
 		}
 		left, right = right, left

@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"slices"
 	"strings"
 
 	"vitess.io/vitess/go/vt/sqlparser"
@@ -59,6 +58,17 @@ func lateralOf(j *sqlparser.JoinTableExpr) []sqlparser.Expr {
 	return nil
 }
 
+// severalTables reports whether a part of FROM is translated to a join.
+func severalTables(te sqlparser.TableExpr) bool {
+	switch te := te.(type) {
+	case *sqlparser.ParenTableExpr:
+		return len(te.Exprs) > 1 || severalTables(te.Exprs[0])
+	case *sqlparser.JoinTableExpr:
+		return lateralOf(te) == nil || severalTables(te.LeftExpr)
+	}
+	return false
+}
+
 // lateralView gives each row on the left one row for each member of a value. The forms
 // with _outer give one row of NULLs for a value that is empty or NULL.
 func (t *translator) lateralView(leftExpr sqlparser.TableExpr, view []sqlparser.Expr, sc *scope) (string, error) {
@@ -107,7 +117,7 @@ func (t *translator) lateralView(leftExpr sqlparser.TableExpr, view []sqlparser.
 	}
 	// A join on the value would carry its whole text along with each member. So the members
 	// become further columns of the table on the left, under its name.
-	if !slices.ContainsFunc(sc.joined[first:], func(s *source) bool { return s.sql != host }) {
+	if !severalTables(leftExpr) {
 		return "(SELECT *, " + strings.Join(members, ", ") + " FROM " + left + ") AS " + host, sc.add(src)
 	}
 	// Several tables have no one name. DuckDB takes a join on a list by the row's number.
