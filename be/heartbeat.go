@@ -218,16 +218,16 @@ func (n *Node) dropGone(ctx context.Context, done map[int64]bool) error {
 // adoptEvery is how soon a backend takes back what was salvaged of a damaged WAL.
 const adoptEvery = 5 * time.Second
 
-// retryWALs calls retry whenever a backend is back or a table changes: WALs may have waited
-// long for replicas or for RECOVER, and their tables take no async loads meanwhile.
+// retryWALs calls retry whenever a backend is back or is to leave, or a table changes: WALs may have
+// waited long for replicas or for RECOVER, and their tables take no async loads meanwhile.
 func retryWALs(ctx context.Context, c *catalog.Catalog, retry func()) {
-	for before, seen := 0, uint64(0); ; {
+	for before, left, seen := 0, 0, uint64(0); ; {
 		changed := c.Changed()
-		alive, newest := c.Alive(), c.TablesIndex()
-		if alive > before || newest > seen {
+		alive, leaving, newest := c.Alive(), c.Leaving(), c.TablesIndex()
+		if alive > before || leaving > left || newest > seen {
 			retry()
 		}
-		before, seen = alive, newest
+		before, left, seen = alive, leaving, newest
 		select {
 		case <-ctx.Done():
 			return

@@ -243,6 +243,10 @@ func (l *loads) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem) 
 		return nil, err
 	}
 	out, err := l.finishItem(ctx, tx, t, rows, item)
+	if doriserr.Is(err, doriserr.NotAdmitted) {
+		// The frontend would try another backend, but the request has its transaction here.
+		return nil, doriserr.New(doriserr.Blocked, "the load was not stored: %s", err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -241,6 +241,7 @@ func (p *parked) commit(owner Txn, rows *block.Block) (_ Outcome, n int64, err e
 		defer cancel()
 		table, rows, err := m.sink.Convert(ctx, &p.header, rows)
 		if err != nil {
+			p.owner = nil // the next take-over tells whether the table is gone
 			return Outcome{}, 0, fmt.Errorf("cannot convert the rows to the table's schema: %w", err)
 		}
 		p.owner, n = nil, int64(rows.Rows())

@@ -78,7 +78,7 @@ func (s *State) setReplicas(at replicaAt, replicas []Replica) {
 
 func (s *State) addReplica(c *AddReplica) (Result, error) {
 	at, ok := s.tabletAt(c.TabletID)
-	if !ok || at.recycled {
+	if !ok || at.recycled && !s.TendsRecycled() {
 		return Result{}, doriserr.New(doriserr.Conflict, "tablet %d does not exist", c.TabletID)
 	}
 	if b, err := s.backend(c.BackendID); err != nil {

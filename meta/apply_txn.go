@@ -153,6 +153,9 @@ func (s *State) present(parts []txn.PartitionCommit) []txn.PartitionCommit {
 func (s *State) commit(c *txn.Commit) (Result, error) {
 	if t := s.book.Get(c.TxnID); t != nil && t.State.Undecided() {
 		table, err := s.liveTable(t.TableID)
+		if t.HasWAL() && s.GroupTable(t.TableID) != nil { // its rows were acknowledged
+			table, err = s.GroupTable(t.TableID), nil
+		}
 		if err != nil {
 			return Result{ID: t.ID, Txn: t}, err
 		}

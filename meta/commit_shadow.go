@@ -55,7 +55,7 @@ func (s *State) choose(parts []txn.PartitionCommit, precommit bool) []txn.Partit
 // alone keeps them true, whatever a backend knew of the job (H121).
 func (s *State) commitShadowed(t *txn.Txn, c *txn.Commit) (*txn.Txn, error) {
 	c.Choose = func(parts []txn.PartitionCommit) []txn.PartitionCommit { return s.choose(parts, c.TwoPhase) }
-	c.KeepDeletes = slices.ContainsFunc(t.Tables(), func(u txn.Use) bool { return s.tables[u.TableID].Rewrite != nil })
+	c.KeepDeletes = slices.ContainsFunc(t.Tables(), func(u txn.Use) bool { return s.GroupTable(u.TableID).Rewrite != nil })
 	t, err := s.book.Commit(c, placement{s})
 	if err != nil || t.State.Undecided() {
 		return t, err

@@ -43,6 +43,18 @@ func (c *EraseRecycled) stamp(ms int64) { setWall(&c.WallMs, ms) }
 // RecycledDatabases are the dropped databases in the order of their drops.
 func (s *State) RecycledDatabases() []*RecycledDatabase { return slices.Clone(s.recycledDBs) }
 
+// TendsRecycled reports whether tables in the recycle bin get new replicas, and the rows of their
+// async groups. Otherwise both wait for RECOVER, and no backend that has some can leave.
+func (s *State) TendsRecycled() bool { return s.featureLevel >= 2 }
+
+// GroupTable is the table that takes the rows of an async group, nil if there is none now.
+func (s *State) GroupTable(id int64) *Table {
+	if r := s.recycled[id]; r != nil && !r.Erased && s.TendsRecycled() {
+		return r.Table
+	}
+	return s.tables[id]
+}
+
 func (s *State) trashMs() int64 { return configInt(s.config, ConfigTrashS, defaultTrashS) * 1000 }
 
 // recycleDatabase notes what a database has when it is dropped.

@@ -3,6 +3,7 @@ package meta
 import (
 	"testing"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
 )
 
@@ -56,5 +57,28 @@ func TestRulesOfPartitionsAndTheBin(t *testing.T) {
 				def.Partitions[0].Name, def.Partitions[0].Upper.Key = "p", "z"
 			}))
 		})
+	}
+}
+
+// TestTheRecycleBinIsTended: from level 2 on a dropped table takes replicas, and the rows that were
+// acknowledged for it, but no others.
+func TestTheRecycleBinIsTended(t *testing.T) {
+	for _, level := range []uint32{1, 2} {
+		r := newRoom(t)
+		r.s.featureLevel = level
+		other := r.do(&RegisterBackend{UUID: "v", Host: "i", HeartbeatPort: 9050, FeatureLevel: level}).ID
+		tab := r.table("t")
+		async, late := r.begin("t", "group_commit_1", &txn.GroupRecord{Async: true}), r.begin("t", "group_commit_2", &txn.GroupRecord{Async: true})
+		sync, load := r.begin("t", "group_commit_3", &txn.GroupRecord{}), r.begin("t", "l", nil)
+		r.do(&DropTable{DB: "d", Name: "t"})
+		for _, c := range []Command{r.commit(async, tab), &AddReplica{TabletID: tab.Partitions[0].Tablets[0].ID, BackendID: other}} {
+			if _, err := r.try(c); (err == nil) != (level == 2) {
+				t.Errorf("level %d, %s: %v", level, CommandName(c), err)
+			}
+		}
+		r.refused(r.commit(sync, tab), doriserr.UnknownTable, "does not exist")
+		r.refused(r.commit(load, tab), doriserr.UnknownTable, "does not exist")
+		r.do(&EraseRecycled{ID: tab.ID})
+		r.refused(r.commit(late, tab), doriserr.UnknownTable, "does not exist")
 	}
 }

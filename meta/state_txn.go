@@ -186,7 +186,7 @@ func (p placement) PartitionEpoch(tableID, partitionID int64) (uint64, bool) {
 
 // TruncatedEpoch implements txn.CommitPlacement.
 func (p placement) TruncatedEpoch(tableID int64) uint64 {
-	if t := p.s.tables[tableID]; t != nil {
+	if t := p.s.GroupTable(tableID); t != nil {
 		return t.TruncatedEpoch()
 	}
 	return 0
@@ -194,7 +194,7 @@ func (p placement) TruncatedEpoch(tableID int64) uint64 {
 
 // EmptiedEpoch implements txn.CommitPlacement.
 func (p placement) EmptiedEpoch(tableID int64) uint64 {
-	if t := p.s.tables[tableID]; t != nil {
+	if t := p.s.GroupTable(tableID); t != nil {
 		return t.Emptied
 	}
 	return 0

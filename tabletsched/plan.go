@@ -156,7 +156,7 @@ func Make(s *meta.State, in *Input) Plan {
 		}
 		for _, part := range r.Table.AllPartitions() {
 			for _, tablet := range part.Tablets {
-				p.tablet(int(r.Table.Props.ReplicationNum), part, tablet, false)
+				p.tablet(int(r.Table.Props.ReplicationNum), part, tablet, s.TendsRecycled())
 			}
 		}
 	}
@@ -201,8 +201,8 @@ func (p *planner) view(part *meta.Partition, tablet *meta.Tablet) []replicaView 
 	return out
 }
 
-// tablet plans for one tablet; live says that its table was not dropped.
-func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, live bool) {
+// tablet plans for one tablet; moves says that it may get other replicas.
+func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, moves bool) {
 	replicas := p.view(part, tablet)
 	staying, good, whole, cloning := 0, 0, 0, 0
 	for i := range replicas {
@@ -229,7 +229,7 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, li
 	for i := range replicas {
 		p.clone(part, tablet, &replicas[i], replicas)
 	}
-	if !live {
+	if !moves {
 		return
 	}
 	switch {

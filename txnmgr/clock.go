@@ -132,7 +132,13 @@ func (m *Manager) Begin(ctx context.Context, c *meta.BeginTxn) (meta.Result, err
 		g.LifeMs += m.cfg.Tick.Milliseconds() + g.LifeMs/1000
 		c.Group = &g
 	}
-	return m.ProposeTimed(ctx, c)
+	res, err := m.ProposeTimed(ctx, c)
+	if err == nil && res.Txn.Owner.BackendID != c.Owner.BackendID {
+		// A repeated request gets its transaction, but no other backend may write under that.
+		return meta.Result{}, doriserr.New(doriserr.Blocked, "the load was not stored: backend %d began it as transaction [%d] and could not commit it yet, "+
+			"as happens while partitions are settled after a recovery of the metadata: send it again", res.Txn.Owner.BackendID, res.Txn.ID)
+	}
+	return res, err
 }
 
 // ProposeTimed proposes a command from which on time counts: the FSM's clock is

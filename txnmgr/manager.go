@@ -98,7 +98,7 @@ func (m *Manager) Finish(ctx context.Context, c *meta.FinishTwoPhase, wait time.
 func (m *Manager) decide(ctx context.Context, c meta.Command, wait time.Duration) (Outcome, error) {
 	ended := m.termEnd()
 	start := time.Now()
-	res, err := m.proposeInOrder(ctx, c, ended)
+	res, err := m.proposeSettled(ctx, c, ended, wait)
 	if err != nil {
 		return Outcome{}, err
 	}

@@ -25,7 +25,7 @@ const (
 type waiter struct{ uses []txn.Use }
 
 // BeginTurn begins a turn after those who asked before, or renews the turn that the request
-// began (docs/protocol.md, rule 16). It waits up to patience for earlier async groups. The
+// began (docs/protocol.md, rule 16). It waits up to patience in all for earlier async groups. The
 // state must show all that was acknowledged before the call.
 func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time.Duration) (meta.Result, error) {
 	ended := m.termEnd()
@@ -39,9 +39,11 @@ func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time
 	}
 	for {
 		// Outside the line, so that a dead backend's WAL holds up no blind writer.
+		start := time.Now()
 		if err := m.awaitAcknowledged(ctx, ended, c, patience); err != nil {
 			return meta.Result{}, err
 		}
+		patience = max(patience-time.Since(start), min(patience, lastSealPause))
 		if res, err := m.proposeInLine(ctx, c, c.Uses, c.RequestID, ended); !doriserr.Is(err, doriserr.Blocked) {
 			return res, err
 		}
@@ -49,24 +51,41 @@ func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time
 }
 
 // awaitAcknowledged waits up to patience for the async groups that c must follow, and
-// longer while they wait for a turn themselves.
+// longer while they wait for a turn themselves. It does not wait for a dead backend's return.
 func (m *Manager) awaitAcknowledged(ctx context.Context, ended <-chan struct{}, c *meta.BeginTxn, patience time.Duration) error {
 	for {
 		heldUp := false
+		var dead error
 		wait, cancel := context.WithTimeout(ctx, patience)
 		g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn {
 			groups := s.TurnAwaits(c)
+			if dead = stranded(s, c, groups); dead != nil {
+				return nil
+			}
 			heldUp = heldUp || len(groups) > 0 && s.TurnTaken(groups[0].Tables())
 			return groups
 		})
 		cancel()
 		switch {
+		case dead != nil:
+			return dead
 		case !errors.Is(err, context.DeadlineExceeded):
 			return err
 		case !heldUp || ctx.Err() != nil:
 			return doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s): try again, and start that backend if it is down", g.Owner.BackendID, g.Label)
 		}
 	}
+}
+
+// stranded refuses c if it reads a table of which one of groups is on a dead backend. In a table
+// that it only writes, it passes such a group once that takes no more loads.
+func stranded(s *meta.State, c *meta.BeginTxn, groups []*txn.Txn) error {
+	for _, g := range groups {
+		if be := s.Backend(g.Owner.BackendID); be != nil && !be.Alive && slices.ContainsFunc(c.Uses, func(u txn.Use) bool { return u.Read && u.TableID == g.TableID }) {
+			return doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s), and that backend is down: start it, and try again", be.ID, g.Label)
+		}
+	}
+	return nil
 }
 
 // Abort ends a transaction, and wakes those who wait for it.

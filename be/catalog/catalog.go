@@ -258,11 +258,18 @@ func (c *Catalog) Serves(host string, port int) bool {
 }
 
 // Alive counts the backends that are alive.
-func (c *Catalog) Alive() (n int) {
+func (c *Catalog) Alive() int { return c.count(func(b *meta.Backend) bool { return b.Alive }) }
+
+// Leaving counts the backends that are being decommissioned.
+func (c *Catalog) Leaving() int {
+	return c.count(func(b *meta.Backend) bool { return b.Decommissioned })
+}
+
+func (c *Catalog) count(which func(*meta.Backend) bool) (n int) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	for _, b := range c.backends {
-		if b.Alive {
+		if which(b) {
 			n++
 		}
 	}

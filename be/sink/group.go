@@ -13,6 +13,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
 )
 
 // groupTimeout is the least time that a group's transaction may take, the
@@ -107,12 +108,7 @@ func (g Groups) TakeOver(ctx context.Context, h *wal.Header) (groupcommit.Txn, g
 
 // Convert implements groupcommit.Sink.
 func (g Groups) Convert(ctx context.Context, h *wal.Header, rows *block.Block) (*meta.Table, *block.Block, error) {
-	var t *meta.Table
-	err := g.Catalog.Until(ctx, func() bool {
-		_, loaded := g.Catalog.Index()
-		t, _ = g.Catalog.TableByID(h.TableID)
-		return loaded && t != nil
-	})
+	t, err := g.table(ctx, h.TableID)
 	if err != nil {
 		return nil, nil, fmt.Errorf("table %d: %w", h.TableID, err)
 	}
@@ -122,4 +118,19 @@ func (g Groups) Convert(ctx context.Context, h *wal.Header, rows *block.Block) (
 	}
 	out, err := convert(rows, h.Columns, t.Stored())
 	return t, out, err
+}
+
+// table is the one that takes the rows of a WAL. The copy of the catalog lacks those in the recycle bin.
+func (g Groups) table(ctx context.Context, id int64) (*meta.Table, error) {
+	if err := g.Catalog.Wait(ctx, 0); err != nil {
+		return nil, err
+	}
+	if t, ok := g.Catalog.TableByID(id); ok {
+		return t, nil
+	}
+	reply, err := peer.Ask(ctx, g.leader, fepb.FrontendClient.GroupTable, &fepb.GroupTableRequest{TableId: id})
+	if err != nil {
+		return nil, err
+	}
+	return meta.DecodeTable(reply.Table)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -53,6 +54,17 @@ func (m *member) result() (Counts, *bepb.LoadReply, error) {
 	return m.counts, m.batch.reply, m.err
 }
 
+// again reports whether the member runs once more, alone: it was too slow, or its batch has not
+// waited to the end, or failed by what may be another member's fault. Others then wait for it
+// at the leader, which bounds that wait.
+func (m *member) again() bool {
+	err := m.batch.err
+	if err == nil {
+		return m.slow
+	}
+	return doriserr.Is(err, doriserr.Blocked) || len(m.batch.members) > 1 && !doriserr.Is(err, doriserr.Unknown)
+}
+
 // batch is requests that become one transaction.
 type batch struct {
 	members     []*member
@@ -60,6 +72,8 @@ type batch struct {
 	keys, bytes int
 	// alone says that the batch runs outside the Batcher's queue, where nobody waits for it.
 	alone bool
+	// earlier is Turn.Earlier.
+	earlier time.Duration
 	// deadline is the latest of any member.
 	deadline time.Time
 	// left counts the members that gave up, under Batcher.mu. The last one calls cancel.
@@ -71,7 +85,7 @@ type batch struct {
 }
 
 func newBatch(first *member) *batch {
-	b := &batch{tables: map[int64]*table{}}
+	b := &batch{tables: map[int64]*table{}, earlier: batchWait}
 	b.add(first)
 	return b
 }
@@ -135,7 +149,7 @@ func (b *batch) run(ctx context.Context, store Store) {
 
 // plan collects the tables, and the keys that are read of each.
 func (b *batch) plan() (Turn, map[int64]*keySet) {
-	turn, keys := Turn{Label: b.members[0].Label, Visible: b.members[0].Visible}, map[int64]*keySet{}
+	turn, keys := Turn{Label: b.members[0].Label, Earlier: b.earlier, Visible: b.members[0].Visible}, map[int64]*keySet{}
 	for _, m := range b.members {
 		for _, c := range m.Checks {
 			turn.Read = append(turn.Read, c.Tables...)

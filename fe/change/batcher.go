@@ -28,16 +28,18 @@ type Turn struct {
 	// Read are the tables that are read, Blind those that are only written.
 	Read, Blind []*meta.Table
 	Label       string
-	// Visible bounds the waits for earlier rows, and these, to become visible.
-	Visible time.Duration
+	// Earlier bounds the wait for earlier rows, which then fails as doriserr.Blocked, and
+	// Visible that for these to become visible.
+	Earlier, Visible time.Duration
 }
 
 // Request is steps that take effect together or not at all.
 type Request struct {
 	Steps  []*Step
 	Checks []Check
-	// Label, which may be empty, and Visible are those of Turn.
-	Label   string
+	// Label, which may be empty, is that of Turn.
+	Label string
+	// Visible bounds all waits for earlier rows together, and that for its own.
 	Visible time.Duration
 }
 
@@ -46,6 +48,10 @@ const (
 	batchKeys  = 16 << 10
 	batchBytes = 16 << 20
 )
+
+// batchWait is how long a batch waits for earlier rows, such as those in the WAL of a backend
+// that is silent. Its members then go on waiting alone, where they hold up nobody.
+const batchWait = 500 * time.Millisecond
 
 // Batcher commits the requests that wait for the same tables together. A request waits for
 // nothing but the batch before it. It is safe for concurrent use.
@@ -79,8 +85,9 @@ func (b *Batcher) Close() {
 // Commit runs a request and returns when its rows are stored. ctx must have a deadline.
 // After any error but doriserr.Unknown nothing is stored.
 func (b *Batcher) Commit(ctx context.Context, r Request) (Counts, *bepb.LoadReply, error) {
+	earlier := max(r.Visible, 2*batchWait)
 	if r.Label == "" && len(r.Checks) == 0 {
-		m := newMember(ctx, r)
+		start, m := time.Now(), newMember(ctx, r)
 		if !b.enter(m) {
 			return Counts{}, nil, doriserr.New(doriserr.Stopping, "the frontend is stopping")
 		}
@@ -89,16 +96,15 @@ func (b *Batcher) Commit(ctx context.Context, r Request) (Counts, *bepb.LoadRepl
 		case <-ctx.Done():
 			return Counts{}, nil, b.leave(m)
 		}
-		// Whatever failed a whole batch may be the fault of another member. Then, or
-		// if it was too slow, the request runs again alone. Others then wait for it at the
-		// leader, which bounds that wait.
-		if err := m.batch.err; err == nil && !m.slow || err != nil && len(m.batch.members) == 1 || doriserr.Is(err, doriserr.Unknown) {
+		if !m.again() {
 			return m.result()
 		}
+		// Only so much of the time in the queue can have been a wait for earlier rows.
+		earlier = max(earlier-min(time.Since(start), 2*batchWait), batchWait/2)
 	}
 	m := newMember(ctx, r)
 	own := newBatch(m)
-	own.alone = true
+	own.alone, own.earlier = true, earlier
 	own.run(ctx, b.store)
 	return m.result()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -203,5 +204,40 @@ func TestNothingIsBuiltOnARowThatLosesBySequence(t *testing.T) {
 		must(0, x.Insert(w.tables["t"], w.values("t", "(1, 5), (1, 3)")))
 		w.commit(append(x.Request().Steps, w.count("t"))...)
 		w.want("[1:6]", "[]")
+	})
+}
+
+// TestLateRowsHoldUpNoOtherTable: earlier rows of t never come. Its requests fail at their one
+// limit however many there are, and one for u passes one for both.
+func TestLateRowsHoldUpNoOtherTable(t *testing.T) {
+	const limit = 10 * time.Second
+	inWorld(t, func(t *testing.T, w *world) {
+		w.before = func(_ context.Context, turn Turn) error {
+			if !slices.Contains(turn.Read, w.tables["t"]) {
+				return nil
+			}
+			time.Sleep(turn.Earlier)
+			return doriserr.New(doriserr.Blocked, "a backend has earlier rows")
+		}
+		var clients sync.WaitGroup
+		for _, tables := range [][]string{{"t"}, {"t"}, {"t"}, {"u", "t"}, {"u"}, {"t"}} {
+			r := Request{Visible: limit}
+			for _, name := range tables {
+				r.Steps = append(r.Steps, w.count(name))
+			}
+			clients.Go(func() {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+				defer cancel()
+				start := time.Now()
+				_, _, err := w.batcher.Commit(ctx, r)
+				took, late := time.Since(start), slices.Contains(tables, "t")
+				if late && (!doriserr.Is(err, doriserr.Blocked) || took != limit) || !late && (err != nil || took > 2*batchWait) {
+					t.Errorf("%v: %v after %v", tables, err, took)
+				}
+			})
+			time.Sleep(batchWait / 10)
+		}
+		clients.Wait()
+		w.want("[]", "[1:1]")
 	})
 }

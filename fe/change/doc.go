@@ -12,6 +12,8 @@
 //     (TestHistories).
 //   - A transaction commits only if every answer that it gave still holds (TestHistories).
 //   - A request that fails leaves nothing behind and fails no other (TestFailuresStayApart).
+//   - A table whose earlier rows are late holds up no request that does without it
+//     (TestLateRowsHoldUpNoOtherTable).
 //   - What is computed without the engine equals what the engine computes (TestQuickEqualsEngine).
 //
 // Start with step.go, then txn.go and batch.go; update.go and insert.go make the steps.

@@ -42,7 +42,7 @@ func (c changeStore) Rows(ctx context.Context, t *meta.Table, keys *block.Block)
 }
 
 func (c changeStore) InTurn(ctx context.Context, r change.Turn, compute func(context.Context, func(*meta.Table, *block.Block)) error) (*bepb.LoadReply, error) {
-	request := turnRequest{read: r.Read, blind: r.Blind, label: r.Label, visible: r.Visible}
+	request := turnRequest{read: r.Read, blind: r.Blind, label: r.Label, visible: r.Visible, earlier: r.Earlier}
 	return c.srv.inTurn(ctx, request, func(ctx context.Context, t *turn) error { return compute(ctx, t.write) })
 }
 

@@ -197,7 +197,11 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	item := s.item(st.id, rows)
 	item.TableId, item.SchemaVersion, item.Mode = c.table.ID, c.table.SchemaVersion, int32(mode)
 	item.Rows, item.Filtered, item.Label = int64(res.Loaded), int64(res.Filtered), h.Label
-	item.Partial = s.partialUpdate(c)
+	if item.Partial = s.partialUpdate(c); item.Partial != nil { // it waits for earlier async rows
+		var end context.CancelFunc
+		ctx, end = w.UntilGone(ctx)
+		defer end()
+	}
 	putToken(item, st.token, st.beginBy)
 	if mode == meta.OffMode && item.Label == "" {
 		item.Label = txn.InsertLabel(st.id)

@@ -46,6 +46,11 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		if stored != nil {
 			return 0, s.answer(ctx, c, st, &insert.Result{}, stored, w)
 		}
+		if s.partialUpdate(c) != nil { // it waits for earlier async rows
+			var stop context.CancelFunc
+			ctx, stop = w.UntilGone(ctx)
+			defer stop()
+		}
 		in := &backendInsert{session: s, target: c, now: env.Now, token: st.token, beginBy: st.beginBy}
 		if err := in.run(ctx, st.id, tr); err != nil {
 			return 0, err

@@ -105,7 +105,7 @@ func (s *Session) addToTransaction(c *cachedTarget, label string, mode meta.Comm
 
 // sendTransaction ends the open transaction by committing it. An empty one has no reply;
 // loaded is the rows of one that was a load.
-func (s *Session) sendTransaction(ctx context.Context) (reply *bepb.LoadReply, loaded int, err error) {
+func (s *Session) sendTransaction(ctx context.Context, w *mysql.ResultWriter) (reply *bepb.LoadReply, loaded int, err error) {
 	t := s.txn
 	defer s.endTransaction()
 	if t == nil || t.Empty() {
@@ -115,6 +115,8 @@ func (s *Session) sendTransaction(ctx context.Context) (reply *bepb.LoadReply, l
 	defer cancel()
 	table, rows := t.Load()
 	if table == nil {
+		ctx, end := w.UntilGone(ctx)
+		defer end()
 		r := t.Request()
 		r.Label, r.Visible = t.named, s.visibleWait()
 		if _, reply, err = s.srv.changes.Commit(ctx, r); doriserr.Is(err, doriserr.SchemaChanged) {
@@ -150,7 +152,7 @@ func (s *Session) sendAsLoad(ctx context.Context, table *meta.Table, rows *block
 
 func (s *Session) commit(ctx context.Context, id [16]byte, w *mysql.ResultWriter) error {
 	t := s.txn
-	reply, loaded, err := s.sendTransaction(ctx)
+	reply, loaded, err := s.sendTransaction(ctx, w)
 	switch {
 	case err != nil:
 		return err
@@ -166,7 +168,7 @@ func (s *Session) commit(ctx context.Context, id [16]byte, w *mysql.ResultWriter
 // commitOpen commits the open transaction before a statement that ends it, as in
 // MySQL: BEGIN, SET autocommit=1, and whatever changes the catalog.
 func (s *Session) commitOpen(ctx context.Context, w *mysql.ResultWriter) error {
-	reply, _, err := s.sendTransaction(ctx)
+	reply, _, err := s.sendTransaction(ctx, w)
 	if err != nil {
 		return fmt.Errorf("this statement commits the open transaction first, which failed: %w", err)
 	}

@@ -41,8 +41,9 @@ type turnRequest struct {
 	read, blind []*meta.Table
 	// label is the client's, if there is one.
 	label string
-	// visible bounds each wait for rows to become visible: earlier ones, and its own.
-	visible time.Duration
+	// visible bounds the wait for its own rows to become visible, and earlier that for earlier
+	// ones; if it is 0, visible does.
+	visible, earlier time.Duration
 }
 
 // turn is one attempt at a change: a transaction during which nobody else commits into the
@@ -55,7 +56,10 @@ type turn struct {
 	catalog, attempt uint64
 	rows             []tableRows
 	// avoid are the backends that failed to write for this change.
-	avoid map[int64]bool
+	avoid   map[int64]bool
+	allowed *allowance
+	// earlier are the commits into its tables that were not visible at its begin, if it has several.
+	earlier []*txn.Txn
 }
 
 type tableRows struct {
@@ -72,13 +76,22 @@ type setback struct{ error }
 //
 // After an error of kind Unknown the rows may be stored. After any other they are not.
 func (s *Server) inTurn(ctx context.Context, r turnRequest, compute func(context.Context, *turn) error) (*bepb.LoadReply, error) {
-	avoid := map[int64]bool{}
+	avoid, visible := map[int64]bool{}, max(r.visible, time.Second)
+	p := &allowance{left: cmp.Or(r.earlier, visible), hold: turnHold}
 	for try := 1; ; try++ {
-		t := &turn{srv: s, request: r.begin(s.Self.Host), attempt: 1, avoid: avoid}
+		t := &turn{srv: s, request: r.begin(s.Self.Host, p.left), attempt: 1, avoid: avoid, allowed: p}
+		t.commit.WaitVisibleMs = visible.Milliseconds()
 		reply, err := t.run(ctx, compute)
 		failed, again := errors.AsType[setback](err)
 		if !again {
 			return reply, err
+		}
+		if errors.Is(failed.error, errNotVisible) {
+			if err := p.await(ctx, s.Node, p.left, t.earlierVisible); err != nil {
+				return nil, unstored(ctx, err)
+			}
+			try-- // the allowance bounds these
+			continue
 		}
 		if try == turnTries {
 			return nil, failed.error
@@ -111,13 +124,13 @@ func (s *Server) awaitAcknowledged(ctx context.Context, visible time.Duration, t
 }
 
 // begin asks for a new transaction, which belongs to the database of the first table.
-func (r *turnRequest) begin(host string) *fepb.BeginRequest {
+func (r *turnRequest) begin(host string, wait time.Duration) *fepb.BeginRequest {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	tables := slices.Concat(r.read, r.blind)
 	b := &fepb.BeginRequest{
 		RequestId: id[:], DbId: tables[0].DBID, TableId: tables[0].ID, Label: cmp.Or(r.label, txn.InsertLabel(id)),
-		TimeoutMs: turnLease.Milliseconds(), WaitMs: max(r.visible, time.Second).Milliseconds(), Source: int32(txn.InsertStreaming), Coordinator: "FE: " + host,
+		TimeoutMs: turnLease.Milliseconds(), WaitMs: max(wait.Milliseconds(), 1), Source: int32(txn.InsertStreaming), Coordinator: "FE: " + host,
 	}
 	for i, t := range tables {
 		if !slices.ContainsFunc(b.Uses, func(u *fepb.Use) bool { return u.TableId == t.ID && u.SchemaVersion == t.SchemaVersion }) {
@@ -188,7 +201,7 @@ func (t *turn) begin(ctx context.Context) error {
 	if reply.ExistingState != 0 {
 		return &txn.LabelUsed{Label: reply.Label, TxnID: reply.TxnId, State: txn.State(reply.ExistingState)}
 	}
-	t.commit.TxnId, t.commit.WaitVisibleMs = reply.TxnId, t.request.WaitMs
+	t.commit.TxnId = reply.TxnId
 	return nil
 }
 
@@ -206,6 +219,9 @@ func (t *turn) prepare(ctx context.Context, compute func(context.Context, *turn)
 	if err == nil {
 		err = t.send(ctx)
 	}
+	if err == nil {
+		err = t.awaitEarlier(ctx)
+	}
 	return cmp.Or(context.Cause(ctx), err)
 }
 
@@ -219,32 +235,6 @@ func (t *turn) keep(ctx context.Context) error {
 		}
 		if _, err := peer.Ask(ctx, t.srv.Leader(), fepb.FrontendClient.Begin, t.request); doriserr.Decided(err) {
 			return refusal(err)
-		}
-	}
-}
-
-// awaitBases waits until this frontend sees all that was committed before the turn began.
-func (t *turn) awaitBases(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(t.request.WaitMs)*time.Millisecond)
-	defer cancel()
-	for {
-		var bases []txn.Base
-		var index uint64
-		visible := false
-		t.srv.Node.View(func(st *meta.State) {
-			index, t.catalog = st.Index(), st.CatalogIndex()
-			if x := st.Txn(t.commit.TxnId); x != nil {
-				bases, visible = st.Bases(x.Uses)
-			}
-		})
-		if visible {
-			for _, b := range bases {
-				t.commit.Bases = append(t.commit.Bases, &fepb.Base{PartitionId: b.PartitionID, Version: b.Version})
-			}
-			return nil
-		}
-		if err := t.srv.Node.WaitApplied(ctx, index+1); err != nil {
-			return fmt.Errorf("no rows were changed: an earlier commit is not visible yet, see insert_visible_timeout_ms: %w", err)
 		}
 	}
 }

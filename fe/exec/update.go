@@ -89,6 +89,8 @@ func (s *Session) changeEnv() change.Env {
 func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
 	defer cancel()
+	ctx, end := w.UntilGone(ctx)
+	defer end()
 	for try := 1; ; try++ {
 		u, err := s.bindUpdate(ctx, sql)
 		if err == nil {
@@ -106,7 +108,7 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.
 			}
 			continue
 		}
-		n, err := s.runUpdate(ctx, id, u, w)
+		n, err := s.runUpdate(ctx, id, u)
 		if doriserr.Is(err, doriserr.SchemaChanged) && try < planTries {
 			continue
 		}
@@ -121,12 +123,10 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *mysql.
 	}
 }
 
-func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate, w *mysql.ResultWriter) (n change.Counts, err error) {
+func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
 	if step := u.ByKey(); step != nil {
 		return s.runStep(ctx, u.table, step, "")
 	}
-	ctx, end := w.UntilGone(ctx)
-	defer end()
 	if !s.gathers() {
 		return s.updateInTurn(ctx, id, u)
 	}

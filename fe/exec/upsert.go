@@ -51,7 +51,8 @@ func (s *Session) upsert(ctx context.Context, c *cachedTarget, st *statement, on
 			return 0, err
 		}
 	}
-	ctx = s.bound(ctx, st, meta.OffMode)
+	ctx, end := w.UntilGone(s.bound(ctx, st, meta.OffMode))
+	defer end()
 	env := s.changeEnv()
 	env.FirstID = res.FirstID
 	var step *change.Step

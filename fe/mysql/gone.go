@@ -7,40 +7,37 @@ import (
 	"time"
 )
 
-// goneEvery is how often a client is looked for while its query computes.
+// goneEvery is how often a client is looked for while its statement computes or waits.
 const goneEvery = 250 * time.Millisecond
 
 var errGone = errors.New("the client closed its connection")
 
 // UntilGone returns a context that also ends when the client closes its connection,
 // of which nothing else tells a statement that writes nothing for long. The caller
-// ends it. A statement that changes something does without: a client that does not
-// wait for its answer wants it anyway.
+// ends it. A statement that is done before the first look pays only for a timer, and takes effect
+// although its client did not wait for the answer.
 func (w *ResultWriter) UntilGone(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	end := func() { cancel(nil) }
 	nc, ok := w.c.nc.(syscall.Conn)
 	if !ok {
-		return ctx, end
+		return ctx, func() { cancel(nil) }
 	}
-	raw, err := nc.SyscallConn()
-	if err != nil {
-		return ctx, end
-	}
-	go func() {
-		t := time.NewTicker(goneEvery)
-		defer t.Stop()
-		for {
+	watch := time.AfterFunc(goneEvery, func() {
+		raw, err := nc.SyscallConn()
+		if err != nil {
+			return
+		}
+		for !hungUp(raw) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-t.C:
-			}
-			if hungUp(raw) {
-				cancel(errGone)
-				return
+			case <-time.After(goneEvery):
 			}
 		}
-	}()
-	return ctx, end
+		cancel(errGone)
+	})
+	return ctx, func() {
+		watch.Stop()
+		cancel(nil)
+	}
 }

@@ -31,7 +31,7 @@ func (s *Server) TakeOver(ctx context.Context, r *fepb.TakeOverRequest) (*fepb.T
 	reply := &fepb.TakeOverReply{State: int32(res.Txn.State), OwnerEpoch: res.Txn.Owner.OwnerEpoch, Label: res.Txn.Label, TxnId: res.Txn.ID, TableEpoch: res.Txn.TableEpoch}
 	s.node.View(func(st *meta.State) {
 		switch {
-		case st.Table(res.Txn.TableID) != nil:
+		case st.GroupTable(res.Txn.TableID) != nil:
 		case st.Recycled(res.Txn.TableID) != nil && !st.Recycled(res.Txn.TableID).Erased:
 			reply.Table = fepb.TableFate_TABLE_RECYCLED
 		default:

@@ -4232,6 +4232,95 @@ func (x *GonePartitionsReply) GetTableIds() []int64 {
 	return nil
 }
 
+type GroupTableRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupTableRequest) Reset() {
+	*x = GroupTableRequest{}
+	mi := &file_fepb_fe_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupTableRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupTableRequest) ProtoMessage() {}
+
+func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
+func (*GroupTableRequest) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *GroupTableRequest) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+type GroupTableReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in CatalogEvent.
+	Table         []byte `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupTableReply) Reset() {
+	*x = GroupTableReply{}
+	mi := &file_fepb_fe_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupTableReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupTableReply) ProtoMessage() {}
+
+func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
+func (*GroupTableReply) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *GroupTableReply) GetTable() []byte {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
 type GoneReplicasRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	BackendId     int64                  `protobuf:"varint,1,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
@@ -4243,7 +4332,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4255,7 +4344,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4268,7 +4357,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -4302,7 +4391,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4314,7 +4403,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4327,7 +4416,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -4345,7 +4434,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4357,7 +4446,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4370,7 +4459,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 // Hints help to route loads, and decide nothing.
@@ -4387,7 +4476,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4399,7 +4488,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4412,7 +4501,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -4452,7 +4541,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4553,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4477,7 +4566,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -4525,7 +4614,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4626,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4639,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -4576,7 +4665,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4588,7 +4677,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4601,7 +4690,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Row) GetCells() []string {
@@ -4619,7 +4708,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4631,7 +4720,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4644,7 +4733,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 type ProcessesReply struct {
@@ -4656,7 +4745,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4668,7 +4757,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4681,7 +4770,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -4707,7 +4796,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4719,7 +4808,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4732,7 +4821,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Process) GetId() uint32 {
@@ -4797,7 +4886,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4809,7 +4898,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4822,7 +4911,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -4856,7 +4945,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +4957,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +4970,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -4906,7 +4995,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4918,7 +5007,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4931,7 +5020,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -4986,7 +5075,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5087,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5100,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Header) GetName() string {
@@ -5039,7 +5128,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5140,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5153,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -5472,7 +5561,11 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\ttable_ids\x18\x02 \x03(\x03R\btableIds\"W\n" +
 	"\x13GonePartitionsReply\x12#\n" +
 	"\rpartition_ids\x18\x01 \x03(\x03R\fpartitionIds\x12\x1b\n" +
-	"\ttable_ids\x18\x02 \x03(\x03R\btableIds\"\x8b\x01\n" +
+	"\ttable_ids\x18\x02 \x03(\x03R\btableIds\".\n" +
+	"\x11GroupTableRequest\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\"'\n" +
+	"\x0fGroupTableReply\x12\x14\n" +
+	"\x05table\x18\x01 \x01(\fR\x05table\"\x8b\x01\n" +
 	"\x13GoneReplicasRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -5537,7 +5630,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tTableFate\x12\x0f\n" +
 	"\vTABLE_LIVES\x10\x00\x12\x12\n" +
 	"\x0eTABLE_RECYCLED\x10\x01\x12\x10\n" +
-	"\fTABLE_ERASED\x10\x022\xfe\r\n" +
+	"\fTABLE_ERASED\x10\x022\xcc\x0e\n" +
 	"\bFrontend\x12I\n" +
 	"\tHeartbeat\x12\x1e.dorisgo.fepb.HeartbeatRequest\x1a\x1c.dorisgo.fepb.HeartbeatReply\x12=\n" +
 	"\x05Begin\x12\x1a.dorisgo.fepb.BeginRequest\x1a\x18.dorisgo.fepb.BeginReply\x12@\n" +
@@ -5547,7 +5640,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bTakeOver\x12\x1d.dorisgo.fepb.TakeOverRequest\x1a\x1b.dorisgo.fepb.TakeOverReply\x12C\n" +
 	"\aRelease\x12\x1c.dorisgo.fepb.ReleaseRequest\x1a\x1a.dorisgo.fepb.ReleaseReply\x12F\n" +
 	"\bOutcomes\x12\x1d.dorisgo.fepb.OutcomesRequest\x1a\x1b.dorisgo.fepb.OutcomesReply\x12X\n" +
-	"\x0eGonePartitions\x12#.dorisgo.fepb.GonePartitionsRequest\x1a!.dorisgo.fepb.GonePartitionsReply\x12R\n" +
+	"\x0eGonePartitions\x12#.dorisgo.fepb.GonePartitionsRequest\x1a!.dorisgo.fepb.GonePartitionsReply\x12L\n" +
+	"\n" +
+	"GroupTable\x12\x1f.dorisgo.fepb.GroupTableRequest\x1a\x1d.dorisgo.fepb.GroupTableReply\x12R\n" +
 	"\fGoneReplicas\x12!.dorisgo.fepb.GoneReplicasRequest\x1a\x1f.dorisgo.fepb.GoneReplicasReply\x12O\n" +
 	"\fWatchCatalog\x12!.dorisgo.fepb.WatchCatalogRequest\x1a\x1a.dorisgo.fepb.CatalogEvent0\x01\x12@\n" +
 	"\x06Change\x12\x1b.dorisgo.fepb.ChangeRequest\x1a\x19.dorisgo.fepb.ChangeReply\x12R\n" +
@@ -5584,7 +5679,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_fepb_fe_proto_goTypes = []any{
 	(TableFate)(0),                // 0: dorisgo.fepb.TableFate
 	(Failure_Kind)(0),             // 1: dorisgo.fepb.Failure.Kind
@@ -5646,44 +5741,46 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*StateHashReply)(nil),        // 57: dorisgo.fepb.StateHashReply
 	(*GonePartitionsRequest)(nil), // 58: dorisgo.fepb.GonePartitionsRequest
 	(*GonePartitionsReply)(nil),   // 59: dorisgo.fepb.GonePartitionsReply
-	(*GoneReplicasRequest)(nil),   // 60: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 61: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 62: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 63: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 64: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 65: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 66: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 67: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 68: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 69: dorisgo.fepb.Process
-	(*KillRequest)(nil),           // 70: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 71: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 72: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 73: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 74: dorisgo.fepb.RedirectReply
-	nil,                           // 75: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 76: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 77: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 78: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 79: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 80: dorisgo.fepb.Hints.SpreadEntry
+	(*GroupTableRequest)(nil),     // 60: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 61: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 62: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 63: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 64: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 65: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 66: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 67: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 68: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 69: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 70: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 71: dorisgo.fepb.Process
+	(*KillRequest)(nil),           // 72: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 73: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 74: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 75: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 76: dorisgo.fepb.RedirectReply
+	nil,                           // 77: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 78: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 79: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 80: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 81: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 82: dorisgo.fepb.Hints.SpreadEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	13, // 0: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	21, // 1: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	75, // 2: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
-	76, // 3: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	77, // 2: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	78, // 3: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
 	21, // 4: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	17, // 5: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	18, // 6: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
 	19, // 7: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
 	1,  // 8: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
 	21, // 9: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	77, // 10: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	79, // 10: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	20, // 11: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
 	12, // 12: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
 	24, // 13: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	78, // 14: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	80, // 14: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
 	29, // 15: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
 	12, // 16: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
 	31, // 17: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
@@ -5695,13 +5792,13 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	0,  // 23: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
 	31, // 24: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
 	46, // 25: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	79, // 26: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	81, // 26: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
 	21, // 27: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	80, // 28: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	66, // 29: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	69, // 30: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	73, // 31: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	73, // 32: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	82, // 28: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	68, // 29: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	71, // 30: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	75, // 31: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	75, // 32: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
 	16, // 33: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
 	23, // 34: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
 	32, // 35: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
@@ -5711,53 +5808,55 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	43, // 39: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
 	45, // 40: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
 	58, // 41: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	60, // 42: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	48, // 43: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	54, // 44: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	50, // 45: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	27, // 46: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	52, // 47: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	4,  // 48: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	2,  // 49: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	35, // 50: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	56, // 51: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	62, // 52: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	64, // 53: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	67, // 54: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	70, // 55: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	72, // 56: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	6,  // 57: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	8,  // 58: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	10, // 59: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	22, // 60: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	26, // 61: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	33, // 62: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	38, // 63: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	40, // 64: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	42, // 65: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	44, // 66: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	47, // 67: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	59, // 68: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	61, // 69: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	49, // 70: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	55, // 71: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	51, // 72: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	28, // 73: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	53, // 74: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	5,  // 75: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	3,  // 76: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	36, // 77: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	57, // 78: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	63, // 79: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	65, // 80: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	68, // 81: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	71, // 82: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	74, // 83: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	7,  // 84: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	9,  // 85: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	11, // 86: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	60, // [60:87] is the sub-list for method output_type
-	33, // [33:60] is the sub-list for method input_type
+	60, // 42: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	62, // 43: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	48, // 44: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	54, // 45: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	50, // 46: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	27, // 47: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	52, // 48: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	4,  // 49: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	2,  // 50: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	35, // 51: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	56, // 52: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	64, // 53: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	66, // 54: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	69, // 55: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	72, // 56: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	74, // 57: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	6,  // 58: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	8,  // 59: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	10, // 60: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	22, // 61: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	26, // 62: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	33, // 63: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	38, // 64: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	40, // 65: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	42, // 66: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	44, // 67: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	47, // 68: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	59, // 69: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	61, // 70: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	63, // 71: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	49, // 72: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	55, // 73: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	51, // 74: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	28, // 75: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	53, // 76: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	5,  // 77: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	3,  // 78: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	36, // 79: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	57, // 80: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	65, // 81: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	67, // 82: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	70, // 83: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	73, // 84: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	76, // 85: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	7,  // 86: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	9,  // 87: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	11, // 88: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	61, // [61:89] is the sub-list for method output_type
+	33, // [33:61] is the sub-list for method input_type
 	33, // [33:33] is the sub-list for extension type_name
 	33, // [33:33] is the sub-list for extension extendee
 	0,  // [0:33] is the sub-list for field type_name
@@ -5774,7 +5873,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   79,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

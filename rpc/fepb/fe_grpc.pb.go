@@ -31,6 +31,7 @@ const (
 	Frontend_Release_FullMethodName        = "/dorisgo.fepb.Frontend/Release"
 	Frontend_Outcomes_FullMethodName       = "/dorisgo.fepb.Frontend/Outcomes"
 	Frontend_GonePartitions_FullMethodName = "/dorisgo.fepb.Frontend/GonePartitions"
+	Frontend_GroupTable_FullMethodName     = "/dorisgo.fepb.Frontend/GroupTable"
 	Frontend_GoneReplicas_FullMethodName   = "/dorisgo.fepb.Frontend/GoneReplicas"
 	Frontend_WatchCatalog_FullMethodName   = "/dorisgo.fepb.Frontend/WatchCatalog"
 	Frontend_Change_FullMethodName         = "/dorisgo.fepb.Frontend/Change"
@@ -67,6 +68,8 @@ type FrontendClient interface {
 	Outcomes(ctx context.Context, in *OutcomesRequest, opts ...grpc.CallOption) (*OutcomesReply, error)
 	// GonePartitions reports which partitions and tables were dropped for good.
 	GonePartitions(ctx context.Context, in *GonePartitionsRequest, opts ...grpc.CallOption) (*GonePartitionsReply, error)
+	// GroupTable gives a BE that replays a WAL its table, which may be in the recycle bin.
+	GroupTable(ctx context.Context, in *GroupTableRequest, opts ...grpc.CallOption) (*GroupTableReply, error)
 	// GoneReplicas tells which replicas of a BE are no longer in the catalog.
 	GoneReplicas(ctx context.Context, in *GoneReplicasRequest, opts ...grpc.CallOption) (*GoneReplicasReply, error)
 	// WatchCatalog sends what changed in the catalog since the BE last heard, then its
@@ -195,6 +198,16 @@ func (c *frontendClient) GonePartitions(ctx context.Context, in *GonePartitionsR
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(GonePartitionsReply)
 	err := c.cc.Invoke(ctx, Frontend_GonePartitions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *frontendClient) GroupTable(ctx context.Context, in *GroupTableRequest, opts ...grpc.CallOption) (*GroupTableReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GroupTableReply)
+	err := c.cc.Invoke(ctx, Frontend_GroupTable_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -388,6 +401,8 @@ type FrontendServer interface {
 	Outcomes(context.Context, *OutcomesRequest) (*OutcomesReply, error)
 	// GonePartitions reports which partitions and tables were dropped for good.
 	GonePartitions(context.Context, *GonePartitionsRequest) (*GonePartitionsReply, error)
+	// GroupTable gives a BE that replays a WAL its table, which may be in the recycle bin.
+	GroupTable(context.Context, *GroupTableRequest) (*GroupTableReply, error)
 	// GoneReplicas tells which replicas of a BE are no longer in the catalog.
 	GoneReplicas(context.Context, *GoneReplicasRequest) (*GoneReplicasReply, error)
 	// WatchCatalog sends what changed in the catalog since the BE last heard, then its
@@ -458,6 +473,9 @@ func (UnimplementedFrontendServer) Outcomes(context.Context, *OutcomesRequest) (
 }
 func (UnimplementedFrontendServer) GonePartitions(context.Context, *GonePartitionsRequest) (*GonePartitionsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method GonePartitions not implemented")
+}
+func (UnimplementedFrontendServer) GroupTable(context.Context, *GroupTableRequest) (*GroupTableReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method GroupTable not implemented")
 }
 func (UnimplementedFrontendServer) GoneReplicas(context.Context, *GoneReplicasRequest) (*GoneReplicasReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method GoneReplicas not implemented")
@@ -683,6 +701,24 @@ func _Frontend_GonePartitions_Handler(srv interface{}, ctx context.Context, dec 
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(FrontendServer).GonePartitions(ctx, req.(*GonePartitionsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Frontend_GroupTable_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GroupTableRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).GroupTable(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_GroupTable_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).GroupTable(ctx, req.(*GroupTableRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -985,6 +1021,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GonePartitions",
 			Handler:    _Frontend_GonePartitions_Handler,
+		},
+		{
+			MethodName: "GroupTable",
+			Handler:    _Frontend_GroupTable_Handler,
 		},
 		{
 			MethodName: "GoneReplicas",
