@@ -211,12 +211,20 @@ func dump(b *block.Block) (out [][]string) {
 	return out
 }
 
-// TestConvertWaits: the copy of the catalog may not know the table yet.
+// silentLeader never answers.
+type silentLeader struct{}
+
+func (silentLeader) Call(ctx context.Context, _ func(context.Context, fepb.FrontendClient) error) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// TestConvertWaits: the copy of the catalog does not know the table, and the leader does not answer.
 func TestConvertWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		g := Groups{Sink: &Sink{Catalog: catalogOf(t)}}
+		g := Groups{Sink: &Sink{Catalog: catalogOf(t), leader: silentLeader{}}}
 		if _, _, err := g.Convert(ctx, &wal.Header{TableID: 7}, nil); err == nil {
 			t.Error("rows of an unknown table were converted")
 		}
