@@ -177,8 +177,9 @@ func (s *State) undecidedIn(t *Table, which func(*txn.Txn) bool) []*txn.Txn {
 // RewriteAwaits are transactions that hold up the table's job, which cuts the partitions in
 // their order, not in that of their shadows.
 func (s *State) RewriteAwaits(t *Table) []*txn.Txn {
+	shadows := t.Rewrite.BySource()
 	for _, p := range t.KeptPartitions() {
-		if sh := t.Rewrite.ShadowOf(p.ID); sh != nil && sh.Cut == 0 {
+		if sh := shadows[p.ID]; sh != nil && sh.Cut == 0 {
 			return s.cutAwaits(t, sh)
 		}
 	}
@@ -187,8 +188,9 @@ func (s *State) RewriteAwaits(t *Table) []*txn.Txn {
 
 // MaySwitch reports whether SwitchShadows is due.
 func (s *State) MaySwitch(t *Table) bool {
+	shadows := t.Rewrite.BySource()
 	for _, p := range t.KeptPartitions() {
-		sh := t.Rewrite.ShadowOf(p.ID)
+		sh := shadows[p.ID]
 		if !sh.Whole() {
 			return false
 		}

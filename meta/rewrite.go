@@ -57,6 +57,18 @@ func (j *Rewrite) ShadowOf(source int64) *Shadow {
 	return j.find(func(sh Shadow) bool { return sh.Source == source })
 }
 
+// BySource has ShadowOf for all partitions, for those who would ask for each.
+func (j *Rewrite) BySource() map[int64]*Shadow {
+	if j == nil {
+		return nil
+	}
+	all := make(map[int64]*Shadow, len(j.Shadows))
+	for i := range j.Shadows {
+		all[j.Shadows[i].Source] = &j.Shadows[i]
+	}
+	return all
+}
+
 // Shadow is ShadowOf by the shadow's own id.
 func (j *Rewrite) Shadow(id int64) *Shadow {
 	return j.find(func(sh Shadow) bool { return sh.ID == id })
@@ -94,9 +106,10 @@ func (t *Table) ownRewrite() *Rewrite {
 
 // RewriteProgress counts the tablets that the table's job has copied, and all.
 func (t *Table) RewriteProgress() (done, all int) {
+	shadows := t.Rewrite.BySource()
 	for _, p := range t.KeptPartitions() {
 		all += len(p.Tablets)
-		if sh := t.Rewrite.ShadowOf(p.ID); sh.follows() {
+		if sh := shadows[p.ID]; sh.follows() {
 			done += len(p.Tablets) - len(sh.Left)
 		}
 	}

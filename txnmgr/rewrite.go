@@ -21,6 +21,9 @@ const (
 	// shadowsAhead is how many partitions have a shadow before their turn. They share one wait
 	// for older transactions, at the price of rows that are written twice in vain.
 	shadowsAhead = 16
+	// rewriteRounds is about how many rounds a table with many partitions takes. Each looks at the
+	// whole table and sends it to the backends, so their number must not grow with the table.
+	rewriteRounds = 32
 	// rewritePause lies between two looks at a job. After errors it grows to rewriteBackoff.
 	rewritePause, rewriteBackoff = 50 * time.Millisecond, 10 * time.Second
 )
@@ -101,7 +104,7 @@ func overdue(t *meta.Table) bool {
 	return time.Now().UnixMilli()-t.Rewrite.StartMs > t.Rewrite.TimeoutMs
 }
 
-// next chooses the step that is due. Partitions are cut and copied one at a time.
+// next chooses the step that is due. The partitions of a round are cut together, and copied one at a time.
 func (j *rewrite) next(s *meta.State, t *meta.Table) func(context.Context) error {
 	if s.UnsettledTable(t.ID) { // if the switch was forgotten, the shadows hold the only rows
 		return j.await(nil)
@@ -112,25 +115,47 @@ func (j *rewrite) next(s *meta.State, t *meta.Table) func(context.Context) error
 	if overdue(t) {
 		return func(ctx context.Context) error { return j.cancel(ctx, "Timeout") }
 	}
-	if s.MaySwitch(t) {
+	shadows, kept := t.Rewrite.BySource(), t.KeptPartitions()
+	todo := slices.DeleteFunc(slices.Clone(kept), func(p *meta.Partition) bool { return shadows[p.ID].Whole() })
+	if len(todo) == 0 && s.MaySwitch(t) {
 		return func(ctx context.Context) error { return j.advance(ctx, meta.SwitchShadows, 0, nil) }
 	}
-	todo := slices.DeleteFunc(slices.Clone(t.KeptPartitions()), func(p *meta.Partition) bool { return t.Rewrite.ShadowOf(p.ID).Whole() })
-	for _, p := range todo[:min(len(todo), shadowsAhead)] {
-		if sh := t.Rewrite.ShadowOf(p.ID); sh == nil || sh.Spoiled {
-			return func(ctx context.Context) error { return j.addShadow(ctx, t, p) }
-		}
+	size := max(len(kept)/rewriteRounds, 1)
+	first := func(n int, which func(*meta.Partition, *meta.Shadow) bool) []*meta.Partition {
+		out := slices.DeleteFunc(slices.Clone(todo[:min(len(todo), n)]), func(p *meta.Partition) bool { return !which(p, shadows[p.ID]) })
+		return out[:min(len(out), size)]
 	}
-	if len(todo) > 0 {
-		p, sh := todo[0], t.Rewrite.ShadowOf(todo[0].ID)
-		if s.MayCut(t, sh) {
-			return func(ctx context.Context) error { return j.advance(ctx, meta.CutShadow, p.ID, nil) }
-		}
-		if v, _ := s.PartitionVersion(p.ID); sh.Cut != 0 && v.Visible >= sh.Cut {
-			return func(ctx context.Context) error { return j.fill(ctx, t, p, sh) }
-		}
+	if bare := first(max(size, shadowsAhead), func(_ *meta.Partition, sh *meta.Shadow) bool { return sh == nil || sh.Spoiled }); len(bare) > 0 {
+		return together(bare, func(ctx context.Context, p *meta.Partition) error { return j.addShadow(ctx, t, p) })
 	}
-	return j.await(s.RewriteAwaits(t))
+	if due := first(size, func(_ *meta.Partition, sh *meta.Shadow) bool { return s.MayCut(t, sh) }); len(due) > 0 {
+		return together(due, func(ctx context.Context, p *meta.Partition) error { return j.advance(ctx, meta.CutShadow, p.ID, nil) })
+	}
+	cut := first(size, func(p *meta.Partition, sh *meta.Shadow) bool {
+		v, _ := s.PartitionVersion(p.ID)
+		return sh.Cut != 0 && v.Visible >= sh.Cut
+	})
+	if len(cut) == 0 {
+		return j.await(s.RewriteAwaits(t))
+	}
+	return func(ctx context.Context) (err error) {
+		for i := 0; i < len(cut) && err == nil && ctx.Err() == nil; i++ {
+			err = j.fill(ctx, t, cut[i], shadows[cut[i].ID])
+		}
+		return err
+	}
+}
+
+// together takes a step for several partitions at once, so that backends hear of them in few
+// changes of the catalog.
+func together(parts []*meta.Partition, step func(context.Context, *meta.Partition) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		var all errgroup.Group
+		for _, p := range parts {
+			all.Go(func() error { return step(ctx, p) })
+		}
+		return all.Wait()
+	}
 }
 
 // await is the step of a job that waits for transactions. It has their groups sealed.
