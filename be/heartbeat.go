@@ -21,6 +21,7 @@ func (n *Node) repeat() {
 	dropped := map[int64]bool{}
 	n.every(dropEvery, "cannot remove dropped partitions", func(ctx context.Context) error { return n.dropGone(ctx, dropped) })
 	n.every(removeEvery, "cannot remove dropped replicas", n.removeGone)
+	n.every(rebuildEvery, "a tablet without another replica stays out of service", n.rebuildIndexes())
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)
 }

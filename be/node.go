@@ -158,8 +158,12 @@ func (n *Node) begin(ctx context.Context) error {
 		return err
 	}
 	n.front.While("this backend is waiting for a frontend's catalog")
-	n.wg.Go(func() { n.Catalog.Follow(n.ctx, n.cfg.Leader, n.ID, n.log) })
+	id := n.ID // reportLoss may write it again
+	n.wg.Go(func() { n.Catalog.Follow(n.ctx, n.cfg.Leader, id, n.log) })
 	if err := n.Catalog.Wait(ctx, 0); err != nil {
+		return err
+	}
+	if err := n.reportLoss(ctx); err != nil {
 		return err
 	}
 	return n.serve()
@@ -248,6 +252,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 // register makes this life known to the FE and lets the directories remember
 // it before anything is written under its boot epoch.
 func (n *Node) register(ctx context.Context) error {
+	return n.registerAs(ctx, func(*fepb.RegisterRequest) {})
+}
+
+// registerAs is register with a request that change has seen.
+func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest)) error {
 	id := make([]byte, 16)
 	if _, err := rand.Read(id); err != nil {
 		return fmt.Errorf("cannot make a request id: %w", err)
@@ -270,11 +279,9 @@ func (n *Node) register(ctx context.Context) error {
 		r.LastBootEpoch = max(r.LastBootEpoch, d.BootEpoch)
 	}
 	if len(n.cfg.AcceptLoss) > 0 {
-		r.Replicas, r.Durable = replicaStates(n.Engine.Replicas()), map[int64]int64{}
-		for _, p := range n.Engine.Partitions() {
-			r.Durable[p.PartitionID] = p.Durable
-		}
+		r.Replicas, r.Durable = replicaStates(n.Engine.Replicas()), n.durable()
 	}
+	change(r)
 	reply, err := n.askToRegister(ctx, r)
 	if err != nil {
 		return fmt.Errorf("the frontend did not register this backend: %w", err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -76,21 +77,9 @@ func replicaStates(list []storage.ReplicaInfo) []*fepb.ReplicaState {
 // assigned returns the ids of the replicas that the catalog places here, by tablet.
 func (n *Node) assigned() map[int64]storage.ReplicaInfo {
 	mine := map[int64]storage.ReplicaInfo{}
-	for _, id := range n.Catalog.TableIDs() {
-		t, ok := n.Catalog.TableByID(id)
-		if !ok {
-			continue
-		}
-		for _, p := range t.AllPartitions() {
-			for _, tablet := range p.Tablets {
-				for _, r := range tablet.Replicas {
-					if r.BackendID == n.ID {
-						mine[tablet.ID] = storage.ReplicaInfo{PartitionID: p.ID, TabletID: tablet.ID, ReplicaID: r.ID}
-					}
-				}
-			}
-		}
-	}
+	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
+		mine[t.ID] = storage.ReplicaInfo{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID}
+	})
 	return mine
 }
 

@@ -459,7 +459,7 @@ func asideText(reason wal.Reason) string {
 	case wal.Damaged:
 		return "damaged WAL file set aside: run dorisgo wal salvage to see what is lost and commit the rest"
 	case wal.Torn:
-		return "WAL file with an unfinished frame set aside: everything before it is in the table"
+		return "WAL file with an unfinished frame set aside: the rows before that frame are in the table; it was never acknowledged, unless the disk has lost writes after their fsync"
 	default:
 		return "WAL file set aside: its rows are not in the table"
 	}

@@ -16,7 +16,7 @@ type ContentSum struct {
 	Rows int64
 }
 
-// Checksum reads all rows that a replica has at a version. Its errors are those
+// Checksum reads all rows that a replica has at a version, and its key index. Its errors are those
 // of Snapshot; doriserr.Conflict says that this BE has another replica.
 func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID, version int64) (out ContentSum, err error) {
 	if t := e.tablet(tabletID); t != nil && !t.isReplica(replicaID) {
@@ -49,7 +49,12 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 		for i := 0; i < len(s.rowsets) && err == nil; i++ {
 			err = add(e.liveSpec(ctx, s.db, s.state, s.rowsets[i:i+1], cols, s.dead))
 		}
-		return out, e.noteDamage(s.state, err)
+		if err != nil {
+			return out, e.noteDamage(s.state, err)
+		}
+		// The index is held against the rows and not summed up: replicas trim theirs at
+		// different times, and the sum must stay what earlier releases compute.
+		return out, s.auditIndex(ctx)
 	}
 	for in, err := range s.Inline(ctx) {
 		if err == nil {

@@ -47,6 +47,8 @@
 //     several roots claim the newest counts (rule 6; TestLoseRoot).
 //   - A UNIQUE tablet shows the same rows at a version on every replica, whatever each
 //     has merged, swept or cloned (H22; TestUniqueModel, TestUniqueCrash).
+//   - Damage in Pebble costs the replicas that it touches, never a wrong answer or a
+//     Parquet file (repair.go, gaps.go, reindex.go; TestDamagedPebble, TestRepairCrash).
 //   - Pebble never meets a full disk (H41; TestDiskFull).
 //
 // Start with Engine, then pending.go, replica.go, publish.go, fill.go,

@@ -107,17 +107,30 @@ type RootInfo struct {
 	// New says that no registration was ever recorded, so that the root may be
 	// registered; otherwise it must be known already.
 	New bool
+	// Repaired says that the root lost a part of what it had, as an older copy of it would.
+	// It holds until LossReported.
+	Repaired bool
 	// Err is why the root is out of service, nil if it is in service.
 	Err error
 }
 
 // Open opens the storage roots, formats those that are empty directories, and
-// finds what they hold. On an error nothing stays open.
+// finds what they hold. It repairs a Pebble that is damaged. On an error nothing stays open.
 func Open(ctx context.Context, opts Options) (e *Engine, err error) {
 	opts, err = opts.withDefaults()
 	if err != nil {
 		return nil, err
 	}
+	// Damage that one try meets is mended or noted for the next.
+	for range 2*len(opts.Roots) + 1 {
+		if e, err = openOnce(ctx, opts); !errors.Is(err, ErrDamaged) && !pebble.IsCorruptionError(err) {
+			break
+		}
+	}
+	return e, err
+}
+
+func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	e = &Engine{
 		opts: opts, fs: opts.FS, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
@@ -132,7 +145,7 @@ func Open(ctx context.Context, opts Options) (e *Engine, err error) {
 	}()
 	e.healthy.Store(int64(len(opts.Roots)))
 	for i, ro := range opts.Roots {
-		r, err := e.openRoot(i, ro.Path)
+		r, err := e.openRoot(ctx, i, ro.Path)
 		if err != nil {
 			return e, err
 		}
@@ -158,7 +171,7 @@ func Open(ctx context.Context, opts Options) (e *Engine, err error) {
 		return e, err
 	}
 	e.open.Store(true)
-	return e, nil
+	return e, e.damageErr()
 }
 
 // Close makes publishes durable and closes the roots. Nothing may be running,
@@ -183,6 +196,7 @@ func (e *Engine) Roots() []RootInfo {
 		r.idMu.Lock()
 		infos[i] = RootInfo{UUID: r.id.uuid, Path: r.path, BootEpoch: r.id.bootEpoch, New: r.id.bootEpoch == 0, Err: r.err()}
 		r.idMu.Unlock()
+		infos[i].Repaired = r.repaired.Load()
 	}
 	return infos
 }

@@ -2,7 +2,9 @@ package storage
 
 import (
 	"context"
+	"errors"
 
+	"dorisgo/storage/mend"
 	"dorisgo/storage/pk"
 )
 
@@ -71,3 +73,39 @@ func HasIndex(e *Engine) bool {
 
 // HasDeletes reports whether predicates hide rows of a snapshot.
 func HasDeletes(s *Snapshot) bool { return s.hidden != nil }
+
+// FlushPebble moves the log of the first root into a table, and may merge all tables.
+func FlushPebble(e *Engine, compact bool) error {
+	db := e.roots[0].db
+	// These overlap every table.
+	if err := errors.Join(db.Delete([]byte("a"), nil), db.Delete([]byte("z"), nil), db.Flush()); err != nil || !compact {
+		return err
+	}
+	return db.Compact(context.Background(), mend.Everything.From, mend.Everything.To, false)
+}
+
+func indexRange(e *Engine, tabletID int64, from, to string) mend.Gap {
+	gen := e.tablet(tabletID).indexGen
+	return mend.Gap{From: append(key(keyIndex, tabletID, gen), from...), To: append(key(keyIndex, tabletID, gen), to...)}
+}
+
+// LoseIndexKeys has the next start find a gap in a key index.
+func LoseIndexKeys(e *Engine, tabletID int64, from, to string) error {
+	return e.roots[0].writeDamageNote(damageNote{Kept: "damaged-1", Gaps: mend.Gaps{indexRange(e, tabletID, from, to)}})
+}
+
+// DeleteIndexKeys takes a part out of a key index, unnoticed.
+func DeleteIndexKeys(e *Engine, tabletID int64, from, to string) error {
+	g := indexRange(e, tabletID, from, to)
+	return e.roots[0].db.DeleteRange(g.From, g.To, nil)
+}
+
+// FirstTable is a file of the first root's Pebble that is in use.
+func FirstTable(e *Engine) (string, error) {
+	r := e.roots[0]
+	tables, err := mend.Tables(r.fs, r.metaDir(), r.db)
+	if err != nil {
+		return "", err
+	}
+	return tables[0].Path, nil
+}

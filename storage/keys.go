@@ -23,6 +23,7 @@ const (
 	keyLost      = 'l' // UUID of a root that the others went on without -> when, where
 	keyIndex     = 'k' // tablet, index generation, then package pk's keys
 	keyIndexGen  = 'b' // tablet -> index generation, 0 without the record
+	keyRepaired  = 'm' // the last damage whose gaps were closed
 )
 
 // tabletLetters start the keys that go with a tablet, besides its record.

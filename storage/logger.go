@@ -33,9 +33,20 @@ func (l pebbleLogger) Fatalf(format string, args ...any) {
 	l.fail("pebble: " + fmt.Sprintf(format, args...))
 }
 
-func pebbleEvents(log *slog.Logger) *pebble.EventListener {
+func pebbleEvents(r *root) *pebble.EventListener {
+	log := r.log.With("root", r.path)
 	return &pebble.EventListener{
-		BackgroundError: func(err error) { log.Error("pebble: background error", "err", err) },
+		// Without it, damage is fatal.
+		DataCorruption: func(i pebble.DataCorruptionInfo) {
+			if err := r.checkTable(i.Path, func() bool { return true }); err != nil && r.err() == nil {
+				log.Error("cannot check a file of the key-value store", "path", i.Path, "err", err)
+			}
+		},
+		BackgroundError: func(err error) {
+			if !pebble.IsCorruptionError(err) { // checkTable has spoken; Pebble tries again without a pause
+				log.Error("pebble: background error", "err", err)
+			}
+		},
 		DiskSlow:        func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
 		WriteStallBegin: func(i pebble.WriteStallBeginInfo) { log.Warn("pebble: writes stalled", "reason", i.Reason) },
 		WriteStallEnd:   func() { log.Info("pebble: writes resumed") },

@@ -8,6 +8,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
@@ -71,7 +73,15 @@ func (e *Engine) noteLookupDamage(l Lookup, err error) error {
 
 // lookup returns the rows that search adds to an answer. It may stop early once ctx ends,
 // and may be called again with a new answer.
-func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *answer) error) (_ *block.Block, err error) {
+func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *answer) error) (*block.Block, error) {
+	rows, err := e.lookupOnce(ctx, l, search)
+	if err != nil && pebble.IsCorruptionError(err) {
+		return e.lookupOnce(ctx, l, search) // see checkTable
+	}
+	return rows, err
+}
+
+func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View, *answer) error) (_ *block.Block, err error) {
 	if rows, err := e.lookupStored(ctx, l, search); !errors.Is(err, errNeedsPin) {
 		return rows, err
 	}

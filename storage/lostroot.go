@@ -24,6 +24,10 @@ func (e *Engine) rootFailed(r *root, msg string) {
 		e.opts.Fatal(r.path, msg)
 		return
 	}
+	e.wakeRoots()
+}
+
+func (e *Engine) wakeRoots() {
 	select {
 	case e.rootWake <- struct{}{}:
 	default:
@@ -35,7 +39,7 @@ func (e *Engine) rootFailed(r *root, msg string) {
 func (e *Engine) runRoots(ctx context.Context) error {
 	for {
 		for _, r := range e.roots {
-			if r.err() == nil || r.left.Load() {
+			if r.err() == nil || r.left.Load() || errors.Is(r.err(), ErrDamaged) {
 				continue
 			}
 			if err := e.leaveRoot(ctx, r); err != nil && ctx.Err() == nil {

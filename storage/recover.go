@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"dorisgo/storage/rowset"
@@ -12,6 +13,10 @@ import (
 // has written what it found in its log to tables before it opened.
 func (e *Engine) recover(ctx context.Context, r *root) error {
 	rec := &recovery{e: e, r: r}
+	if r.damage != nil {
+		rec.damage = *r.damage
+		r.repaired.Store(rec.damage.Kept != "")
+	}
 	for _, s := range []struct {
 		letter byte
 		load   func(k, v []byte) error
@@ -40,6 +45,7 @@ func (e *Engine) recover(ctx context.Context, r *root) error {
 type recovery struct {
 	e        *Engine
 	r        *root
+	damage   damageNote
 	replaced []replacedRowset
 	// named are the rowsets with a file, by tablet.
 	named map[int64]map[string]namedFile
@@ -155,7 +161,7 @@ func (rec *recovery) live(_, v []byte) error {
 	}
 	node := &tablet.Rowset{Record: r}
 	rec.name(&r, &node.Damaged)
-	return t.graph.Add(node)
+	return errors.Join(rec.checkInline(&r, &node.Damaged), t.graph.Add(node))
 }
 
 // name notes that a file is known; damaged is set if the file is missing or has
@@ -190,6 +196,9 @@ func (rec *recovery) pending(k, v []byte) error {
 	rs := &pendingRowset{Record: r, tablet: rec.e.tablets[r.TabletID]}
 	if t != nil {
 		rec.name(&r, &rs.damaged)
+		if err := rec.checkInline(&r, &rs.damaged); err != nil {
+			return err
+		}
 	}
 	tx := rec.e.lockTxn(keyNum(k, 0))
 	tx.rowsets[r.ID] = rs

@@ -31,6 +31,16 @@ type root struct {
 	lock   io.Closer
 	db     *pebble.DB
 	dur    durability
+	// options are those of db.
+	options *pebble.Options
+	// wake has the engine look at the roots.
+	wake func()
+
+	mendMu sync.Mutex // guards damage and the file, and is held to check a table
+	// damage is the note that Open found or wrote, until the loss is reported.
+	damage *damageNote
+	// repaired says that damage names a loss.
+	repaired atomic.Bool
 
 	idMu sync.Mutex // guards id and the file
 	id   identity
@@ -109,6 +119,9 @@ func (r *root) sync() error {
 // get copies a value out of Pebble; nil if there is none.
 func (r *root) get(k []byte) ([]byte, error) {
 	v, closer, err := r.db.Get(k)
+	if pebble.IsCorruptionError(err) {
+		v, closer, err = r.db.Get(k) // see checkTable
+	}
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
 	}
@@ -152,6 +165,8 @@ func (r *root) addColumns(id rowset.ColumnsID, cols []value.Column) {
 	r.cols[id] = cols
 	r.colMu.Unlock()
 }
+
+func (r *root) metaDir() string { return r.fs.PathJoin(r.path, dirMeta) }
 
 func (r *root) tabletDir(tabletID int64) string {
 	return r.fs.PathJoin(r.path, dirData, fmt.Sprint(tabletID))

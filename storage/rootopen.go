@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/mend"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -30,15 +33,19 @@ const pebbleFormat = pebble.FormatTableFormatV6
 
 // openRoot locks a root, checks that it is what it was, and opens its Pebble.
 // An empty directory is formatted; nothing else ever is.
-func (e *Engine) openRoot(index int, path string) (r *root, err error) {
+func (e *Engine) openRoot(ctx context.Context, index int, path string) (r *root, err error) {
 	r = &root{
-		index: index, path: path, fs: e.fs, log: e.opts.Logger, failed: e.rootFailed,
+		index: index, path: path, fs: e.fs, log: e.opts.Logger, failed: e.rootFailed, wake: e.wakeRoots,
 		cols: map[rowset.ColumnsID][]value.Column{}, dirs: map[int64]struct{}{},
 	}
 	r.dur.wake = make(chan struct{}, 1)
 	r.last = vfs.OnDiskFull(r.fs, func() { r.dropBallast("a write found no space") })
+	r.options = e.pebbleOptions(r)
 	defer func() {
 		if err != nil {
+			if failure := r.err(); errors.Is(failure, ErrDamaged) {
+				err = failure
+			}
 			err = fmt.Errorf("cannot open storage root %s: %w", path, err)
 			if cerr := r.close(); cerr != nil {
 				e.opts.Logger.Warn("cannot close storage root", "root", path, "err", cerr)
@@ -64,7 +71,13 @@ func (e *Engine) openRoot(index int, path string) (r *root, err error) {
 	if err == nil && !r.id.ready {
 		err = e.format(r)
 	} else if err == nil {
-		err = e.openPebble(r, false)
+		err = e.openStored(r)
+	}
+	if err == nil {
+		err = r.checkTables(ctx, startCheckBytes)
+	}
+	if err == nil {
+		err = r.closeGaps(ctx)
 	}
 	if err != nil {
 		return r, err
@@ -127,32 +140,25 @@ func (e *Engine) format(r *root) error {
 	return writeIdentity(r.fs, r.path, r.id)
 }
 
-func (e *Engine) openPebble(r *root, create bool) error {
-	dir := r.fs.PathJoin(r.path, dirMeta)
-	if !create {
-		desc, err := pebble.Peek(dir, r.fs)
-		if err != nil && !isNotExist(err) {
-			return err
-		}
-		if err != nil || !desc.Exists {
-			return corrupt("its Pebble (%s) is missing although the root has an identity: files may have been lost, "+
-				"nothing is changed", dir)
-		}
-	}
+func (e *Engine) pebbleOptions(r *root) *pebble.Options {
 	o := &pebble.Options{
-		FS:                 r.last,
+		FS:                 mend.Strict(r.last),
 		Cache:              e.cache,
 		MemTableSize:       e.opts.MemTableBytes,
 		FormatMajorVersion: pebbleFormat,
-		ErrorIfNotExists:   !create,
-		ErrorIfExists:      create,
 		MaxOpenFiles:       256,
 		Logger:             pebbleLogger{e.opts.Logger.With("root", r.path), func(msg string) { _ = r.fail(msg) }},
-		EventListener:      pebbleEvents(e.opts.Logger.With("root", r.path)),
+		EventListener:      pebbleEvents(r),
 	}
 	// A lookup by key then reads one level, not each. The other levels inherit it.
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
-	db, err := pebble.Open(dir, o)
+	return o
+}
+
+func (e *Engine) openPebble(r *root, create bool) error {
+	o := r.options.Clone()
+	o.ErrorIfNotExists, o.ErrorIfExists = !create, create
+	db, err := pebble.Open(r.metaDir(), o)
 	if err != nil {
 		return fmt.Errorf("cannot open its Pebble: %w", err)
 	}

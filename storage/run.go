@@ -15,13 +15,15 @@ import (
 // what was replaced or expired, and scrubs. The engine starts no goroutine of its own; the
 // caller stops Run before it closes the engine. A flush or compaction that fails is
 // logged and tried again. A root that goes out of service is left while there is
-// another one (see leaveRoot); Run ends with an error when none is left.
+// another one (see leaveRoot); Run ends with an error when none is left, and with ErrDamaged
+// when the engine must be opened again.
 func (e *Engine) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return e.runRoots(ctx) })
 	g.Go(func() error { return e.runSpace(ctx) })
 	for _, r := range e.roots {
 		g.Go(func() error { return e.runSync(ctx, r) })
+		g.Go(func() error { return e.runTableScrub(ctx, r) })
 	}
 	g.Go(func() error { return e.runFlush(ctx) })
 	g.Go(func() error { return e.runCompact(ctx) })
@@ -93,8 +95,11 @@ func (e *Engine) runSweep(ctx context.Context) error {
 	return nil
 }
 
-// rootsErr is why the engine cannot continue: no root is in service.
+// rootsErr is why the engine cannot continue: no root is in service, or one waits for its repair.
 func (e *Engine) rootsErr() error {
+	if err := e.damageErr(); err != nil {
+		return err
+	}
 	for _, r := range e.roots {
 		if r.err() == nil {
 			return nil

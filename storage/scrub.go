@@ -1,18 +1,20 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"dorisgo/storage/mend"
 	"dorisgo/storage/tablet"
 )
 
 // Scrub reads all data of a tablet and compares lengths and checksums. The first
 // rowset that is damaged or missing takes the replica out of service from its
-// first version on, and is the error. A tablet that is not here is not an error.
+// first version on, and is the error. So does a key index that does not match the rows. A tablet that is not here is not an error.
 func (e *Engine) Scrub(ctx context.Context, tabletID int64) (err error) {
 	t := e.tablet(tabletID)
 	if t == nil {
@@ -44,6 +46,69 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) (err error) {
 	for _, rs := range rowsets {
 		if err := e.checkData(ctx, db, t, rs); err != nil {
 			return e.noteDamage(t, err)
+		}
+	}
+	return e.scrubIndex(ctx, t)
+}
+
+func (e *Engine) scrubIndex(ctx context.Context, t *tabletState) error {
+	published := e.PublishedVersion(t.partitionID)
+	t.mu.Lock()
+	due := t.graph.Unique() && t.hole == 0 && t.droppedMs == 0 && t.cloned <= published
+	t.mu.Unlock()
+	if !due {
+		return nil
+	}
+	s, err := e.Snapshot(ctx, t.partitionID, t.id, published)
+	if err != nil {
+		return err
+	}
+	return errors.Join(s.auditIndex(ctx), s.Close())
+}
+
+// startCheckBytes is how much of a Pebble is read at a start, which takes a fraction of a second.
+// What is found then interrupts nobody.
+const startCheckBytes = 64 << 20
+
+// checkTables reads the tables of a root's Pebble, the newest first, up to so many bytes.
+func (r *root) checkTables(ctx context.Context, bytes int64) error {
+	tables, err := mend.Tables(r.fs, r.metaDir(), r.db)
+	for i := 0; i < len(tables) && tables[i].Size <= bytes && err == nil; i++ {
+		bytes -= tables[i].Size
+		err = cmp.Or(ctx.Err(), r.scrubTable(tables[i].Path))
+	}
+	return err
+}
+
+// scrubTable is checkTable for a table that a compaction may remove meanwhile.
+func (r *root) scrubTable(path string) error {
+	return r.checkTable(path, func() bool {
+		tables, _ := mend.Tables(r.fs, r.metaDir(), r.db) // if in doubt, the next round tells
+		return slices.ContainsFunc(tables, func(t mend.Table) bool { return t.Path == path })
+	})
+}
+
+// runTableScrub reads the files of a root's Pebble past its cache, spread over ScrubInterval: also
+// the records that are in memory, and the blocks that only a compaction would meet.
+func (e *Engine) runTableScrub(ctx context.Context, r *root) error {
+	for e.opts.ScrubInterval > 0 && r.err() == nil {
+		tables, err := mend.Tables(r.fs, r.metaDir(), r.db)
+		if err != nil {
+			r.log.Warn("cannot list the files of the key-value store", "root", r.path, "err", err)
+		}
+		pause := max(e.opts.ScrubInterval/time.Duration(len(tables)+1), time.Second)
+		rand.Shuffle(len(tables), func(i, j int) { tables[i], tables[j] = tables[j], tables[i] })
+		for _, t := range tables {
+			if !sleep(ctx, pause) {
+				return nil
+			}
+			if err := r.scrubTable(t.Path); err != nil && r.err() == nil {
+				r.log.Warn("cannot check a file of the key-value store", "root", r.path, "path", t.Path, "err", err)
+			}
+		}
+		// A new root has no tables yet.
+		if len(tables) == 0 && !sleep(ctx, min(pause, time.Hour)) {
+			return nil
 		}
 	}
 	return nil

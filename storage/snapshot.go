@@ -225,7 +225,9 @@ func inlineData(ctx context.Context, db pebble.Reader, rowsets []*tablet.Rowset,
 			return err
 		}
 		k := dataKey(rs.TabletID, rs.TxnID, rs.ID)
-		if !it.SeekGE(k) || string(it.Key()) != string(k) {
+		// The second seek finds the block mended, if it can be: see checkTable.
+		found := it.SeekGE(k) || pebble.IsCorruptionError(it.Error()) && it.SeekGE(k)
+		if !found || string(it.Key()) != string(k) {
 			if err := it.Error(); err != nil {
 				return err
 			}

@@ -28,7 +28,7 @@ func beCommand() *cobra.Command {
 	src := sourceFlags(start)
 	start.RunE = func(cmd *cobra.Command, _ []string) error {
 		err := runBE(cmd, *src, accept)
-		for errors.Is(err, be.ErrOutdated) {
+		for be.StartsAgain(err) {
 			err = runBE(cmd, *src, nil)
 		}
 		return err
@@ -121,7 +121,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	}
 	stop, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	if errors.Is(err, be.ErrOutdated) {
+	if be.StartsAgain(err) {
 		cancel() // nobody commits its open groups: the next life does, from their WAL
 	}
 	return errors.Join(err, n.Stop(stop))

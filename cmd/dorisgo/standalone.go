@@ -16,6 +16,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/internal/version"
 	"dorisgo/standalone"
+	"dorisgo/storage"
 )
 
 type standaloneFlags struct {
@@ -30,7 +31,13 @@ func standaloneCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "standalone --data-dir DIR", Short: "Run one frontend and one backend in this process until SIGTERM", Args: cobra.NoArgs,
 		Example: "  dorisgo standalone --data-dir data",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return runStandalone(cmd, f) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			err := runStandalone(cmd, &f)
+			for errors.Is(err, storage.ErrDamaged) && cmd.Context().Err() == nil {
+				err = runStandalone(cmd, &f)
+			}
+			return err
+		},
 	}
 	c.Flags().StringVar(&f.dir, "data-dir", "", "directory of all data; made if it is missing")
 	c.Flags().IntVar(&f.mysql, "mysql-port", 9030, "port of the MySQL protocol; 0 is any free one")
@@ -97,7 +104,7 @@ func standaloneConf(dir string, sets []string) (*conf.FE, *conf.BE, error) {
 	return f, b, nil
 }
 
-func runStandalone(cmd *cobra.Command, f standaloneFlags) error {
+func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	spareProcs()
 	dir, err := filepath.Abs(f.dir)
 	if err != nil {
@@ -139,6 +146,8 @@ func runStandalone(cmd *cobra.Command, f standaloneFlags) error {
 	if f.hints {
 		printHints(out, host, s.Ports)
 	}
+	// A start after damage in the storage keeps the ports.
+	f.mysql, f.feHTTP, f.http, f.acceptLoss, f.hints = s.Ports.MySQL, s.Ports.FEHTTP, s.Ports.BEHTTP, nil, false
 	err = s.Failed(ctx)
 	if err != nil {
 		err = unfitError{err}
@@ -147,6 +156,9 @@ func runStandalone(cmd *cobra.Command, f standaloneFlags) error {
 	}
 	stop, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
+	if errors.Is(err, storage.ErrDamaged) {
+		cancel() // open groups cannot be stored: the next start commits them from their WAL
+	}
 	return errors.Join(err, s.Stop(stop))
 }
 

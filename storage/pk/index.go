@@ -21,6 +21,7 @@ const (
 	sectionForgot  = 'f' // the last of sectionDeletes that was removed
 	sectionHistory = 'h' // version, key -> the entry that the version replaced; empty or missing for none
 	sectionKeys    = 'k' // key -> entry
+	sectionLoss    = 'l' // only while the index lacks a part
 	sectionOldest  = 'o' // the oldest version that can be read
 	sectionUndo    = 'u' // the version of an unfinished publish
 )
@@ -84,21 +85,41 @@ func (x Index) DiskBytes() (int64, error) {
 // errStop ends a scan without an error.
 var errStop = errors.New("stop")
 
+// scan goes on once after a damaged block, which is mended by then if it can be.
 func scan(r pebble.Reader, from, to []byte, visit func(k, v []byte) error) error {
+	rest, err := scanOnce(r, from, to, visit)
+	if rest != nil {
+		_, err = scanOnce(r, rest, to, visit)
+	}
+	return err
+}
+
+// scanOnce returns where the rest begins if it met a damaged block.
+func scanOnce(r pebble.Reader, from, to []byte, visit func(k, v []byte) error) (rest []byte, err error) {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {
-		return err
+		return nil, err
 	}
+	var last []byte
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		var v []byte
 		if v, err = it.ValueAndErr(); err == nil {
+			last = append(last[:0], it.Key()...)
 			err = visit(it.Key(), v)
 		}
 	}
 	if errors.Is(err, errStop) {
-		err = nil
+		_ = it.Close() // what lies ahead is not needed
+		return nil, nil
 	}
-	return errors.Join(err, it.Close())
+	if last != nil {
+		from = append(last, 0)
+	}
+	closed := it.Close()
+	if err != nil || !pebble.IsCorruptionError(closed) {
+		return nil, errors.Join(err, closed)
+	}
+	return from, closed
 }
 
 // put sets a key, or deletes it if the value is empty.

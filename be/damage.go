@@ -1,0 +1,129 @@
+package be
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+	"dorisgo/storage"
+)
+
+// StartsAgain reports whether a life that failed is followed by another in the same process.
+func StartsAgain(err error) bool {
+	return errors.Is(err, ErrOutdated) || errors.Is(err, storage.ErrDamaged)
+}
+
+// eachReplica visits the replicas that the catalog places here.
+func (n *Node) eachReplica(visit func(*meta.Partition, *meta.Tablet, meta.Replica)) {
+	for _, id := range n.Catalog.TableIDs() {
+		t, ok := n.Catalog.TableByID(id)
+		if !ok {
+			continue
+		}
+		for _, p := range t.AllPartitions() {
+			for _, tablet := range p.Tablets {
+				for _, r := range tablet.Replicas {
+					if r.BackendID == n.ID {
+						visit(p, tablet, r)
+					}
+				}
+			}
+		}
+	}
+}
+
+// reportLoss tells the frontends what a repair of the storage has cost, before anything is served.
+// A tablet that storage has forgotten looks like one that never had rows, so this life registers
+// once more, as an older copy of itself: the log then believes only what it names.
+func (n *Node) reportLoss(ctx context.Context) error {
+	loss := n.Engine.Loss()
+	if !loss.Forgets() {
+		return n.Engine.LossReported()
+	}
+	if err := n.freshCatalog(ctx); err != nil {
+		return err
+	}
+	left, stored := n.Engine.Replicas(), map[int64]bool{}
+	for _, r := range left {
+		stored[r.TabletID] = true
+	}
+	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
+		// Lost versions are made up for, but a lost clone is not: so only a replica that was
+		// created with its tablet, under one of the next ids, is sure to have had none.
+		original := r.ID <= t.ID+int64(len(t.Replicas))
+		if !stored[t.ID] && !loss.Tablet(t.ID) && (original || !loss.Behind) {
+			left = append(left, storage.ReplicaInfo{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID})
+		}
+	})
+	err := n.registerAs(ctx, func(r *fepb.RegisterRequest) {
+		r.LastBootEpoch, r.Replicas, r.Durable = 0, replicaStates(left), n.durable()
+		for i, root := range n.Engine.Roots() {
+			if root.Repaired {
+				r.Dirs[i].BootEpoch, r.AcceptLoss = 0, append(r.AcceptLoss, r.Dirs[i].Uuid)
+			}
+		}
+	})
+	if err == nil {
+		err = n.freshCatalog(ctx)
+	}
+	// A query that was planned a moment ago must not find these empty.
+	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
+		if err == nil && r.Cloning && !stored[t.ID] {
+			_, err = n.Engine.Jump(ctx, p.ID, 0, []storage.TabletReplica{{TabletID: t.ID, ReplicaID: r.ID, FromClone: true}})
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("cannot report what the damaged storage has lost: %w", err)
+	}
+	return n.Engine.LossReported()
+}
+
+// durable are the versions through which partitions survive a power failure.
+func (n *Node) durable() map[int64]int64 {
+	out := map[int64]int64{}
+	for _, p := range n.Engine.Partitions() {
+		out[p.PartitionID] = p.Durable
+	}
+	return out
+}
+
+// freshCatalog waits until the catalog here is as new as the leader's.
+func (n *Node) freshCatalog(ctx context.Context) error {
+	r := &fepb.HeartbeatRequest{BackendId: n.ID, BootEpoch: n.Epoch, WallMs: time.Now().UnixMilli()}
+	n.addUsage(r)
+	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
+	if err != nil {
+		return err
+	}
+	return n.Catalog.Wait(ctx, reply.CatalogIndex)
+}
+
+// rebuildEvery is how often lost key indexes are looked for.
+const rebuildEvery = 10 * time.Second
+
+// rebuildIndexes rebuilds the lost key indexes of tablets that have no other replica. The others
+// are cloned, which also brings back the deletes that they remember.
+func (n *Node) rebuildIndexes() func(context.Context) error {
+	hopeless := map[int64]bool{}
+	return func(ctx context.Context) error {
+		lost := n.Engine.LostIndexes()
+		if len(lost) == 0 {
+			return nil
+		}
+		only := map[int64]bool{}
+		n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, _ meta.Replica) { only[t.ID] = len(t.Replicas) == 1 })
+		var errs []error
+		for _, id := range lost {
+			if only[id] && !hopeless[id] {
+				err := n.Engine.RebuildIndex(ctx, id)
+				hopeless[id], errs = doriserr.Is(err, doriserr.Corrupt), append(errs, err)
+			}
+		}
+		return errors.Join(errs...)
+	}
+}

@@ -1,0 +1,55 @@
+package mend
+
+import (
+	"errors"
+	"hash/crc32"
+	"math/bits"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// maxMendBytes bounds what one checksum is asked about. Worse damage looks like a flipped
+// bit once in 2^32 / bits cases: one in 130,000 for the usual block of 4 KiB.
+const maxMendBytes = 2 << 20
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Pebble stores a CRC32C rotated and with a constant added.
+const maskDelta = 0xa282ead8
+
+func checksum(b []byte) uint32 {
+	return bits.RotateLeft32(crc32.Checksum(b, castagnoli), -15) + maskDelta
+}
+
+// flippedBit finds the one bit that keeps a body from matching its checksum. The bits of the
+// checksum are counted after those of the body.
+func flippedBit(body []byte, stored uint32) (bit int, ok bool) {
+	if len(body) > maxMendBytes {
+		return 0, false
+	}
+	if diff := checksum(body) ^ stored; bits.OnesCount32(diff) == 1 {
+		return 8*len(body) + bits.TrailingZeros32(diff), true
+	}
+	// A CRC is linear: what a bit changes in it depends only on its distance from the end.
+	want := crc32.Checksum(body, castagnoli) ^ bits.RotateLeft32(stored-maskDelta, 15)
+	change := uint32(crc32.Castagnoli)
+	for bit := 8*len(body) - 1; bit >= 0; bit-- {
+		if change == want {
+			return bit, true
+		}
+		change = change>>1 ^ crc32.Castagnoli&-(change&1)
+	}
+	return 0, false
+}
+
+// writeByte changes one byte of a file durably. No crash can leave that half done.
+func writeByte(fs vfs.FS, path string, off int64, b byte) error {
+	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	if _, err = f.WriteAt([]byte{b}, off); err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
+}
