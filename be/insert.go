@@ -100,7 +100,10 @@ func (in *inserter) serveTurn(stream bepb.Backend_InsertServer, job *bepb.Insert
 }
 
 func insertReply(res insert.Result) *bepb.InsertReply {
-	return &bepb.InsertReply{Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError), FirstId: res.FirstID}
+	return &bepb.InsertReply{
+		Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError), FirstId: res.FirstID,
+		Unconverted: int64(res.Unconverted), FirstUnconverted: []byte(res.FirstUnconverted),
+	}
 }
 
 func (in *inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Target, error) {

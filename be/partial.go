@@ -82,6 +82,9 @@ func (l *loads) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.D
 		if b, err = next(ctx); err != nil {
 			return nil, err
 		}
+		if u.Flexible && u.NewKeys == load.AppendNewKeys {
+			u.borrow(b)
+		}
 		b, doubtful := u.mark(b)
 		return u.check(ctx, b, doubtful)
 	}
@@ -120,6 +123,63 @@ func (u *partialUpdate) mark(b *block.Block) (out *block.Block, doubtful []int32
 	}
 	out.EndRows(b.Rows())
 	return out, doubtful
+}
+
+// borrow lets a flexible update build a new key from several rows of a block. A row that
+// omits a NOT NULL column without a default gets, as that default, the value of its key's next
+// row. A key that exists keeps its own value, as for any omitted column.
+func (u *partialUpdate) borrow(b *block.Block) {
+	var next []int32
+	for i, c := range u.cols {
+		col := b.Col(i)
+		if c.Nullable {
+			continue
+		}
+		var from []int32 // the row whose value each row gets
+		for row := b.Rows() - 1; row >= 0; row-- {
+			if !col.IsNull(row) {
+				continue
+			}
+			if next == nil {
+				next = u.successors(b)
+			}
+			if from == nil {
+				from = make([]int32, b.Rows())
+				for r := range from {
+					from[r] = int32(r)
+				}
+			}
+			from[row] = from[next[row]]
+		}
+		if from != nil {
+			filled := block.New([]value.Type{c.Type}).Col(0)
+			for _, row := range from {
+				filled.AppendFrom(col, int(row))
+			}
+			*col = *filled
+		}
+	}
+}
+
+// successors has for each row the next one of its key, or the row itself if there is none,
+// or if that one deletes the key or has a lower sequence value.
+func (u *partialUpdate) successors(b *block.Block) []int32 {
+	sign := b.Col(slices.IndexFunc(u.cols, func(c value.Column) bool { return c.DeleteSign }))
+	seq := slices.IndexFunc(u.cols, func(c value.Column) bool { return c.Sequence })
+	isOlder := func(row, than int) bool {
+		omitted := b.Col(len(u.cols))
+		return seq >= 0 && omitted.Raw(row)[seq]+omitted.Raw(than)[seq] == 0 && b.CompareRows([]int{seq}, row, than) < 0
+	}
+	next, later := make([]int32, b.Rows()), map[string]int{}
+	for row := b.Rows() - 1; row >= 0; row-- {
+		key := string(pk.AppendKey(nil, b, u.keys, row))
+		n, ok := later[key]
+		if !ok || sign.Int64(n) != 0 || isOlder(n, row) {
+			n = row
+		}
+		next[row], later[key] = int32(n), row
+	}
+	return next
 }
 
 // lacking names a column without which the row cannot be inserted, "" if there is none.

@@ -48,8 +48,8 @@ func (cs *Cells) Field(c Cell) []byte {
 }
 
 // AppendCells appends the values of a field of rows from to to, as AppendText
-// would. It stops at the first that is not a plain value, being a mark or a text
-// that the column refuses, and returns its row; to if there is none. It does not
+// would. It stops at the first that is not a plain value, being a mark, a text
+// that the column refuses or a Doubtful one, and returns its row; to if there is none. It does not
 // allocate once the column has grown.
 func (c *Column) AppendCells(cs *Cells, field, from, to int, o *ConvertOptions) int {
 	if from >= to {
@@ -101,7 +101,7 @@ func (c *Column) integers(dst []byte, cs *Cells, at []Cell, n int) int {
 				return i
 			}
 			var err error
-			if v, err = value.ParseInteger(cs.Field(cell), c.typ.Kind); err != nil {
+			if v, err = value.ParseInteger(cs.Field(cell), c.typ.Kind); err != nil || hasFraction(cs.Field(cell)) {
 				return i
 			}
 		}
@@ -148,7 +148,7 @@ func (c *Column) dates(dst []byte, cs *Cells, at []Cell, n int, o *ConvertOption
 			return i
 		}
 		v, err := value.ParseDateIn(cs.Field(cell), o.Loc)
-		if err != nil {
+		if err != nil || mayBeginWithDay(cs.Field(cell)) {
 			return i
 		}
 		binary.LittleEndian.PutUint32(dst[i*4:], uint32(v))
@@ -169,7 +169,7 @@ func (c *Column) dateTimes(dst []byte, cs *Cells, at []Cell, n int, o *ConvertOp
 			return i
 		}
 		v, err := value.ParseDateTime(cs.Field(cell), c.typ.Scale, o.Loc)
-		if err != nil {
+		if err != nil || mayBeginWithDay(cs.Field(cell)) {
 			return i
 		}
 		binary.LittleEndian.PutUint64(dst[i*8:], uint64(v))
@@ -206,7 +206,7 @@ func (c *Column) floats(dst []byte, cs *Cells, at []Cell, n int) int {
 func (c *Column) others(cs *Cells, at []Cell, n int, o *ConvertOptions) int {
 	for i := range n {
 		cell := at[i*cs.Stride]
-		if cell.mark() || c.AppendText(cs.Field(cell), o) != nil {
+		if cell.mark() || c.Doubtful(cs.Field(cell)) || c.AppendText(cs.Field(cell), o) != nil {
 			return i
 		}
 	}

@@ -77,10 +77,11 @@ func TestCellsEqualTexts(t *testing.T) {
 				break
 			}
 			cell := cs.At[i*3+1]
-			if f := cs.Field(cell); cell.Start > MissingCell && got.Col(0).AppendText(f, o) == nil {
+			if f := cs.Field(cell); cell.Start <= MissingCell || got.Col(0).AppendText(f, o) != nil {
+				got.Col(0).AppendNull()
+			} else if !got.Col(0).Doubtful(f) {
 				t.Fatalf("seed %d: %s: %q was left", seed, types[0], f)
 			}
-			got.Col(0).AppendNull()
 			got.EndRow()
 			i++
 		}

@@ -28,6 +28,8 @@ func TestPartialLoads(t *testing.T) {
 		{"columns id,n,a=n*2 merge_type MERGE delete n=0", "1,4\n2,0\n7,0", "Success 3+0", "[1 8 y 1]"},
 		{flexible + " max_filter_ratio 1", `{"id":1,"a":null} {"id":3,"b":"n"} {"id":1,"b":"f"} {"id":3,"a":6} {"a":1} {"id":4} {"id":1,"b":null}`, "Success 4+3", "[1 <NULL> f 1] [3 6 n 0]"},
 		{flexible, `{"id":1,"__DORIS_DELETE_SIGN__":1} {"id":1,"b":"back"} {"id":3,"__DORIS_DELETE_SIGN__":1}`, "Success 3+0", "[1 5 back 0]"},
+		// A new key of several rows, of which only the last has the NOT NULL column.
+		{flexible, `{"id":1,"a":6} {"id":8,"a":1} {"id":8,"a":2} {"id":8,"b":"late"} {"id":1,"b":"back"}`, "Success 5+0", "[1 6 back 0] [8 2 late 0]"},
 	} {
 		headers := append(strings.Fields(c.headers), "partial_columns", "true", "column_separator", ",")
 		r, err := streamLoad(t.Context(), a.beHTTP, "db", "p", strings.NewReader(c.body), headers...)
@@ -46,7 +48,7 @@ func TestPartialLoads(t *testing.T) {
 	s.run("ALTER TABLE p ADD COLUMN d INT DEFAULT '4' AFTER id")
 	s.run("INSERT INTO p (id, d, b, __DORIS_DELETE_SIGN__) VALUES (1, 6, 'newer and longer', 0), (2, 6, '', 1)")
 	second(t, a.feHTTP, "/api/db/_stream_load_2pc", "Success", "", "label", "slow", "txn_operation", "commit")
-	if got := fmt.Sprint(s.run("SELECT id, a, b, d FROM p ORDER BY id")); got != "[[1 9 newer and longer 6] [3 9 old 4]]" {
+	if got := fmt.Sprint(s.run("SELECT id, a, b, d FROM p ORDER BY id")); got != "[[1 9 newer and longer 6] [3 9 old 4] [8 2 late 4]]" {
 		t.Errorf("after the second phase: %s", got)
 	}
 }

@@ -24,6 +24,7 @@ var (
 	again       = MetricList.Counter("dorisgo_fe_queries_planned_again_total", "queries", "Times that a query was started again with other replicas, because a backend failed.")
 	byKey       = MetricList.Counter("dorisgo_fe_short_circuit_queries_total", "queries", "SELECTs that were answered by key, past the planner and DuckDB.")
 	badRows     = MetricList.Counter("dorisgo_fe_insert_bad_rows_total", "rows", "Rows that INSERTs filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
+	unconverted = MetricList.Counter("dorisgo_fe_insert_unconverted_values_total", "values", "Values that INSERTs without `enable_insert_strict` stored as NULL or cut, because their columns could not hold them.")
 	alive       = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")
 
 	undecided    = MetricList.Gauge("dorisgo_fe_undecided_txns", "transactions", "Transactions that are neither committed nor aborted: running loads, open groups, and loads in two phases that wait for their client.")
@@ -98,6 +99,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	byKey.Send(ch, float64(c.n.Exec.ShortCircuits()))
 	badRows.Send(ch, float64(c.n.Exec.BadRows.Kept.Load()), "kept")
 	badRows.Send(ch, float64(c.n.Exec.BadRows.Omitted.Load()), "omitted")
+	unconverted.Send(ch, float64(c.n.Exec.Unconverted.Load()))
 	c.n.Raft.View(func(st *meta.State) {
 		level.Send(ch, float64(st.FeatureLevel()))
 		lost := 0

@@ -115,9 +115,12 @@ func (b *Batch) Flush(r *Rows) {
 	b.reset()
 }
 
+// line is the source text of a row, during Flush.
+func (b *Batch) line(i int) []byte { return b.cells.Text[b.lines[i].Start:b.lines[i].End] }
+
 // oneByOne hands the rows on singly, up to one after which the load stops.
 func (b *Batch) oneByOne(r *Rows) {
-	for i, l := range b.lines {
+	for i := range b.lines {
 		b.fields = b.fields[:0]
 		for _, c := range b.cells.At[i*b.cells.Stride : (i+1)*b.cells.Stride] {
 			f := b.cells.Field(c)
@@ -126,7 +129,7 @@ func (b *Batch) oneByOne(r *Rows) {
 			}
 			b.fields = append(b.fields, f)
 		}
-		r.Append(b.fields, b.cells.Text[l.Start:l.End])
+		r.Append(b.fields, b.line(i))
 		if r.Stopped() != nil {
 			return
 		}
@@ -149,7 +152,14 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 	n := batch.Rows()
 	if r.o.Partitions.Refuses(r.b, r.b.Rows(), n) != "" {
 		r.b.Truncate(r.b.Rows())
+		r.flaws = r.flaws[:0]
 		return false
+	}
+	if len(r.flaws) > 0 {
+		r.count(func(row int) place {
+			i := row - r.b.Rows()
+			return place{r.lineOf(batch.line(i)), r.counts.Total + int64(i) + 1}
+		})
 	}
 	r.b.EndRows(n)
 	r.counts.Total += int64(n)
@@ -160,10 +170,11 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 // convertBatch is convert for all rows of a batch: it appends their values to b,
 // or nothing if one of them is to be filtered.
 func (r *Rows) convertBatch(b *block.Block, batch *Batch) bool {
-	at, n := b.Rows(), batch.Rows()
+	at, n, flaws := b.Rows(), batch.Rows(), len(r.flaws)
 	for _, t := range r.m.targets {
 		if !r.appendField(b, &batch.cells, t, n) {
 			b.Truncate(at)
+			r.flaws = r.flaws[:flaws]
 			return false
 		}
 	}
@@ -195,12 +206,8 @@ func (r *Rows) appendField(b *block.Block, cs *block.Cells, t target, n int) boo
 			}
 			continue
 		}
-		f := cs.Field(cell)
-		if err := c.AppendText(f, &r.opts); err != nil {
-			if _, bad := r.refused(t.col, f, err, r.m.strict); bad {
-				return false
-			}
-			c.AppendNull()
+		if r.appendText(c, t.col, cs.Field(cell), r.m.strict) != "" {
+			return false
 		}
 	}
 }
@@ -230,8 +237,15 @@ func (r *Rows) stageBatch(batch *Batch) bool {
 		}
 	}
 	s.in.EndRows(n)
-	for _, l := range batch.lines {
-		s.note(stagedRow{}, cs.Text[l.Start:l.End])
+	// A batch mostly has one row in each line, which spares a search for the line of each.
+	first := r.lineOf(batch.line(0))
+	consecutive := r.lineOf(batch.line(n-1)) == first+int64(n-1)
+	for i := range n {
+		row := stagedRow{line: first + int64(i)}
+		if !consecutive {
+			row.line = r.lineOf(batch.line(i))
+		}
+		s.note(row, batch.line(i))
 	}
 	r.flushFull()
 	return true

@@ -45,7 +45,7 @@ func (m *Mapping) simple(expr string, o *MappingOptions) (k simpleKind, text str
 		return constantText, string(token.Unquote(nil, src, false))
 	case len(toks) == 1 && toks[0].Kind == token.Quoted:
 		name := strings.Trim(str(toks[0]), "`")
-		if m.sourceOf(name) < 0 {
+		if m.FieldOf(name) < 0 {
 			return notSimple, ""
 		}
 		return sourceName, name
@@ -64,7 +64,7 @@ func (m *Mapping) simple(expr string, o *MappingOptions) (k simpleKind, text str
 		case "FALSE":
 			return constantText, "0"
 		}
-		if m.sourceOf(str(toks[0])) >= 0 {
+		if m.FieldOf(str(toks[0])) >= 0 {
 			return sourceName, str(toks[0])
 		}
 	}

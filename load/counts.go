@@ -5,6 +5,8 @@ import "dorisgo/doriserr"
 // Counts are a load's rows: Total = Loaded + Filtered + Unselected.
 type Counts struct {
 	Total, Loaded, Filtered, Unselected int64
+	// Unconverted are the values that became NULL because their columns could not read them.
+	Unconverted int64
 }
 
 // TooMany reports whether the filtered rows exceed the ratio (0 to 1) of the

@@ -23,6 +23,9 @@ type step struct {
 
 type derivedColumn struct {
 	col, output int
+	// converts are the program's inputs that the expression uses, if it does nothing but
+	// convert them; see Mapping.converts.
+	converts []int
 }
 
 // shown is the part of an expression that an error quotes: a header may have a
@@ -53,7 +56,7 @@ func (m *Mapping) derive(o *MappingOptions, given []bool) ([]computed, error) {
 		case notSimple:
 			out = append(out, computed{col, d.Expr})
 		case sourceName:
-			m.target(m.sourceOf(text), col)
+			m.target(m.FieldOf(text), col)
 		default:
 			if err := m.constant(col, kind, text); err != nil {
 				return nil, doriserr.Wrap(doriserr.Analysis, err, "%s: %s=%s", o.Origin, d.Column, shown(d.Expr))
@@ -128,7 +131,7 @@ func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string)
 	s := &step{filter: -1, where: -1}
 	for _, c := range list {
 		name := m.table.Columns[c.col].Name
-		s.derived = append(s.derived, derivedColumn{c.col, len(spec.Outputs)})
+		s.derived = append(s.derived, derivedColumn{col: c.col, output: len(spec.Outputs)})
 		spec.Outputs = append(spec.Outputs, ProgramOutput{
 			Text: c.expr, Want: m.types[c.col],
 			Wrap: func(err error) error {
@@ -148,8 +151,13 @@ func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string)
 		spec.Outputs = append(spec.Outputs, condition(where, "Header `where`", true))
 	}
 	var err error
-	s.prog, err = o.Compile(spec)
-	return s, err
+	if s.prog, err = o.Compile(spec); err != nil {
+		return nil, err
+	}
+	for i, c := range list {
+		s.derived[i].converts = m.converts(c.expr, s.prog.Sources)
+	}
+	return s, nil
 }
 
 func condition(text, origin string, overColumns bool) ProgramOutput {

@@ -20,9 +20,10 @@
 //   - Defaults are evaluated once, when the Mapping is made.
 //
 // Conversion rules are those of package value. Without strict mode a value that
-// cannot be converted becomes NULL, and its row is filtered only if the column
-// is NOT NULL; in strict mode its row is filtered. Text that is not UTF-8
-// always filters its row.
+// cannot be converted becomes NULL and is counted, and a warning names the first of
+// its column. Its row is filtered only if the column is NOT NULL or that NULL would
+// destroy other data (unconverted.go). In strict mode its row is filtered. Text that
+// is not UTF-8 always filters its row.
 //
 // Rows that need no second look are collected in a Batch and converted column by
 // column; a batch in which a row is to be filtered is done again row by row, so

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"sync"
@@ -34,6 +35,10 @@ type Input struct {
 	eof      bool
 	err      error
 	maxRow   int
+	// lines is how many bytes lineEnd the body has before buf[counted].
+	lineEnd byte
+	lines   int64
+	counted int
 }
 
 // NewInput makes an input. The hint is the expected size of the body in bytes,
@@ -44,7 +49,7 @@ func NewInput(r io.Reader, hint int64, maxRow int) *Input {
 	if maxRow <= 0 {
 		maxRow = DefaultMaxRow
 	}
-	in := &Input{r: r, maxRow: min(maxRow, maxWindow)}
+	in := &Input{r: r, maxRow: min(maxRow, maxWindow), lineEnd: '\n'}
 	if hint >= 0 && hint < windowSize/2 {
 		in.buf = make([]byte, max(smallest, int(hint)+1))
 	} else {
@@ -74,6 +79,25 @@ func (in *Input) MaxRow() int { return in.maxRow }
 
 // Advance consumes n bytes.
 func (in *Input) Advance(n int) { in.pos += n }
+
+// EndLinesWith lets Line count another byte than LF. It is called before anything is consumed.
+func (in *Input) EndLinesWith(end byte) { in.lineEnd = end }
+
+// Line is the number, from 1, of the line in which b begins. b is cut from Bytes, and keeps
+// its capacity.
+func (in *Input) Line(b []byte) int64 {
+	in.countTo(cap(in.buf) - cap(b))
+	return in.lines + 1
+}
+
+func (in *Input) countTo(at int) {
+	if end := []byte{in.lineEnd}; at >= in.counted {
+		in.lines += int64(bytes.Count(in.buf[in.counted:at], end))
+	} else {
+		in.lines -= int64(bytes.Count(in.buf[at:in.counted], end))
+	}
+	in.counted = at
+}
 
 // More adds at least one byte to the window, or sets EOF. Any error but io.EOF
 // of the reader is returned, again and again. A window that would pass the
@@ -110,8 +134,9 @@ func (in *Input) room() error {
 		return nil
 	}
 	if in.pos > 0 {
+		in.countTo(in.pos)
 		in.end = copy(in.buf, in.buf[in.pos:in.end])
-		in.pos = 0
+		in.pos, in.counted = 0, 0
 		// A row that fills most of the window makes it grow at once, so that
 		// moving it costs no more than reading it did.
 		if in.end <= len(in.buf)/2 {

@@ -29,7 +29,8 @@ type Mapping struct {
 	// templates has one row: the evaluated default of each column that has one.
 	templates *block.Block
 	opts      block.ConvertOptions
-	strict    bool
+	// These are the options of the same names.
+	strict, lossless, jsonStrings bool
 	// steps are the expressions, nil for a load without any.
 	steps []*step
 	// omitted are the columns that rows keep in a partial update.
@@ -74,6 +75,11 @@ type MappingOptions struct {
 	Origin string
 	// Strict is strict_mode. It is no matter to derived columns.
 	Strict bool
+	// Lossless filters the rows in which a value would be lost, also that of a derived column.
+	// Unlike Strict, it lets an empty field become NULL.
+	Lossless bool
+	// JSONStrings says that the body is JSON, so that a field which is no JSON text was a string.
+	JSONStrings bool
 	// Location is the load's time zone; nil means UTC.
 	Location *time.Location
 	// Now is when the request came: CURRENT_TIMESTAMP and CURRENT_DATE.
@@ -96,12 +102,14 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		o.Origin = "Header `columns`"
 	}
 	m := &Mapping{
-		table:    t,
-		types:    t.Types(),
-		strict:   o.Strict,
-		partial:  o.Partial,
-		flexible: o.Flexible,
-		opts:     block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
+		table:       t,
+		types:       t.Types(),
+		strict:      o.Strict,
+		lossless:    o.Lossless,
+		jsonStrings: o.JSONStrings,
+		partial:     o.Partial,
+		flexible:    o.Flexible,
+		opts:        block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
 	}
 	if err := m.evaluate(o); err != nil {
 		return nil, err
@@ -186,8 +194,8 @@ func (m *Mapping) columnOf(name string) int {
 	return lookup(m.columnNames, name)
 }
 
-// sourceOf is the source field of a name, or -1.
-func (m *Mapping) sourceOf(name string) int {
+// FieldOf is the source field of a name, or -1.
+func (m *Mapping) FieldOf(name string) int {
 	if m.sourceNames == nil {
 		m.sourceNames = make(map[string]int, len(m.sources))
 		for i, s := range m.sources {
@@ -239,6 +247,9 @@ func (m *Mapping) hasDefault(col int) bool {
 	d := m.table.Columns[col].Default
 	return d != nil && d.Kind != meta.DefaultNull
 }
+
+// Table is the table that the load is for.
+func (m *Mapping) Table() *meta.Table { return m.table }
 
 // Fields is the number of source fields of a row.
 func (m *Mapping) Fields() int { return len(m.sources) }

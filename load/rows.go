@@ -1,7 +1,6 @@
 package load
 
 import (
-	"errors"
 	"fmt"
 	"unicode/utf8"
 
@@ -38,6 +37,8 @@ type RowOptions struct {
 	StopEarly bool
 	// Partitions filters the rows that have none.
 	Partitions partition.Filter
+	// Setting replaces Rows.Setting for clients that do not send headers.
+	Setting func(header, value string) string
 }
 
 // Rows converts source rows into a block and counts them. It is used by one
@@ -52,6 +53,13 @@ type Rows struct {
 	firstMsg string
 	// stage has the rows that wait for their expressions, nil without any.
 	stage *stage
+
+	// in is the body of a format with lines.
+	in       *Input
+	warnings []string
+	// flaws are those of the rows that are not counted yet.
+	flaws   []flaw
+	tallies map[flawKey]*tally
 }
 
 // NewRows makes the row writer of one load.
@@ -112,12 +120,16 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 	}
 	if reason != "" {
 		r.b.Truncate(at)
+		r.flaws = r.flaws[:0]
 		r.reject(reason, line)
 		return
 	}
 	r.b.EndRow()
 	r.counts.Total++
 	r.counts.Loaded++
+	if len(r.flaws) > 0 {
+		r.count(func(int) place { return place{r.lineOf(line), r.counts.Total} })
+	}
 }
 
 // convert appends a row's values to b, those of derived columns excepted. If the
@@ -137,11 +149,8 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 			}
 			continue
 		}
-		if err := c.AppendText(f, &r.opts); err != nil {
-			if reason, bad := r.refused(t.col, f, err, r.m.strict); bad {
-				return reason
-			}
-			c.AppendNull()
+		if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" {
+			return reason
 		}
 	}
 	for _, f := range r.m.fills {
@@ -166,37 +175,6 @@ func (r *Rows) appendNothing(c *block.Column, col int, missing bool) bool {
 		return false
 	}
 	return true
-}
-
-// refused decides about a text that its column refused: bad means that the row
-// is filtered for the reason, otherwise the value becomes NULL.
-func (r *Rows) refused(col int, text []byte, err error, strict bool) (reason string, bad bool) {
-	c := &r.m.table.Columns[col]
-	ce, ok := errors.AsType[*value.ConvError](err)
-	switch {
-	case !ok:
-		return fmt.Sprintf("column_name[%s], %s", c.Name, err), true
-	case ce.Kind == value.BadUTF8:
-		return fmt.Sprintf("column_name[%s], the value is not valid UTF-8", c.Name), true
-	case ce.Kind == value.BadMember:
-		// A NULL would lose the good members too.
-		return fmt.Sprintf("column_name[%s], cannot convert '%s' to %s: %s", c.Name, ce.Text, r.m.typeName(col), ce.Reason), true
-	case ce.Kind == value.TooLong:
-		limit := r.opts.StringLimit
-		if limit == 0 {
-			limit = value.MaxStringLength
-		}
-		if c.Type.Length > 0 {
-			limit = int(c.Type.Length)
-		}
-		return fmt.Sprintf("column_name[%s], the length of input is too long than schema. first 32 bytes of input str: [%s] schema length: %d; actual length: %d; ",
-			c.Name, value.TruncateUTF8(text, 32), limit, len(text)), true
-	case strict:
-		return fmt.Sprintf("column_name[%s], cannot convert '%s' to %s: %s", c.Name, ce.Text, r.m.typeName(col), ce.Kind), true
-	case !c.Nullable:
-		return fmt.Sprintf("%s: cannot convert '%s'", r.nullReason(col), ce.Text), true
-	}
-	return "", false
 }
 
 func (r *Rows) nullReason(col int) string {

@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"dorisgo/block"
@@ -31,6 +32,8 @@ type stage struct {
 type stagedRow struct {
 	// end is where the row's text ends in lines.
 	end int
+	// line is the number of its line in the body.
+	line int64
 	// reason is set for a row that is to be filtered.
 	reason string
 	// damaged rows have no source fields that a filter could look at.
@@ -97,6 +100,7 @@ func (r *Rows) appendNulls(b *block.Block) {
 }
 
 func (r *Rows) staged(row stagedRow, line []byte) {
+	row.line = r.lineOf(line)
 	r.stage.note(row, line)
 	r.flushFull()
 }
@@ -156,7 +160,7 @@ func (r *Rows) evaluate() error {
 				row.reason = unselected
 			}
 			for _, d := range step.derived {
-				r.appendDerived(row, d.col, out.Col(d.output), i)
+				r.appendDerived(row, d, out.Col(d.output), i)
 			}
 			if row.reason == "" && step.where >= 0 && !isTrue(out.Col(step.where), i) {
 				row.reason = unselected
@@ -194,36 +198,55 @@ func (r *Rows) programInput(n int, step *step) *block.Block {
 
 // appendDerived converts a result to its column. Strict mode does not
 // apply: a computed value is not malformed input.
-func (r *Rows) appendDerived(row *stagedRow, col int, from *block.Column, i int) {
-	c := r.stage.cols.Col(col)
-	if row.reason != "" {
-		c.AppendNull()
-		return
-	}
+func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column, i int) {
+	c := r.stage.cols.Col(d.col)
 	switch {
-	case from.IsNull(i):
-	case from.Type() == c.Type() && c.Type().Kind != value.String:
+	case row.reason != "":
+	case !from.IsNull(i) && from.Type() == c.Type() && c.Type().Kind != value.String:
 		c.AppendFrom(from, i)
 		return
-	default:
-		text := value.AppendText(nil, from.Type(), from.Raw(i))
-		err := c.AppendText(text, &r.opts)
-		if err == nil {
+	case !from.IsNull(i):
+		if row.reason = r.appendText(c, d.col, value.AppendText(nil, from.Type(), from.Raw(i)), false); row.reason == "" {
 			return
 		}
-		row.reason, _ = r.refused(col, text, err, false)
+	case !r.m.table.Columns[d.col].TakesNull():
+		row.reason = r.nullReason(d.col)
+	default:
+		if text := r.stage.lost(d, i); text != nil {
+			row.reason = r.lose(i, d.col, failedExpression, text, "its expression gave NULL")
+		}
 	}
 	c.AppendNull()
-	if row.reason == "" && !r.m.table.Columns[col].TakesNull() {
-		row.reason = r.nullReason(col)
+}
+
+// lost is what a row gave an expression whose result is NULL, or nil if that NULL may be meant.
+func (s *stage) lost(d derivedColumn, row int) (text []byte) {
+	for i, in := range d.converts {
+		c := s.in.Col(in)
+		if c.IsNull(row) || saysNull(c.Raw(row)) {
+			return nil
+		}
+		if i > 0 {
+			text = append(text, "', '"...)
+		}
+		text = append(text, c.Raw(row)...)
 	}
+	return text
+}
+
+// matters reports whether a flaw is in a row that is loaded, or in a column for whose
+// sake the row may have been left out.
+func (r *Rows) matters(f flaw) bool {
+	reason := r.stage.rows[f.row].reason
+	return reason == "" || reason == unselected && slices.Contains(r.m.steps[len(r.m.steps)-1].prog.Columns, f.col)
 }
 
 // settle counts the rows and appends those without a reason to the block.
 func (r *Rows) settle() {
 	s := r.stage
-	start := 0
-	for i, row := range s.rows {
+	start, before := 0, r.counts.Total
+	for i := range s.rows {
+		row := &s.rows[i]
 		line := s.lines[start:row.end]
 		start = row.end
 		if row.reason == "" {
@@ -241,6 +264,8 @@ func (r *Rows) settle() {
 			r.reject(row.reason, line)
 		}
 	}
+	r.flaws = slices.DeleteFunc(r.flaws, func(f flaw) bool { return !r.matters(f) })
+	r.count(func(row int) place { return place{s.rows[row].line, before + int64(row) + 1} })
 	switch {
 	case len(s.out) == len(s.rows):
 		r.b.AppendBlock(s.cols)

@@ -29,13 +29,15 @@ func (s *source) checkKept() error {
 		return nil
 	}
 	if c := s.rows.Counts(); s.done && c.Filtered > 0 && c.Filtered == c.Total {
+		s.onlyBad = true
 		return doriserr.New(doriserr.DataQuality, "too many filtered rows: the load has no good row, %s", s.rows.FirstError())
 	}
 	return s.lossless.CheckWhole()
 }
 
-// keepBadRows stores the bad rows of a load that has passed its checks. They go first, and under
-// the load's own request id (docs/protocol.md, H140 and H141).
+// keepBadRows stores the bad rows of a load that has passed its checks, or the row of a load
+// that has no other. They go first, and under the load's own request id
+// (docs/protocol.md, H140 and H141).
 func (l *request) keepBadRows(ctx context.Context, src *source, async bool) error {
 	bad := src.bad
 	if bad == nil || bad.Len() == 0 && bad.Omitted() == 0 {

@@ -109,6 +109,8 @@ type source struct {
 	tooMany func(firstError string) error
 	// bad is nil unless the table keeps bad rows; lossless is the same list if none may be lost.
 	bad, lossless *badrows.List
+	// onlyBad says that the load has failed for want of a good row.
+	onlyBad bool
 	// negated are the columns whose signs header negative changes.
 	negated []int
 }
@@ -129,7 +131,7 @@ func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log
 	if err != nil {
 		return nil, err
 	}
-	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: log, Keep: bad, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
+	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: log, Keep: bad, Setting: l.setting, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
 		return p.Eval(ctx, in)
 	}})
 	if h.compress != "" {

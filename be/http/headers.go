@@ -48,6 +48,7 @@ type head struct {
 	ratio       float64
 	ratioSet    bool
 	strict      bool
+	strictSet   bool
 	location    *time.Location
 	partitions  []string
 	sequenceCol string
@@ -59,6 +60,11 @@ type head struct {
 	negative                                bool
 	hiddenColumns                           string
 	fuzzy                                   bool
+	// starRocksPartial is the header partial_update, which counts only for UNIQUE KEY tables.
+	starRocksPartial bool
+
+	// warnings are about headers that have no effect.
+	warnings []string
 }
 
 // headerRule checks one header that is there with a value.
@@ -71,7 +77,7 @@ type headerRule struct {
 }
 
 // headerRules are all known headers in the order in which they are checked.
-// Unknown headers are ignored; a bad value of a known one is refused with the
+// Unknown headers are ignored, with a warning if they seem misnamed; a bad value of a known one is refused with the
 // header's name and the value.
 var headerRules = []headerRule{
 	{"group_commit", "`async_mode`, `sync_mode` or `off_mode`, in place of the table's property", setMode},
@@ -96,7 +102,7 @@ var headerRules = []headerRule{
 	}},
 	{"Content-Encoding", "", setEncoding},
 	{"max_filter_ratio", "share of rows, from 0 to 1, that may be bad without failing the load. Default: 0, unless the table [keeps its bad rows](contract.md#bad-rows-are-kept)", setRatio},
-	{"strict_mode", "`true` treats a value that cannot be converted as a bad row, and not as NULL", setStrict},
+	{"strict_mode", "`true` treats a value that cannot be converted as a bad row, and not as NULL with a warning", setStrict},
 	{"timezone", "of times without one, as `+08:00` or `Europe/Paris`", setZone},
 	{"time_zone", "", setZone},
 	{"exec_mem_limit", "", setMemLimit},
@@ -118,6 +124,7 @@ var headerRules = []headerRule{
 	{"group_commit_token_number", "tells apart loads that share a token. Default: 1", setTokenNumber},
 	{"negative", "", flag(func(h *head) *bool { return &h.negative })},
 	{"partial_columns", "", setPartial},
+	{partialUpdateHeader, "", setStarRocksPartial},
 	{"unique_key_update_mode", "", setUpdateMode},
 	{"partial_update_new_key_behavior", "", setNewKeyBehavior},
 	{"merge_type", "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` decides by `delete`", setMergeType},
@@ -140,7 +147,7 @@ func Headers(yield func(name, does string) bool) {
 // separator arrives empty. An empty label or token is refused: whoever sends one
 // counts on it for a safe retry.
 func parseHead(header http.Header, l Limits) (*head, error) {
-	h := &head{timeout: l.Timeout}
+	h := &head{timeout: l.Timeout, warnings: misnamed(header)}
 	hasToken := header.Get(tokenHeader) != ""
 	for _, r := range headerRules {
 		v := header.Get(r.name)
@@ -170,7 +177,7 @@ func parseHead(header http.Header, l Limits) (*head, error) {
 		return h, err
 	}
 	if h.namesLines > 0 {
-		h.csv.SkipLines = h.namesLines
+		h.csv.SkipLines, h.csv.NameRows = h.namesLines, true
 	}
 	if h.json && !h.byLineSet && !h.stripSet {
 		h.jsonForm.ByLine = true
@@ -305,7 +312,7 @@ func setStrict(h *head, name, v string, _ Limits) error {
 	if !ok {
 		return invalid("Invalid strict mode format. Must be bool type, found %s: %s", name, v)
 	}
-	h.strict = on
+	h.strict, h.strictSet = on, true
 	return nil
 }
 

@@ -55,7 +55,7 @@ func parseStatement(r *http.Request, l Limits) (h *head, db, table string, err e
 		switch {
 		case v == "" && rule.name == tokenHeader && len(r.Header.Values(rule.name)) > 0:
 			return none, "", "", errEmptyToken
-		case v == "":
+		case v == "", rule.name == partialUpdateHeader:
 		case slices.Contains(statementHeaders, rule.name):
 			merged.Set(rule.name, v)
 		default:
@@ -83,6 +83,7 @@ func parseStatement(r *http.Request, l Limits) (h *head, db, table string, err e
 		err = unsupported("format parquet is not supported by _http_stream, send it by _stream_load")
 	}
 	h.note("sql", sql)
+	h.warnings = misnamed(r.Header)
 	h.statement, h.partitions = st, st.Partitions
 	h.csv.AnyWidth = !st.Star && h.namesLines == 0
 	return h, st.DB, st.Table, err

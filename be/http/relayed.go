@@ -11,7 +11,7 @@ import (
 	"dorisgo/load"
 )
 
-// RelayedLoad is a Stream Load that a frontend passes on for a user it has authenticated.
+// RelayedLoad is a LOAD DATA, which a frontend passes on as a Stream Load for a user it has authenticated.
 type RelayedLoad struct {
 	DB, Table        string
 	User, ClientAddr string
@@ -27,8 +27,12 @@ func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Count
 	l := &request{
 		s: s, r: req.WithContext(ctx), limits: s.o.Limits(), length: -1,
 		login: login{user: r.User, ok: true}, admitted: true, out: outcome{status: statusSuccess, message: "OK"},
+		setting: clauseOf,
 		parse: func(_ *http.Request, limits Limits) (*head, string, string, error) {
 			h, err := parseHead(r.Header, limits)
+			if h.csv.MySQL = true; r.Header.Values("escape") == nil {
+				h.csv.Escape = '\\'
+			}
 			return h, r.DB, r.Table, err
 		},
 	}
@@ -49,10 +53,13 @@ func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Count
 			text += " url: " + o.errorURL
 		}
 		if o.err != nil {
+			// The causes come first, since clients cut long messages.
+			text = strings.Join(append(o.warnings[:min(len(o.warnings), 2)], text), " ")
 			return o.counts, nil, doriserr.New(doriserr.KindOf(o.err), "%s. %s", strings.TrimSuffix(o.err.Error(), "."), text)
 		}
 		warnings = append(warnings, text)
 	}
+	warnings = append(warnings, o.warnings...)
 	if o.duplicate && o.err == nil {
 		warnings = append(warnings, fmt.Sprintf("duplicate: transaction %d has stored these rows under the same token", o.txnID))
 	}
@@ -60,4 +67,23 @@ func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Count
 		warnings = append(warnings, o.message)
 	}
 	return o.counts, warnings, o.err
+}
+
+// clauseOf is how LOAD DATA says what a header does.
+func clauseOf(header, value string) string {
+	switch header {
+	case "column_separator":
+		return fmt.Sprintf("FIELDS TERMINATED BY '%s'", strings.ReplaceAll(value, `\x`, `\\x`))
+	case "line_delimiter":
+		return fmt.Sprintf("LINES TERMINATED BY '%s'", value)
+	case "enclose":
+		return fmt.Sprintf("ENCLOSED BY '%s'", value)
+	case "escape":
+		return fmt.Sprintf("ESCAPED BY '%s'", value)
+	case "skip_lines":
+		return fmt.Sprintf("IGNORE %s LINES", value)
+	case "columns":
+		return fmt.Sprintf("the column list (%s)", value)
+	}
+	return fmt.Sprintf("a Stream Load with the header `%s:%s`", header, value)
 }

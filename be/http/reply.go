@@ -42,6 +42,7 @@ type outcome struct {
 	total, begin, plan, read, write, commit time.Duration
 
 	errorURL, firstError string
+	warnings             []string
 	// err is what message was made of, nil for a success.
 	err error
 }
@@ -89,6 +90,9 @@ func (o *outcome) json() []byte {
 	w.number("NumberLoadedRows", o.counts.Loaded)
 	w.number("NumberFilteredRows", o.counts.Filtered)
 	w.number("NumberUnselectedRows", o.counts.Unselected)
+	if o.counts.Unconverted > 0 {
+		w.number("NumberUnconvertedValues", o.counts.Unconverted)
+	}
 	w.number("LoadBytes", o.received)
 	w.number("LoadTimeMs", o.total.Milliseconds())
 	if !o.group {
@@ -107,10 +111,13 @@ func (o *outcome) json() []byte {
 	if o.firstError != "" {
 		w.text("FirstErrorMsg", o.firstError)
 	}
+	if len(o.warnings) > 0 {
+		w.texts("Warnings", o.warnings)
+	}
 	return w.end()
 }
 
-// object writes a flat JSON object whose keys keep their order.
+// object writes a JSON object whose keys keep their order.
 type object struct {
 	buf  []byte
 	some bool
@@ -139,6 +146,17 @@ func (o *object) number(k string, v int64) {
 func (o *object) text(k, v string) {
 	o.key(k)
 	o.buf = appendJSONText(o.buf, v)
+}
+
+func (o *object) texts(k string, list []string) {
+	o.raw(k, "[")
+	for i, v := range list {
+		if i > 0 {
+			o.buf = append(o.buf, ',')
+		}
+		o.buf = appendJSONText(append(o.buf, "\n        "...), v)
+	}
+	o.buf = append(o.buf, "\n    ]"...)
 }
 
 func (o *object) end() []byte { return append(o.buf, "\n}\n"...) }

@@ -1,6 +1,7 @@
 package behttp
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -56,6 +57,9 @@ func (l *request) counted(run func()) {
 	s.m.duration.Observe(float64(o.total.Milliseconds()))
 	s.m.bytes.Add(float64(o.received))
 	s.m.rows.Add(float64(o.counts.Loaded))
+	if o.counts.Unconverted > 0 && o.err == nil && !o.duplicate {
+		s.m.unconverted.Add(float64(o.counts.Unconverted))
+	}
 	s.m.results.WithLabelValues(o.status).Inc()
 	l.finished(start)
 }
@@ -79,8 +83,10 @@ type request struct {
 	head     *head
 	// db and table are the names that the load is for.
 	db, table string
-	plan      *Plan
-	body      *received
+	// setting is load.RowOptions.Setting.
+	setting func(header, value string) string
+	plan    *Plan
+	body    *received
 	// input is the body, or what is left of it with what was read before.
 	input io.Reader
 	// unpack is closed at the end if the input was unpacked before its decoder
@@ -211,7 +217,10 @@ func (l *request) load(ctx context.Context) (err error) {
 	} else {
 		err = l.normal(ctx, src)
 	}
-	l.out.counts = src.rows.Counts()
+	if src.onlyBad && doriserr.Is(err, doriserr.DataQuality) && src.rows.Counts().Total == 1 {
+		err = cmp.Or(l.keepBadRows(ctx, src, way.async), err)
+	}
+	l.out.counts, l.out.warnings = src.rows.Counts(), append(l.head.warnings, src.rows.Warnings()...)
 	l.out.received, l.out.read = l.body.bytes, l.body.spent
 	l.out.firstError = src.rows.FirstError()
 	if name := log.Name(); name != "" {
@@ -239,6 +248,7 @@ func (l *request) mapping(ctx context.Context, now time.Time) (*load.Mapping, er
 	o := load.MappingOptions{
 		Derived: l.head.computed(l.plan.Table), Where: l.head.where, Strict: l.head.strict, Location: l.head.location,
 		Now: now, StringLimit: l.limits.StringLimit, Partial: l.head.update != "", Flexible: l.head.update == updateFlexible,
+		Lossless: l.plan.Rejected != nil && (l.head.strict || !l.head.strictSet), JSONStrings: l.head.json,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.s.o.Compile(ctx, s) },
 	}
 	if o.Location == nil {

@@ -220,7 +220,6 @@ func TestRefusedHeaders(t *testing.T) {
 		{"merge_type", "MERGE", "[INVALID_ARGUMENT]Excepted DELETE ON clause when merge type is MERGE."},
 		{"delete", "n > 1", "[INVALID_ARGUMENT]Not support DELETE ON clause when merge type is not MERGE."},
 		{"merge_type", "upsert", "Invalid merge type upsert"},
-		{"hidden_columns", "__DORIS_DELETE_SIGN__", "header hidden_columns: __DORIS_DELETE_SIGN__: table t has no hidden columns"},
 		{"partial_columns", "true", "Only unique key merge on write support partial update"},
 		{"partial_columns", "yes", "Invalid partial_columns: yes"},
 		{"unique_key_update_mode", "update_fixed_columns", "Only unique key merge on write support partial update"},

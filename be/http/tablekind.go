@@ -30,6 +30,15 @@ func setPartial(h *head, name, v string, _ Limits) error {
 	return nil
 }
 
+// partialUpdateHeader is StarRocks' name for partial_columns. To ignore it, as Doris does,
+// would erase the columns that its sender means to keep.
+const partialUpdateHeader = "partial_update"
+
+func setStarRocksPartial(h *head, _, v string, _ Limits) error {
+	h.starRocksPartial, _ = parseFlag(v)
+	return nil
+}
+
 func setUpdateMode(h *head, _, v string, _ Limits) error {
 	switch mode := strings.ToUpper(v); mode {
 	case "UPSERT":
@@ -107,22 +116,37 @@ func (h *head) checkFlexible() error {
 	return nil
 }
 
-// checkKind refuses what the table's kind does not take.
+// checkKind refuses what the table's kind does not take, and settles what depends on it.
 func (h *head) checkKind(t *meta.Table) error {
 	unique := t.Keys == meta.UniqueKeys
+	if unique && h.starRocksPartial && h.update == "" {
+		h.update = updateFixed
+	}
+	if !unique {
+		h.hiddenColumns = "" // Flink sends it to every table
+	}
+	if unique && h.ignoresOp(t) {
+		h.warnings = append(h.warnings, "The field __op was ignored and deletes no row: use the headers `merge_type:MERGE` and `delete:__op=1`.")
+	}
 	switch {
 	case h.merge != "" && !unique:
 		return doriserr.New(doriserr.Analysis, "load by MERGE or DELETE is only supported in unique tables.")
 	case h.update != "" && !unique:
 		return doriserr.New(doriserr.Analysis, "Only unique key merge on write support partial update")
-	case h.hiddenColumns != "" && !unique:
-		return doriserr.New(doriserr.Analysis, "header hidden_columns: %s: table %s has no hidden columns, only unique tables have", h.hiddenColumns, t.Name)
 	case h.negative && sumColumns(t) == nil:
 		return doriserr.New(doriserr.Analysis, "header negative: true: table %s has no SUM columns, only aggregate tables have", t.Name)
 	case h.update == updateFlexible && h.statement != nil:
 		return invalid("Don't support flexible partial update when 'sql' is specified")
 	}
 	return nil
+}
+
+// ignoresOp reports whether the load has the field by which StarRocks deletes rows, and no use for it.
+func (h *head) ignoresOp(t *meta.Table) bool {
+	const op = "__op"
+	return slices.Contains(h.columns, op) && !strings.Contains(h.deleteOn+h.where, op) &&
+		!slices.ContainsFunc(h.derived, func(d load.Derived) bool { return strings.Contains(d.Expr, op) }) &&
+		!slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Name == op })
 }
 
 func sumColumns(t *meta.Table) (sums []int) {
@@ -146,6 +170,9 @@ func (h *head) fields(t *meta.Table) ([]string, error) {
 	for name := range strings.FieldsFuncSeq(h.hiddenColumns, func(r rune) bool { return r == ',' || r == ' ' }) {
 		same := func(other string) bool { return strings.EqualFold(name, other) }
 		if !slices.ContainsFunc(t.Columns[len(t.Visible()):], func(c meta.Column) bool { return same(c.Name) }) {
+			if same(meta.SequenceColumn) { // Doris' name, which it skips too
+				continue
+			}
 			return nil, invalid("Invalid hidden_columns: table %s has no hidden column %s", t.Name, name)
 		}
 		if !slices.ContainsFunc(names, same) {

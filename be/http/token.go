@@ -33,8 +33,9 @@ func (h *head) withToken(body io.Reader) (Token, io.Reader) {
 	return Token{txn.TokenKey(h.token, cmp.Or(h.tokenNumber, 1)), func() uint32 { return r.sum }}, r
 }
 
-// mayDiffer are the headers that a repeat may change.
-var mayDiffer = []string{"group_commit", "label", "timeout", "comment", "compress_type", "Content-Encoding", "max_filter_ratio", "exec_mem_limit", tokenHeader, "group_commit_token_number"}
+// mayDiffer are the headers that a repeat may change. Earlier releases ignore partial_update,
+// and a repeat that reaches one of them must have the same sum.
+var mayDiffer = []string{"group_commit", "label", "timeout", "comment", "compress_type", "Content-Encoding", "max_filter_ratio", "exec_mem_limit", partialUpdateHeader, tokenHeader, "group_commit_token_number"}
 
 // note adds a header to what makes a load the same one.
 func (h *head) note(name, v string) {

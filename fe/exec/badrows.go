@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dorisgo/block"
@@ -37,6 +38,34 @@ func (s *Session) checkKept(res *insert.Result) error {
 		return doriserr.New(doriserr.DataQuality, "%s. first_error_msg: %s", err, res.FirstError)
 	}
 	return nil
+}
+
+// keepOnlyRow stores the row of a one-row INSERT that fails for it with refusal. A device that
+// sends its rows one by one may not look at errors.
+func (s *Session) keepOnlyRow(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, res *insert.Result, refusal error) error {
+	if res.Bad == nil || res.Filtered != 1 || res.Loaded != 0 {
+		return refusal
+	}
+	_, err := s.checkToken(c, st, mode)
+	if err == nil {
+		err = s.keepBadRows(ctx, c, st, mode, res.Bad)
+	}
+	if err != nil {
+		return doriserr.New(doriserr.KindOf(refusal), "%s. The row was not kept: %s", refusal, err)
+	}
+	return refusal
+}
+
+// warnOfLosses tells of the values and rows that an INSERT which is not strict does not store.
+func (s *Session) warnOfLosses(res *insert.Result) {
+	const cure = "With enable_insert_strict the statement would fail instead"
+	if res.Unconverted > 0 {
+		s.srv.Unconverted.Add(int64(res.Unconverted))
+		s.warnOnce(fmt.Errorf("values that could not be converted became NULL or were cut: %d, the first: %s. %s", res.Unconverted, strings.ToValidUTF8(res.FirstUnconverted, "?"), cure))
+	}
+	if res.Filtered > 0 && res.Bad == nil {
+		s.warnOnce(fmt.Errorf("rows were filtered: %d. first_error_msg: %s. %s", res.Filtered, strings.ToValidUTF8(res.FirstError, "?"), cure))
+	}
 }
 
 // keepBadRows stores the bad rows of an INSERT that has passed its checks. They go first, and

@@ -162,7 +162,7 @@ func (s *Session) checkUpsert(c *cachedTarget) error {
 // store adds a statement's rows to the open transaction, or hands them to a BE.
 func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, rows *block.Block, res insert.Result, w *mysql.ResultWriter) (int64, error) {
 	if err := s.checkFiltered(&res); err != nil {
-		return 0, err
+		return 0, s.keepOnlyRow(ctx, c, st, mode, &res, err)
 	}
 	stored, err := s.checkToken(c, st, mode)
 	if err != nil {
@@ -320,9 +320,10 @@ func (s *Session) decode(ctx context.Context, h *insert.Header, st *statement, c
 	return res, false, err
 }
 
-// checkFiltered applies insert_max_filter_ratio.
+// checkFiltered applies insert_max_filter_ratio, and warns of what a statement loses.
 func (s *Session) checkFiltered(res *insert.Result) error {
 	if res.Filtered == 0 {
+		s.warnOfLosses(res)
 		return nil
 	}
 	total := res.Loaded + res.Filtered
@@ -336,6 +337,7 @@ func (s *Session) checkFiltered(res *insert.Result) error {
 	// By division both sides are the double nearest to the same number when the
 	// ratio is just reached; a product can lie below it.
 	if float64(res.Filtered)/float64(total) <= ratio {
+		s.warnOfLosses(res)
 		return nil
 	}
 	return doriserr.New(doriserr.DataQuality, "Insert has too many filtered data %d/%d insert_max_filter_ratio is %f. first_error_msg: %s",

@@ -191,7 +191,10 @@ func (in *backendInsert) write(ctx context.Context, p *plan.Plan) (at progress, 
 		return running, err
 	}
 	in.outcome = reply.Outcome
-	in.result = insert.Result{Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError), FirstID: reply.FirstId}
+	in.result = insert.Result{
+		Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError), FirstID: reply.FirstId,
+		Unconverted: int(reply.Unconverted), FirstUnconverted: string(reply.FirstUnconverted),
+	}
 	return running, nil
 }
 

@@ -165,8 +165,10 @@ type Server struct {
 	Config
 	// BadRows counts those of INSERTs.
 	BadRows badrows.Counters
-	globals atomic.Pointer[globals]
-	cached  atomic.Pointer[nodesAndUsers]
+	// Unconverted counts the values that INSERTs made NULL or cut.
+	Unconverted atomic.Int64
+	globals     atomic.Pointer[globals]
+	cached      atomic.Pointer[nodesAndUsers]
 	// queries counts the plans of queries, which spread over replicas by it.
 	queries atomic.Uint64
 	// again counts those that were made because a replica could not be read.

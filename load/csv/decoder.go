@@ -20,8 +20,13 @@ type Options struct {
 	TrimDoubleQuotes bool
 	// EmptyFieldAsNull reads an empty field that is not enclosed as NULL.
 	EmptyFieldAsNull bool
-	// SkipLines are dropped at the start, blank ones counted.
+	// SkipLines are dropped at the start, blank ones counted, and with them the rest of a
+	// header whose enclosed names go on in further lines.
 	SkipLines int
+	// NameRows says that SkipLines counts rows of names and types, however many lines they have.
+	NameRows bool
+	// MySQL reads fields as its LOAD DATA does (mysql.go).
+	MySQL bool
 	// AnyWidth reads rows of any number of fields: those that are not there are
 	// NULL, those past the wanted ones are dropped.
 	AnyWidth bool
@@ -50,6 +55,11 @@ type Decoder struct {
 	// found counts the fields of a row, also those past want.
 	found   int
 	scratch []byte
+	// splits says that finding a row's end splits it.
+	splits bool
+	// unescaped is the part of the window that is known to hold no escape of MySQL's.
+	unescaped int
+	watch     watch
 }
 
 // NewDecoder reads rows of the given number of fields from an input.
@@ -60,20 +70,29 @@ func NewDecoder(in *load.Input, fields int, o Options) *Decoder {
 	if o.Delimiter == "" {
 		o.Delimiter = "\n"
 	}
-	return &Decoder{
+	if len(o.Delimiter) == 1 {
+		in.EndLinesWith(o.Delimiter[0])
+	}
+	if o.MySQL && o.Escape == o.Enclose {
+		o.Escape = 0 // it is only doubled, as any enclose byte
+	}
+	d := &Decoder{
 		in: in, o: o, want: fields, skip: o.SkipLines,
 		sep: []byte(o.Separator), eol: []byte(o.Delimiter), crlf: o.Delimiter == "\n",
-		fast: scannable(&o), odd: o.TrimDoubleQuotes || o.EmptyFieldAsNull,
+		fast: scannable(&o), odd: o.TrimDoubleQuotes || o.EmptyFieldAsNull || o.MySQL && o.Enclose != 0,
+		splits: o.Enclose != 0 || o.MySQL, watch: watch{rows: 1},
 	}
+	d.fast = d.fast && !d.blankIsRow()
+	return d
 }
 
 // Decode implements load.Decoder.
 func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 	if !d.started {
-		if err := d.in.SkipBOM(); err != nil {
+		if err := r.Begin(d.in); err != nil {
 			return err
 		}
-		d.started = true
+		d.started, d.watch.r = true, r
 	}
 	full := load.NewFull(maxBytes)
 	var batch *load.Batch
@@ -82,13 +101,13 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 		defer batch.Release()
 	}
 	for {
-		if d.fast && d.skip == 0 {
-			rows, n := d.scan(batch, d.in.Bytes())
+		if d.fast && d.watch.rows == 0 {
+			rows, n := d.scan(batch, d.scannable())
 			batch.Flush(r)
 			if err := r.Stopped(); err != nil {
 				return err
 			}
-			d.in.Advance(n)
+			d.advance(n)
 			if n > 0 && full.Add(r, rows, n) {
 				return nil
 			}
@@ -97,6 +116,9 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 			}
 		}
 		line, n, err := d.next()
+		if errors.Is(err, io.EOF) {
+			d.checkEnd()
+		}
 		if err != nil {
 			return err
 		}
@@ -106,31 +128,38 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 				return err
 			}
 		}
-		d.in.Advance(n)
-		d.searched = 0
+		d.advance(n)
 		if full.Add(r, 1, n) {
 			return nil
 		}
 	}
 }
 
+// advance consumes n bytes.
+func (d *Decoder) advance(n int) {
+	d.in.Advance(n)
+	d.searched, d.unescaped = 0, max(0, d.unescaped-n)
+}
+
 // next finds the next row in the window, reading more as needed. Line is nil
 // for a line that is not a row; n is what to consume. A row's fields are split if
-// the form has enclosed fields.
+// splits says so.
 func (d *Decoder) next() (line []byte, n int, err error) {
 	for {
 		w := d.in.Bytes()
 		var ok bool
-		if d.o.Enclose != 0 && d.skip == 0 {
+		switch {
+		case d.skip > 0:
+			if n, ok = d.skipLine(w); ok {
+				return nil, n, nil
+			}
+		case d.splits:
 			line, n, ok = d.record(w)
-		} else {
+		default:
 			line, n, ok = d.line(w)
 		}
 		switch {
-		case ok && d.skip > 0:
-			d.skip--
-			return nil, n, nil
-		case ok && len(line) == 0:
+		case ok && len(line) == 0 && !d.blankIsRow():
 			return nil, n, nil
 		case ok:
 			return line, n, nil
@@ -152,7 +181,7 @@ func (d *Decoder) more() error {
 			return err
 		}
 		now := len(d.in.Bytes())
-		if d.o.Enclose == 0 || have < patience || d.in.EOF() || now >= min(2*have, d.in.MaxRow()) {
+		if !d.splits || have < patience || d.in.EOF() || now >= min(2*have, d.in.MaxRow()) {
 			return nil
 		}
 	}
@@ -193,13 +222,18 @@ func (d *Decoder) trimCR(line []byte) []byte {
 
 // row hands one row on.
 func (d *Decoder) row(r *load.Rows, line []byte) {
-	if d.o.Enclose == 0 {
+	if !d.splits {
 		d.split(line)
-	} else if d.found < 0 {
+	}
+	if d.checkRow(line) {
+		return
+	}
+	if d.found < 0 {
 		r.Reject("Unterminated enclosed field", line)
 		return
 	}
 	if d.found != d.want && !d.fit() {
+		d.explainCount(line)
 		r.Reject(fmt.Sprintf("Column count mismatch: expected %d, but found %d (sep:%s, delim:%s)",
 			d.want, d.found, visible(d.o.Separator), visible(d.o.Delimiter)), line)
 		return
@@ -252,7 +286,7 @@ func (d *Decoder) split(line []byte) {
 
 // plain is the value of a field that is not enclosed: nil for NULL.
 func (d *Decoder) plain(f []byte) []byte {
-	if len(f) == 2 && f[0] == '\\' && f[1] == 'N' {
+	if len(f) == 2 && f[0] == '\\' && f[1] == 'N' || d.isNullWord(f) {
 		return nil
 	}
 	if d.o.TrimDoubleQuotes && len(f) >= 2 && f[0] == '"' && f[len(f)-1] == '"' {
@@ -276,7 +310,7 @@ func FirstRow(in *load.Input, limit int, o Options) ([]string, error) {
 	if err := in.SkipBOM(); err != nil {
 		return nil, err
 	}
-	for d := NewDecoder(in, limit, o); ; d.searched = 0 {
+	for d := NewDecoder(in, limit, o); ; {
 		line, n, err := d.next()
 		switch {
 		case errors.Is(err, io.EOF):
@@ -284,9 +318,9 @@ func FirstRow(in *load.Input, limit int, o Options) ([]string, error) {
 		case err != nil:
 			return nil, err
 		case line == nil:
-			in.Advance(n)
+			d.advance(n)
 			continue
-		case o.Enclose == 0:
+		case !d.splits:
 			d.split(line)
 		case d.found < 0:
 			return nil, doriserr.New(doriserr.DataQuality, "Unterminated enclosed field in the first row")

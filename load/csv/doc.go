@@ -14,6 +14,9 @@
 //     follows the closing byte, the field continues to the next separator or line
 //     end, and enclose bytes inside it are data: "a"b" is a"b, and "a"b is "a"b.
 //   - A row with more or fewer fields than the load's columns is filtered.
+//   - LOAD DATA has MySQL's escapes instead (mysql.go).
+//   - Skipped lines and the first rows are checked for signs of another form, such as
+//     names in another order, and the client is warned (watch.go).
 //
 // There are two ways through a body that give the same rows, errors and counts
 // (FuzzDecode): scan.go cuts whole rows of plain fields eight bytes at a time;

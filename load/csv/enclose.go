@@ -8,11 +8,18 @@ import "bytes"
 // if the body ends inside an enclosed field.
 func (d *Decoder) record(w []byte) (line []byte, n int, ok bool) {
 	d.fields, d.found, d.scratch, d.lineEnd = d.fields[:0], 0, d.scratch[:0], -1
+	d.watch.needless = 0
 	if len(w) == 0 {
 		return nil, 0, false
 	}
 	for p := 0; ; {
-		f, end, ok := d.field(w, p)
+		var f []byte
+		var end int
+		if d.o.MySQL {
+			f, end, ok = d.mysqlField(w, p)
+		} else {
+			f, end, ok = d.field(w, p)
+		}
 		switch {
 		case !ok:
 			return nil, 0, false

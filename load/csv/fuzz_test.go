@@ -3,6 +3,7 @@ package csv
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("\xEF\xBB\xBF'a\r\n'\r\n'", "\r", "\n", byte('\''), byte('x'), uint16(1), uint8(0))
 	f.Add("1,2,3.45,1996-03-13,1996-03-13 10:11:12.5\n-128,-9,0.1,2023-02-29,x\n,\\N,,,\n", ",", "\n", byte(0), byte(0), uint16(70), uint8(0x28))
 	f.Add("1\t0.5\t1e3\t12345678901234567890\ttrue\tabcdef\t{\"a\":1}\n2\t\"3\"\t\"\"\t4\t0\t\xff\t[]\n", "\t", "\n", byte(0), byte(0), uint16(64), uint8(0xfc))
+	f.Add("id,s,n\n1,\"a\\\"\",\\N\n2,x\\\ny,NULL\n,,\n3,\\N,4\nid,s,n\n4,\\q,1.5", ",", "\n", byte('"'), byte('\\'), uint16(2), uint8(1))
 	f.Fuzz(func(t *testing.T, body, sep, eol string, enclose, escape byte, cut uint16, form uint8) {
 		if enclose == 0 && escape%16 == 1 {
 			enclose = '"'
@@ -64,7 +66,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		o := Options{
 			Separator: sep, Delimiter: eol, Enclose: enclose, Escape: escape, SkipLines: int(form & 3),
-			TrimDoubleQuotes: form&64 != 0, EmptyFieldAsNull: form&128 != 0,
+			TrimDoubleQuotes: form&64 != 0, EmptyFieldAsNull: form&128 != 0, MySQL: cut%3 == 2,
 		}
 		run := func(rowByRow bool, stop bool, sizes ...int) *loadtest.Result {
 			in := load.NewInput(loadtest.Cut(body, sizes...), int64(len(body)), 0)
@@ -82,6 +84,10 @@ func FuzzDecode(f *testing.F) {
 		} {
 			if other.Err != nil || !slices.Equal(whole.Rows, other.Rows) || !slices.Equal(whole.Errors, other.Errors) || whole.Counts != other.Counts {
 				t.Errorf("%s: %v, rows %q, errors %q, %+v, want %q, %q, %+v", what, other.Err, other.Rows, other.Errors, other.Counts, whole.Rows, whole.Errors, whole.Counts)
+			}
+			// The signs of other formats are looked for only in the bytes that have arrived.
+			if !slices.Equal(whole.Warnings, other.Warnings) && !strings.Contains(strings.Join(whole.Warnings, ""), "shows that the file is") {
+				t.Errorf("%s: warnings %q, want %q", what, other.Warnings, whole.Warnings)
 			}
 		}
 		// A load that stops early has met the same first error.

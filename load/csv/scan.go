@@ -17,6 +17,9 @@ func scannable(o *Options) bool {
 		return false
 	}
 	sep, eol := o.Separator[0], o.Delimiter[0]
+	if o.MySQL && (o.Escape == sep || o.Escape == eol) {
+		return false
+	}
 	return sep < 0x80 && eol < 0x80 && o.Enclose < 0x80 && sep != eol && sep != '\r' && o.Enclose != sep && o.Enclose != eol
 }
 
@@ -135,6 +138,9 @@ func (s *scanner) endRow(p int) bool {
 // complete ends the row whose text ends at end, and starts another at next;
 // false ends the scan.
 func (s *scanner) complete(end, next int) bool {
+	if n := end - s.used; n == s.found || n == len(s.d.watch.header) && s.d.repeatsHeader(s.w[s.used:end]) {
+		return false // checkRow has something to say
+	}
 	full := s.batch.End(s.used, end)
 	s.rows++
 	s.used, s.field, s.found = next, next, 0
@@ -146,6 +152,13 @@ func (s *scanner) complete(end, next int) bool {
 func (d *Decoder) cell(w []byte, start, end int) block.Cell {
 	c := block.Cell{Start: int32(start), End: int32(end)}
 	if end-start == 2 && w[start] == '\\' && w[start+1] == 'N' {
+		c.Start = block.NullCell
+		return c
+	}
+	if !d.odd {
+		return c
+	}
+	if d.isNullWord(w[start:end]) {
 		c.Start = block.NullCell
 		return c
 	}

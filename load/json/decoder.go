@@ -71,10 +71,10 @@ func NewDecoder(in *load.Input, m *load.Mapping, o Options) *Decoder {
 // Decode implements load.Decoder.
 func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 	if !d.started {
-		if err := d.in.SkipBOM(); err != nil {
+		if err := r.Begin(d.in); err != nil {
 			return err
 		}
-		d.started = true
+		d.started, d.row.rows = true, r
 	}
 	d.batch = load.NewBatch(len(d.row.blank))
 	err := d.decode(r, maxBytes)
@@ -168,7 +168,7 @@ func (d *Decoder) line(r *load.Rows, line []byte) {
 		s := scanner{line}
 		end, esc := s.value(i, 0)
 		if end < 0 {
-			reason := notJSON
+			reason := whyNot(line[i:], true)
 			if line[i] == '[' && !d.o.StripOuterArray {
 				reason = wantsStrip // an array over several lines
 			}
@@ -207,7 +207,7 @@ func (d *Decoder) document(r *load.Rows, v value) {
 		for i := skipBlanks(s.b, 1); s.b[i] != ']'; {
 			end, esc := s.value(i, 1)
 			if end < 0 { // deeper by one than when it was checked
-				d.reject(r, notJSON, s.b[i:])
+				d.reject(r, tooDeep, s.b[i:])
 				return
 			}
 			d.element(r, value{s.b[i:end], esc}, root)
@@ -260,7 +260,7 @@ func (d *Decoder) nextValue(r *load.Rows) (n int, err error) {
 			}
 		case len(w) == 0 && d.in.EOF():
 			if d.array != outside {
-				return 0, damaged("the body ends inside the outer array")
+				return 0, d.damaged("the body ends inside the outer array")
 			}
 			return 0, io.EOF
 		}
@@ -268,7 +268,7 @@ func (d *Decoder) nextValue(r *load.Rows) (n int, err error) {
 			return end, d.whole(r, w[:end])
 		}
 		if d.in.EOF() && len(w) > 0 {
-			return 0, damaged("the body ends inside a value")
+			return 0, d.damaged("the body ends inside a value")
 		}
 		if err := d.more(r); err != nil {
 			return 0, err
@@ -301,11 +301,11 @@ func (d *Decoder) punctuation(r *load.Rows, w []byte) (used int, start bool, err
 			return 1, false, nil
 		}
 		if c != ']' {
-			return 0, false, damaged("expected a comma or the end of the outer array")
+			return 0, false, d.damaged("expected a comma or the end of the outer array")
 		}
 	case afterComma:
 		if c == ']' || c == ',' {
-			return 0, false, damaged("expected a value after a comma")
+			return 0, false, d.damaged("expected a value after a comma")
 		}
 		return 0, true, nil
 	}
@@ -327,13 +327,14 @@ func (d *Decoder) whole(r *load.Rows, b []byte) error {
 	case end == len(b):
 		d.document(r, value{b, esc})
 	case b[0] == '{' || b[0] == '[' || b[0] == '"':
-		d.reject(r, notJSON, b) // its end is known, so the next value is found
+		d.reject(r, whyNot(b, false), b) // its end is known, so the next value is found
 	default:
-		return damaged("expected a value")
+		return d.damaged("expected a value")
 	}
 	return nil
 }
 
-func damaged(what string) error {
-	return doriserr.New(doriserr.DataQuality, "%s: %s", notJSON, what)
+// damaged is the error of a body that cannot be read on from the start of the window.
+func (d *Decoder) damaged(what string) error {
+	return doriserr.New(doriserr.DataQuality, "%s: %s, in line %d%s", notJSON, what, d.in.Line(d.in.Bytes()), near(d.in.Bytes()))
 }

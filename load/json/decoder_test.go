@@ -119,7 +119,7 @@ func TestDecode(t *testing.T) {
 		},
 		{
 			name: "a damaged element of an array", table: id, series: true, strip: true,
-			body: `[{"id":1},{"id":x},{"id":3}]`, want: []string{"1", "3"}, errors: []string{notJSON + ` <- "{\"id\":x}"`},
+			body: `[{"id":1},{"id":x},{"id":3}]`, want: []string{"1", "3"}, errors: []string{notJSON + `: invalid character 'x' looking for beginning of value, at byte 7 near 'x}' <- "{\"id\":x}"`},
 		},
 		{
 			name: "missing keys, nulls and defaults", table: d,
@@ -165,12 +165,12 @@ func TestDecode(t *testing.T) {
 		{
 			name: "one bad line among good ones",
 			body: `{"id":1,"s":"a"}` + "\n" + `{"id":2,"s":"x\.y"}` + "\n" + `{"id":3,"s":"b"}` + "\n",
-			want: []string{"1 | a | NULL", "3 | b | NULL"}, errors: []string{notJSON + ` <- "{\"id\":2,\"s\":\"x\\.y\"}"`},
+			want: []string{"1 | a | NULL", "3 | b | NULL"}, errors: []string{`in string escape code, at byte 16 near '.y"}' <- "{\"id\":2,\"s\":\"x\\.y\"}"`},
 		},
 		{
 			name: "rubbish behind a good value", table: id,
 			body: `{"id":1} x` + "\n" + `{"id":2}}` + "\n" + `{"id":3`,
-			want: []string{"1", "2"}, errors: []string{notJSON + ` <- "x"`, notJSON + ` <- "}"`, notJSON + ` <- "{\"id\":3"`},
+			want: []string{"1", "2"}, errors: []string{`near 'x' <- "x"`, `near '}' <- "}"`, "`read_json_by_line` must be FALSE"},
 		},
 		{
 			name: "numbers digit by digit", table: "b BIGINT, l LARGEINT, d DECIMAL(38,10), s STRING",

@@ -34,6 +34,9 @@ type rowReader struct {
 	fields  [][]byte
 	escaped []bool
 	scratch []byte
+	// rows hears of a key that should not be ignored, unless it was warned already.
+	rows   *load.Rows
+	warned bool
 }
 
 // pathEnd is a field and the steps to it after the first.
@@ -166,6 +169,9 @@ func (rr *rowReader) lookup(n int, key value) int {
 				f = g
 			}
 		}
+	}
+	if f < 0 {
+		rr.checkIgnored(name, key)
 	}
 	switch {
 	case n < len(rr.order):

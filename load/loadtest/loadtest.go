@@ -118,8 +118,9 @@ type Result struct {
 	Rows   []string
 	Counts load.Counts
 	// Errors are the filtered rows: reason, then " <- ", then the line.
-	Errors []string
-	Err    error
+	Errors   []string
+	Warnings []string
+	Err      error
 }
 
 // RowError implements load.ErrorSink.
@@ -150,7 +151,7 @@ func Run(t testing.TB, m *load.Mapping, d load.Decoder, maxBytes int, stopEarly 
 			break
 		}
 	}
-	res.Counts = rows.Counts()
+	res.Counts, res.Warnings = rows.Counts(), rows.Warnings()
 	if c := res.Counts; c.Total != c.Loaded+c.Filtered+c.Unselected || c.Loaded != int64(len(res.Rows)) || c.Filtered != int64(len(res.Errors)) {
 		t.Errorf("counters do not add up: %+v, %d rows, %d errors", c, len(res.Rows), len(res.Errors))
 	}

@@ -713,9 +713,12 @@ type InsertReply struct {
 	// In the reply to the commit order, and in the only reply of a turn.
 	Outcome *LoadReply `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// The first automatic id, 0 for none.
-	FirstId       int64 `protobuf:"varint,30,opt,name=first_id,json=firstId,proto3" json:"first_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FirstId int64 `protobuf:"varint,30,opt,name=first_id,json=firstId,proto3" json:"first_id,omitempty"`
+	// The values that became NULL or were cut, and a description of the first.
+	Unconverted      int64  `protobuf:"varint,31,opt,name=unconverted,proto3" json:"unconverted,omitempty"`
+	FirstUnconverted []byte `protobuf:"bytes,32,opt,name=first_unconverted,json=firstUnconverted,proto3" json:"first_unconverted,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *InsertReply) Reset() {
@@ -781,6 +784,20 @@ func (x *InsertReply) GetFirstId() int64 {
 		return x.FirstId
 	}
 	return 0
+}
+
+func (x *InsertReply) GetUnconverted() int64 {
+	if x != nil {
+		return x.Unconverted
+	}
+	return 0
+}
+
+func (x *InsertReply) GetFirstUnconverted() []byte {
+	if x != nil {
+		return x.FirstUnconverted
+	}
+	return nil
 }
 
 type LoadDataRequest struct {
@@ -5179,14 +5196,16 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x15\n" +
 	"\x06now_us\x18\x04 \x01(\x03R\x05nowUs\x12\x12\n" +
 	"\x04zone\x18\x05 \x01(\tR\x04zone\x12\x16\n" +
-	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xb0\x01\n" +
+	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xff\x01\n" +
 	"\vInsertReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1f\n" +
 	"\vfirst_error\x18\x03 \x01(\fR\n" +
 	"firstError\x121\n" +
 	"\aoutcome\x18\x04 \x01(\v2\x17.dorisgo.bepb.LoadReplyR\aoutcome\x12\x19\n" +
-	"\bfirst_id\x18\x1e \x01(\x03R\afirstId\"g\n" +
+	"\bfirst_id\x18\x1e \x01(\x03R\afirstId\x12 \n" +
+	"\vunconverted\x18\x1f \x01(\x03R\vunconverted\x12+\n" +
+	"\x11first_unconverted\x18  \x01(\fR\x10firstUnconverted\"g\n" +
 	"\x0fLoadDataRequest\x12.\n" +
 	"\x04head\x18\x01 \x01(\v2\x1a.dorisgo.bepb.LoadDataHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +

@@ -36,6 +36,9 @@ func (d *Decoder) param(c *block.Column) error {
 		}
 	}
 	p.text = appendParam(p.text[:0], t, b)
+	if isIntegerType(t.Type) || t.Type == typeDouble || t.Type == typeFloat {
+		return d.numeral(c, p.text)
+	}
 	return d.text(c, p.text)
 }
 

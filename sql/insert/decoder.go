@@ -45,8 +45,10 @@ type Decoder struct {
 	row, at int
 	res     Result
 	// flaw is the first reason to filter the row being read.
-	flaw    error
-	scratch []byte
+	flaw error
+	// rowUnconverted counts towards Result.Unconverted unless the row being read is filtered.
+	rowUnconverted int
+	scratch        []byte
 	// deferred are the expressions for Compute, computed their values that are yet to be used.
 	deferred [][]byte
 	computed []*block.Column
@@ -67,6 +69,10 @@ type Result struct {
 	// FirstError is the text of the first bad value, of a filtered row or one
 	// that became NULL.
 	FirstError string
+	// Unconverted counts the values of loaded rows that became NULL or were cut, and
+	// FirstUnconverted describes the first.
+	Unconverted      int
+	FirstUnconverted string
 	// Bad are the filtered rows if there are any and they are kept, Refusal then the error of
 	// the first.
 	Bad     *badrows.List
@@ -117,7 +123,7 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 
 // rows reads (values), ... from pos to the end of the statement.
 func (d *Decoder) rows(pos int, b *block.Block) error {
-	d.pos, d.row, d.res, d.flaw = pos, 0, Result{}, nil
+	d.pos, d.row, d.res, d.flaw, d.rowUnconverted = pos, 0, Result{}, nil, 0
 	if d.params != nil {
 		d.params.rewind()
 	}
@@ -208,6 +214,7 @@ func (d *Decoder) endRow(b *block.Block, bad bool) error {
 	t := d.target
 	if bad {
 		d.res.Filtered++
+		d.rowUnconverted = 0
 		b.Truncate(b.Rows())
 		return nil
 	}
@@ -224,6 +231,7 @@ func (d *Decoder) admit(b *block.Block) error {
 	switch reason := d.target.filter.Refuses(b, b.Rows(), 1); {
 	case reason == "":
 		b.EndRow()
+		d.res.Unconverted += d.rowUnconverted
 	case d.target.strict && d.Rejected == nil:
 		return d.noPartition(reason)
 	default:
@@ -234,6 +242,7 @@ func (d *Decoder) admit(b *block.Block) error {
 		d.res.FirstError = cmp.Or(d.res.FirstError, reason)
 		b.Truncate(b.Rows())
 	}
+	d.rowUnconverted = 0
 	return nil
 }
 

@@ -45,6 +45,9 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	if o.kind == nullOperand {
 		return d.null(c)
 	}
+	if o.kind != textOperand {
+		return d.numeral(c, o.appendText(nil))
+	}
 	return d.text(c, o.appendText(nil))
 }
 

@@ -27,10 +27,10 @@ func (d *Decoder) word(c *block.Column) error {
 		return d.null(c)
 	case token.EqualFold(w, "TRUE"):
 		d.pos = t.End
-		return d.text(c, []byte{'1'})
+		return d.numeral(c, []byte{'1'})
 	case token.EqualFold(w, "FALSE"):
 		d.pos = t.End
-		return d.text(c, []byte{'0'})
+		return d.numeral(c, []byte{'0'})
 	case token.EqualFold(w, "DEFAULT"):
 		d.pos = t.End
 		return d.defaultValue(c)

@@ -46,9 +46,11 @@ func (d *Decoder) text(c *block.Column, b []byte) error {
 	if err == nil || d.target.strict || c.Type().Length == 0 {
 		return err
 	}
-	if conv, ok := errors.AsType[*value.ConvError](err); !ok || conv.Kind != value.TooLong {
+	conv, ok := errors.AsType[*value.ConvError](err)
+	if !ok || conv.Kind != value.TooLong {
 		return err
 	}
+	d.altered(conv)
 	return c.AppendText(value.TruncateUTF8(b, int(c.Type().Length)), &d.target.opts)
 }
 
@@ -154,7 +156,7 @@ func (d *Decoder) appendNumber(c *block.Column, digits, end int) error {
 		return d.text(c, d.src[start:end])
 	}
 	d.scratch = appendPlain(d.scratch[:0], d.src[digits:end], neg)
-	return d.text(c, d.scratch)
+	return d.numeral(c, d.scratch)
 }
 
 // appendPlain appends the text that a number literal has as a string: no

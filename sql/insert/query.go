@@ -103,5 +103,8 @@ func (d *Decoder) convert(dst, src *block.Column, row int) error {
 		return nil
 	}
 	d.scratch = value.AppendText(d.scratch[:0], src.Type(), src.Raw(row))
+	if src.Type().Kind <= value.Decimal {
+		return d.numeral(dst, d.scratch)
+	}
 	return d.text(dst, d.scratch)
 }

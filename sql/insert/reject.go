@@ -36,8 +36,8 @@ var errNull = errors.New("null value for not null column")
 
 // rejected decides about a value that its column refused with err. In strict
 // mode the statement fails, or the row is bad if such rows are kept. Else the value
-// becomes NULL, or the row bad if the column has no NULLs. Errors of the statement
-// itself pass unchanged.
+// becomes NULL, or the row bad if the column has no NULLs or that NULL would destroy
+// other data. Errors of the statement itself pass unchanged.
 func (d *Decoder) rejected(c *block.Column, err error, bad *bool) error {
 	conv, ok := errors.AsType[*value.ConvError](err)
 	if !ok && !errors.Is(err, errNull) {
@@ -49,14 +49,22 @@ func (d *Decoder) rejected(c *block.Column, err error, bad *bool) error {
 	if d.res.FirstError == "" {
 		d.res.FirstError = d.valueError(conv).Error()
 	}
-	if !d.target.strict && d.target.table.Columns[d.at].Nullable {
+	if t := d.target; !t.strict && t.table.Columns[d.at].Nullable && t.table.NullHarm(d.at, len(t.kept) > 0) == "" {
 		c.AppendNull()
+		d.altered(conv)
 		return nil
 	}
 	if *bad = true; d.Rejected != nil && d.flaw == nil {
 		d.flaw = d.valueError(conv)
 	}
 	return nil
+}
+
+// altered counts a value that a target which is not strict has made NULL, or cut.
+func (d *Decoder) altered(conv *value.ConvError) {
+	if d.rowUnconverted++; d.res.Unconverted == 0 && d.rowUnconverted == 1 {
+		d.res.FirstUnconverted = d.valueError(conv).Error()
+	}
 }
 
 func (d *Decoder) noPartition(reason string) error {

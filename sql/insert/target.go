@@ -38,6 +38,8 @@ type Target struct {
 	now    time.Time
 	opts   block.ConvertOptions
 	filter partition.Filter
+	// members are those of ENUM and SET columns, once a number has asked for one.
+	members map[int][][]byte
 }
 
 // NewTarget maps the column list cols (nil for all columns) of a statement

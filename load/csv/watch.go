@@ -1,0 +1,282 @@
+package csv
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/load"
+	"dorisgo/value"
+)
+
+// watch looks for signs that a body has another form than its options say. The rows stay
+// those that Doris would load; the client gets a warning for each cause.
+type watch struct {
+	// r is nil if nobody hears of it.
+	r *load.Rows
+	// rows is how many more rows get a close look, which keeps them from scan.
+	rows int
+	// skipped says that a line with text was skipped, began that a row has followed.
+	skipped, began bool
+	// header is the line with the fields' names, once it was met.
+	header []byte
+	// needless counts the escapes of a row that MySQL would not have written.
+	needless int
+	warned   cause
+}
+
+type cause uint8
+
+const (
+	otherLineEnds cause = 1 << iota
+	headerAsRow
+	emptyRow
+	otherCount
+	needlessEscape
+	oddHeader
+)
+
+const (
+	// maxHeader bounds a header that goes on over several lines, in bytes. A title with one
+	// quote must not swallow the body.
+	maxHeader = 32 << 10
+	// titleRows is among how many rows a header is looked for that was not where it should be.
+	titleRows = 32
+)
+
+// once reports whether a cause is to be told.
+func (w *watch) once(c cause) bool {
+	first := w.warned&c == 0
+	w.warned |= c
+	return first
+}
+
+// skipLine passes over the line at the start of the window; ok is false if its end is not
+// there yet.
+func (d *Decoder) skipLine(w []byte) (n int, ok bool) {
+	var line []byte
+	if d.splits && d.searched == 0 {
+		if line, n, ok = d.record(w); !ok && len(w) < 2*maxHeader {
+			return 0, false
+		}
+		ok = ok && n <= maxHeader && (d.found == d.want || d.found > 0 && d.o.AnyWidth)
+	}
+	enclosed := ok && d.o.Enclose != 0 && bytes.IndexByte(line, d.o.Enclose) >= 0
+	if !ok {
+		if line, n, ok = d.line(w); !ok {
+			return 0, false
+		}
+		d.split(line)
+	}
+	if d.skip--; !d.o.NameRows {
+		d.skip = max(0, d.skip-bytes.Count(line, d.eol))
+	}
+	if d.watch.r != nil {
+		d.checkSkipped(line, enclosed)
+	}
+	return n, true
+}
+
+// checkSkipped looks at a line that is skipped, and at its fields.
+func (d *Decoder) checkSkipped(line []byte, enclosed bool) {
+	w, r := &d.watch, d.watch.r
+	w.skipped = w.skipped || len(line) > 0
+	if end := lineEndIn(line); end != "" && !enclosed {
+		if w.once(otherLineEnds) {
+			r.Warn(line, "was skipped as a header, but has other line ends in it, so rows were skipped with it: use %s.", r.Setting("line_delimiter", end))
+		}
+		return
+	}
+	known, misplaced := d.countNames()
+	switch {
+	case w.header != nil:
+	case misplaced >= 0 && w.once(oddHeader):
+		names := make([]string, len(d.fields))
+		for i, f := range d.fields {
+			names[i] = nameIn(f)
+		}
+		r.Warn(line, "was skipped as a header and has the column names in another order, so the values of %s were loaded as %s: use %s.",
+			names[misplaced], r.Mapping().FieldName(misplaced), r.Setting("columns", string(value.TruncateUTF8([]byte(strings.Join(names, ",")), 1000))))
+	case known == 0 && (d.o.NameRows || d.o.SkipLines == 1) && d.looksLikeValues() && w.once(oddHeader):
+		r.Warn(line, "was skipped as a header, but has values in place of column names: if it is a row, skip no line.")
+	}
+	if w.header == nil && 2*known > d.want {
+		w.header = bytes.Clone(line)
+	}
+	if w.rows = titleRows; w.header != nil {
+		w.rows = 1
+	}
+}
+
+// lineEndIn is the kind of line end that stands within a line, as a header writes it.
+func lineEndIn(line []byte) string {
+	switch line = bytes.TrimRight(line, "\r\n"); {
+	case bytes.Contains(line, crlf):
+		return `\r\n`
+	case bytes.IndexByte(line, '\n') >= 0:
+		return `\n`
+	case bytes.IndexByte(line, '\r') >= 0:
+		return `\r`
+	}
+	return ""
+}
+
+// nameIn is a field of a header without what may surround the name.
+func nameIn(f []byte) string { return string(bytes.Trim(f, " \t\r\"'`")) }
+
+// countNames counts the fields that are names of the load's fields, and finds the first that
+// stands in the place of another; -1 if none does.
+func (d *Decoder) countNames() (known, misplaced int) {
+	m := d.watch.r.Mapping()
+	misplaced = -1
+	for i, f := range d.fields[:min(len(d.fields), m.Fields())] {
+		if name := nameIn(f); strings.EqualFold(name, m.FieldName(i)) {
+			known++
+		} else if m.FieldOf(name) >= 0 {
+			if known++; misplaced < 0 {
+				misplaced = i
+			}
+		}
+	}
+	return known, misplaced
+}
+
+// looksLikeValues reports whether the row has numbers or dates wherever its columns want them.
+func (d *Decoder) looksLikeValues() (some bool) {
+	for i, f := range d.fields[:min(len(d.fields), d.watch.r.Mapping().Fields())] {
+		t, loaded := d.watch.r.Mapping().FieldType(i)
+		if !loaded || t.IsVar() || len(f) == 0 {
+			continue
+		}
+		if block.New([]value.Type{t}).Col(0).AppendText(f, &block.ConvertOptions{}) != nil {
+			return false
+		}
+		some = true
+	}
+	return some && d.found == d.want
+}
+
+// beginsWithName spares the usual first row a closer look.
+func (d *Decoder) beginsWithName() bool {
+	m, name := d.watch.r.Mapping(), nameIn(d.fields[0])
+	for i := range m.Fields() {
+		if strings.EqualFold(name, m.FieldName(i)) {
+			return true
+		}
+	}
+	return false
+}
+
+// repeatsHeader finds the headers of files that were joined end to end.
+func (d *Decoder) repeatsHeader(line []byte) bool {
+	return d.want > 1 && d.watch.warned&headerAsRow == 0 && bytes.Equal(line, d.watch.header)
+}
+
+// checkRow looks at a row that is split. It reports whether the row is the header that was to
+// be skipped, which only blank lines or a title have kept from the start.
+func (d *Decoder) checkRow(line []byte) (skip bool) {
+	w, r := &d.watch, d.watch.r
+	first, closely := !w.began, w.rows > 0
+	w.began, w.rows = true, max(0, w.rows-1)
+	if d.found != d.want {
+		return false
+	}
+	known, misplaced := 0, -1
+	if closely && w.header == nil && d.beginsWithName() {
+		known, misplaced = d.countNames()
+	}
+	switch {
+	case known == d.want && misplaced < 0 && first && d.o.SkipLines > 0:
+		w.header, w.skipped, w.began, w.rows = bytes.Clone(line), true, false, 1
+		return true
+	case 2*known > d.want && w.once(headerAsRow):
+		w.header = bytes.Clone(line)
+		r.Warn(line, "has the column names, but was read as a row: skip the header with %s.", d.skipping(line))
+	case d.repeatsHeader(line) && w.once(headerAsRow):
+		r.Warn(line, "repeats the header, and was read as a row: remove it, or load each file by itself.")
+	case d.want > 1 && len(line) == (d.want-1)*len(d.sep) && w.once(emptyRow):
+		r.Warn(line, "has only separators, and was read as a row of empty values: remove such lines.")
+	case first:
+		d.checkFirst(line)
+	}
+	if w.needless > 0 && w.once(needlessEscape) {
+		r.Warn(line, "has the escape character %c before a character that needs none, and lost it: if backslashes are data, use %s.", d.o.Escape, r.Setting("escape", ""))
+	}
+	return false
+}
+
+// skipping is the setting that skips all up to a line.
+func (d *Decoder) skipping(line []byte) string {
+	setting := d.watch.r.Setting("skip_lines", strconv.FormatInt(d.in.Line(line), 10))
+	if d.o.NameRows {
+		setting += " and " + d.watch.r.Setting("format", "csv")
+	}
+	return setting
+}
+
+// checkFirst looks for what all texts of the first row have in common.
+func (d *Decoder) checkFirst(line []byte) {
+	r := d.watch.r
+	texts, quoted, spaced := 0, 0, 0
+	for i, f := range d.fields[:min(len(d.fields), r.Mapping().Fields())] {
+		if i > 0 && len(f) > 1 && f[0] == ' ' && f[1] != ' ' {
+			spaced++
+		}
+		if t, _ := r.Mapping().FieldType(i); t.Kind < value.Char || t.Kind > value.String || len(f) == 0 {
+			continue
+		}
+		if texts++; len(f) > 1 && f[0] == '"' && f[len(f)-1] == '"' {
+			quoted++
+		}
+	}
+	switch {
+	case texts == 0:
+	case quoted == texts && d.o.Enclose == 0 && !d.o.TrimDoubleQuotes:
+		r.Warn(line, "has its texts in quotes, which were read as part of them: use %s.", r.Setting("enclose", `"`))
+	case spaced > 0 && spaced == d.want-1:
+		r.Warn(line, "has a blank after each separator, which was read as part of the texts: use %s.", r.Setting("column_separator", hex(d.o.Separator+" ")))
+	case d.want == 1 && d.crlf && bytes.HasSuffix(line, []byte{'\r'}) && d.watch.once(otherLineEnds):
+		r.Warn(line, "has other line ends in it, and was read as one row: use %s.", r.Setting("line_delimiter", `\r`))
+	}
+}
+
+// hex writes a separator so that HTTP leaves its blanks alone.
+func hex(separator string) string { return fmt.Sprintf(`\x%X`, separator) }
+
+// explainCount says why the first row with another number of fields may have it.
+func (d *Decoder) explainCount(line []byte) {
+	r := d.watch.r
+	if !d.watch.once(otherCount) {
+		return
+	}
+	count := func(sep string) int { return bytes.Count(line, []byte(sep)) }
+	other := slices.MaxFunc([]string{",", ";", "\t", "|"}, func(a, b string) int { return count(a) - count(b) })
+	var cure string
+	switch quoted := count(`"`) > 0; {
+	case len(bytes.TrimSpace(line)) == 0:
+		cure = "it has only blanks, so remove it"
+	case quoted && (line[0] == '{' || line[0] == '['):
+		cure = "it looks like JSON, so use " + r.Setting("format", "json")
+	case lineEndIn(line) != "" && (d.o.Enclose == 0 || !quoted || d.found >= 2*d.want-1):
+		cure = "it has other line ends in it, so use " + r.Setting("line_delimiter", lineEndIn(line))
+	case other != d.o.Separator && d.found < d.want && count(other) >= d.want-1:
+		cure = "it has another separator, so use " + r.Setting("column_separator", visible(other))
+	case quoted && d.o.Enclose == 0:
+		cure = "it has quotes, so use " + r.Setting("enclose", `"`)
+	case d.found == d.want+1 && bytes.HasSuffix(line, d.sep):
+		cure = "it ends with a separator, so name one more field in " + r.Setting("columns", "…")
+	default:
+		cure = "name the file's fields in " + r.Setting("columns", "…") + ", or remove the line if it is a title or a remark"
+	}
+	r.Warn(line, "was filtered because the number of its fields is %d, not %d: %s.", d.found, d.want, cure)
+}
+
+// checkEnd is called at the end of the body.
+func (d *Decoder) checkEnd() {
+	if w := &d.watch; w.skipped && !w.began && w.once(otherLineEnds) {
+		w.r.WarnAt(1, "was skipped as a header, and no row follows it. If the file has rows, check %s.", w.r.Setting("line_delimiter", "…"))
+	}
+}

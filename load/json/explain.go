@@ -1,0 +1,57 @@
+package json
+
+import (
+	"bytes"
+	stdjson "encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"dorisgo/meta"
+	types "dorisgo/value"
+)
+
+var tooDeep = fmt.Sprintf("%s: values are nested more than %d deep", notJSON, maxDepth)
+
+// whyNot is the reason to filter a value that the scanner has refused. The standard library
+// finds the place, so that the scanner need not keep track of it.
+func whyNot(b []byte, byLine bool) string {
+	err := stdjson.NewDecoder(bytes.NewReader(b)).Decode(new(stdjson.RawMessage))
+	syntax, ok := errors.AsType[*stdjson.SyntaxError](err)
+	switch {
+	case ok:
+		at := min(max(int(syntax.Offset)-1, 0), len(b))
+		return fmt.Sprintf("%s: %s, at byte %d%s", notJSON, syntax, at+1, near(b[at:]))
+	case errors.Is(err, io.ErrUnexpectedEOF) && byLine:
+		return notJSON + ": the line ends inside a value. If values go on over several lines, `read_json_by_line` must be FALSE"
+	case err == nil && (b[0] == '{' || b[0] == '['):
+		return tooDeep
+	}
+	return notJSON + ": expected a value" + near(b)
+}
+
+// near quotes the start of b for a message.
+func near(b []byte) string {
+	if len(b) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" near '%s'", bytes.ToValidUTF8(types.TruncateUTF8(b, 16), []byte("?")))
+}
+
+// checkIgnored warns of a key that is no field of the load, if its sender means it to delete rows.
+func (rr *rowReader) checkIgnored(name []byte, key value) {
+	if rr.warned || !bytes.HasPrefix(name, []byte("__")) || rr.rows.Mapping().Table().Keys != meta.UniqueKeys {
+		return
+	}
+	var cure string
+	switch {
+	case bytes.EqualFold(name, []byte(meta.DeleteSignColumn)):
+		cure = "use " + rr.rows.Setting("hidden_columns", meta.DeleteSignColumn)
+	case string(name) == "__op": // StarRocks' and Debezium's
+		cure = "use " + rr.rows.Setting("columns", "…,__op") + " with `merge_type:MERGE` and a condition in `delete`"
+	default:
+		return
+	}
+	rr.warned = true
+	rr.rows.Warn(key.raw, "has the key %s, which was ignored and deletes no row: %s.", name, cure)
+}

@@ -1,0 +1,202 @@
+package load
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+// flaw is a value that is not stored as it was written, in a row that is not filtered for it.
+type flaw struct {
+	flawKey
+	// row is the index in the block that the value went to.
+	row  int
+	text string
+}
+
+type flawKey struct {
+	col  int
+	kind flawKind
+}
+
+type flawKind uint8
+
+const (
+	// These became NULL.
+	malformed flawKind = iota
+	outOfRange
+	failedExpression
+	// blank says NULL in another way than \N, where NULL does harm.
+	blank
+	// doubtful has a value; see block.Column.Doubtful.
+	doubtful
+)
+
+// tally counts a column's flaws of one kind, and keeps the first.
+type tally struct {
+	flaw
+	at place
+	n  int64
+}
+
+// maxFlawText is how much of a value a warning quotes, in bytes.
+const maxFlawText = 64
+
+// appendText appends the value of a text to the table's column col, or gives the reason to
+// filter the row and appends nothing.
+func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (reason string) {
+	err := c.AppendText(text, &r.opts)
+	if err == nil {
+		if c.Doubtful(text) {
+			r.note(c.Len()-1, col, doubtful, text)
+		}
+		return ""
+	}
+	// A JSON string that makes no attempt to be an object or array is a JSON value itself.
+	if start := bytes.TrimSpace(text); r.m.jsonStrings && c.Type().Kind == value.JSON && (len(start) == 0 || start[0] != '{' && start[0] != '[') {
+		if err = c.AppendText(value.AppendQuoted(nil, text), &r.opts); err == nil {
+			return ""
+		}
+	}
+	if reason = r.refused(c.Len(), col, text, err, strict); reason == "" {
+		c.AppendNull()
+	}
+	return reason
+}
+
+// refused decides about a text that its column refused. Without a reason to filter the row,
+// the value becomes NULL.
+func (r *Rows) refused(row, col int, text []byte, err error, strict bool) (reason string) {
+	c := &r.m.table.Columns[col]
+	ce, ok := errors.AsType[*value.ConvError](err)
+	switch {
+	case !ok:
+		return fmt.Sprintf("column_name[%s], %s", c.Name, err)
+	case ce.Kind == value.BadUTF8:
+		return fmt.Sprintf("column_name[%s], the value is not valid UTF-8", c.Name)
+	case ce.Kind == value.BadMember:
+		// A NULL would lose the good members too.
+		return r.cannotConvert(col, ce.Text, ce.Reason)
+	case ce.Kind == value.TooLong:
+		limit := r.opts.StringLimit
+		if limit == 0 {
+			limit = value.MaxStringLength
+		}
+		if c.Type.Length > 0 {
+			limit = int(c.Type.Length)
+		}
+		return fmt.Sprintf("column_name[%s], the length of input is too long than schema. first 32 bytes of input str: [%s] schema length: %d; actual length: %d; ",
+			c.Name, value.TruncateUTF8(text, 32), limit, len(text))
+	case strict:
+		return r.cannotConvert(col, ce.Text, ce.Kind.String())
+	case c.AutoIncrement && saysNull(text):
+		return ""
+	case !c.Nullable:
+		return fmt.Sprintf("%s: cannot convert '%s'", r.nullReason(col), ce.Text)
+	case saysNull(text):
+		if r.m.table.NullHarm(col, r.m.partial) != "" {
+			r.note(row, col, blank, text)
+		}
+		return ""
+	case ce.Kind == value.OutOfRange:
+		return r.lose(row, col, outOfRange, text, ce.Kind.String())
+	}
+	return r.lose(row, col, malformed, text, ce.Kind.String())
+}
+
+// saysNull reports whether a text that its column cannot read is a way to write no value,
+// so that NULL loses nothing.
+func saysNull(text []byte) bool {
+	text = bytes.TrimSpace(text)
+	return len(text) == 0 || value.IsNullToken(text)
+}
+
+// lose lets a value become NULL, or gives the reason why it must not.
+func (r *Rows) lose(row, col int, kind flawKind, text []byte, why string) (reason string) {
+	if harm := r.m.table.NullHarm(col, r.m.partial); harm != "" {
+		why += ", and " + harm
+	} else if !r.m.lossless {
+		r.note(row, col, kind, text)
+		return ""
+	}
+	return r.cannotConvert(col, string(value.TruncateUTF8(text, maxFlawText)), why)
+}
+
+func (r *Rows) cannotConvert(col int, text, why string) string {
+	return fmt.Sprintf("column_name[%s], cannot convert '%s' to %s: %s", r.m.table.Columns[col].Name, text, r.m.typeName(col), why)
+}
+
+// note remembers a flaw until the fate of its row is known.
+func (r *Rows) note(row, col int, kind flawKind, text []byte) {
+	f := flaw{flawKey: flawKey{col, kind}, row: row}
+	if r.tallies[f.flawKey] == nil {
+		f.text = string(value.TruncateUTF8(text, maxFlawText))
+	}
+	r.flaws = append(r.flaws, f)
+}
+
+// count adds the noted flaws to their tallies, and forgets them. placeOf is asked for the
+// first of each tally.
+func (r *Rows) count(placeOf func(row int) place) {
+	for _, f := range r.flaws {
+		t := r.tallies[f.flawKey]
+		if t == nil {
+			if r.tallies == nil {
+				r.tallies = map[flawKey]*tally{}
+			}
+			t = &tally{flaw: f, at: placeOf(f.row)}
+			r.tallies[f.flawKey] = t
+		}
+		if t.n++; f.kind != doubtful {
+			r.counts.Unconverted++
+		}
+	}
+	r.flaws = r.flaws[:0]
+}
+
+// describe words a tally as a warning.
+func (r *Rows) describe(t *tally) string {
+	c := &r.m.table.Columns[t.col]
+	isDate := c.Type.Kind == value.Date || c.Type.Kind == value.DateTime
+	what, cure := "could not be converted to "+r.m.typeName(t.col)+" and became NULL", spelling(c.Type)
+	switch {
+	case t.kind == doubtful && isDate:
+		what, cure = "had the first two digits read as the year", "Write the year with four digits, or compute the column with str_to_date"
+	case t.kind == doubtful:
+		what, cure = "lost the digits behind the point", "Write whole numbers without thousands separators, or make the column a DECIMAL"
+	case t.kind == blank:
+		cure = `Write \N, or null in JSON, if NULL is meant: ` + r.m.table.NullHarm(t.col, r.m.partial)
+	case t.kind == failedExpression:
+		what, cure = "could not be converted by its expression and became NULL", "Correct the value or the expression"
+	case t.kind == outOfRange && (isDate || c.Type.Kind == value.Time):
+		cure = "There is no such day or time: correct the value"
+	case t.kind == outOfRange:
+		cure = "It is out of range: give the column a wider type"
+	}
+	if t.n == 1 {
+		return fmt.Sprintf("Column %s: the value '%s' in %s %s. %s.", c.Name, t.text, t.at, what, cure)
+	}
+	return fmt.Sprintf("Column %s: %d values %s, the first of them '%s' in %s. %s.", c.Name, t.n, what, t.text, t.at, cure)
+}
+
+// spelling says how to write a value of a type.
+func spelling(t value.Type) string {
+	switch t.Kind {
+	case value.Boolean:
+		return "Write true or false"
+	case value.Date, value.DateTime:
+		return "Write dates as YYYY-MM-DD HH:MM:SS, or compute the column with str_to_date or from_unixtime"
+	case value.Time:
+		return "Write times as HH:MM:SS"
+	case value.JSON:
+		return "Write valid JSON, or make the column a STRING"
+	case value.Array:
+		return "Write arrays as [1, 2]"
+	case value.Map, value.Struct:
+		return `Write it as {"name": 1}`
+	}
+	return "Write numbers as -1234.5, without thousands separators, decimal commas or units"
+}

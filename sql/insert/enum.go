@@ -1,0 +1,55 @@
+package insert
+
+import (
+	"bytes"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/sql/token"
+	"dorisgo/value"
+)
+
+// numeral appends the text of a number. As in MySQL, it chooses a member of an ENUM by its
+// place, from 1, and members of a SET by its bits.
+func (d *Decoder) numeral(c *block.Column, text []byte) error {
+	if c.Type().Kind != value.VarChar {
+		return d.text(c, text)
+	}
+	declared := d.target.table.Columns[d.at].Declared
+	isEnum := strings.HasPrefix(declared, "enum(")
+	if !isEnum && !strings.HasPrefix(declared, "set(") {
+		return d.text(c, text)
+	}
+	n, err := value.ParseInteger(text, value.BigInt)
+	members := d.target.membersOf(d.at)
+	switch {
+	case err != nil:
+	case isEnum && n >= 1 && n <= int64(len(members)):
+		return d.text(c, members[n-1])
+	case !isEnum && n >= 0 && n>>len(members) == 0:
+		var chosen [][]byte
+		for i, m := range members {
+			if n>>i&1 != 0 {
+				chosen = append(chosen, m)
+			}
+		}
+		return d.text(c, bytes.Join(chosen, []byte(",")))
+	}
+	return value.NewConvError(value.OutOfRange, c.Type(), text)
+}
+
+// membersOf are the strings in the declared type of a column.
+func (g *Target) membersOf(col int) [][]byte {
+	if g.members == nil {
+		g.members = map[int][][]byte{}
+	}
+	if g.members[col] == nil {
+		lex := token.Lexer{Src: []byte(g.table.Columns[col].Declared)}
+		for t := lex.Next(); t.Kind != token.EOF && t.Kind != token.Unterminated; t = lex.Next() {
+			if t.Kind == token.String {
+				g.members[col] = append(g.members[col], token.Unquote(nil, lex.Src[t.Pos:t.End], false))
+			}
+		}
+	}
+	return g.members[col]
+}
