@@ -109,7 +109,9 @@ type recovery struct {
 func (r *recovery) WriteText(w io.Writer) error {
 	const loss = `
 Changes that only the lost frontends had are gone: tables, users and settings of the
-last moments. Rows are not, as long as a backend has them.
+last moments. So are the rows of tables and partitions that were made since, also by
+automatic partitioning, TRUNCATE or a schema change that rewrites a table. Backends keep
+their files, but no query reads them and nothing reports them.
 `
 	if err := r.stopped.WriteText(w); err != nil {
 		return err
