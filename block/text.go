@@ -72,12 +72,20 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 		}
 		c.AppendInt128(v)
 	case value.Date:
+		if v, ok := value.ShortDate(b, 0, len(b)); ok {
+			c.AppendInt64(int64(v))
+			break
+		}
 		v, err := value.ParseDateIn(b, o.Loc)
 		if err != nil {
 			return err
 		}
 		c.AppendInt64(int64(v))
 	case value.DateTime:
+		if v, ok := value.ShortDateTime(b, 0, len(b), c.typ.Scale); ok {
+			c.AppendInt64(v)
+			break
+		}
 		v, err := value.ParseDateTime(b, c.typ.Scale, o.Loc)
 		if err != nil {
 			return err

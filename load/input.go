@@ -12,7 +12,7 @@ import (
 // Sizes of an Input's window in bytes.
 const (
 	windowSize = 256 << 10
-	smallest   = 512
+	smallest   = 128
 	// DefaultMaxRow is the longest row (CSV record, JSON value) in bytes.
 	DefaultMaxRow = 64 << 20
 	// maxWindow bounds the longest row whatever is asked for: cells of a Batch

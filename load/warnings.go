@@ -41,15 +41,19 @@ func (r *Rows) Begin(in *Input) error {
 	if err := in.SkipBOM(); err != nil {
 		return err
 	}
+	start := in.Bytes()
+	if len(start) == 0 || start[0] >= '0' && start[0] <= '~' && start[0] != 'P' {
+		return nil // as none of them begins
+	}
 	for _, f := range foreignBodies {
-		if !bytes.HasPrefix(in.Bytes(), []byte(f.magic)) {
+		if !bytes.HasPrefix(start, []byte(f.magic)) {
 			continue
 		}
 		cure := "save it as text in UTF-8"
 		if f.header != "" {
 			cure = "use " + r.Setting(f.header, f.value)
 		}
-		r.Warn(in.Bytes(), "shows that the file is %s: %s.", f.is, cure)
+		r.Warn(start, "shows that the file is %s: %s.", f.is, cure)
 	}
 	return nil
 }

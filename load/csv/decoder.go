@@ -76,9 +76,10 @@ func NewDecoder(in *load.Input, fields int, o Options) *Decoder {
 	if o.MySQL && o.Escape == o.Enclose {
 		o.Escape = 0 // it is only doubled, as any enclose byte
 	}
+	ends := append(append(make([]byte, 0, len(o.Separator)+len(o.Delimiter)), o.Separator...), o.Delimiter...)
 	d := &Decoder{
 		in: in, o: o, want: fields, skip: o.SkipLines,
-		sep: []byte(o.Separator), eol: []byte(o.Delimiter), crlf: o.Delimiter == "\n",
+		sep: ends[:len(o.Separator)], eol: ends[len(o.Separator):], crlf: o.Delimiter == "\n",
 		fast: scannable(&o), odd: o.TrimDoubleQuotes || o.EmptyFieldAsNull || o.MySQL && o.Enclose != 0,
 		splits: o.Enclose != 0 || o.MySQL, watch: watch{rows: 1},
 	}
@@ -101,13 +102,15 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 		defer batch.Release()
 	}
 	for {
-		if d.fast && d.watch.rows == 0 {
+		if d.fast && (d.watch.rows == 0 || d.beginsPlainly()) {
 			rows, n := d.scan(batch, d.scannable())
 			batch.Flush(r)
 			if err := r.Stopped(); err != nil {
 				return err
 			}
-			d.advance(n)
+			if d.advance(n); rows > 0 {
+				d.watch.rows, d.watch.began = 0, true
+			}
 			if n > 0 && full.Add(r, rows, n) {
 				return nil
 			}

@@ -2,6 +2,7 @@ package csv
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -42,6 +43,10 @@ func TestMySQLFields(t *testing.T) {
 				t.Errorf("%s, cut %v: %q, %q", field, sizes, got.Rows, got.Errors)
 			}
 		}
+	}
+	crs := &testCase{table: "id INT, s STRING", o: Options{MySQL: true}, body: "1\ta\n2\tb\n3\tc\r\n4\td\r\n"}
+	if got := crs.run(t, nil); len(got.Warnings) != 1 || !strings.HasPrefix(got.Warnings[0], "Line 3 ends with a CR") {
+		t.Errorf("a text that may end with a CR: %q", got.Warnings)
 	}
 	if got := (&testCase{table: "s STRING", o: o, body: "a\n\nb\n"}).run(t, nil); !slices.Equal(got.Rows, []string{"a", "", "b"}) {
 		t.Errorf("an empty text alone in its row: %q", got.Rows)

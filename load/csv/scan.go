@@ -122,6 +122,9 @@ func (s *scanner) chunk(i int, marks uint64, size int) int {
 func (s *scanner) endRow(p int) bool {
 	end := p
 	if s.d.crlf && end > s.field && s.w[end-1] == '\r' {
+		if s.d.watch.onlyLF {
+			return false // checkCR has something to say
+		}
 		end--
 	}
 	switch {

@@ -23,6 +23,8 @@ type watch struct {
 	skipped, began bool
 	// header is the line with the fields' names, once it was met.
 	header []byte
+	// onlyLF says that a CR before a line end would be the first; see checkCR.
+	onlyLF bool
 	// needless counts the escapes of a row that MySQL would not have written.
 	needless int
 	warned   cause
@@ -159,9 +161,26 @@ func (d *Decoder) looksLikeValues() (some bool) {
 	return some && d.found == d.want
 }
 
-// beginsWithName spares the usual first row a closer look.
-func (d *Decoder) beginsWithName() bool {
-	m, name := d.watch.r.Mapping(), nameIn(d.fields[0])
+// beginsPlainly reports whether checkRow would find nothing in the first row of a body without
+// a header. It keeps loads of a few rows on the fast way.
+func (d *Decoder) beginsPlainly() bool {
+	w := d.in.Bytes()
+	if d.o.SkipLines > 0 || d.want == 1 || d.o.MySQL {
+		return false
+	}
+	i := bytes.IndexByte(w, d.sep[0])
+	if i <= 0 || i+1 == len(w) || w[i+1] == ' ' || w[0] <= ' ' || w[0] == d.o.Enclose || w[0] == d.eol[0] || d.isName(w[:i]) {
+		return false
+	}
+	return d.o.Enclose != 0 || d.o.TrimDoubleQuotes || bytes.IndexByte(w, '"') < 0
+}
+
+// isName reports whether a row's first field could begin a header. A digit does not.
+func (d *Decoder) isName(f []byte) bool {
+	if len(f) == 0 || f[0]-'0' < 10 {
+		return false
+	}
+	m, name := d.watch.r.Mapping(), nameIn(f)
 	for i := range m.Fields() {
 		if strings.EqualFold(name, m.FieldName(i)) {
 			return true
@@ -185,7 +204,7 @@ func (d *Decoder) checkRow(line []byte) (skip bool) {
 		return false
 	}
 	known, misplaced := 0, -1
-	if closely && w.header == nil && d.beginsWithName() {
+	if closely && w.header == nil && d.isName(d.fields[0]) {
 		known, misplaced = d.countNames()
 	}
 	switch {
@@ -202,10 +221,26 @@ func (d *Decoder) checkRow(line []byte) (skip bool) {
 	case first:
 		d.checkFirst(line)
 	}
+	if d.o.MySQL && d.o.Enclose == 0 && d.crlf {
+		d.checkCR(line, first)
+	}
 	if w.needless > 0 && w.once(needlessEscape) {
 		r.Warn(line, "has the escape character %c before a character that needs none, and lost it: if backslashes are data, use %s.", d.o.Escape, r.Setting("escape", ""))
 	}
 	return false
+}
+
+// checkCR warns of the first CR LF in a file that began with a bare LF. It may be a Windows
+// line end, but MySQL also writes a text's last CR without an escape.
+func (d *Decoder) checkCR(line []byte, first bool) {
+	w, hasCR := &d.watch, bytes.HasPrefix(d.in.Bytes()[len(line):], crlf)
+	if first {
+		t, _ := w.r.Mapping().FieldType(min(d.want, w.r.Mapping().Fields()) - 1)
+		w.onlyLF = !hasCR && t.IsVar()
+	} else if w.onlyLF && hasCR {
+		w.onlyLF = false
+		w.r.Warn(line, "ends with a CR, unlike the first row, and the CR was dropped: if it is data, write and read the file with %s.", w.r.Setting("enclose", `"`))
+	}
 }
 
 // skipping is the setting that skips all up to a line.
