@@ -1,12 +1,14 @@
 package behttp
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
 
 	"dorisgo/load/loadtest"
+	"dorisgo/load/parquet"
 	"dorisgo/meta"
 )
 
@@ -136,5 +138,24 @@ func TestLoadDataWarnsInItsOwnWords(t *testing.T) {
 	})
 	if err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "ESCAPED BY ''") || !strings.Contains(warnings[1], "Column n") {
 		t.Errorf("%q, %v", warnings, err)
+	}
+}
+
+func TestParquetAndHTTPStreamWarn(t *testing.T) {
+	spool, err := OpenSpool(t.TempDir(), func() int64 { return 1 << 20 })
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, compile := withExpressions()
+	r := newRig(t, compile, func(o *Options) {
+		o.Spool = spool
+		o.OpenParquet = func(_ context.Context, path string) (parquet.File, error) { return openText(path) }
+	})
+	if rep := r.put("id,n\n1,2\n2,x\n", "format", "parquet"); !strings.Contains(rep.text, "Column n: the value 'x' in row 2") {
+		t.Errorf("Parquet: %s", rep.text)
+	}
+	const sql = `insert into db.t3 (id, n) select k, upper(x) from http_stream("format"="json")`
+	if rep := r.do(r.request("PUT", "/api/_http_stream", strings.NewReader("{\"k\":1,\"x\":2}\n\n{\"k\":2,\"x\":\"x\"}"), "sql", sql)); !strings.Contains(rep.text, "Column n: the value 'X' in line 3") {
+		t.Errorf("http_stream: %s", rep.text)
 	}
 }
