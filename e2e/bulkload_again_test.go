@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -44,5 +45,32 @@ func TestLoadCommandAfterTruncate(t *testing.T) {
 	s.run("DELETE FROM db.plain WHERE k IS NULL")
 	if code, said := load("root", "plain"); code != 1 || !strings.Contains(said, "the table is empty now: give another --label") {
 		t.Errorf("after DELETE: exit code %d\n%s", code, said)
+	}
+}
+
+// TestLoadCommandMakesTheTable: a spreadsheet's file needs no header, and the server's warnings
+// name lines of the file, not of a chunk.
+func TestLoadCommandMakesTheTable(t *testing.T) {
+	t.Parallel()
+	a := startAlone(t)
+	file := filepath.Join(t.TempDir(), "people.csv")
+	writeFile(t, file, []byte("People\r\n\r\nid;Full Name;born;price\r\n1;\"Lee; Zo\xeb\";17.05.1990;1.234,50\r\n2;Bob;01.02.2001;n/a\r\n"))
+	load := []string{"load", "--url", fmt.Sprintf("127.0.0.1:%d", a.feHTTP), "--db", "db", "--max_byte_per_task", "1", file}
+	for _, tt := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{load, 1, "--create makes table db.people"},
+		{append(load, "--dry-run"), 0, "`price` DECIMAL(18,2)"},
+		{append(load, "--create"), 0, "'n/a' in line 5 "},
+		{[]string{"load", "-P", fmt.Sprint(a.mysql), "--max_byte_per_task", "1", "-H", "encolse:'", file}, 0, "did you mean enclose?"},
+	} {
+		if code, out, told := tool(t, "", tt.args...); code != tt.code || !strings.Contains(out, tt.want) || strings.Contains(out, "command again") {
+			t.Errorf("%q: exit code %d, want %d and %q in\n%s%s", tt.args, code, tt.code, tt.want, out, told)
+		}
+	}
+	if got := fmt.Sprint(connect(t, a.address("db")).run("SELECT `Full Name`, born, ifnull(price, 0) FROM people ORDER BY id")); got != "[[Lee; Zoë 1990-05-17 1234.50] [Bob 2001-02-01 0.00]]" {
+		t.Errorf("the rows are %s", got)
 	}
 }

@@ -19,6 +19,10 @@ type chunk struct {
 	// offset is that of the first byte in the source's unpacked bytes, size the
 	// number of bytes.
 	offset, size int64
+	// line counts the lines before it.
+	line int64
+	// convert is Reading.Convert.
+	convert func(w io.Writer, r io.Reader, first bool) error
 	// rows says that it has more than head lines.
 	rows bool
 	// name is the label that follows from the bytes, label the one that they are sent
@@ -62,9 +66,9 @@ func (c *chunk) open(sent func(int)) (io.ReadCloser, error) {
 	return v, nil
 }
 
-// body is what a request sends: the bytes, or an LZ4 frame of them.
+// body is what a request sends: the bytes, converted and in an LZ4 frame if need be.
 func (c *chunk) body(compress bool, sent func(int)) streamload.Body {
-	if !compress {
+	if !compress && c.convert == nil {
 		return streamload.Body{Length: c.size, Open: func() (io.ReadCloser, error) { return c.open(sent) }}
 	}
 	return streamload.Body{Length: -1, Open: func() (io.ReadCloser, error) {
@@ -74,17 +78,30 @@ func (c *chunk) body(compress bool, sent func(int)) streamload.Body {
 		}
 		pr, pw := io.Pipe()
 		go func() {
-			z := lz4.NewWriter(pw)
-			_, err := io.Copy(z, r)
-			if err == nil {
-				err = z.Close()
-			}
-			// Without an error this is the end of the body; with one the frame has no
-			// end and the request fails. The reader closes pr when it needs no more.
-			pw.CloseWithError(errors.Join(err, r.Close()))
+			// Without an error this is the end of the body; with one it has no end and the
+			// request fails. The reader closes pr when it needs no more.
+			pw.CloseWithError(errors.Join(c.write(pw, r, compress), r.Close()))
 		}()
 		return pr, nil
 	}}
+}
+
+func (c *chunk) write(w io.Writer, r io.Reader, compress bool) error {
+	if compress {
+		z := lz4.NewWriter(w)
+		if err := c.write(z, r, false); err != nil {
+			return err
+		}
+		return z.Close()
+	}
+	if c.convert != nil {
+		if err := c.convert(w, r, c.offset == 0); err != nil {
+			return err
+		}
+		w = io.Discard // the bytes are known to be the label's only at their end
+	}
+	_, err := io.Copy(w, r)
+	return err
 }
 
 // errChanged says that bytes are not those that were hashed.

@@ -25,6 +25,8 @@ type cutter struct {
 	// emit takes a chunk over; an error ends the cutting.
 	emit func(context.Context, *chunk) error
 
+	// line counts the lines of the source before the next chunk.
+	line       int64
 	buf        []byte
 	start, end int
 	eof        bool
@@ -43,7 +45,10 @@ func (c *cutter) cut(ctx context.Context, s *Source) error {
 		return fmt.Errorf("cannot read %s: %w", s.Name, err)
 	}
 	defer closer.Close()
-	c.start, c.end, c.eof = 0, 0, false
+	if decode := c.form.reading.Decode; decode != nil {
+		r, again = decode(r), false
+	}
+	c.start, c.end, c.eof, c.line = 0, 0, false, 0
 	var split splitter
 	if !c.form.whole {
 		split = c.form.splitter()
@@ -106,11 +111,12 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 	if offset > 0 {
 		ch.headers = c.form.rest
 	}
+	ch.convert, ch.line, c.line = c.form.reading.Convert, c.line, c.line+p.lines
 	ch.rows = offset > 0 || p.lines > int64(c.form.heads) || p.lines == int64(c.form.heads) && p.open
 	ch.name = c.labels.next(ch.sum, offset)
 	ch.label = ch.name
 	if at := p.text.end(); c.utf8 && at >= 0 {
-		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--check_utf8=false sends it anyway)", offset+at, s.Name)
+		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--encoding names another encoding, such as windows-1252; --check_utf8=false sends it anyway)", offset+at, s.Name)
 	}
 	p.spool = nil // the chunk's from here on
 	return ch.size, c.emit(ctx, ch)

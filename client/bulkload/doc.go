@@ -14,6 +14,8 @@
 //     cuts depend on the file, the form headers and the chunk size alone.
 //   - Memory does not grow with files or chunks: files are read twice, to hash and
 //     to send; streams that cannot be read twice go through temporary files.
+//   - Labels and cuts are those of the file's own bytes, also where a Reading converts
+//     them on their way (reading.go).
 //   - The report counts a chunk as loaded only by an answer of the server.
 //
 // Start reading at load.go.

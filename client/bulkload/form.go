@@ -23,6 +23,8 @@ type form struct {
 	// first are the headers of the first chunk of a file, rest those of the
 	// others, which have no head lines.
 	first, rest map[string]string
+	// reading is what Options.Prepare found out.
+	reading Reading
 }
 
 // ours are the headers that a load's transport or label decides.

@@ -1,6 +1,7 @@
 package bulkload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,9 @@ type Options struct {
 	Table string
 	// Headers are Stream Load's, of every chunk.
 	Headers map[string]string
+	// Prepare, if set, says how to read a source, just before it is cut. An error leaves the
+	// source out; a *StopError ends the run.
+	Prepare func(ctx context.Context, s *Source) (*Reading, error)
 	// Prefix starts all labels.
 	Prefix string
 	// ChunkBytes is the size from which on a chunk ends; 0 is the default.
@@ -85,28 +89,14 @@ const settleTime = 5 * time.Second
 // then requests are cut and what became of them is asked for. The error is one
 // of the options; everything else is in the report.
 func Run(ctx context.Context, sources []*Source, o Options) (*Report, error) {
-	f, err := newForm(o.Headers)
-	if err != nil {
+	f, err := o.form(&Reading{Headers: o.Headers})
+	if err = cmp.Or(err, checkPrefix(o.Prefix)); err != nil {
 		return nil, err
-	}
-	if err := checkPrefix(o.Prefix); err != nil {
-		return nil, err
-	}
-	if o.Compress && f.first["compress_type"] != "" {
-		return nil, errors.New("the files are compressed already (header compress_type): --compress would do it twice")
 	}
 	if o.ChunkBytes <= 0 {
 		o.ChunkBytes = DefaultChunkBytes
 	}
-	if o.Compress {
-		f.first["compress_type"], f.rest["compress_type"] = "lz4", "lz4"
-	}
-	if o.Rand == nil {
-		o.Rand = rand.Float64
-	}
-	if o.Sleep == nil {
-		o.Sleep = sleep
-	}
+	o.fill()
 	r := &run{o: &o, report: newReport(&o, sources), began: time.Now()}
 	if n := chunksOf(sources, o.ChunkBytes); n > manyChunks && !f.whole {
 		r.note("about %d chunks: a server remembers 2000 finished labels of a database by default (label_num_threshold), and a run that is repeated needs them; larger chunks need fewer (--max_byte_per_task)", n)
@@ -114,6 +104,40 @@ func Run(ctx context.Context, sources []*Source, o Options) (*Report, error) {
 	r.all(ctx, f, sources)
 	r.report.finish(time.Since(r.began), ctx.Err() != nil)
 	return r.report, nil
+}
+
+// Check reports what Run would refuse of the options.
+func (o *Options) Check() error {
+	_, err := o.form(&Reading{Headers: o.Headers})
+	return cmp.Or(err, checkPrefix(o.Prefix))
+}
+
+// fill sets the functions that are nil.
+func (o *Options) fill() {
+	if o.Rand == nil {
+		o.Rand = rand.Float64
+	}
+	if o.Sleep == nil {
+		o.Sleep = sleep
+	}
+}
+
+// Ask puts a question to the server until it is answered or refused, as often and with such
+// pauses as a chunk is sent.
+func (o Options) Ask(ctx context.Context, question func(context.Context) error) error {
+	o.fill()
+	r := &run{o: &o}
+	for try := 1; ; try++ {
+		bounded, cancel := context.WithTimeout(ctx, askTime)
+		err := question(bounded)
+		cancel()
+		if _, refused := errors.AsType[*streamload.Refusal](err); err == nil || refused || try > o.Retries || ctx.Err() != nil {
+			return err
+		}
+		pause := r.pause(try)
+		r.note("%s; attempt %d of %d in %s", err, try+1, o.Retries+1, pause.Round(100*time.Millisecond))
+		o.Sleep(ctx, pause)
+	}
 }
 
 // manyChunks is a number of labels that a database shared with others may forget
@@ -165,7 +189,7 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 		})
 	}
 	cut := &cutter{
-		form: f, table: r.o.Table, size: r.o.ChunkBytes, utf8: r.o.CheckUTF8 && !f.whole, dir: r.o.SpoolDir,
+		table: r.o.Table, size: r.o.ChunkBytes, dir: r.o.SpoolDir,
 		labels: labels{prefix: r.o.Prefix, seen: map[labelKey]int{}},
 		emit: func(ctx context.Context, c *chunk) error {
 			select {
@@ -178,13 +202,20 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 		},
 	}
 	for _, s := range sources {
-		err := cut.cut(cutting, s)
+		var err error
+		if cut.form, err = r.prepare(cutting, s, f); err == nil {
+			cut.utf8 = r.o.CheckUTF8 && !cut.form.whole && !cut.form.reading.Encoded
+			err = cut.cut(cutting, s)
+		}
 		if cutting.Err() != nil {
 			break
 		}
 		r.mu.Lock()
 		r.report.read(s, err)
 		r.mu.Unlock()
+		if _, stop := errors.AsType[*StopError](err); stop {
+			break
+		}
 	}
 	close(chunks)
 	workers.Wait()
@@ -229,7 +260,7 @@ func (r *run) send(ctx context.Context, c *chunk, out *outcome) {
 			lost = lost || !streamload.Unreachable(err) && !errors.Is(err, errNoAdvice)
 			if _, mine := errors.AsType[*streamload.SourceError](err); mine {
 				// The request was cut, so that nothing of it is loaded.
-				out.result = failed
+				out.result, out.passing = failed, errors.Is(err, errChanged)
 				return
 			}
 		} else {
@@ -238,7 +269,7 @@ func (r *run) send(ctx context.Context, c *chunk, out *outcome) {
 			// An answer with a transaction of its own says that the label was free.
 			lost = reply.Status == "Unknown" || lost && reply.TxnID <= 0
 		}
-		out.result = failed
+		out.result, out.passing = failed, verdict == streamload.Again || verdict == streamload.Running
 		if lost {
 			out.result = unknown
 		}

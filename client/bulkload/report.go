@@ -1,8 +1,10 @@
 package bulkload
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"dorisgo/client/streamload"
@@ -35,6 +37,8 @@ type outcome struct {
 	result result
 	reply  *streamload.Reply
 	reason string
+	// passing says that the same request may fare better later.
+	passing bool
 }
 
 func (o *outcome) rows() int64 {
@@ -53,6 +57,8 @@ type Report struct {
 	// TotalRows are the rows of the chunks that this run sent, failed ones as far
 	// as the server counted them.
 	TotalRows, FailLoadRows, LoadedRows, FilteredRows, UnselectedRows int64
+	// UnconvertedValues are those of the loaded rows that became NULL.
+	UnconvertedValues int64 `json:",omitempty"`
 	// LoadBytes are the bytes that this run loaded, AlreadyLoadedBytes those that
 	// were loaded before.
 	LoadBytes, AlreadyLoadedBytes int64
@@ -64,11 +70,16 @@ type Report struct {
 	// UnreadFiles are the sources that were not read to their end.
 	UnreadFiles []string `json:",omitempty"`
 	LabelPrefix string
+	// Found says how files were read, and Warnings what may not be as it was meant: the first
+	// of each kind.
+	Found, Warnings []Remark `json:",omitempty"`
 	// Failures are the first of the chunks and files that are not loaded.
 	Failures []Failure `json:",omitempty"`
 
 	unread  map[*Source]bool
 	sources []*Source
+	// passing says that some failure may not come again.
+	passing bool
 }
 
 // ChunkCounts are numbers of chunks.
@@ -89,6 +100,8 @@ type Failure struct {
 	Reason        string
 	ErrorURL      string `json:",omitempty"`
 	FirstError    string `json:",omitempty"`
+	// Cure is what to change, if the reason does not say so.
+	Cure string `json:",omitempty"`
 	// Unknown says that it may be loaded.
 	Unknown bool `json:",omitempty"`
 }
@@ -111,6 +124,9 @@ func (r *Report) read(s *Source, err error) {
 		delete(r.unread, s)
 		return
 	}
+	if stop, ok := errors.AsType[*StopError](err); ok {
+		r.passing = r.passing || stop.Passing
+	}
 	r.fail(Failure{File: s.Name, Reason: err.Error()})
 }
 
@@ -122,6 +138,11 @@ func (r *Report) fail(f Failure) {
 
 // add notes a chunk's outcome.
 func (r *Report) add(o *outcome) {
+	if o.reply != nil {
+		for _, w := range o.reply.Warnings {
+			r.Warnings = r.remark(r.Warnings, kindOf(w), o.chunk.source, o.chunk.offset, inFile(w, o.chunk.line))
+		}
+	}
 	switch o.result {
 	case loaded:
 		r.Chunks.Loaded++
@@ -130,6 +151,10 @@ func (r *Report) add(o *outcome) {
 		r.LoadedRows += o.reply.LoadedRows
 		r.FilteredRows += o.reply.FilteredRows
 		r.UnselectedRows += o.reply.UnselectedRows
+		r.UnconvertedValues += o.reply.UnconvertedValues
+		if first := o.reply.FirstErrorMsg; o.reply.FilteredRows > 0 && first != "" {
+			r.Warnings = r.remark(r.Warnings, "filtered", o.chunk.source, o.chunk.offset, strings.TrimSpace("the first filtered row: "+first+" "+o.reply.ErrorURL))
+		}
 		return
 	case already:
 		r.Chunks.AlreadyLoaded++
@@ -144,8 +169,9 @@ func (r *Report) add(o *outcome) {
 		r.Chunks.Unknown++
 	}
 	f := Failure{File: o.chunk.source.Name, Offset: o.chunk.offset, Bytes: o.chunk.size, Label: o.chunk.label, Reason: o.reason, Unknown: o.result == unknown}
+	r.passing = r.passing || o.passing || f.Unknown
 	if o.reply != nil {
-		f.ErrorURL, f.FirstError = o.reply.ErrorURL, o.reply.FirstErrorMsg
+		f.ErrorURL, f.FirstError, f.Cure = o.reply.ErrorURL, o.reply.FirstErrorMsg, cure(o.reply)
 		r.TotalRows += o.reply.TotalRows
 		r.FailLoadRows += o.reply.TotalRows
 	}
@@ -182,6 +208,15 @@ func (r *Report) WriteText(w io.Writer) error {
 		r.LoadedRows, r.FilteredRows, r.UnselectedRows, seconds, rate(float64(r.LoadedRows), seconds), rate(float64(r.LoadBytes)/1e6, seconds))
 	p.line("chunks: %d loaded (%d bytes), %d already loaded before (%d bytes), %d failed, %d of unknown outcome, %d not tried",
 		r.Chunks.Loaded, r.LoadBytes, r.Chunks.AlreadyLoaded, r.AlreadyLoadedBytes, r.Chunks.Failed, r.Chunks.Unknown, r.Chunks.NotTried)
+	for _, x := range r.Found {
+		p.line("found: %s", x)
+	}
+	if r.UnconvertedValues > 0 {
+		p.line("warning: %d values could not be converted and are NULL", r.UnconvertedValues)
+	}
+	for _, x := range r.Warnings {
+		p.line("warning: %s", x)
+	}
 	for _, f := range r.Failures {
 		p.failure(&f)
 	}
@@ -189,9 +224,11 @@ func (r *Report) WriteText(w io.Writer) error {
 		p.line("not read completely: %s", f)
 	}
 	switch {
-	case r.Status != Success:
+	case r.Status != Success && (r.passing || r.Interrupted):
 		p.line("run the same command again to load what is missing; what is loaded is not loaded twice (label prefix %s)", r.LabelPrefix)
-	case r.Chunks.AlreadyLoaded > 0:
+	case r.Status == Partial:
+		p.line("once the cause is mended, run the same command again: what is loaded is not loaded twice, unless its file has changed (label prefix %s)", r.LabelPrefix)
+	case r.Status == Success && r.Chunks.AlreadyLoaded > 0:
 		p.line("to load the same bytes once more, use a label prefix other than %s", r.LabelPrefix)
 	}
 	return p.err
@@ -231,5 +268,8 @@ func (p *printer) failure(f *Failure) {
 	}
 	if f.ErrorURL != "" {
 		p.line("  rows in error: %s", f.ErrorURL)
+	}
+	if f.Cure != "" {
+		p.line("  what to do: %s", f.Cure)
 	}
 }

@@ -1,6 +1,7 @@
 package bulkload
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,9 @@ type Source struct {
 	Size int64
 	// Unpack is the compression to undo before chunks are cut, "" for none.
 	Unpack string
+
+	// held is what Peek has opened for Stream.
+	held io.Closer
 }
 
 // packed are the endings of files that are unpacked here, and how.
@@ -147,28 +151,71 @@ func (x *expansion) file(path string) error {
 // noLimit is for files that the user has: their unpacked size is not an attack.
 const noLimit = 1 << 62
 
+// Open starts to read the unpacked bytes. A stream has them once: see Once.
+func (s *Source) Open(ctx context.Context) (io.ReadCloser, error) {
+	r, closer, _, err := s.open(ctx, window)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", s.Name, err)
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{r, closer}, nil
+}
+
+// Once reports whether the source is a stream, a pipe or a device.
+func (s *Source) Once() bool {
+	if s.Stream != nil {
+		return true
+	}
+	info, err := os.Stat(s.Name)
+	return err == nil && !info.Mode().IsRegular()
+}
+
+// Peek returns the first n unpacked bytes, or all if there are fewer. They are still there
+// to be loaded.
+func (s *Source) Peek(ctx context.Context, n int) ([]byte, error) {
+	once := s.Once()
+	r, err := s.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b, err := io.ReadAll(io.LimitReader(r, int64(n)))
+	if once && err == nil {
+		s.Stream, s.Unpack, s.held = io.MultiReader(bytes.NewReader(b), r), "", r
+		return b, nil
+	}
+	if err = errors.Join(err, r.Close()); err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", s.Name, err)
+	}
+	return b, nil
+}
+
 // open starts to read the bytes to load. again says that they can be read a
 // second time, at their offsets in the file. Streams are read by size bytes.
 func (s *Source) open(ctx context.Context, size int) (r io.Reader, closer io.Closer, again bool, err error) {
 	if s.Stream != nil {
-		return newPump(ctx, s.Stream, size), io.NopCloser(nil), false, nil
+		if r, closer = newPump(ctx, s.Stream, size), s.held; closer == nil {
+			closer = io.NopCloser(nil)
+		}
+	} else {
+		f, err := os.Open(s.Name)
+		if err != nil {
+			return nil, nil, false, err
+		}
+		if r, closer, again = f, f, !s.Once(); !again {
+			r = newPump(ctx, f, size)
+		}
 	}
-	f, err := os.Open(s.Name)
+	if s.Unpack == "" {
+		return r, closer, again, nil
+	}
+	u, err := load.Decompress(s.Unpack, r, noLimit)
 	if err != nil {
+		closer.Close()
 		return nil, nil, false, err
 	}
-	switch {
-	case s.Unpack == "" && s.Size < 0: // a pipe or device
-		return newPump(ctx, f, size), f, false, nil
-	case s.Unpack == "":
-		return f, f, true, nil
-	}
-	u, err := load.Decompress(s.Unpack, f, noLimit)
-	if err != nil {
-		f.Close()
-		return nil, nil, false, err
-	}
-	return u, both{u, f}, false, nil
+	return u, both{u, closer}, false, nil
 }
 
 // both closes two things.

@@ -92,6 +92,16 @@ func (r *records) next(w []byte, least int64, eof bool) (n int, ended bool) {
 		}
 	}
 	eol := -1 // the first line end at or after n, len(w) without one, if it was looked for
+	if !r.inside && len(r.delimiter) == 1 {
+		// Up to the first enclose byte every line is a row, whatever its fields are.
+		bare := w[n:min(int64(len(w)), max(least-1, int64(n)))]
+		if i := bytes.IndexByte(bare, r.enclose); i >= 0 {
+			bare = bare[:i]
+		}
+		if i := bytes.LastIndexByte(bare, r.delimiter[0]); i >= 0 && bytes.IndexByte(r.separator, r.delimiter[0]) < 0 {
+			n, r.open = n+i+1, false
+		}
+	}
 	for n < len(w) {
 		if !r.inside && !r.open && w[n] == r.enclose {
 			r.inside = true

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 )
 
 // Refusal is a frontend's answer to a question that it will not answer, however often it
@@ -39,7 +41,7 @@ type Advice struct {
 // label may be finished and its rows truncated or dropped.
 func (c *Client) Advise(ctx context.Context, label string) (*Advice, error) {
 	a := &Advice{}
-	if err := c.ask(ctx, "_load_label?label="+url.QueryEscape(label), a); err != nil {
+	if err := c.ask(ctx, c.path()+"_load_label?label="+url.QueryEscape(label), a); err != nil {
 		return nil, err
 	}
 	if a.Label == "" {
@@ -51,7 +53,7 @@ func (c *Client) Advise(ctx context.Context, label string) (*Advice, error) {
 // Count is the number of the table's rows. It takes SELECT_PRIV.
 func (c *Client) Count(ctx context.Context) (int64, error) {
 	var data struct{ Size *int64 }
-	if err := c.ask(ctx, "_count", &data); err != nil {
+	if err := c.ask(ctx, c.path()+"_count", &data); err != nil {
 		return 0, err
 	}
 	if data.Size == nil {
@@ -70,19 +72,31 @@ type Column struct {
 // Columns are the table's, in order.
 func (c *Client) Columns(ctx context.Context) ([]Column, error) {
 	var data struct{ Properties []Column }
-	err := c.ask(ctx, "_schema", &data)
+	err := c.ask(ctx, c.path()+"_schema", &data)
 	return data.Properties, err
 }
 
-// ask reads the data of a route below the table's path from the first endpoint that
-// knows the route. An error that is no *Refusal may pass.
+// MySQLAddress is host:port at which a frontend takes statements.
+func (c *Client) MySQLAddress(ctx context.Context) (string, error) {
+	var data struct{ QueryPort int }
+	if err := c.ask(ctx, "/api/bootstrap", &data); err != nil {
+		return "", err
+	}
+	if data.QueryPort == 0 {
+		return "", errors.New("the frontend does not tell it: the login is wrong, or it is of an older release")
+	}
+	return net.JoinHostPort(c.bases[c.next.Load()].Hostname(), strconv.Itoa(data.QueryPort)), nil
+}
+
+// ask reads the data of a route from the first endpoint that knows it.
+// An error that is no *Refusal may pass.
 func (c *Client) ask(ctx context.Context, route string, data any) error {
 	var errs []error
 	var unknown *Refusal
 	start := c.next.Load()
 	for i := range c.bases {
 		at := (start + int64(i)) % int64(len(c.bases))
-		err := c.askAt(ctx, c.bases[at].String()+c.path()+route, data)
+		err := c.askAt(ctx, c.bases[at].String()+route, data)
 		refusal, refused := errors.AsType[*Refusal](err)
 		switch {
 		case refused && refusal.Route:

@@ -27,6 +27,10 @@ type Reply struct {
 	LoadBytes         int64
 	ErrorURL          string
 	FirstErrorMsg     string
+	// UnconvertedValues counts the values that became NULL because their column cannot hold
+	// them. Warnings are sentences on that, and on what else may not be as it was meant.
+	UnconvertedValues int64 `json:"NumberUnconvertedValues"`
+	Warnings          []string
 
 	// Msg, Code and Data are of a frontend's own answers.
 	Msg  string `json:"msg"`

@@ -15,16 +15,17 @@ import (
 	"dorisgo/client/bulkload"
 	"dorisgo/client/streamload"
 	"dorisgo/cmd/dorisgo/output"
-	"dorisgo/trust"
+	"dorisgo/cmd/dorisgo/sniff"
 )
 
 // loadFlags are named as doris-streamloader names them; what it has no name for
 // follows the same form.
 type loadFlags struct {
-	sources, urls          []string
-	db, table              string
-	user, ca               string
-	secret                 secret
+	sources, urls []string
+	login
+	table                  string
+	sniff                  sniff.Options
+	create, dryRun         bool
 	header                 []string
 	curlHeaders            []string
 	label                  string
@@ -44,6 +45,10 @@ func (e partialError) Unwrap() error { return e.error }
 
 const loadLong = `Load files, directories or standard input by Stream Load, in parallel and in chunks.
 
+Format, compression, encoding, separator, quotes and header are found in each file,
+and columns are matched by name. Headers that are given win. --create makes the table
+from the file, and --dry-run shows what would be done.
+
 Each chunk has a label made of the prefix, a hash of its bytes and its offset, and
 the server takes a label once. So the same command run again, after an error, a
 crash or on another machine, loads what is missing and nothing twice, as long as
@@ -59,7 +64,8 @@ func loadCommand() *cobra.Command {
 	var f loadFlags
 	c := &cobra.Command{
 		Use: "load [FILE…]", Short: "Load files of any size by Stream Load, resumable and in parallel", Long: loadLong,
-		Example: `  dorisgo load --source_file 'data/*.csv' --url 127.0.0.1:8030 --db db --table t --header 'column_separator:,'
+		Example: `  dorisgo load --db db --create people.csv
+  dorisgo load --url 127.0.0.1:8030 --db db --table t 'data/*.csv'
   zcat big.gz | dorisgo load --db db --table t -H 'format: json' --label big_2026 -
   dorisgo load --url fe-0:8030,fe-1:8030 --db db --table t --password_file secret --output json data/`,
 	}
@@ -67,8 +73,23 @@ func loadCommand() *cobra.Command {
 	p := c.Flags()
 	p.StringArrayVar(&f.sources, "source_file", nil, "files, globs, directories, or - for standard input, separated by commas; may be repeated, or given as arguments")
 	p.StringSliceVar(&f.urls, "url", []string{"http://127.0.0.1:8030"}, "HTTP addresses of frontends, a list: the next is tried when one does not answer")
-	p.StringVar(&f.db, "db", "", "database")
-	p.StringVar(&f.table, "table", "", "table")
+	p.StringVar(&f.db, "db", "", "database; without it, the only one that has the table")
+	p.StringVar(&f.table, "table", "", "table; without it, the name of the file")
+	p.BoolVar(&f.create, "create", false, "make the table, and the database, from the files if they do not exist")
+	p.BoolVar(&f.dryRun, "dry-run", false, "show what is found, the statement for a missing table and the first rows; change nothing")
+	p.StringVar(&f.sniff.Encoding, "encoding", "", "of the files, such as windows-1252 or gbk, if it is not found")
+	p.StringVar(&f.sniff.Decimal, "decimal", "", "decimal mark, . or , where the numbers do not prove it")
+	p.StringVar(&f.sniff.DateOrder, "date-order", "", "dmy, mdy or ymd, where the dates do not prove it")
+	// The connection flags of the other commands, but -H, which is a header here.
+	p.StringSliceVar(&f.frontends, "host", []string{"127.0.0.1"}, "frontends, as host or host:port of the MySQL protocol, in place of --url")
+	p.IntVarP(&f.port, "port", "P", defaultMySQLPort, "MySQL port of the frontends")
+	p.StringVarP(&f.db, "database", "D", "", "the same as --db")
+	p.StringVar(&f.user, "user", "root", "the same as --u")
+	p.StringVar(&f.secret.password, "password", "", "the same as --p")
+	p.StringVar(&f.secret.file, "password-file", "", "the same as --password_file")
+	p.BoolVar(&f.secret.ask, "ask-password", false, "the same as --ask_password")
+	p.BoolVar(&f.ssl, "ssl", false, "encrypt the connections to --host, and verify its certificate")
+	p.StringVar(&f.ca, "ssl-ca", "", "the same as --ssl_ca")
 	p.StringVarP(&f.user, "u", "u", "root", "user")
 	p.StringVarP(&f.secret.password, "p", "p", "", "password; others on this machine can see it here, so better one of the next three")
 	p.StringVar(&f.secret.file, "password_file", "", "file whose first line is the password")
@@ -106,22 +127,32 @@ func runLoad(cmd *cobra.Command, f *loadFlags, args []string) (any, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
-	password, err := f.secret.get(f.user)
+	target, err := f.target(cmd.Flags().Changed)
 	if err != nil {
 		return nil, usageError{err}
 	}
-	tls, err := trust.Client(f.ca)
-	if err != nil {
-		return nil, usageError{err}
+	if err := target.findURLs(cmd.Context()); err != nil {
+		return nil, err
 	}
-	client, err := streamload.New(streamload.Options{TLS: tls, Endpoints: f.urls, User: f.user, Password: password, DB: f.db, Table: f.table, Connections: o.Workers})
+	if err := target.name(cmd.Context(), sources); err != nil {
+		return nil, err
+	}
+	o.Table = f.db + "." + f.table
+	target.http.DB, target.http.Table, target.http.Connections = f.db, f.table, o.Workers
+	client, err := streamload.New(target.http)
 	if err != nil {
 		return nil, usageError{err}
 	}
 	defer client.Close()
 	o.Server = client
+	files := &loadFiles{target: target, server: client, options: o, sources: sources, opened: map[*bulkload.Source]*sniff.File{}}
+	if f.dryRun {
+		files.options.Retries = 0
+		return files.dryRun(cmd.Context())
+	}
 	bar := f.progress(cmd.ErrOrStderr(), sources)
-	o.Events = bar.events()
+	o.Events, o.Prepare = bar.events(), files.prepare
+	files.options = o
 	r, err := bulkload.Run(cmd.Context(), sources, o)
 	bar.close()
 	if err != nil {
@@ -139,13 +170,11 @@ func runLoad(cmd *cobra.Command, f *loadFlags, args []string) (any, error) {
 // options checks the flags.
 func (f *loadFlags) options() (bulkload.Options, error) {
 	o := bulkload.Options{
-		Table: f.db + "." + f.table, Headers: map[string]string{}, Prefix: f.label, ChunkBytes: f.maxBytes, Workers: f.workers,
+		Headers: map[string]string{}, Prefix: f.label, ChunkBytes: f.maxBytes, Workers: f.workers,
 		Compress: f.compress, CheckUTF8: f.checkUTF8, Timeout: time.Duration(f.timeout) * time.Second,
 		Retries: f.retries, RetryPause: time.Duration(f.retryInterval) * time.Second,
 	}
 	switch {
-	case f.db == "" || f.table == "":
-		return o, errors.New("--db and --table are needed")
 	case f.timeout < 1 || f.maxBytes < 1 || f.reportEvery < 1:
 		return o, errors.New("--timeout, --max_byte_per_task and --report_duration have to be positive")
 	case f.workers < 0 || f.retries < 0 || f.retryInterval < 0:
@@ -178,10 +207,10 @@ func (f *loadFlags) options() (bulkload.Options, error) {
 	}
 	for _, h := range f.curlHeaders {
 		if err := set(h); err != nil {
-			return o, err
+			return o, fmt.Errorf("%w; a frontend is named by --host", err)
 		}
 	}
-	return o, nil
+	return o, errors.Join(o.Check(), f.sniff.Check())
 }
 
 // askPassword asks on the terminal itself: standard input may be what is loaded.

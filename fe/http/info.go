@@ -89,6 +89,8 @@ func (s *Server) bootstrap(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		data.ReplayedJournalID, data.QueryPort, data.RPCPort, data.Version = b.ReplayedJournalID, b.QueryPort, b.RPCPort, b.Version
+	} else if _, err := s.login(r); err == nil {
+		data.QueryPort = b.QueryPort
 	}
 	ok(w, data)
 }

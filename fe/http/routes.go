@@ -97,9 +97,9 @@ var paths = []path{
 	}, (*Server).setConfig, false},
 	{route.Doc{
 		Pattern: "GET /api/bootstrap",
-		Does:    "Whether this frontend is ready. Its ports, version and position in the metadata are there for who sends the right `cluster_id` and `token`.",
+		Does:    "Whether this frontend is ready. Its ports, version and position in the metadata are there for who sends the right `cluster_id` and `token`; `queryPort` also for who signs in.",
 		Example: "/api/bootstrap",
-		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":0,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
+		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},
 	{route.Doc{Pattern: "GET /metrics", Does: "All [metrics](metrics.md), for Prometheus."}, (*Server).metrics, false},
 	{route.Doc{

@@ -365,7 +365,7 @@ func TestInfo(t *testing.T) {
 		want         string
 	}{
 		{"GET", "/api/health", 200, `{"msg":"success","code":0,"data":{"total_backend_num":3,"online_backend_num":2},"count":0}`},
-		{"GET", "/api/bootstrap", 200, `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":0,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`},
+		{"GET", "/api/bootstrap", 200, `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`},
 		{"GET", "/api/bootstrap?cluster_id=7&token=tk", 200, `{"msg":"success","code":0,"data":{"replayedJournalId":42,"queryPort":9030,"rpcPort":9020,"arrowFlightSqlPort":0,"version":"v"},"count":0}`},
 		{"GET", "/api/bootstrap?cluster_id=8&token=tk", 200, `{"msg":"invalid cluster id: 8","code":1,"data":null,"count":0}`},
 		{"GET", "/api/bootstrap?cluster_id=7&token=x", 200, `{"msg":"invalid token","code":1,"data":null,"count":0}`},

@@ -1,0 +1,74 @@
+package bulkload
+
+import (
+	"context"
+	"errors"
+	"io"
+)
+
+// Reading is how one source is read.
+type Reading struct {
+	// Headers are Stream Load's, in place of those of the Options.
+	Headers map[string]string
+	// Decode, if set, gives the bytes that are cut: for encodings in which a line end is no
+	// byte of its own.
+	Decode func(io.Reader) io.Reader
+	// Convert, if set, writes what is sent for a chunk, line for line. first says that the
+	// chunk is the source's first. Several goroutines call it.
+	Convert func(w io.Writer, r io.Reader, first bool) error
+	// Encoded says that the bytes are UTF-8 only after Convert, and Whole that they cannot be
+	// cut before it.
+	Encoded, Whole bool
+	// Found and Warnings are for the report.
+	Found    string
+	Warnings []string
+}
+
+// StopError is an error of Options.Prepare that every source would meet.
+type StopError struct {
+	Err error
+	// Passing says that a later run may not meet it.
+	Passing bool
+}
+
+// Error implements error.
+func (e *StopError) Error() string { return e.Err.Error() }
+
+// Unwrap is the cause.
+func (e *StopError) Unwrap() error { return e.Err }
+
+// form is that of the chunks of a source that is read in a given way.
+func (o *Options) form(reading *Reading) (*form, error) {
+	f, err := newForm(reading.Headers)
+	if err != nil {
+		return nil, err
+	}
+	f.reading, f.whole = *reading, f.whole || reading.Whole
+	if o.Compress {
+		if f.first["compress_type"] != "" {
+			return nil, errors.New("the files are compressed already (header compress_type): --compress would do it twice")
+		}
+		f.first["compress_type"], f.rest["compress_type"] = "lz4", "lz4"
+	}
+	return f, nil
+}
+
+// prepare finds the form of a source; plain is that of the options.
+func (r *run) prepare(ctx context.Context, s *Source, plain *form) (*form, error) {
+	if r.o.Prepare == nil {
+		return plain, nil
+	}
+	reading, err := r.o.Prepare(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if reading.Found != "" {
+		r.report.Found = r.report.remark(r.report.Found, reading.Found, s, -1, reading.Found)
+	}
+	for _, w := range reading.Warnings {
+		r.report.Warnings = r.report.remark(r.report.Warnings, w, s, -1, w)
+	}
+	return r.o.form(reading)
+}

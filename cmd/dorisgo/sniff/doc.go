@@ -1,0 +1,18 @@
+// Package sniff finds out how a file that people made is to be loaded: its compression,
+// encoding and format, a CSV's separator, quotes and header, and how it spells numbers and
+// dates. It is what lets `dorisgo load` do without headers.
+//
+// What Stream Load can read is only described to it, by headers, and is sent untouched.
+// The rest is converted chunk by chunk, line for line, so that labels and line numbers stay
+// those of the file.
+//
+// Rules:
+//   - A header that is given wins. Rows with tabs and no header line are left as they are.
+//   - The table is the best witness: the line that names its columns gives separator and
+//     header. DuckDB's sniffer is asked where there is no such line, as it knows no table.
+//   - A spelling counts only if the values prove it (ballot.go). One that is ambiguous is
+//     refused, with the flag that settles it.
+//   - Whatever is left out is named in Found or in a warning.
+//
+// Start reading at file.go, then layout.go.
+package sniff

@@ -1,0 +1,111 @@
+package sniff
+
+import "strings"
+
+// field is a column of a CSV, or a key of JSON objects.
+type field struct {
+	// name is the file's for it, and column the load's; "" if it is left out.
+	name, column string
+	kind         kind
+	evidence
+	// respell is nil if the server reads the values as they are.
+	respell *spelling
+	choice  string
+}
+
+// evidence is what a field's values have shown.
+type evidence struct {
+	// values counts those that are not NULL.
+	values       int
+	number, date ballot
+	// pointed counts the ambiguous numbers that have a point.
+	pointed int
+	// currency is the first sign of one. Amounts with another are no numbers of this field.
+	currency rune
+	// serials counts what may be a spreadsheet's count of days; serial is the first.
+	serials int
+	serial  witness
+	// blank is the first text with blanks that people do not see.
+	blank witness
+	shape
+}
+
+func (x *field) see(line int, v item) {
+	if x.kind == anyText && !v.json && (strings.Trim(v.text, " ") != v.text || strings.Contains(v.text, "\u00a0")) {
+		x.blank.note(line, v.text)
+	}
+	if x.kind == anyText || x.kind == boolean || v.null || !v.json && isNull(v.text) {
+		return
+	}
+	x.values++
+	var number, date [maxChoices]string
+	switch {
+	case v.json:
+	case x.kind == integer && isDigits(v.text):
+	case x.kind == moment:
+		x.date.cast(dates, line, v.text)
+		if days, _, _ := strings.Cut(strings.Replace(v.text, ",", ".", 1), "."); len(days) == 5 && isDigits(days) {
+			x.serials++
+			x.serial.note(line, v.text)
+		}
+	case x.kind != undecided:
+		x.seeNumber(line, v.text)
+	default:
+		// Once a value is neither, the field is a text, whatever follows.
+		if x.number.values == x.values-1 && !v.quoted && mayBeAmount(v.text) {
+			number = x.seeNumber(line, v.text)
+		}
+		if x.date.values == x.values-1 && mayBeDate(v.text) {
+			date, _ = x.date.cast(dates, line, v.text)
+		}
+	}
+	if x.kind == undecided {
+		x.shape.add(v, number, date)
+	}
+}
+
+func (x *field) seeNumber(line int, text string) (readings [maxChoices]string) {
+	_, sign := cutCurrency(text)
+	if x.currency == 0 {
+		x.currency = sign
+	}
+	if sign != 0 && sign != x.currency {
+		return readings
+	}
+	before := x.number.ambiguous
+	readings, _ = x.number.cast(numbers, line, text)
+	if x.number.ambiguous > before && strings.Contains(text, ".") {
+		x.pointed++
+	}
+	return readings
+}
+
+// ballot is the field's on a spelling, nil if its values are not of that kind.
+func (x *field) ballot(s *spelling) *ballot {
+	switch {
+	case s == numbers && (x.kind == integer || x.kind == fraction):
+		return &x.number
+	case s == dates && x.kind == moment:
+		return &x.date
+	}
+	return nil
+}
+
+// doubtful reports whether some value is not spelled as in SQL, so that all have to be seen.
+func (x *field) doubtful() bool {
+	return x.number.refuted[0] > 0 || x.number.changed[0] || x.kind == integer && x.pointed > 0 || x.date.changed != [maxChoices]bool{}
+}
+
+// spelled is a value as it is sent. One that cannot be read stays, for the server to tell of.
+func (x *field) spelled(text string) string {
+	if x.respell == nil {
+		return text
+	}
+	if _, sign := cutCurrency(text); sign != 0 && x.currency != 0 && sign != x.currency {
+		return text
+	}
+	if out, ok := x.respell.read(text, x.choice); ok {
+		return out
+	}
+	return text
+}

@@ -1,0 +1,312 @@
+package sniff
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/encoding"
+
+	"dorisgo/client/bulkload"
+	"dorisgo/client/streamload"
+	"dorisgo/load"
+)
+
+// SampleBytes is how much of a file's start shows its form.
+const SampleBytes = 1 << 20
+
+// Options are what the user has said.
+type Options struct {
+	// Headers are Stream Load's, with names in lower case.
+	Headers map[string]string
+	// Encoding is a name that the web knows. Decimal is "." or ",", and DateOrder "dmy", "mdy"
+	// or "ymd". Each is found if it is empty.
+	Encoding, Decimal, DateOrder string
+	// AnyBytes says that a text need not be UTF-8.
+	AnyBytes bool
+	// StreamBytes is how much of a stream to wait for, if less than SampleBytes.
+	StreamBytes int64
+}
+
+// Check reports an option that has no meaning.
+func (o *Options) Check() error {
+	switch {
+	case o.Decimal != "" && !slices.Contains(numbers.choices, o.Decimal):
+		return fmt.Errorf("--decimal %s: give . or ,", o.Decimal)
+	case o.DateOrder != "" && !slices.Contains(dates.choices, o.DateOrder):
+		return fmt.Errorf("--date-order %s: give dmy, mdy or ymd", o.DateOrder)
+	case o.Encoding != "":
+		_, err := encodingOf(o.Encoding)
+		return err
+	}
+	return nil
+}
+
+// File is a source whose first bytes are known. One goroutine uses it.
+type File struct {
+	source *bulkload.Source
+	o      Options
+	// sample is the start of the text, unpacked and in UTF-8; whole says that it is all.
+	sample []byte
+	whole  bool
+	// packed is a compression that the header compress_type leaves to the server.
+	packed string
+	// encoding is nil for UTF-8. In a wide one, ASCII takes more than a byte.
+	encoding encoding.Encoding
+	wide     bool
+	notes
+}
+
+// notes are what the user is told.
+type notes struct{ found, warnings []string }
+
+func (n *notes) find(format string, args ...any) {
+	n.found = append(n.found, fmt.Sprintf(format, args...))
+}
+
+func (n *notes) warn(format string, args ...any) {
+	n.warnings = append(n.warnings, fmt.Sprintf(format, args...))
+}
+
+// Open looks at the start of a source, and has it unpacked if need be.
+func Open(ctx context.Context, s *bulkload.Source, o Options) (*File, error) {
+	f := &File{source: s, o: o, packed: o.Headers["compress_type"]}
+	if err := f.unpack(ctx); err != nil {
+		return nil, err
+	}
+	if !f.isText() {
+		return f, nil
+	}
+	for _, k := range otherKinds {
+		if bytes.HasPrefix(f.sample, []byte(k.magic)) {
+			return nil, fmt.Errorf("this is %s", k.what)
+		}
+	}
+	if err := f.decode(); err != nil {
+		return nil, err
+	}
+	f.sample = bytes.TrimPrefix(f.sample, []byte(byteOrderMark))
+	return f, nil
+}
+
+// format is the header's, or parquet for such a file; "" if the text has to tell.
+func (f *File) format() string {
+	given := strings.ToLower(f.o.Headers["format"])
+	if given == "" && bytes.HasPrefix(f.sample, []byte("PAR1\x15")) {
+		return "parquet"
+	}
+	return given
+}
+
+func (f *File) isText() bool {
+	format := f.format()
+	return format == "" || format == "json" || strings.HasPrefix(format, "csv")
+}
+
+// text is a format of rows that has been laid out for a table.
+type text interface {
+	// walk calls visit for each row of a text from its start, until that returns false.
+	walk(r io.Reader, visit func(line int, values []item) bool) error
+	// convert writes the rows as Stream Load reads them.
+	convert(w io.Writer, r io.Reader, first bool) error
+	plan() *plan
+}
+
+// item is a value of a row.
+type item struct {
+	field *field
+	text  string
+	// json says that the text is JSON other than a string; null that there is no value.
+	json, null bool
+	// quoted says that JSON has it as a string, so that its writer meant no number.
+	quoted bool
+}
+
+// plan is what is known of a text's rows.
+type plan struct {
+	notes
+	headers map[string]string
+	fields  []*field
+	// tidy says that lines are to be left out or mended; uncut that rows cannot be told apart
+	// before that.
+	tidy, uncut bool
+	// described says that the headers alone would have loaded the file, which a script may
+	// rely on; bare that it has tabs and no header as well.
+	described, bare bool
+	// commaLand says that the separator is that of countries with a decimal comma.
+	commaLand bool
+}
+
+// lay finds the format of the text, and its fields in a table.
+func (f *File) lay(ctx context.Context, t *table) (text, error) {
+	if format := f.format(); format == "json" || format == "" && f.looksLikeJSON(t) {
+		return f.layJSON(t), nil
+	}
+	return f.layCSV(ctx, t)
+}
+
+// Plan is how a file goes into a table.
+type Plan struct {
+	bulkload.Reading
+	file *File
+	text text
+}
+
+// Into finds how to load the file into a table. columns is nil if they are not known.
+func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, error) {
+	p := &Plan{file: f, Reading: bulkload.Reading{Headers: maps.Clone(f.o.Headers), Warnings: slices.Clone(f.warnings)}}
+	if p.Headers == nil {
+		p.Headers = map[string]string{}
+	}
+	switch {
+	case f.format() == "parquet":
+		p.Headers["format"], p.Found = "parquet", strings.Join(append([]string{"Parquet"}, f.found...), ", ")
+		return p, nil
+	case !f.isText():
+		return p, nil
+	case f.whole && len(bytes.TrimSpace(f.sample)) == 0:
+		p.Warnings = append(p.Warnings, "the file is empty")
+		return p, nil
+	}
+	t, err := newTable(columns, p.Headers)
+	if err != nil {
+		return nil, err
+	}
+	if p.text, err = f.lay(ctx, t); err != nil {
+		return nil, err
+	}
+	rows := p.text.plan()
+	if !rows.bare || f.o.Decimal != "" || f.o.DateOrder != "" {
+		if err := f.survey(ctx, p.text, false); err != nil {
+			return nil, err
+		}
+		if err := rows.settle(&f.o); err != nil {
+			return nil, err
+		}
+	}
+	p.Headers, p.Found = rows.headers, strings.Join(slices.Concat(rows.found, f.found), ", ")
+	p.Warnings = append(p.Warnings, rows.warnings...)
+	p.convertIfNeeded()
+	return p, nil
+}
+
+// convertIfNeeded sets the conversions of a file that Stream Load cannot read as it is.
+func (p *Plan) convertIfNeeded() {
+	f, rows := p.file, p.text.plan()
+	respell := rows.tidy || slices.ContainsFunc(rows.fields, func(x *field) bool { return x.respell != nil })
+	if f.wide && f.packed == "" {
+		p.Decode = f.decoded
+	}
+	if p.Encoded = f.encoding != nil && p.Decode == nil; !respell && !p.Encoded {
+		return
+	}
+	delete(p.Headers, "compress_type")
+	p.Whole = f.packed != "" || rows.uncut
+	if rows.uncut && respell {
+		delete(p.Headers, "strip_outer_array")
+		p.Headers["read_json_by_line"] = "true"
+	}
+	p.Convert = func(w io.Writer, r io.Reader, first bool) error {
+		r, done, err := f.unpacked(r)
+		if err != nil {
+			return err
+		}
+		defer done()
+		if p.Encoded {
+			r = f.decoded(r)
+		}
+		if respell {
+			return p.text.convert(w, r, first)
+		}
+		_, err = io.Copy(w, r)
+		return err
+	}
+}
+
+// unpacked undoes the compression that was left to the server.
+func (f *File) unpacked(r io.Reader) (_ io.Reader, done func(), _ error) {
+	if f.packed == "" {
+		return r, func() {}, nil
+	}
+	u, err := load.Decompress(f.packed, r, 1<<62)
+	if err != nil {
+		return nil, nil, err
+	}
+	return u, func() { u.Close() }, nil
+}
+
+// survey shows each value to its field: those of the sample, and then those of the whole
+// file if it can be read twice and its spellings or, with all, its types are in question.
+func (f *File) survey(ctx context.Context, t text, all bool) error {
+	see := func(line int, values []item) bool {
+		for _, v := range values {
+			v.field.see(line, v)
+		}
+		return ctx.Err() == nil
+	}
+	rows, again := t.plan(), !f.whole && !f.source.Once()
+	if !all || !again {
+		// The sample may end within a value; the server tells of other damage.
+		_ = t.walk(bytes.NewReader(f.lines()), see)
+		if !again || !slices.ContainsFunc(rows.fields, (*field).doubtful) {
+			return ctx.Err()
+		}
+		for _, x := range rows.fields {
+			x.evidence = evidence{}
+		}
+	}
+	source, err := f.source.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	r, done, err := f.unpacked(source)
+	if err != nil {
+		return err
+	}
+	defer done()
+	return errors.Join(t.walk(f.decoded(r), see), ctx.Err())
+}
+
+// lines is the sample without a last line that may be cut short.
+func (f *File) lines() []byte {
+	if i := bytes.LastIndexAny(f.sample, "\r\n"); !f.whole && i >= 0 {
+		return f.sample[:i+1]
+	}
+	return f.sample
+}
+
+// Rows are the first n rows as they are sent, under the names of their columns. NULL is nil.
+func (p *Plan) Rows(ctx context.Context, n int) (names []string, rows [][]*string, _ error) {
+	if p.file.format() == "parquet" {
+		return p.file.parquetRows(ctx, n)
+	}
+	if p.text == nil {
+		return nil, nil, nil
+	}
+	var shown []*field
+	for _, x := range p.text.plan().fields {
+		if x.column != "" {
+			names, shown = append(names, x.column), append(shown, x)
+		}
+	}
+	// What is wrong after the rows that it finds, the load will tell.
+	_ = p.text.walk(bytes.NewReader(p.file.lines()), func(_ int, values []item) bool {
+		row := make([]*string, len(shown))
+		for _, v := range values {
+			if i := slices.Index(shown, v.field); i >= 0 && !v.null {
+				if row[i] = new(v.text); !v.json {
+					*row[i] = v.field.spelled(v.text)
+				}
+			}
+		}
+		rows = append(rows, row)
+		return len(rows) < n
+	})
+	return names, rows, nil
+}

@@ -1,0 +1,202 @@
+package sniff
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// maxRecord bounds a row that is converted, in bytes.
+const maxRecord = 256 << 20
+
+// dialect is how a CSV is written. Its rules are those of load/csv.
+type dialect struct {
+	separator, eol string
+	// quote and escape are 0 for none.
+	quote, escape byte
+	// padded says that blanks follow each separator, which are no part of a value.
+	padded bool
+}
+
+// record is a row of a CSV.
+type record struct {
+	// line is the number of its first line, and last that of its last.
+	line, last int
+	// raw is the row as it is written, and end its line end.
+	raw, end string
+	cells    []cell
+	// malformed says that a quote is not closed, or that text follows it.
+	malformed bool
+}
+
+// cell is a field of a record: raw as it is written, text without quotes.
+type cell struct {
+	raw, text string
+	quoted    bool
+}
+
+func (c cell) empty() bool { return strings.TrimSpace(c.text) == "" }
+
+// filled counts the cells that are not empty.
+func (r *record) filled() (n int) {
+	for _, c := range r.cells {
+		if !c.empty() {
+			n++
+		}
+	}
+	return n
+}
+
+// span is where a cell lies in the bytes of its record.
+type span struct {
+	from, to int
+	quoted   bool
+}
+
+// cut finds the cells of the record at the start of b. n is 0 if more bytes are needed;
+// otherwise the record takes n, the last of which, from the end of its last span on, end the line.
+func (d *dialect) cut(b []byte, eof bool, spans []span) (_ []span, n int, malformed bool) {
+	sep, eol := []byte(d.separator), []byte(d.eol)
+	lineEnd := -1
+	for at := 0; ; {
+		for d.padded && at > 0 && at < len(b) && b[at] == ' ' {
+			at++
+		}
+		s, closed := span{from: at}, -1
+		if d.quote != 0 && at < len(b) && b[at] == d.quote {
+			if closed = d.closing(b, at+1); closed < 0 && !eof {
+				return spans, 0, false
+			}
+			if closed < 0 {
+				return append(spans, span{at, len(b), false}), len(b), true
+			}
+			at = closed
+		}
+		if lineEnd < at {
+			if lineEnd = bytes.Index(b[at:], eol); lineEnd >= 0 {
+				lineEnd += at
+				n = lineEnd + len(eol)
+			} else if lineEnd, n = len(b), len(b); !eof {
+				return spans, 0, false
+			}
+		}
+		i := bytes.Index(b[at:lineEnd], sep)
+		if s.to = at + i; i < 0 {
+			if s.to = lineEnd; d.eol == "\n" && n > lineEnd && s.to > at && b[s.to-1] == '\r' {
+				s.to--
+			}
+		}
+		s.quoted = closed == s.to
+		spans, malformed = append(spans, s), malformed || closed >= 0 && !s.quoted
+		if i < 0 {
+			return spans, n, malformed
+		}
+		at = s.to + len(sep)
+	}
+}
+
+// closing is the place after the quote that ends a field, -1 if b has none.
+func (d *dialect) closing(b []byte, i int) int {
+	for ; i < len(b); i++ {
+		switch {
+		case d.isPair(b[i], b[min(i+1, len(b)-1)]) && i+1 < len(b):
+			i++
+		case b[i] == d.quote:
+			return i + 1
+		}
+	}
+	return -1
+}
+
+// isPair reports whether two bytes within quotes stand for the second.
+func (d *dialect) isPair(a, b byte) bool {
+	return a == d.quote && b == d.quote || d.escape != 0 && a == d.escape && (b == d.quote || b == d.escape)
+}
+
+func (d *dialect) unquote(raw string) string {
+	s := raw[1 : len(raw)-1]
+	if strings.IndexByte(s, d.quote) < 0 && (d.escape == 0 || strings.IndexByte(s, d.escape) < 0) {
+		return s
+	}
+	out := make([]byte, 0, len(s))
+	for i := 0; i < len(s); i++ {
+		if i+1 < len(s) && d.isPair(s[i], s[i+1]) {
+			i++
+		}
+		out = append(out, s[i])
+	}
+	return string(out)
+}
+
+// read calls visit for each record, blank lines too, until that returns false. The first
+// skip lines are records as they are, whatever quotes they have. The record is reused.
+func (d *dialect) read(r io.Reader, skip int, visit func(*record) bool) error {
+	var spans []span
+	rec := &record{}
+	unquoted := *d
+	unquoted.quote = 0
+	s := newScanner(r)
+	s.Split(func(b []byte, eof bool) (n int, token []byte, _ error) {
+		with := d
+		if rec.last < skip {
+			with = &unquoted
+		}
+		if spans, n, rec.malformed = with.cut(b, eof, spans[:0]); n == 0 {
+			return 0, nil, nil
+		}
+		return n, b[:n], nil
+	})
+	for s.Scan() {
+		all := s.Text()
+		end := spans[len(spans)-1].to
+		rec.raw, rec.end, rec.cells = all[:end], all[end:], rec.cells[:0]
+		rec.line = rec.last + 1
+		rec.last = rec.line + strings.Count(rec.raw, d.eol)
+		for _, at := range spans {
+			c := cell{raw: all[at.from:at.to], quoted: at.quoted}
+			if c.text = c.raw; c.quoted {
+				c.text = d.unquote(c.raw)
+			}
+			rec.cells = append(rec.cells, c)
+		}
+		if !visit(rec) {
+			return nil
+		}
+	}
+	return scanError(s)
+}
+
+// newScanner reads a text without its byte order mark.
+func newScanner(r io.Reader) *bufio.Scanner {
+	s := bufio.NewScanner(withoutMark(r))
+	s.Buffer(make([]byte, 64<<10), maxRecord)
+	return s
+}
+
+func withoutMark(r io.Reader) *bufio.Reader {
+	b := bufio.NewReaderSize(r, 64<<10)
+	start := make([]byte, len(byteOrderMark))
+	n, err := io.ReadFull(b, start)
+	switch {
+	case string(start) == byteOrderMark:
+		return b
+	case err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
+		return bufio.NewReader(failing{err})
+	}
+	return bufio.NewReader(io.MultiReader(bytes.NewReader(start[:n]), b))
+}
+
+// failing is a reader that has only an error.
+type failing struct{ err error }
+
+func (f failing) Read([]byte) (int, error) { return 0, f.err }
+
+func scanError(s *bufio.Scanner) error {
+	if errors.Is(s.Err(), bufio.ErrTooLong) {
+		return fmt.Errorf("a row has more than %d MB: is a quote not closed? -H 'enclose:' reads quotes as data", maxRecord>>20)
+	}
+	return s.Err()
+}
