@@ -255,8 +255,7 @@ func (f frontend) Schema(ctx context.Context, db, table string) (fehttp.TableSch
 	}
 	s := fehttp.TableSchema{KeysType: map[meta.KeysType]string{meta.DuplicateKeys: "DUP_KEYS", meta.UniqueKeys: "UNIQUE_KEYS", meta.AggregateKeys: "AGG_KEYS"}[t.Keys]}
 	for i := range t.Visible() {
-		c := &t.Columns[i]
-		s.Columns = append(s.Columns, fehttp.SchemaColumn{Name: c.Name, Type: c.Type.String(), Comment: c.Comment, AggregationType: c.Aggregation.String(), IsKey: c.Key})
+		s.Columns = append(s.Columns, schemaColumn(&t.Columns[i]))
 	}
 	return s, nil
 }

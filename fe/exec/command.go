@@ -77,6 +77,10 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *mysql
 		return err
 	}
 	switch st := stmt.(type) {
+	case *ddl.DropTable:
+		if st.More != nil {
+			return s.dropTables(ctx, st, w)
+		}
 	case *ddl.TruncateTable:
 		return s.truncate(ctx, st, w)
 	case *ddl.AddPartitions:

@@ -51,7 +51,7 @@ func (s *Session) propTarget(t *meta.Table) *prop.Target {
 	l := s.srv.Limits()
 	return &prop.Target{
 		Keys: t.Keys, Columns: t.Columns, Partitioning: t.Partitioning, Zone: s.vars.Location().String(),
-		ReplicationNum: l.ReplicationNum, IntervalMs: l.IntervalMs, DataBytes: l.DataBytes,
+		ReplicationNum: l.ReplicationNum, IntervalMs: l.IntervalMs, DataBytes: l.DataBytes, Warn: s.warn,
 	}
 }
 
@@ -95,6 +95,9 @@ func (s *Server) SetConfig(ctx context.Context, key, value string) error {
 // setConfig sets a key here. A cluster-wide one counts once the command that it returns
 // is applied.
 func (s *Server) setConfig(key, value string) (meta.Command, error) {
+	if key == "commit_timeout_second" { // scripts for Doris raise it; a commit here has its load's timeout
+		return nil, nil
+	}
 	if err := s.Settings.Set(key, value); err != nil {
 		return nil, err
 	}

@@ -36,7 +36,11 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.Resu
 	if u.stmt.Where == "" {
 		return doriserr.New(doriserr.Analysis, "Where clause is not set: use TRUNCATE TABLE to delete all rows of %s", t.Name)
 	}
-	predicate := point.Predicate(point.From{DB: u.db, Alias: u.stmt.Alias, Table: t}, []byte(u.stmt.Where), s.vars.Location())
+	from := point.From{DB: u.db, Alias: u.stmt.Alias, Table: t}
+	predicate := point.Predicate(from, []byte(u.stmt.Where), s.vars.Location())
+	if predicate == nil {
+		predicate = point.Predicate(from, s.withLiterals(ctx, u.stmt.Where), s.vars.Location())
+	}
 	if predicate == nil {
 		return doriserr.New(doriserr.Unsupported, "a DELETE from %s, %s, takes only tests of its columns, joined by AND: "+
 			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE, JSON or a nested type), and IS [NOT] NULL", t.Name, modelName(t))

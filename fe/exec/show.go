@@ -53,7 +53,7 @@ func init() {
 		ddl.ShowErrors:          empty("Level", "Code", "Message"),
 		ddl.ShowWarningCount:    {show: countWarnings},
 		ddl.ShowErrorCount:      fixed([]string{"@@session.error_count"}, []string{"0"}),
-		ddl.ShowEngines:         fixed([]string{"Engine", "Support", "Comment", "Transactions", "XA", "Savepoints"}, []string{"OLAP", "YES", "Default storage engine", "NO", "NO", "NO"}),
+		ddl.ShowEngines:         fixed([]string{"Engine", "Support", "Comment", "Transactions", "XA", "Savepoints"}, []string{"OLAP", "YES", "Default storage engine", "NO", "NO", "NO"}, []string{"InnoDB", "YES", "Another name for OLAP", "YES", "NO", "YES"}),
 		ddl.ShowCollation:       fixed([]string{"Collation", "Charset", "Id", "Default", "Compiled", "Sortlen"}, []string{session.Collation, session.Charset, "309", "Yes", "Yes", "1"}, []string{"utf8_general_ci", "utf8", "33", "", "Yes", "1"}),
 		ddl.ShowCharset:         fixed([]string{"Charset", "Description", "Default collation", "Maxlen"}, []string{session.Charset, "UTF-8 Unicode", session.Collation, "4"}, []string{"utf8", "UTF-8 Unicode", "utf8_general_ci", "3"}),
 		ddl.ShowProcesslist:     {show: showProcesslist},

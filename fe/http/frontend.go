@@ -162,5 +162,7 @@ type TableSchema struct {
 // SchemaColumn is one column of a TableSchema.
 type SchemaColumn struct {
 	Name, Type, Comment, AggregationType string
-	IsKey                                bool
+	// Precision and Scale are a decimal's.
+	Precision, Scale string
+	IsKey, Nullable  bool
 }

@@ -216,10 +216,13 @@ func (s *Server) schema(w http.ResponseWriter, r *http.Request) {
 		Comment     string `json:"comment"`
 		Aggregation string `json:"aggregation_type"`
 		Key         bool   `json:"is_key"`
+		Nullable    string `json:"is_nullable"`
+		Precision   string `json:"precision,omitempty"`
+		Scale       string `json:"scale,omitempty"`
 	}
 	columns := make([]column, len(t.Columns))
 	for i, c := range t.Columns {
-		columns[i] = column{c.Name, c.Type, c.Comment, c.AggregationType, c.IsKey}
+		columns[i] = column{c.Name, c.Type, c.Comment, c.AggregationType, c.IsKey, map[bool]string{true: "Yes", false: "No"}[c.Nullable], c.Precision, c.Scale}
 	}
 	ok(w, struct {
 		KeysType   string   `json:"keysType"`

@@ -55,10 +55,11 @@ var paths = []path{
 	}, (*Server).loadLabel, false},
 	{route.Doc{
 		Pattern: "GET /api/{db}/{table}/_schema",
-		Does:    "The columns of a table.",
+		Does:    "The columns of a table, with the names that types have inside Doris: `DATEV2`, `DECIMAL64` with `precision` and `scale`.",
 		Example: "/api/db/dt/_schema",
-		Answer:  `{"msg":"success","code":0,"data":{"keysType":"DUP_KEYS","properties":[{"name":"id","type":"int","comment":"","aggregation_type":"","is_key":true}],"status":200},"count":0}`,
+		Answer:  `{"msg":"success","code":0,"data":{"keysType":"DUP_KEYS","properties":[{"name":"id","type":"INT","comment":"","aggregation_type":"","is_key":true,"is_nullable":"No"}],"status":200},"count":0}`,
 	}, (*Server).schema, false},
+	{route.Doc{Pattern: "GET /api/internal/{db}/{table}/_schema", Does: "The same, with the name of the catalog."}, (*Server).schema, false},
 	{route.Doc{
 		Pattern: "GET /api/{db}/{table}/_count",
 		Does:    "The number of rows of a table.",

@@ -2,8 +2,9 @@ package session
 
 // Version texts of the server: what clients parse, and what people read.
 const (
-	Version        = "5.7.99"
-	VersionComment = "dorisgo, a Doris-compatible ingestion database"
+	Version = "5.7.99"
+	// VersionComment begins as Doris' does: tools read from it which SQL they may send.
+	VersionComment = "Doris version doris-2.1.0 (dorisgo), a Doris-compatible ingestion database"
 )
 
 // Charset and Collation are those of all texts.

@@ -4,6 +4,10 @@ package session
 // Doris' clients and scripts set. Those without effect here are kept as set.
 var planVars = []*Variable{
 	boolean("enable_nereids_planner", true),
+	boolean("experimental_enable_nereids_planner", true),
+	boolean("enable_fold_constant_by_be", false),
+	boolean("debug_skip_fold_constant", false),
+	boolean("check_overflow_for_decimal", true),
 	boolean("enable_nereids_dml", true),
 	boolean("enable_fallback_to_original_planner", false),
 	boolean("enable_nereids_timeout", true),

@@ -169,6 +169,7 @@ var rules = []Rule{
 	{"FE GET /api/{db}/get_load_state", within, []Privilege{Load}},
 	{"FE GET /api/{db}/{table}/_load_label", table, []Privilege{Load}},
 	{"FE GET /api/{db}/{table}/_schema", table, []Privilege{Select, Load}},
+	{"FE GET /api/internal/{db}/{table}/_schema", table, []Privilege{Select, Load}},
 	{"FE GET /api/{db}/{table}/_count", table, []Privilege{Select}},
 	{"FE GET /api/health", open, nil},
 	{"FE GET /api/bootstrap", open, nil}, // it says more to who has the cluster token

@@ -55,6 +55,19 @@ func dynamicNumber(name string, least, most, none int32, field func(*meta.Dynami
 	}, func(d *meta.Dynamic) string { return unless(cmp.Or(*field(d), none), 0) })
 }
 
+// historyCount is history_partition_num. The catalog's 0 is Doris' -1, no limit, so Doris' 0,
+// no past partitions, is kept as create_history_partition = false.
+func historyCount() entry {
+	e := dynamicNumber("history_partition_num", -1, maxDynamic, -1, func(d *meta.Dynamic) *int32 { return &d.HistoryCount })
+	parse := e.parse
+	e.parse = func(c *context, name, v string) error {
+		n, err := strconv.Atoi(v)
+		c.noHistory = err == nil && n == 0
+		return parse(c, name, v)
+	}
+	return e
+}
+
 // dynamicDay stores a day that counts from 1 as an offset.
 func dynamicDay(name string, last int32, field func(*meta.Dynamic) *int32) entry {
 	return dynamicEntry(name, func(d *meta.Dynamic, name, v string) error {
@@ -168,6 +181,7 @@ func HistoryOf(d *meta.Dynamic) int {
 
 func checkDynamic(c *context) error {
 	d, by := &c.p.Dynamic, &c.Partitioning
+	d.History = d.History && !c.noHistory
 	switch {
 	case c.partitionReplicas != 0 && c.partitionReplicas != c.p.ReplicationNum:
 		return bad("all partitions have the %d replicas of their table: set replication_num instead", c.p.ReplicationNum)

@@ -129,10 +129,17 @@ func parseMergeOnWrite(c *context, name, v string) error {
 		return err
 	}
 	if !on {
-		return bad("%s must be `true`: merge-on-read tables are not supported", name)
+		c.dropped(name, v, "the table merges on write, which gives the same rows")
 	}
-	c.p.MergeOnWrite = on
 	return nil
+}
+
+func parseLightDelete(c *context, name, v string) error {
+	on, err := parseBool(name, v)
+	if on {
+		c.dropped(name, v, "a DELETE removes the same rows either way")
+	}
+	return err
 }
 
 func parseLightSchemaChange(c *context, name, v string) error {

@@ -27,6 +27,8 @@ type Target struct {
 	// IntervalMs and DataBytes are the defaults of group_commit_interval_ms and
 	// group_commit_data_bytes, 0 for Doris' own.
 	IntervalMs, DataBytes int32
+	// Warn, if set, hears of properties that are accepted and dropped.
+	Warn func(text string)
 }
 
 // context is what an entry's parser sees.
@@ -37,6 +39,15 @@ type context struct {
 	alter bool
 	// partitionReplicas is dynamic_partition.replication_num, if the statement has it.
 	partitionReplicas int32
+	// noHistory says that the statement has dynamic_partition.history_partition_num = 0.
+	noHistory bool
+}
+
+// dropped tells that a property has no effect.
+func (c *context) dropped(name, v, why string) {
+	if c.Warn != nil {
+		c.Warn("property " + name + " = " + v + " is ignored: " + why)
+	}
 }
 
 // Defaults are the properties of a table that names none.
@@ -138,7 +149,8 @@ func check(c *context) error {
 		return bad("The sequence_col and sequence_type cannot be set at the same time")
 	}
 	if c.p.CompactionPolicy == timeSeries && c.Keys == meta.UniqueKeys {
-		return bad("Time series compaction policy is not supported for unique key table")
+		c.p.CompactionPolicy = sizeBased
+		c.dropped("compaction_policy", timeSeries, "UNIQUE KEY tables are compacted by size")
 	}
 	return cmp.Or(checkRowStore(c), checkDynamic(c))
 }

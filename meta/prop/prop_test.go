@@ -58,7 +58,6 @@ func TestTexts(t *testing.T) {
 		{meta.UniqueKeys, false, "function_column.sequence_col", "s", "Sequence type only support integer types and date types"},
 		{meta.UniqueKeys, false, "function_column.sequence_type", "varchar(3)", "Sequence type only support integer types and date types"},
 		{meta.DuplicateKeys, false, "function_column.sequence_type", "int", "sequence column only support UNIQUE_KEYS"},
-		{meta.UniqueKeys, false, "compaction_policy", "time_series", "Time series compaction policy is not supported for unique key table"},
 		{meta.DuplicateKeys, false, "in_memory", "true", "Not support set 'in_memory'='true' now!"},
 		{meta.DuplicateKeys, false, "replication_allocation", "tag.location.x: 1", "Invalid replication_allocation: tag.location.x: 1, only tag.location.default is supported"},
 		{meta.AggregateKeys, false, "store_row_column", "true", "Aggregate table can't support row column now"},

@@ -42,7 +42,7 @@ var table = []entry{
 	dynamicReplicas(replicationAllocation, parseAllocation),
 	dynamicNumber("buckets", 1, meta.MaxTablets, 0, func(d *meta.Dynamic) *int32 { return &d.Buckets }),
 	dynamicFlag("create_history_partition", func(d *meta.Dynamic) *bool { return &d.History }),
-	dynamicNumber("history_partition_num", -1, maxDynamic, -1, func(d *meta.Dynamic) *int32 { return &d.HistoryCount }),
+	historyCount(),
 	dynamicEntry("reserved_history_periods", parseReserved, func(d *meta.Dynamic) string { return cmp.Or(d.Reserved, "NULL") }),
 	dynamicDay("start_day_of_week", 7, func(d *meta.Dynamic) *int32 { return &d.WeekOffset }),
 	dynamicDay("start_day_of_month", 28, func(d *meta.Dynamic) *int32 { return &d.MonthOffset }),
@@ -80,7 +80,8 @@ var table = []entry{
 	{name: "bad_rows_max_bytes", mutable: true, parse: parseBadRowsBytes, show: showBadRowsBytes},
 	{name: "enable_unique_key_skip_bitmap_column", parse: oneOf("true", "false")},
 	{name: "on_duplicate_key", mutable: true, parse: parseOnDuplicate, show: func(t *meta.Table) (string, bool) { return "error", t.Props.RefuseDuplicates }},
-	{name: "enable_mow_light_delete", parse: oneOf("false"), show: uniqueOnly("false")},
+	{name: "enable_mow_light_delete", mutable: true, parse: parseLightDelete, show: uniqueOnly("false")},
+	{name: "storage_type", parse: oneOf("column")},
 	{name: "enable_duplicate_without_keys_by_default", parse: parseNoKeys, show: showNoKeys},
 }
 

@@ -157,6 +157,9 @@ func (p *parser) drop() Statement {
 	switch {
 	case p.accept("TABLE"):
 		s := &DropTable{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
+		for p.acceptSign(',') {
+			s.More = append(s.More, p.table())
+		}
 		s.Force = p.acceptOne("FORCE", "CASCADE", "RESTRICT") == "FORCE"
 		return s
 	case p.accept("INDEX"):

@@ -29,7 +29,7 @@ func TestParse(t *testing.T) {
 		{"create database if not exists `d b` properties ('a'='b')", &CreateDatabase{"d b", true, props{{"a", "b"}}}},
 		{"CREATE SCHEMA internal.d;", &CreateDatabase{Name: "d"}},
 		{"drop database if exists d force", &DropDatabase{"d", true, true}},
-		{"-- c\nDROP TABLE IF EXISTS d.t FORCE ; ;", &DropTable{TableName{"d", "t"}, true, true}},
+		{"-- c\nDROP TABLE IF EXISTS d.t FORCE ; ;", &DropTable{TableName{"d", "t"}, nil, true, true}},
 		{"drop table `table`", &DropTable{Name: TableName{"", "table"}}},
 		{"truncate table t", &TruncateTable{Name: TableName{"", "t"}}},
 		{`ALTER TABLE dt SET ("group_commit_interval_ms" = "2000")`, &AlterTableSet{TableName{"", "dt"}, props{{"group_commit_interval_ms", "2000"}}}},

@@ -60,7 +60,9 @@ type Distribution struct {
 
 // DropTable is DROP TABLE.
 type DropTable struct {
-	Name            TableName
+	Name TableName
+	// More are the names after the first.
+	More            []TableName
 	IfExists, Force bool
 }
 

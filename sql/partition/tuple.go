@@ -1,8 +1,10 @@
 package partition
 
 import (
+	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -45,13 +47,31 @@ func Parse(t *meta.Table, values ...Literal) (meta.Tuple, error) {
 		if err != nil {
 			return out, analysis("Invalid partition value for column %s: %s", c.Name, err)
 		}
-		v = literalAt(col, 0)
+		given := v.Text
+		if v = literalAt(col, 0); !v.Null && isCut(c.Type, given, v.Text) {
+			return out, analysis("Invalid partition value for column %s: %s cannot hold %s", c.Name, c.Type, given)
+		}
 		key, out.Literals = col.AppendKey(key, 0), append(out.Literals, v.String())
 		if !ranged || v.Text != lowest(c.Type) {
 			out.Key = string(key)
 		}
 	}
 	return out, nil
+}
+
+// isCut reports whether a text lost a fraction or a time of day when it became a value of a type.
+func isCut(t value.Type, given, stored string) bool {
+	switch t.Kind {
+	case value.TinyInt, value.SmallInt, value.Int, value.BigInt, value.LargeInt:
+		f, err := value.ParseFloat([]byte(given), value.Double)
+		_, part, _ := strings.Cut(given, ".")
+		return err == nil && f != math.Trunc(f) || !strings.ContainsAny(part, "eE") && strings.Trim(part, "0 ") != ""
+	case value.Date, value.DateTime:
+		a, err := value.ParseDateTime([]byte(given), value.MaxDateTimeScale, time.UTC)
+		b, other := value.ParseDateTime([]byte(stored), value.MaxDateTimeScale, time.UTC)
+		return err == nil && other == nil && a != b
+	}
+	return false
 }
 
 var escapes = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\x00", `\0`)
