@@ -28,7 +28,7 @@ func TestLongQueriesWait(t *testing.T) {
 	if _, err := s.translate(ctx, long, env); !errors.Is(err, context.Canceled) {
 		t.Errorf("a long query among others: %v", err)
 	}
-	if _, err := s.translate(ctx, []byte("SELECT 1"), env); err != nil {
+	if _, err := s.translate(t.Context(), []byte("SELECT 1"), env); err != nil {
 		t.Errorf("a short query: %v", err)
 	}
 }

@@ -248,7 +248,8 @@ func TestAChangeIsStoredOnceOrNotAtAll(t *testing.T) {
 func TestWritersAreServedInOrderOfArrival(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTurnWorld(t)
-		w.publishTime.Store(int64(time.Second))
+		// A turn waits for two publishes, and keeps its place only for turnHold.
+		w.publishTime.Store(int64(turnHold / 4))
 		var writers sync.WaitGroup
 		saw := make([]int64, 6)
 		for i, label := range strings.Fields("a b c d e f") {

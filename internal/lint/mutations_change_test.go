@@ -11,7 +11,7 @@ var changeMutations = []mutation{
 	{"change: so do rows read FOR UPDATE", "fe/change/txn.go", `lock || w.rows[id].loose`, `w.rows[id].loose`, "fe/change", "TestHistories"},
 	{"change: and own rows that were shown", "fe/change/txn.go", `lock || w.rows[id].loose`, `lock || id == ""`, "fe/change", "TestHistories"},
 	{"change: a withdrawn request writes nothing", "fe/change/batch.go", `m.state.Load() == withdrawn`, `false`, "fe/change", "TestGivingUp"},
-	{"change: an unknown outcome is final", "fe/change/batcher.go", ` || doriserr.Is(err, doriserr.Unknown)`, ``, "fe/change", "TestAnUnknownOutcomeIsNotRepeated"},
-	{"change: a failed batch is taken apart", "fe/change/batcher.go", `len(m.batch.members) == 1`, `true`, "fe/change", "TestFailuresStayApart"},
+	{"change: an unknown outcome is final", "fe/change/batch.go", ` && !doriserr.Is(err, doriserr.Unknown)`, ``, "fe/change", "TestAnUnknownOutcomeIsNotRepeated"},
+	{"change: a failed batch is taken apart", "fe/change/batch.go", `len(m.batch.members) > 1 &&`, `false &&`, "fe/change", "TestFailuresStayApart"},
 	{"change: a slow request leaves the queue", "fe/change/batch.go", `if b.alone {`, `if len(b.members) == 1 {`, "fe/change", "TestNobodyWaitsUnseenBehindASlowRequest"},
 }

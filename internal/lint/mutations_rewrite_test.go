@@ -9,7 +9,7 @@ var rewriteMutations = []mutation{
 	{"H122: older WALs come first", "meta/apply_rewrite.go", `(x.ID < t.Rewrite.Since || `, `(`, "meta", "TestRewriteRules"},
 	{"H123: passed groups come first", "meta/apply_rewrite.go", ` || x.CountsAs(sh.Source) != 0`, ``, "meta", "TestRewriteRules"},
 	{"H123: copies rank lowest", "meta/commit_shadow.go", `Oldest: table.Keys != DuplicateKeys,`, ``, "meta", "TestRewriteRules"},
-	{"H123: deletes are kept", "meta/commit_shadow.go", `s.tables[u.TableID].Rewrite != nil`, `false`, "meta", "TestRewriteRules"},
+	{"H123: deletes are kept", "meta/commit_shadow.go", `s.GroupTable(u.TableID).Rewrite != nil`, `false`, "meta", "TestRewriteRules"},
 	{"H124: older WALs are converted", "be/sink/group.go", `h.SchemaVersion < t.Rewritten`, `false`, "be/sink", "TestConvertAfterARewrite"},
 	{"H124: the switch breaks no precommit", "meta/apply_rewrite.go", ` && len(s.switchAwaits(t)) == 0`, ``, "meta", "TestRewriteRules"},
 }
