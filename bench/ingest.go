@@ -59,9 +59,15 @@ func (c Ingest) batch() int {
 }
 
 func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
+	_, err := c.ingest(ctx, s, r, 0)
+	return err
+}
+
+// ingest sends at most so many requests, or any number for 0, and returns the loop that counted them.
+func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int64) (*loop, error) {
 	name := fmt.Sprint("t", time.Now().UnixNano())
 	if err := s.create(name, c.Table, model{unique: c.Unique, interval: c.Interval}, false); err != nil {
-		return err
+		return nil, err
 	}
 	rows := &pool{g: NewGenerator(c.Table, s.Seed), size: poolRows}
 	if c.Unique {
@@ -70,8 +76,9 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 	var l loop
 	defer l.close()
 	w := writer{name: name, table: c.Table, unique: c.Unique, tokens: c.Tokens, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
+	w.limit = requests * int64(w.batch)
 	if err := w.connect(ctx, s, &l, c.Connections); err != nil {
-		return err
+		return nil, err
 	}
 	// Before the clock starts. Beside a small request, encoding its rows costs next to nothing.
 	rows.fill(w.format, 500*int64(w.batch))
@@ -87,10 +94,10 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 		l.drain = func() error { return verify(c.Interval + s.Timeout) }
 	}
 	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
-		return err
+		return nil, err
 	}
 	if err := verify(0); err != nil {
-		return err
+		return nil, err
 	}
-	return s.drop(name)
+	return &l, s.drop(name)
 }

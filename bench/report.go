@@ -105,6 +105,9 @@ func (rep *Report) Save(dir string) error {
 func (rep *Report) records() [][]string {
 	records := make([][]string, 1+len(rep.Results))
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[Result]()) {
+		if !f.IsExported() {
+			continue
+		}
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		records[0] = append(records[0], name)
 		for i, r := range rep.Results {

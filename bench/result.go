@@ -48,6 +48,9 @@ type Result struct {
 	Errors Problems `json:"errors,omitempty"`
 	// Mismatches are answers and tables that lack rows or have too many.
 	Mismatches Problems `json:"mismatches,omitempty"`
+
+	// counted is what the last check of the table found.
+	counted int64
 }
 
 func (r *Result) name() string { return r.Server + ", " + r.Test + ", " + r.Variant }

@@ -153,6 +153,7 @@ func (s *session) verify(ctx context.Context, r *Result, sql string, lo, hi int6
 		}
 		if n >= lo || !time.Now().Before(end) {
 			r.expect(sql, n, lo, hi)
+			r.counted = n
 			return nil
 		}
 		select {

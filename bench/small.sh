@@ -17,3 +17,4 @@ small=(--key put.rowNumber=3000 --key get.testTime=100 --key holoClient.readThre
 bench kv "${small[@]}" bench/testdata/kv.conf PREPARE_GET_DATA GET INSERT
 bench kv "${small[@]}" --columns 20
 bench oltp "${brief[@]}" --tables 2 --table-size 5000 --connections 8 --sysbench
+"${DORISGO:-bin/dorisgo}" bench ingest "${brief[@]}" --quiet --standalone --cluster --connections 4 --interval-ms 20 --protocol text,prepared,stream-load

@@ -36,7 +36,7 @@ type writer struct {
 	format Format
 	mode   string
 	batch  int // rows per request
-	// limit is the number of rows to send, 0 for no end. Prepared statements have none.
+	// limit is the number of rows to send, 0 for no end. For prepared statements it is whole batches.
 	limit int64
 	sent  int64
 	// connected counts the connections to which tokens were given.

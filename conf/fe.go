@@ -61,6 +61,8 @@ type FE struct {
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"prepared statements of all connections at a time"`
 	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory of the statements of all MySQL connections, in bytes: packets over 16 KiB, prepared statements and open transactions; above it they are refused"`
 
+	Pollers Int `key:"mysql_pollers" default:"0" range:"-1..1024" doc:"has no effect: each connection has a goroutine of its own"`
+
 	_ struct{} `section:"Group commit"`
 
 	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it"`

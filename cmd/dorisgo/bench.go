@@ -22,9 +22,11 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
+	c.AddCommand(benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand(), benchIngestCommand())
 	return c
 }
+
+const benchDatabase = "dorisgo_bench"
 
 // benchFlags are what all benchmarks have in common.
 type benchFlags struct {
@@ -55,19 +57,10 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 	p.IntSliceVar(&f.ours.PIDs, "server-pid", nil, "its processes, if they run here, for the rate per core")
 	p.IntVar(&f.backends, "backends", 0, "start a frontend and so many backends instead of a standalone")
 	p.StringArrayVar(&f.sets, "set", nil, "fe:key=value or be:key=value for the started server; may be repeated")
-	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
-	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
-	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
-	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
-	p.StringVar(&f.Database, "database", "dorisgo_bench", "database for the tables")
-	p.IntVar(&f.Buckets, "buckets", 1, "buckets of the tables")
-	p.IntVar(&f.Replicas, "replicas", 1, "replication_num of the tables")
-	p.IntVar(&f.Rounds, "rounds", 1, "how often to measure everything; table and chart show the median")
-	p.Uint64Var(&f.Seed, "seed", 1, "seed of rows and keys")
+	p.StringVar(&f.Database, "database", benchDatabase, "database for the tables")
 	p.DurationVar(&f.Timeout, "timeout", 5*time.Minute, "how long to wait for an answer, and for rows to become visible")
 	p.StringVar(&f.dir, "result-dir", ".", "where to write result.csv and result.svg")
-	p.StringVar(&f.profile, "profile", "", "file for a CPU profile of the node at --http during the last measurement; needs enable_pprof")
-	p.BoolVarP(&f.quiet, "quiet", "q", false, "show no progress")
+	f.addCommon(c)
 	return output.Result(c, func(cmd *cobra.Command, args []string) (any, error) {
 		plan, err := plan(args)
 		if err = errors.Join(err, f.check(cmd)); err != nil {
@@ -83,6 +76,21 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 		rep := &bench.Report{Title: plan.title, Unit: plan.unit, Results: results}
 		return rep, errors.Join(err, rep.Err(), rep.Save(f.dir))
 	}), f
+}
+
+// addCommon adds the flags that `bench ingest` has too.
+func (f *benchFlags) addCommon(c *cobra.Command) {
+	p := c.Flags()
+	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
+	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
+	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
+	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
+	p.IntVar(&f.Buckets, "buckets", 1, "buckets of the tables")
+	p.IntVar(&f.Replicas, "replicas", 1, "replication_num of the tables")
+	p.IntVar(&f.Rounds, "rounds", 1, "how often to measure everything; table and chart show the median")
+	p.Uint64Var(&f.Seed, "seed", 1, "seed of rows and keys")
+	p.StringVar(&f.profile, "profile", "", "file for a CPU profile of the node at --http during the last measurement; needs enable_pprof")
+	p.BoolVarP(&f.quiet, "quiet", "q", false, "show no progress")
 }
 
 // timed adds the flags of a benchmark whose cases run for a fixed time.
@@ -113,11 +121,11 @@ func (f *benchFlags) check(cmd *cobra.Command) error {
 }
 
 func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ []*bench.Result, err error) {
-	ours, theirs, o := f.ours, f.theirs, f.Options
+	ours, theirs := f.ours, f.theirs
 	ours.Login.Password, theirs.Login.Password = os.Getenv("DORISGO_PASSWORD"), os.Getenv("COMPARE_PASSWORD")
 	if ours.Login.Addr == "" {
 		var s *bench.Server
-		if s, err = f.start(ctx, append(plan.sets, f.sets...)); err != nil {
+		if s, err = startForBench(ctx, f.backends, append(plan.sets, f.sets...)); err != nil {
 			return nil, err
 		}
 		defer func() { err = errors.Join(err, s.Stop()) }()
@@ -132,6 +140,14 @@ func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ 
 	if theirs.Login.Addr != "" {
 		targets = append(targets, theirs)
 	}
+	o := f.options(log)
+	defer o.Progress("", false)
+	return bench.Run(ctx, targets, plan.cases, o)
+}
+
+// options are those of the flags, with the profile and the progress that they ask for.
+func (f *benchFlags) options(log io.Writer) bench.Options {
+	o := f.Options
 	if f.profile != "" {
 		o.Profile = func(ctx context.Context, t bench.Target, d time.Duration) {
 			t.Login.Addr = t.HTTP
@@ -143,19 +159,19 @@ func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ 
 	if o.Progress = progressLine(log); f.quiet {
 		o.Progress = progressLine(io.Discard)
 	}
-	defer o.Progress("", false)
-	return bench.Run(ctx, targets, plan.cases, o)
+	return o
 }
 
-func (f *benchFlags) start(ctx context.Context, sets []string) (*bench.Server, error) {
+// startForBench starts a cluster, or without backends a standalone.
+func startForBench(ctx context.Context, backends int, sets []string) (*bench.Server, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
 	// A temporary directory needs no reserve.
 	sets = append([]string{"be:storage_ballast_bytes=-1"}, sets...)
-	if f.backends > 0 {
-		return bench.StartCluster(ctx, binary, f.backends, sets)
+	if backends > 0 {
+		return bench.StartCluster(ctx, binary, backends, sets)
 	}
 	return bench.StartStandalone(ctx, binary, sets)
 }

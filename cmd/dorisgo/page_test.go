@@ -69,7 +69,9 @@ func leaves(c *cobra.Command) (all []*cobra.Command) {
 		return []*cobra.Command{c}
 	}
 	for _, sub := range c.Commands() {
-		all = append(all, leaves(sub)...)
+		if !sub.Hidden {
+			all = append(all, leaves(sub)...)
+		}
 	}
 	return all
 }
