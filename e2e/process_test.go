@@ -30,6 +30,9 @@ type process struct {
 	tb   testing.TB
 	name string
 	args []string
+	// exe is the binary, and env what it gets beside the test's environment.
+	exe string
+	env []string
 	// log is the file with the standard error of all runs.
 	log string
 
@@ -44,7 +47,7 @@ type process struct {
 // the test, whatever became of it.
 func newProcess(tb testing.TB, name, dir string, args ...string) *process {
 	tb.Helper()
-	p := &process{tb: tb, name: name, args: args, log: filepath.Join(dir, name+".log")}
+	p := &process{tb: tb, name: name, args: args, exe: binary, log: filepath.Join(dir, name+".log")}
 	tb.Cleanup(func() {
 		p.kill()
 		if tb.Failed() {
@@ -84,7 +87,8 @@ func (p *process) launch() {
 	defer log.Close()
 	fmt.Fprintf(log, "---- start: %s\n", strings.Join(p.args, " "))
 	p.out = &readyLine{seen: make(chan struct{})}
-	p.cmd = exec.Command(binary, p.args...)
+	p.cmd = exec.Command(p.exe, p.args...)
+	p.cmd.Env = append(os.Environ(), p.env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.out, log
 	// A test binary that dies leaves nothing behind.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

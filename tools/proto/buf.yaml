@@ -10,3 +10,7 @@ lint:
 breaking:
   use:
     - WIRE
+    # Stored data and older nodes still have what is deleted, even if its number is reserved.
+    - FIELD_NO_DELETE
+    - ENUM_VALUE_NO_DELETE
+    - RPC_NO_DELETE

@@ -1,0 +1,255 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// releasesDir has a frozen folder for each release; docs/releases.md describes them.
+const releasesDir = "testdata/releases"
+
+var (
+	newRelease = flag.String("release", "", "number of the release that TestAddRelease adds")
+	newSource  = flag.String("release-source", "", "its sources, with bin/dorisgo built")
+)
+
+// releases are the folders of all releases.
+func releases(t *testing.T) []string {
+	t.Helper()
+	dirs, err := filepath.Glob(filepath.Join(releasesDir, "[0-9]*"))
+	if err != nil || len(dirs) < 2 {
+		t.Fatalf("releases: %v, %v", dirs, err)
+	}
+	return dirs
+}
+
+// TestReleasedData: this build, on a directory that a release was killed in, answers what the
+// release itself answered there.
+func TestReleasedData(t *testing.T) {
+	t.Parallel()
+	for _, dir := range releases(t) {
+		// The log is complete, so without the snapshot this build applies all of it.
+		for _, from := range []string{"snapshot", "log"} {
+			t.Run(filepath.Base(dir)+" from the "+from, func(t *testing.T) {
+				t.Parallel()
+				p := openArchive(t, binary, dir)
+				if from == "log" {
+					must(t, os.RemoveAll(filepath.Join(p.dir, "fe", "snapshots")))
+				}
+				p.start()
+				for _, s := range readSteps(t, filepath.Join(dir, "answers.txt")) {
+					if strings.HasPrefix(s.text, "DESC ") { // 0.1.0 sent a text for NULL, see the changelog
+						s.answer = strings.ReplaceAll(s.answer, `"NULL"`, `"<NULL>"`)
+					}
+					if got := p.play(s.text); got != s.answer {
+						t.Errorf("%s answers\n%swant\n%s", short(s.text), got, s.answer)
+					}
+				}
+				p.stop()
+			})
+		}
+	}
+}
+
+// TestAddRelease is `make add-release`. It writes a new folder and never an existing one.
+func TestAddRelease(t *testing.T) {
+	if *newRelease == "" {
+		t.Skip("only for make add-release")
+	}
+	out := filepath.Join(releasesDir, *newRelease)
+	if _, err := os.Stat(out); err == nil {
+		t.Fatalf("%s exists, and a release is frozen", out)
+	}
+	old, dir := filepath.Join(*newSource, "bin", "dorisgo"), t.TempDir()
+	record := func(p *player, script string) []byte {
+		var text strings.Builder
+		for _, s := range readSteps(t, filepath.Join(releasesDir, script)) {
+			if slices.Compare(numbers(s.since), numbers(*newRelease)) <= 0 {
+				fmt.Fprintf(&text, "> %s\n%s", s.text, p.play(s.text))
+			}
+		}
+		return []byte(text.String())
+	}
+	p := newPlayer(t, old)
+	p.start()
+	must(t, os.WriteFile(filepath.Join(dir, "filled.txt"), record(p, "fill.txt"), 0o644))
+	p.kill()
+	if !strings.Contains(fmt.Sprint(filesBelow(t, p.dir)), "_group_commit_") || len(parquets(t, p.dir)) == 0 {
+		t.Fatal("the directory lacks a WAL or a Parquet file")
+	}
+	runTar(t, "-czf", filepath.Join(dir, "data.tar.gz"), "-C", p.base, "data", "files")
+
+	p = openArchive(t, old, dir)
+	p.start()
+	must(t, os.WriteFile(filepath.Join(dir, "answers.txt"), record(p, "ask.txt"), 0o644))
+	must(t, os.WriteFile(filepath.Join(dir, "interface.txt"), []byte(strings.Join(interfaceOf(p, *newSource), "\n")+"\n"), 0o644))
+	if !t.Failed() {
+		must(t, os.CopyFS(out, os.DirFS(dir)))
+	}
+}
+
+// numbers are the parts of a release's number.
+func numbers(release string) []int {
+	n := make([]int, 3)
+	_, _ = fmt.Sscanf(release, "%d.%d.%d", &n[0], &n[1], &n[2]) // what is missing is 0
+	return n
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func runTar(t *testing.T, args ...string) {
+	t.Helper()
+	if out, err := exec.Command("tar", args...).CombinedOutput(); err != nil {
+		t.Fatalf("tar %v: %s\n%s", args, err, out)
+	}
+}
+
+// step is a line of a script, and in a recording the lines that answered it.
+type step struct{ text, answer, since string }
+
+// readSteps reads lines that begin with "> ". "since N" leaves the following ones to release N
+// and later, and # begins a comment.
+func readSteps(t *testing.T, path string) (steps []step) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	since := ""
+	for line := range strings.Lines(string(text)) {
+		switch word, rest, _ := strings.Cut(strings.TrimSpace(line), " "); word {
+		case ">":
+			steps = append(steps, step{text: rest, since: since})
+		case "since":
+			since = rest
+		case "#", "":
+		default:
+			steps[len(steps)-1].answer += line
+		}
+	}
+	return steps
+}
+
+// player is a standalone of any release that plays steps.
+type player struct {
+	*alone
+	t *testing.T
+	// base has the data directory and the users' files.
+	base string
+	root *session
+}
+
+func newPlayer(t *testing.T, exe string) *player {
+	t.Helper()
+	base := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(base, "files"), 0o755))
+	a := newAloneAt(t, "standalone", base, filepath.Join(base, "data"),
+		"storage_ballast_bytes=-1", "inline_rowset_max_bytes=4096", "edit_log_roll_num=100")
+	// Unlike --set, the environment may name keys that a release lacks.
+	a.exe, a.env = exe, []string{"DORISGO_ENABLE_OUTFILE_TO_LOCAL=true", "DORISGO_USER_FILES_SECURE_PATH=" + filepath.Join(base, "files"), "DORISGO_ENABLE_PPROF=true"}
+	return &player{alone: a, t: t, base: base}
+}
+
+func openArchive(t *testing.T, exe, release string) *player {
+	t.Helper()
+	p := newPlayer(t, exe)
+	runTar(t, "--no-same-owner", "-xzf", filepath.Join(release, "data.tar.gz"), "-C", p.base)
+	return p
+}
+
+// play does a step and returns its answer. A step is a statement that must succeed, or
+//
+//	until TEXT SQL              repeat the statement until its answer has the text
+//	as USER:PASSWORD SQL        the answer of another user, or "refused"
+//	load TABLE KEY:VALUE… "…"   a Stream Load of the quoted text
+//	commit LABEL                the second phase of a load
+//	snapshot                    wait for a snapshot of the metadata
+func (p *player) play(text string) string {
+	t := p.t
+	t.Helper()
+	if p.root == nil {
+		p.root = connect(t, p.address(""))
+	}
+	text = strings.ReplaceAll(text, "$FILES", filepath.Join(p.base, "files"))
+	word, rest, _ := strings.Cut(text, " ")
+	arg, rest, _ := strings.Cut(rest, " ")
+	switch word {
+	case "until":
+		eventually(t, statementTime, text, func() (bool, string) {
+			rows, err := p.root.try(rest)
+			return strings.Contains(answer(rows), arg), fmt.Sprint(rows, err)
+		})
+		return ""
+	case "as":
+		return p.as(arg, rest)
+	case "load":
+		return p.load(arg, rest)
+	case "commit":
+		status, _ := p.request(http.MethodPut, p.beHTTP, "/api/db/_stream_load_2pc", "label", arg, "txn_operation", "commit")
+		return fmt.Sprintln(status)
+	case "snapshot":
+		for range 100 {
+			p.root.run("SET GLOBAL init_connect = ''")
+		}
+		// Raft looks at the length of its log every one to two minutes.
+		eventually(t, 3*time.Minute, "a snapshot", func() (bool, string) {
+			found, err := filepath.Glob(filepath.Join(p.dir, "fe", "snapshots", "*[0-9]", "state.bin"))
+			return len(found) > 0, fmt.Sprint(err)
+		})
+		return ""
+	}
+	return answer(p.root.run(text))
+}
+
+func answer(rows [][]string) string {
+	var b strings.Builder
+	for _, row := range rows {
+		fmt.Fprintf(&b, "%q\n", row)
+	}
+	return b.String()
+}
+
+func (p *player) as(login, stmt string) string {
+	a := p.address("")
+	a.User, a.Password, _ = strings.Cut(login, ":")
+	db, conn, err := dial(a)
+	if err != nil {
+		return "refused\n"
+	}
+	defer func() { must(p.t, errors.Join(conn.Close(), db.Close())) }()
+	rows, err := (&session{p.t, conn}).try(stmt)
+	if err != nil {
+		return "refused\n"
+	}
+	return answer(rows)
+}
+
+func (p *player) load(table, text string) string {
+	fields, body, _ := strings.Cut(text, `"`)
+	body, err := strconv.Unquote(`"` + body)
+	must(p.t, err)
+	headers := []string{"column_separator", ","}
+	for field := range strings.FieldsSeq(fields) {
+		key, value, _ := strings.Cut(field, ":")
+		headers = append(headers, key, value)
+	}
+	ctx, cancel := context.WithTimeout(p.t.Context(), statementTime)
+	defer cancel()
+	r, err := streamLoad(ctx, p.beHTTP, "db", table, strings.NewReader(body), headers...)
+	must(p.t, err)
+	return fmt.Sprintln(r.Status, r.Loaded)
+}
