@@ -76,10 +76,11 @@ bench-small: build
 bench-queries: compiler
 	go test ./internal/testcluster -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 0 -scale $(or $(SCALE),1)
 
-## lint: golangci-lint at the version pinned in tools/lint.
+## lint: golangci-lint at the version pinned in tools/lint, and shellcheck.
 lint:
 	cd tools/lint && GOFLAGS=-trimpath go build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 	./bin/golangci-lint run
+	./tools/lint/new.sh
 
 .PHONY: smalldisk
 ## smalldisk: fills a real file system to the last block; needs root and a loop device.
@@ -91,6 +92,15 @@ smalldisk:
 ## proto: generate rpc/*/*.pb.go from the .proto files.
 proto:
 	$(MAKE) -C tools/proto
+
+.PHONY: add-release check-proto
+## add-release: freezes what release RELEASE, built from COMMIT, stores and offers (docs/releases.md).
+add-release: compiler
+	./tools/release add $(RELEASE) $(COMMIT)
+
+## check-proto: the .proto files have all that the last release had.
+check-proto:
+	./tools/release check-proto
 
 clean:
 	rm -rf bin
@@ -107,8 +117,10 @@ next: compiler
 
 .PHONY: chaos
 ## chaos: three FEs and three BEs in containers under load and faults for DURATION (docs/chaos.md).
+## FROM=0.2.0 or FROM=last starts them on that release.
 chaos: build next
-	cd cluster-test && GOFLAGS=-trimpath go test -count=1 -timeout 0 -v ./...
+	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)
+	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -count=1 -timeout 0 -v ./...
 
 .PHONY: mutations
 ## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=H61 takes those of one scenario.
