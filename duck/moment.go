@@ -59,7 +59,7 @@ func location(zone string) (*time.Location, error) {
 	if seconds, err := strconv.Atoi(zone); err == nil {
 		return time.FixedZone("", seconds), nil
 	}
-	loc, err := time.LoadLocation(zone)
+	loc, err := value.ParseZone(zone)
 	if err != nil {
 		return nil, fmt.Errorf("time zone %s: %w", zone, err)
 	}

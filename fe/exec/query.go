@@ -177,6 +177,11 @@ func (r *readable) Table(db, name string) (t *meta.Table, database bool) {
 
 // column is a column of a result whose type is known.
 func column(c *translate.Column, typ value.Type) mysql.Column {
+	if typ.Kind == value.LargeInt && c.Computed {
+		// A LARGEINT travels as a string, which clients do not take for a number. Its digits
+		// are those of a DECIMAL, as which MySQL sends a sum.
+		typ = value.Type{Kind: value.Decimal, Precision: value.MaxDecimalPrecision + 1}
+	}
 	return mysql.Column{Name: c.Name, Type: typ, Schema: c.DB, Table: c.Table, OrgName: c.OrgName}
 }
 

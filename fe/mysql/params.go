@@ -132,9 +132,10 @@ func appendLiteral(b []byte, t ParamType, p []byte, noBackslash bool) ([]byte, e
 	case proto.MYSQL_TYPE_NULL:
 		return append(b, "NULL"...), nil
 	case proto.MYSQL_TYPE_FLOAT:
-		return appendFloat(b, float64(math.Float32frombits(binary.LittleEndian.Uint32(p))), 32)
+		// With the digits of a DOUBLE, as which it is compared: 36.6 would equal no stored FLOAT.
+		return appendFloat(b, float64(math.Float32frombits(binary.LittleEndian.Uint32(p))))
 	case proto.MYSQL_TYPE_DOUBLE:
-		return appendFloat(b, math.Float64frombits(binary.LittleEndian.Uint64(p)), 64)
+		return appendFloat(b, math.Float64frombits(binary.LittleEndian.Uint64(p)))
 	case proto.MYSQL_TYPE_DECIMAL, proto.MYSQL_TYPE_NEWDECIMAL:
 		if decimalText(p) {
 			return append(b, p...), nil
@@ -160,11 +161,11 @@ func appendLiteral(b []byte, t ParamType, p []byte, noBackslash bool) ([]byte, e
 	return strconv.AppendInt(b, int64(u<<unused)>>unused, 10), nil
 }
 
-func appendFloat(b []byte, f float64, bits int) ([]byte, error) {
+func appendFloat(b []byte, f float64) ([]byte, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return nil, doriserr.New(doriserr.OutOfRange, "a parameter is not a finite number")
 	}
-	return strconv.AppendFloat(b, f, 'e', -1, bits), nil
+	return strconv.AppendFloat(b, f, 'e', -1, 64), nil
 }
 
 // decimalText reports whether p is digits with at most a sign and a point, and

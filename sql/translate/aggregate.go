@@ -25,6 +25,9 @@ func init() {
 		"percentile": {2, 2, percentile("quantile_cont")},
 		// The third argument says how exact the answer is to be.
 		"percentile_approx": {2, 3, percentile("approx_quantile")},
+		"percentile_array":  {2, 2, percentileArray},
+		"variance_pop":      {1, 1, spread("var_pop")},
+		"variance_samp":     {1, 1, spread("var_samp")},
 		"median": {1, 1, func(t *translator, a []expr) (expr, error) {
 			return expr{sql: t.agg("median", "", doubleArg(t, a[0])), typ: doubleType}, nil
 		}},
@@ -44,11 +47,40 @@ func isAggregate(name string) bool { return aggregateFuncs[name].build != nil }
 // percentile interpolates between the two nearest values.
 func percentile(duck string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
+		if a[1].lit == nil {
+			least, most := t.agg("min", "", doubleArg(t, a[1])), t.agg("max", "", doubleArg(t, a[1]))
+			return result(doubleType, "(CASE WHEN ", least, " < ", most, " THEN error('the second parameter of percentile must be the same in all rows') ELSE ", t.atLevel(a[0], least), " END)")
+		}
 		level, err := strconv.ParseFloat(literalText(a[1]), 64)
 		if err != nil || level < 0 || level > 1 {
-			return expr{}, doriserr.New(doriserr.Analysis, "the second parameter of percentile must be a constant between 0 and 1")
+			return expr{}, doriserr.New(doriserr.Analysis, "the second parameter of percentile must be between 0 and 1")
 		}
 		return expr{sql: t.agg(duck, "", doubleArg(t, a[0])+", "+strconv.FormatFloat(level, 'f', -1, 64)), typ: doubleType}, nil
+	}
+}
+
+// atLevel is percentile for a level that is computed, which DuckDB's does not take.
+func (t *translator) atLevel(x expr, level string) string {
+	v := doubleArg(t, x)
+	sorted, at := "list_sort("+t.agg("list", "", v)+", 'ASC', 'NULLS LAST')", "(("+t.agg("count", "", v)+" - 1) * "+level+")"
+	return expand("(CASE WHEN $3 < 0 OR $3 > 1 THEN error('the second parameter of percentile must be between 0 and 1') ELSE "+
+		"$1[CAST(floor($2) AS BIGINT) + 1] + ($1[CAST(ceil($2) AS BIGINT) + 1] - $1[CAST(floor($2) AS BIGINT) + 1]) * ($2 - floor($2)) END)", sorted, at, level)
+}
+
+// percentileArray has a percentile for each level in an ARRAY.
+func percentileArray(t *translator, a []expr) (expr, error) {
+	levels, err := elements.of(a[1].with(t.agg("any_value", "", a[1].sql)))
+	if err != nil {
+		return expr{}, err
+	}
+	at := expr{sql: t.atLevel(a[0], doubleArg(t, levels.member())), typ: doubleType}
+	return column{levels.each(memberOf(at, doubleType)), doubleType}.array()
+}
+
+// spread is a variance or a standard deviation.
+func spread(duck string) func(*translator, []expr) (expr, error) {
+	return func(t *translator, a []expr) (expr, error) {
+		return expr{sql: t.agg(duck, "", t.number(a[0]).sql), typ: doubleType}, scalars(duck, a[0])
 	}
 }
 
@@ -110,6 +142,8 @@ func (t *translator) aggregate(e sqlparser.AggrFunc, sc *scope) (expr, error) {
 	switch e.(type) {
 	case *sqlparser.Count:
 		return t.countOf(args, distinct), nil
+	case *sqlparser.JSONArrayAgg, *sqlparser.JSONObjectAgg:
+		return t.jsonAggregate(args), nil
 	case *sqlparser.AnyValue:
 		return a.with(t.agg("any_value", "", a.sql)), nil
 	}
@@ -126,13 +160,13 @@ func (t *translator) aggregate(e sqlparser.AggrFunc, sc *scope) (expr, error) {
 	case *sqlparser.Max:
 		return a.with(t.agg("max", "", a.sql)), nil
 	case *sqlparser.Std, *sqlparser.StdDev, *sqlparser.StdPop:
-		return expr{sql: t.agg("stddev_pop", "", t.number(a).sql), typ: doubleType}, nil
+		return spread("stddev_pop")(t, args)
 	case *sqlparser.StdSamp:
-		return expr{sql: t.agg("stddev_samp", "", t.number(a).sql), typ: doubleType}, nil
+		return spread("stddev_samp")(t, args)
 	case *sqlparser.VarPop, *sqlparser.Variance:
-		return expr{sql: t.agg("var_pop", "", t.number(a).sql), typ: doubleType}, nil
+		return spread("var_pop")(t, args)
 	case *sqlparser.VarSamp:
-		return expr{sql: t.agg("var_samp", "", t.number(a).sql), typ: doubleType}, nil
+		return spread("var_samp")(t, args)
 	case *sqlparser.BitAnd:
 		return bitwise("bit_and")(t, args)
 	case *sqlparser.BitOr:

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"strconv"
 	"strings"
 
 	"vitess.io/vitess/go/vt/sqlparser"
@@ -17,16 +18,11 @@ func (t *translator) unary(e *sqlparser.UnaryExpr, sc *scope) (expr, error) {
 	case sqlparser.UPlusOp:
 		return x, nil
 	case sqlparser.UMinusOp:
-		if x.lit != nil && x.class().numeric() && x.lit.text[0] != '-' {
-			l := &sqlparser.Literal{Type: sqlparser.IntVal, Val: "-" + x.lit.text}
-			switch x.class() {
-			case decimal:
-				return decimalLiteral(l.Val), nil
-			case float:
-				l.Type = sqlparser.FloatVal
-				return t.literal(l)
-			}
-			return integerLiteral(l.Val), nil
+		if x.lit != nil && x.class().numeric() {
+			return negated(x), nil
+		}
+		if x.null {
+			return nullOf(doubleType), nil
 		}
 		n := t.number(x)
 		if n.class() == integer && n.typ.Kind < value.BigInt {
@@ -43,6 +39,42 @@ func (t *translator) unary(e *sqlparser.UnaryExpr, sc *scope) (expr, error) {
 	return expr{}, unsupported("%s", nodeName(e))
 }
 
+// negated is a literal with the other sign. Its type follows from its digits again: those of the
+// lowest LARGEINT are too many without the sign.
+func negated(x expr) expr {
+	digits, minus := strings.CutPrefix(x.lit.text, "-")
+	if !minus {
+		digits = "-" + digits
+	}
+	switch {
+	case x.class() == float && !x.overlong():
+		return expr{sql: "CAST(" + quote(digits) + " AS DOUBLE)", typ: doubleType, lit: &literal{text: digits}}
+	case strings.Contains(digits, "."):
+		return decimalLiteral(digits)
+	}
+	return integerLiteral(digits)
+}
+
+// count is x as a position or a number of things: a BIGINT without its fraction. One beyond
+// an INT is too many for anything, and becomes the INT that is nearest.
+func (t *translator) count(x expr) string {
+	return "CAST(" + t.nearest(x, intType, "2147483647") + " AS BIGINT)"
+}
+
+// long is count for what may take all of a BIGINT.
+func (t *translator) long(x expr) string {
+	return "CAST(" + t.nearest(x, bigType, "9223372036854775807") + " AS BIGINT)"
+}
+
+func (t *translator) nearest(x expr, typ value.Type, most string) string {
+	n := t.number(x)
+	if n.null || n.class() == integer && n.typ.Kind <= typ.Kind {
+		return n.sql
+	}
+	whole, _ := t.castTo(n, typ) // a number always casts
+	return "COALESCE(" + whole.sql + ", CAST(sign(" + n.sql + ") AS INTEGER) * " + most + ")"
+}
+
 // bits is x as a BIGINT, without its fraction.
 func (t *translator) bits(x expr) string {
 	n := t.number(x)
@@ -53,7 +85,14 @@ func (t *translator) bits(x expr) string {
 }
 
 var bitWords = map[sqlparser.BinaryExprOperator]string{
-	sqlparser.BitAndOp: "&", sqlparser.BitOrOp: "|", sqlparser.ShiftLeftOp: "<<", sqlparser.ShiftRightOp: ">>",
+	sqlparser.BitAndOp: "&", sqlparser.BitOrOp: "|",
+}
+
+// shifts move the 64 bits of $1 by $2 places and fill up with zeros. DuckDB's fail where a bit
+// is lost, and keep the sign.
+var shifts = map[sqlparser.BinaryExprOperator]string{
+	sqlparser.ShiftLeftOp:  "(($1 & (9223372036854775807 >> $2)) << $2) + (($1 >> (63 - $2)) & 1) * (-9223372036854775807 - 1)",
+	sqlparser.ShiftRightOp: "($1 >> $2) & (9223372036854775807 >> ($2 - 1))",
 }
 
 func (t *translator) binary(e *sqlparser.BinaryExpr, sc *scope) (expr, error) {
@@ -66,6 +105,9 @@ func (t *translator) binary(e *sqlparser.BinaryExpr, sc *scope) (expr, error) {
 	}
 	if word, ok := bitWords[e.Operator]; ok {
 		return expr{sql: "(" + t.bits(l) + " " + word + " " + t.bits(r) + ")", typ: bigType}, nil
+	}
+	if shift, ok := shifts[e.Operator]; ok {
+		return formula(bigType, "CASE WHEN $2 BETWEEN 1 AND 63 THEN "+shift+" WHEN $2 = 0 THEN $1 WHEN $2 <> 0 THEN $1 & 0 END", theBits, aCount).build(t, []expr{l, r})
 	}
 	switch e.Operator {
 	case sqlparser.BitXorOp:
@@ -113,7 +155,7 @@ func numberType(l, r expr) value.Type {
 
 // notZero makes a divisor of 0 NULL: so the quotient is NULL.
 func notZero(r expr) expr {
-	if r.lit != nil && strings.Trim(r.lit.text, "0.-") != "" {
+	if f, err := strconv.ParseFloat(literalText(r), 64); err == nil && f != 0 {
 		return r
 	}
 	if strings.Contains(r.sql, "NULLIF(") {

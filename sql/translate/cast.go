@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,9 @@ func (t *translator) cast(e sqlparser.Expr, ct *sqlparser.ConvertType, sc *scope
 	if err != nil {
 		return expr{}, err
 	}
-	return t.castTo(x, typ)
+	x, err = t.castTo(x, typ)
+	x.declared = true
+	return x, err
 }
 
 // castTarget is the Doris type that a CAST names.
@@ -80,12 +83,11 @@ func (t *translator) castTarget(ct *sqlparser.ConvertType) (value.Type, error) {
 // off when a number becomes an integer.
 func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 	if x.null {
-		return expr{sql: "CAST(NULL AS " + sqlType(typ) + ")", typ: typ}, nil
+		return nullOf(typ), nil
 	}
 	switch target := (expr{typ: typ}).class(); {
 	case typ.Kind == value.JSON:
-		s := t.text(x)
-		return expr{sql: "(CASE WHEN json_valid(" + s + ") THEN " + s + " END)", typ: typ}, nil
+		return asJSON(x), nil
 	case target == text:
 		s := t.text(x)
 		if typ.Kind == value.Char || typ.Kind == value.VarChar {
@@ -98,72 +100,63 @@ func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 		return expr{}, cannotCast(x, typ)
 	case target == clock:
 		return castTime(x, typ), nil
-	case typ.Kind == value.Date:
-		m, err := t.lenientMoment(x)
-		return dateOf(m), err
-	case typ.Kind == value.DateTime:
-		return t.castStamp(x, typ)
+	case target == date:
+		return t.castMoment(x, typ)
 	case target == boolean:
 		return expr{sql: t.truthOf(x), typ: boolType}, nil
-	case target == integer:
-		return expr{sql: t.castInteger(x, typ), typ: typ}, nil
+	case x.class() == text && (x.lit == nil || !x.lit.hex), x.overlong():
+		return fromText(x, typ), nil
 	}
-	n := x
-	if x.class() != text {
-		n = t.number(x)
+	n := t.number(x)
+	if c := n.class(); typ.Kind <= value.LargeInt && (c == decimal || c == float) {
+		n.sql = "trunc(" + n.sql + ")"
 	}
 	return expr{sql: "TRY_CAST(" + n.sql + " AS " + sqlType(typ) + ")", typ: typ}, nil
 }
 
-func (t *translator) castInteger(x expr, typ value.Type) string {
-	to := " AS " + sqlType(typ) + ")"
-	switch x.class() {
-	case text:
-		if x.lit != nil && x.lit.string {
-			return t.castInteger(numberOf(x.lit), typ)
+// asJSON is a text as the document that it spells, NULL if it spells none, and any other
+// value as JSON writes it.
+func asJSON(x expr) expr {
+	sql := asText(x)
+	switch c := x.class(); {
+	case x.typ.Kind == value.JSON, x.exact():
+	case c == boolean:
+		sql = "CAST(" + x.sql + " AS VARCHAR)"
+	case c == date, c == clock:
+		sql = `('"' || ` + sql + ` || '"')`
+	case c == text && x.lit != nil:
+		if !value.ValidJSON([]byte(x.lit.text)) {
+			return nullOf(jsonType)
 		}
-		// Digits are taken as they are; a DOUBLE would change long ones.
-		return "(CASE WHEN regexp_full_match(" + x.sql + `, '\s*[+-]?[0-9]+(\.[0-9]*)?\s*') THEN TRY_CAST(split_part(` + x.sql + ", '.', 1)" + to +
-			" ELSE TRY_CAST(trunc(TRY_CAST(" + x.sql + " AS DOUBLE))" + to + " END)"
-	case decimal, float:
-		return "TRY_CAST(trunc(" + x.sql + ")" + to
+		sql = quote(string(value.AppendCompactJSON(nil, []byte(x.lit.text))))
+	default:
+		sql = "json_compact(" + sql + ")"
 	}
-	return "TRY_CAST(" + t.number(x).sql + to
+	return expr{sql: sql, typ: jsonType}
 }
 
-// lenientMoment is moment for CAST: a bad literal is NULL too.
-func (t *translator) lenientMoment(x expr) (expr, error) {
-	if x.lit != nil {
-		if e, ok := t.stampLiteral(x.lit.text); ok {
-			return e, nil
-		}
-		return expr{sql: "CAST(NULL AS TIMESTAMP)", typ: datetimeType}, nil
+// castMoment reads a number by its digits. Unlike elsewhere, a bad literal is NULL too.
+func (t *translator) castMoment(x expr, typ value.Type) (expr, error) {
+	if x.class().numeric() {
+		x.sql, x.typ = asText(x), stringType
 	}
-	switch x.class() {
-	case integer, decimal, float:
-		return t.momentOf(t.text(x)), nil
-	case boolean:
-		return expr{}, unsupported("CAST of a boolean to a date")
+	if x.class() == text {
+		return t.momentFromText(x, typ), nil
 	}
-	return t.moment(x)
+	m, err := t.moment(x)
+	return momentAs(m, typ), err
 }
 
-// castStamp rounds to the fraction digits of the type.
-func (t *translator) castStamp(x expr, typ value.Type) (expr, error) {
-	m, err := t.lenientMoment(x)
-	if err != nil {
-		return expr{}, err
+// momentAs cuts the time off for a DATE, and rounds to the fraction digits of a DATETIME.
+func momentAs(m expr, typ value.Type) expr {
+	if typ.Kind == value.Date {
+		return expr{sql: dateOf(m).sql, typ: typ}
 	}
-	fromText := x.class() == text && x.lit == nil
-	m = stampOf(m)
-	s := m.sql
-	if typ.Scale < value.MaxDateTimeScale && (m.typ.Scale > typ.Scale || fromText) {
-		unit := int64(1)
-		for range value.MaxDateTimeScale - typ.Scale {
-			unit *= 10
-		}
-		u, half := strconv.FormatInt(unit, 10), strconv.FormatInt(unit/2, 10)
-		s = "make_timestamp(CAST(floor((epoch_us(" + s + ") + " + half + ") / " + u + ") AS BIGINT) * " + u + ")"
+	if m = stampOf(m); m.typ.Scale <= typ.Scale {
+		return expr{sql: m.sql, typ: typ}
 	}
-	return expr{sql: s, typ: typ}, nil
+	// Counted from the year 0, so that the division rounds down. The calendar's last second stays in it.
+	unit := tenTo(int(value.MaxDateTimeScale - typ.Scale)).Int64()
+	return expr{sql: fmt.Sprintf("COALESCE(in_calendar(make_timestamp((epoch_us(%s) + %d) // %d * %[3]d - %d)), CASE WHEN %[1]s IS NOT NULL THEN %[5]s END)",
+		m.sql, unit/2-value.MinDateTime, unit, -value.MinDateTime, stamp(value.MaxDateTime, typ.Scale)), typ: typ}
 }

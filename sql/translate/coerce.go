@@ -3,7 +3,6 @@ package translate
 import (
 	"strconv"
 	"strings"
-	"time"
 
 	"vitess.io/vitess/go/vt/sqlparser"
 
@@ -20,15 +19,17 @@ func (t *translator) condition(e sqlparser.Expr, sc *scope) (string, error) {
 	return t.truthOf(x), nil
 }
 
-// truthOf: a number is true unless it is 0, a string as its number.
+// truthOf: a number is true unless it is 0, a string if a BOOLEAN column would take it so.
 func (t *translator) truthOf(x expr) string {
-	switch x.class() {
-	case null:
-		return "CAST(NULL AS BOOLEAN)"
-	case integer, decimal, float, date, text, clock, nested:
-		return "(" + t.number(x).sql + " <> 0)"
+	switch c := x.class(); {
+	case c == null:
+		return nullOf(boolType).sql
+	case c == text && (x.lit == nil || !x.lit.hex):
+		return fromText(x, boolType).sql
+	case c == boolean, c == unknown:
+		return x.sql
 	}
-	return x.sql
+	return "(" + t.number(x).sql + " <> 0)"
 }
 
 // number is x as a number.
@@ -46,7 +47,7 @@ func (t *translator) number(x expr) expr {
 		if x.lit != nil && x.lit.string {
 			return numberOf(x.lit)
 		}
-		return expr{sql: "TRY_CAST(" + x.sql + " AS DOUBLE)", typ: doubleType}
+		return fromText(x, doubleType)
 	case date:
 		if x.typ.Kind == value.Date {
 			return expr{sql: "CAST(strftime(" + x.sql + ", '%Y%m%d') AS BIGINT)", typ: bigType}
@@ -58,30 +59,6 @@ func (t *translator) number(x expr) expr {
 		}
 	}
 	return x
-}
-
-// numberOf is the number that a string literal means; one that is not a number is
-// NULL, as in Doris.
-func numberOf(l *literal) expr {
-	if l.hex && len(l.text) <= 7 {
-		n := int64(0)
-		for i := range len(l.text) {
-			n = n<<8 | int64(l.text[i])
-		}
-		return integerLiteral(strconv.FormatInt(n, 10))
-	}
-	s := strings.TrimSpace(l.text)
-	digits := strings.TrimPrefix(strings.TrimPrefix(s, "-"), "+")
-	if digits != "" && strings.Trim(digits, "0123456789") == "" && len(digits) < 39 {
-		return integerLiteral(strings.TrimPrefix(s, "+"))
-	}
-	if whole, frac, ok := strings.Cut(digits, "."); ok && len(whole)+len(frac) > 0 && strings.Trim(whole+frac, "0123456789") == "" {
-		return decimalLiteral(strings.TrimPrefix(s, "+"))
-	}
-	if _, err := value.ParseFloat([]byte(s), value.Double); err == nil && digits != "" && strings.Trim(digits, "0123456789.eE+-") == "" {
-		return expr{sql: "CAST(" + quote(s) + " AS DOUBLE)", typ: doubleType}
-	}
-	return expr{sql: "CAST(NULL AS DOUBLE)", typ: doubleType}
 }
 
 // text is x as a string, as a client would see it.
@@ -106,14 +83,14 @@ func asText(x expr) string {
 		// A whole number has no ".0" for clients.
 		return "regexp_replace(CAST(" + x.sql + " AS VARCHAR), '\\.0$', '')"
 	case date:
-		if x.typ.Kind == value.DateTime {
-			switch s := x.typ.Scale; s {
-			case 0:
-				return "strftime(" + x.sql + ", '%Y-%m-%d %H:%M:%S')"
-			default:
-				return "left(strftime(" + x.sql + ", '%Y-%m-%d %H:%M:%S.%f'), " + itoa(20+int(s)) + ")"
-			}
+		switch {
+		case x.typ.Kind == value.Date:
+			// DuckDB's cast writes the year 0 as 1 BC.
+			return "strftime(" + x.sql + ", '%Y-%m-%d')"
+		case x.typ.Scale == 0:
+			return "strftime(" + x.sql + ", '%Y-%m-%d %H:%M:%S')"
 		}
+		return "left(strftime(" + x.sql + ", '%Y-%m-%d %H:%M:%S.%f'), " + itoa(20+int(x.typ.Scale)) + ")"
 	}
 	return "CAST(" + x.sql + " AS VARCHAR)"
 }
@@ -126,21 +103,23 @@ func (t *translator) moment(x expr) (expr, error) {
 		return expr{sql: "CAST(NULL AS TIMESTAMP)", typ: datetimeType}, nil
 	case c == date, c == unknown:
 		return x, nil
-	case x.lit != nil && (c == text || c == integer):
+	case x.lit != nil && (c == text || c.numeric()):
 		e, ok := t.stampLiteral(x.lit.text)
 		if !ok {
 			return expr{}, doriserr.New(doriserr.Analysis, "Incorrect DATETIME value: '%s'", x.lit.text)
 		}
 		return e, nil
 	case c == text:
-		return t.momentOf(x.sql), nil
+		return t.momentOf(unquoted(x).sql), nil
+	case c.numeric():
+		return t.momentOf(asText(x)), nil
 	case c == clock:
 		today := stampOf(dateLiteral(t.now())).sql
 		return expr{sql: "(" + today + " + to_microseconds(" + x.sql + "))", typ: datetime(x.typ.Scale)}, nil
 	case c == nested:
 		return expr{}, scalars("a date", x)
 	}
-	return expr{}, unsupported("a number as a date")
+	return expr{}, unsupported("a boolean as a date")
 }
 
 // momentOf is what a text means by the rules of package value, to which function
@@ -152,7 +131,7 @@ func (t *translator) momentOf(text string) expr {
 // zone is the session's time zone as an argument of the engine's functions.
 func (t *translator) zone() string {
 	zone := t.env.Now.Location().String()
-	if _, err := time.LoadLocation(zone); err != nil {
+	if _, err := value.ParseZone(zone); err != nil || strings.Contains(zone, ":") {
 		_, seconds := t.env.Now.Zone()
 		zone = strconv.Itoa(seconds)
 	}
@@ -176,7 +155,7 @@ func stampOf(x expr) expr {
 
 // coerce makes two values comparable the way MySQL compares them: dates and
 // times with strings as dates and times, numbers with strings as numbers, truth values as 0 and 1, a
-// FLOAT with anything else as DOUBLEs.
+// FLOAT with anything else as DOUBLEs. A string beside a truth value is one too, as in Doris.
 func (t *translator) coerce(l, r expr) (expr, expr, error) {
 	cl, cr := l.class(), r.class()
 	switch {
@@ -190,13 +169,16 @@ func (t *translator) coerce(l, r expr) (expr, expr, error) {
 		return l, r, err
 	case cl.numeric() && cr.numeric() && (l.typ.Kind == value.Float) != (r.typ.Kind == value.Float):
 		return t.number(l), t.number(r), nil
-	case cl == cr && cl != text, cl == null, cr == null, cl == unknown, cr == unknown, cl.numeric() && cr.numeric():
+	case cl.numeric() && cr.numeric():
+		l, r = comparedNumbers(l, r)
 		return l, r, nil
-	case cl == text && cr == text:
+	case cl == cr, cl == null, cr == null, cl == unknown, cr == unknown:
 		return l, r, nil
+	case cl == boolean && cr == text, cl == text && cr == boolean:
+		return expr{sql: t.truthOf(l), typ: boolType}, expr{sql: t.truthOf(r), typ: boolType}, nil
 	case cl == date || cr == date:
 		if cl.numeric() && l.lit == nil || cr.numeric() && r.lit == nil || cl == boolean || cr == boolean {
-			return t.number(l), t.number(r), nil
+			break
 		}
 		var err error
 		if l, err = t.moment(l); err != nil {
@@ -205,7 +187,8 @@ func (t *translator) coerce(l, r expr) (expr, expr, error) {
 		r, err = t.moment(r)
 		return l, r, err
 	}
-	return t.number(l), t.number(r), nil
+	l, r = comparedNumbers(t.number(l), t.number(r))
+	return l, r, nil
 }
 
 // coerceAgain is coerce for an l that is written once for each of many r.

@@ -15,7 +15,7 @@ import (
 // result that DuckDB gives for out.SQL.
 func (t *translator) constant(stmt sqlparser.TableStatement, out *Translated) {
 	s, ok := stmt.(*sqlparser.Select)
-	if !ok || s.With != nil || s.GroupBy != nil || s.Having != nil {
+	if !ok || s.With != nil || s.GroupBy != nil || s.Having != nil || !fromNothing(s.From) {
 		return
 	}
 	rows := limited(s.Limit)
@@ -137,7 +137,7 @@ func (t *translator) constOf(x expr) (constVal, bool) {
 	switch {
 	case x.null:
 		return constVal{null: true, typ: x.typ}, true
-	case x.lit == nil:
+	case x.lit == nil, x.overlong():
 		return constVal{}, false
 	case x.lit.string:
 		return constVal{typ: stringType, s: x.lit.text}, true

@@ -94,8 +94,10 @@ func (v constVal) number() (exact *big.Rat, f float64, ok bool) {
 	case float:
 		return nil, v.f, true
 	case text:
-		f, err := value.ParseFloat([]byte(strings.TrimSpace(v.s)), value.Double)
-		return nil, f, err == nil && !math.IsInf(f, 0) && !math.IsNaN(f)
+		if x := numberOf(&literal{text: v.s}); x.lit != nil {
+			n, _ := parseConst(x.typ, x.lit.text) // the literal has the type that holds it
+			return n.number()
+		}
 	}
 	return nil, 0, false
 }
@@ -105,10 +107,14 @@ func (v constVal) truth() truthValue {
 		return isNull
 	}
 	_, f, ok := v.number()
-	switch {
-	case !ok && v.class() == text:
-		return isNull
-	case !ok || f != 0:
+	truth := !ok || f != 0
+	if v.class() == text {
+		var err error
+		if truth, err = value.ParseBool([]byte(v.s)); err != nil {
+			return isNull
+		}
+	}
+	if truth {
 		return isTrue
 	}
 	return isFalse
@@ -175,7 +181,7 @@ func arithmeticOf(op sqlparser.BinaryExprOperator, l, r constVal) (constVal, boo
 
 // decimalOf is decimalOperation for constants.
 func decimalOf(op sqlparser.BinaryExprOperator, l, r constVal) (constVal, bool) {
-	typ := decimalResult(op, l.typ, r.typ)
+	typ := decimalResult(op, expr{typ: l.typ}, expr{typ: r.typ})
 	_, ls := digits(l.typ)
 	_, rs := digits(r.typ)
 	scale := int(typ.Scale)
@@ -220,7 +226,7 @@ func compareOf(op sqlparser.ComparisonExprOperator, l, r constVal) (constVal, bo
 	switch lc, rc := l.class(), r.class(); {
 	case lc == text && rc == text:
 		c = strings.Compare(l.s, r.s)
-	case lc == date || rc == date:
+	case lc == date || rc == date, lc == text && rc == boolean, lc == boolean && rc == text:
 		return constVal{}, false
 	default:
 		le, lf, ok1 := l.number()
@@ -230,6 +236,8 @@ func compareOf(op sqlparser.ComparisonExprOperator, l, r constVal) (constVal, bo
 			return constTruth(isNull), true
 		case le != nil && re != nil:
 			c = le.Cmp(re)
+		case lf == rf && (le != nil || re != nil) && math.Abs(lf) >= 1<<53, math.IsNaN(lf) || math.IsNaN(rf):
+			return constVal{}, false // the digits of a long literal decide, or the engine's order
 		case lf < rf:
 			c = -1
 		case lf > rf:

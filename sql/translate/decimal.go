@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"slices"
+
 	"vitess.io/vitess/go/vt/sqlparser"
 
 	"dorisgo/value"
@@ -18,12 +20,29 @@ const (
 	narrowDigits = 18
 )
 
+// keptScale is how many digits of a fraction remain beside so many before the point. Doris gives
+// up all of them in a sum, a difference or a remainder: SUM(x) + 0.5 is a whole number there.
+// Here that happens only with wide, where the values may well need all their digits.
+func keptScale(whole, scale int, wide bool) int {
+	least := min(scale, overflowDigits)
+	if wide {
+		least = 0
+	}
+	return max(min(scale, value.MaxDecimalPrecision-whole), least)
+}
+
+// allWide reports whether all values are declared as DECIMALs of more than 18 digits.
+func allWide(es ...expr) bool {
+	return !slices.ContainsFunc(es, func(e expr) bool {
+		return !e.null && (!e.declared || e.class() != decimal || e.typ.Precision <= narrowDigits)
+	})
+}
+
 // decimalResult is the type that an operator gives for two DECIMALs, or a DECIMAL
-// and an integer, by Doris' rules. Doris keeps fewer digits of a sum or remainder
-// that may have more than 38: SUM(x) + 0.5 is a whole number there.
-func decimalResult(op sqlparser.BinaryExprOperator, l, r value.Type) value.Type {
-	pl, sl := digits(l)
-	pr, sr := digits(r)
+// and an integer, by Doris' rules but for keptScale.
+func decimalResult(op sqlparser.BinaryExprOperator, l, r expr) value.Type {
+	pl, sl := digits(l.typ)
+	pr, sr := digits(r.typ)
 	// whole are the digits before the point, of which a carry may make one more.
 	whole, s, more, carry := max(pl-sl, pr-sr), max(sl, sr), 0, 1
 	switch op {
@@ -34,17 +53,14 @@ func decimalResult(op sqlparser.BinaryExprOperator, l, r value.Type) value.Type 
 	case sqlparser.ModOp:
 		carry = 0
 	}
-	p := whole + s + carry
-	if p > value.MaxDecimalPrecision {
-		s = max(value.MaxDecimalPrecision-whole, min(s, overflowDigits))
-	}
-	return decimalType(p, s+more)
+	wide := (op == sqlparser.PlusOp || op == sqlparser.MinusOp) && allWide(l, r)
+	return decimalType(whole+s+carry, keptScale(whole, s, wide)+more)
 }
 
 // decimalOperation is an operator on two DECIMALs, or a DECIMAL and an integer.
 // DuckDB's own operators serve where they are exact.
 func decimalOperation(op sqlparser.BinaryExprOperator, l, r expr) expr {
-	typ := decimalResult(op, l.typ, r.typ)
+	typ := decimalResult(op, l, r)
 	pl, _ := digits(l.typ)
 	pr, _ := digits(r.typ)
 	widens := max(pl, pr) <= narrowDigits && typ.Precision > narrowDigits

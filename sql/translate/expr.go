@@ -208,7 +208,7 @@ func (t *translator) scalar(e *sqlparser.Subquery, sc *scope) (expr, error) {
 	if len(q.items) != 1 {
 		return expr{}, doriserr.New(doriserr.Analysis, "Operand should contain 1 column(s)")
 	}
-	return expr{sql: "(" + t.inside(q) + ")", typ: q.items[0].typ}, nil
+	return expr{sql: "(" + t.inside(q) + ")", typ: q.items[0].typ, declared: q.items[0].declared}, nil
 }
 
 func (t *translator) is(e *sqlparser.IsExpr, sc *scope) (expr, error) {
@@ -298,7 +298,7 @@ func (t *translator) choose(conds []string, vals []expr) expr {
 
 // unify converts values to their common type and returns it, without SQL.
 func unify(vals []expr) expr {
-	typ := common(vals)
+	typ, named := common(vals), declared(vals...)
 	allNull := true
 	for i, v := range vals {
 		if v.null {
@@ -315,7 +315,7 @@ func unify(vals []expr) expr {
 	if allNull {
 		return nullExpr
 	}
-	return expr{typ: typ}
+	return expr{typ: typ, declared: named}
 }
 
 // with is the same type and other SQL.
@@ -323,5 +323,5 @@ func (e expr) with(sql string) expr {
 	if e.null {
 		return expr{sql: sql}
 	}
-	return expr{sql: sql, typ: e.typ}
+	return expr{sql: sql, typ: e.typ, declared: e.declared}
 }

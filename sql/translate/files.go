@@ -39,7 +39,7 @@ func (t *translator) fileCalls(sql string, toks []tok) (string, []tok, error) {
 	r, src := &rewriter{}, []byte(nil)
 	for i, done := 1, 0; i+3 < len(toks); i++ {
 		k := toks[i]
-		if toks[i+1].text != "(" || k.start < done || !k.is("S3") && !k.is("LOCAL") {
+		if toks[i+1].text != "(" || k.start < done || !k.is("S3") && !k.is("LOCAL") && !k.is(numbersFunction) {
 			continue
 		}
 		if !toks[i-1].is("FROM") && !toks[i-1].is("JOIN") && toks[i+3].text != "=" {
@@ -78,10 +78,12 @@ func (t *translator) fileCall(n sqlparser.TableName) *FileCall {
 // files adds the relation of a table function. It is never spread over backends.
 func (t *translator) files(call *FileCall, a *sqlparser.AliasedTableExpr, sc *scope) (string, error) {
 	switch {
-	case t.env.Files == nil:
-		return "", unsupported("%s() in this statement", call.Function)
 	case a.Partitions != nil:
 		return "", unsupported("PARTITION after %s()", call.Function)
+	case call.Function == numbersFunction:
+		return t.numbers(call, a, sc)
+	case t.env.Files == nil:
+		return "", unsupported("%s() in this statement", call.Function)
 	case call.Table == nil:
 		if err := t.env.Files(call); err != nil {
 			return "", err
@@ -101,7 +103,7 @@ func (t *translator) files(call *FileCall, a *sqlparser.AliasedTableExpr, sc *sc
 
 // limitFiles notes the LIMIT of a statement that only looks at the first rows of some files.
 func (t *translator) limitFiles(q *query) {
-	if len(t.tables) != 1 || t.tables[0].Files == nil || len(q.tables) != 1 || q.children != nil ||
+	if len(t.tables) != 1 || t.tables[0].Files == nil || len(q.tables) != 1 || len(q.sources) != 1 || q.children != nil ||
 		q.grouped || q.windows != nil || q.distinct || len(q.where)+len(q.order) > 0 || q.having+q.qualify != "" || q.offset != "" {
 		return
 	}

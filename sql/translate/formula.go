@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strings"
 
 	"dorisgo/value"
@@ -12,7 +13,10 @@ type parameter func(*translator, expr) (string, error)
 var (
 	aText   = infallible(textArg)
 	aDouble = infallible(doubleArg)
-	anInt   = infallible((*translator).bits)
+	aCount  = infallible((*translator).count)
+	aLong   = infallible((*translator).long)
+	theBits = infallible((*translator).bits)
+	aLength = infallible((*translator).length)
 )
 
 func infallible(conv func(*translator, expr) string) parameter {
@@ -66,4 +70,28 @@ func texts(a []expr) string {
 		parts[i] = asText(x)
 	}
 	return "[" + strings.Join(parts, ", ") + "]"
+}
+
+// strict is e, or NULL if one of some values is.
+func strict(e expr, values ...expr) expr {
+	var given []string
+	for _, x := range values {
+		if x.lit == nil {
+			given = append(given, x.sql+" IS NOT NULL")
+		}
+	}
+	if given != nil {
+		e.sql = "CAST(CASE WHEN " + strings.Join(given, " AND ") + " THEN " + e.sql + " END AS " + sqlType(e.typ) + ")"
+	}
+	return e
+}
+
+// orNull is f, or NULL if an argument is that literal: f need not take it for a constant.
+func orNull(typ value.Type, f function) function {
+	return function{f.min, f.max, func(t *translator, a []expr) (expr, error) {
+		if slices.ContainsFunc(a, func(x expr) bool { return x.null }) {
+			return nullOf(typ), nil
+		}
+		return f.build(t, a)
+	}}
 }

@@ -13,12 +13,8 @@ import (
 
 // from translates FROM and fills the scope; "" if there is no table.
 func (t *translator) from(list []sqlparser.TableExpr, sc *scope) (string, error) {
-	if len(list) == 1 {
-		if a, ok := list[0].(*sqlparser.AliasedTableExpr); ok {
-			if n, ok := a.Expr.(sqlparser.TableName); ok && n.Qualifier.IsEmpty() && strings.EqualFold(n.Name.String(), "dual") {
-				return "", nil
-			}
-		}
+	if fromNothing(list) {
+		return "", nil
 	}
 	parts := make([]string, len(list))
 	for i, te := range list {
@@ -28,6 +24,19 @@ func (t *translator) from(list []sqlparser.TableExpr, sc *scope) (string, error)
 		}
 	}
 	return strings.Join(parts, ", "), nil
+}
+
+// fromNothing reports whether a FROM is DUAL, which the parser also puts where there is none.
+func fromNothing(list []sqlparser.TableExpr) bool {
+	if len(list) != 1 {
+		return false
+	}
+	a, ok := list[0].(*sqlparser.AliasedTableExpr)
+	if !ok {
+		return false
+	}
+	n, ok := a.Expr.(sqlparser.TableName)
+	return ok && n.Qualifier.IsEmpty() && strings.EqualFold(n.Name.String(), "dual")
 }
 
 func (t *translator) tableExpr(te sqlparser.TableExpr, sc *scope) (string, error) {

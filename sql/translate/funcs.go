@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strings"
 
 	"vitess.io/vitess/go/vt/sqlparser"
@@ -22,7 +23,7 @@ var functions map[string]function
 func init() {
 	functions = map[string]function{}
 	for _, group := range []map[string]function{
-		conditionals, stringFuncs, mathFuncs, dateFuncs, unitFuncs(), jsonFuncs, sessionFuncs, groupingFuncs, periodFuncs(), binaryFuncs,
+		conditionals, stringFuncs, mathFuncs, roundFuncs, dateFuncs, unitFuncs(), jsonFuncs, sessionFuncs, groupingFuncs, periodFuncs(), binaryFuncs,
 		hashFuncs, urlFuncs, timeFuncs, nestedFuncs,
 	} {
 		for name, f := range group {
@@ -42,7 +43,11 @@ func (t *translator) call(e *sqlparser.FuncExpr, sc *scope) (expr, error) {
 	if isAggregate(name) {
 		return t.aggregateCall(name, e, sc)
 	}
-	args, err := t.exprs(e.Exprs, sc)
+	translate := t.exprs
+	if groupingFuncs[name].build != nil {
+		translate = t.groupingArgs
+	}
+	args, err := translate(e.Exprs, sc)
 	if err != nil {
 		return expr{}, err
 	}
@@ -160,13 +165,12 @@ func doubleArg(t *translator, x expr) string {
 	return "CAST(" + n.sql + " AS DOUBLE)"
 }
 
-// count is x as a count of characters or digits: a BIGINT, never negative.
-func count(t *translator, x expr) string {
-	n := t.number(x)
-	if n.lit != nil && n.class() == integer && n.lit.text[0] != '-' {
+// length is count for a number of characters, which is never negative.
+func (t *translator) length(x expr) string {
+	if n := t.number(x); n.lit != nil && n.typ == intType && n.lit.text[0] != '-' {
 		return n.sql
 	}
-	return notNegative("CAST(" + n.sql + " AS BIGINT)")
+	return notNegative(t.count(x))
 }
 
 // notNegative: DuckDB's greatest would make 0 of NULL.
@@ -217,9 +221,14 @@ func extreme(name string) func(*translator, []expr) (expr, error) {
 		if err := scalars(name, a...); err != nil {
 			return expr{}, err
 		}
-		for i := range a {
-			if a[i].class() == boolean {
-				a[i] = t.number(a[i])
+		// Beside numbers or dates, a literal that spells one is compared as one.
+		others := expr{typ: common(slices.DeleteFunc(slices.Clone(a), func(x expr) bool { return x.class() == text && x.lit != nil }))}.class()
+		for i, x := range a {
+			spelled := x.class() == text && x.lit != nil
+			if n := t.number(x); x.class() == boolean || spelled && others.numeric() && n.lit != nil {
+				a[i] = n
+			} else if m, ok := t.stampLiteral(literalText(x)); ok && spelled && others == date {
+				a[i] = m
 			}
 		}
 		typ := unify(a)

@@ -84,7 +84,7 @@ func addressNumber(other string) func(*translator, []expr) (expr, error) {
 }
 
 func numberAddress(t *translator, a []expr) (expr, error) {
-	n := t.bits(a[0])
+	n := t.long(a[0])
 	return result(stringType, "(CASE WHEN ", n, " BETWEEN 0 AND 4294967295 THEN ip_text(lpad(hex(", n, "), 8, '0')) END)")
 }
 

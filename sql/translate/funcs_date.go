@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -36,17 +38,21 @@ var dateFuncs = map[string]function{
 	"to_days": {1, 1, momentFunc(func(m expr) (expr, error) {
 		return result(bigType, "date_diff('day', DATE '0000-01-01', ", dateOf(m).sql, ")")
 	})},
-	"week":       {1, 2, weekFunc(false)},
-	"yearweek":   {1, 2, weekFunc(true)},
+	"week":       orNull(bigType, function{1, 2, weekFunc(false)}),
+	"yearweek":   orNull(bigType, function{1, 2, weekFunc(true)}),
 	"convert_tz": {3, 3, convertZone},
-	"from_days": {1, 1, func(t *translator, a []expr) (expr, error) {
-		return result(dateType, "(DATE '0000-01-01' + CAST(", t.bits(a[0]), " AS INTEGER))")
-	}},
+	"from_days":  formula(dateType, "CASE WHEN $1 BETWEEN 0 AND DATE '9999-12-31' - DATE '0000-01-01' THEN DATE '0000-01-01' + CAST($1 AS INTEGER) END", aCount),
+	"to_iso8601": {1, 1, momentFunc(func(m expr) (expr, error) {
+		if m.typ.Kind == value.Date {
+			return result(stringType, asText(m))
+		}
+		return result(stringType, "strftime(", m.sql, ", '%Y-%m-%dT%H:%M:%S.%f')")
+	})},
 	"datediff": {2, 2, func(t *translator, a []expr) (expr, error) {
 		l, r, err := t.moments(a)
 		return expr{sql: "date_diff('day', " + dateOf(r).sql + ", " + dateOf(l).sql + ")", typ: bigType}, err
 	}},
-	"date_format": {2, 2, func(t *translator, a []expr) (expr, error) {
+	"date_format": orNull(stringType, function{2, 2, func(t *translator, a []expr) (expr, error) {
 		f, err := formatArg(a[1], false, dateSpecs)
 		if err != nil {
 			return expr{}, err
@@ -56,8 +62,8 @@ var dateFuncs = map[string]function{
 			return expr{}, err
 		}
 		return result(stringType, f.write(m.sql))
-	}},
-	"str_to_date": {2, 2, func(t *translator, a []expr) (expr, error) {
+	}}),
+	"str_to_date": orNull(datetimeType, function{2, 2, func(t *translator, a []expr) (expr, error) {
 		f, err := formatArg(a[1], true, nil)
 		if err != nil {
 			return expr{}, err
@@ -68,7 +74,7 @@ var dateFuncs = map[string]function{
 			return result(dateType, "CAST(", s, " AS DATE)")
 		}
 		return result(f.typ(), s)
-	}},
+	}}),
 	"date_trunc": {2, 2, func(t *translator, a []expr) (expr, error) {
 		when, unit := a[0], a[1] // Doris takes them in either order
 		if when.lit != nil && truncUnits[strings.ToLower(when.lit.text)] {
@@ -82,6 +88,9 @@ var dateFuncs = map[string]function{
 			return expr{}, err
 		}
 		s := "date_trunc(" + quote(strings.ToLower(unit.lit.text)) + ", " + m.sql + ")"
+		if strings.EqualFold(unit.lit.text, "week") {
+			s = "in_calendar(" + s + ")" // the year 0 begins on a Saturday
+		}
 		if m.typ.Kind == value.Date {
 			return result(dateType, "CAST(", s, " AS DATE)")
 		}
@@ -103,14 +112,18 @@ var dateFuncs = map[string]function{
 
 	"datetime":          {1, 1, momentFunc(func(m expr) (expr, error) { return stampOf(m), nil })},
 	"add_months":        {2, 2, func(t *translator, a []expr) (expr, error) { return t.apply("months_add", a) }},
-	"to_monday":         formula(dateType, "date_trunc('week', $1)", aDate),
+	"to_monday":         formula(dateType, "in_calendar(date_trunc('week', $1))", aDate),
 	"year_of_week":      formula(intType, "isoyear($1)", aDate),
 	"to_seconds":        formula(bigType, "date_sub('second', TIMESTAMP '0000-01-01', $1)", aStamp),
-	"milliseconds_add":  formula(datetime(value.MaxDateTimeScale), "$1 + to_milliseconds($2)", aStamp, anInt),
-	"milliseconds_sub":  formula(datetime(value.MaxDateTimeScale), "$1 - to_milliseconds($2)", aStamp, anInt),
+	"milliseconds_add":  addMillis("+"),
+	"milliseconds_sub":  addMillis("-"),
 	"milliseconds_diff": formula(bigType, "date_sub('millisecond', $2, $1)", aStamp, aStamp),
 	"makedate": formula(dateType, "CASE WHEN $1 BETWEEN 0 AND 9999 THEN CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date($1, 1, 1) "+
-		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", anInt, anInt),
+		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", aCount, aCount),
+}
+
+func addMillis(sign string) function {
+	return formula(datetime(value.MaxDateTimeScale), "CASE WHEN $2 BETWEEN -4e14 AND 4e14 THEN in_calendar($1 "+sign+" to_microseconds($2 * 1000)) END", aStamp, aLong)
 }
 
 var truncUnits = map[string]bool{"year": true, "quarter": true, "month": true, "week": true, "day": true, "hour": true, "minute": true, "second": true}
@@ -306,14 +319,16 @@ func formatArg(e expr, reading bool, computed map[byte]string) (format, error) {
 	return f, nil
 }
 
-// intervalFuncs make an interval of a number of units.
+// intervalFuncs make an interval of a number of units. More than most of them are longer than
+// the calendar, and may overflow in the engine.
 var intervalFuncs = map[sqlparser.IntervalType]struct {
 	fn, factor string
 	days       bool
+	most       int64
 }{
-	unitYear: {"to_years", "", true}, unitQuarter: {"to_months", "3 * ", true}, unitMonth: {"to_months", "", true},
-	unitWeek: {"to_days", "7 * ", true}, unitDay: {"to_days", "", true}, unitHour: {"to_hours", "", false},
-	unitMinute: {"to_minutes", "", false}, unitSecond: {"to_seconds", "", false}, unitMicrosecond: {"to_microseconds", "", false},
+	unitYear: {"to_years", "", true, 2e4}, unitQuarter: {"to_months", "3 * ", true, 8e4}, unitMonth: {"to_months", "", true, 2e5},
+	unitWeek: {"to_days", "7 * ", true, 1e6}, unitDay: {"to_days", "", true, 7e6}, unitHour: {"to_hours", "", false, 1e8},
+	unitMinute: {"to_minutes", "", false, 6e9}, unitSecond: {"to_seconds", "", false, 4e11}, unitMicrosecond: {"to_microseconds", "", false, 4e17},
 }
 
 const (
@@ -353,16 +368,18 @@ func (t *translator) addInterval(d, n expr, unit sqlparser.IntervalType, sub boo
 	}
 	defer func() { t.noteMoment(out, m, n, unit, sub) }()
 	num := t.number(n)
-	if n.null {
-		num = expr{sql: "CAST(NULL AS BIGINT)", typ: bigType}
+	if count, err := strconv.ParseInt(literalText(num), 10, 64); n.null {
+		num = nullOf(bigType)
+	} else if err != nil || count < -f.most || count > f.most {
+		num.sql = fmt.Sprintf("(CASE WHEN abs(%s) <= %d THEN %s END)", doubleArg(t, num), f.most, num.sql)
 	}
 	scale := scaleOf(m.typ)
-	iv := f.fn + "(CAST(" + f.factor + num.sql + " AS "
+	iv := f.fn + "(" + f.factor + "CAST(" + num.sql + " AS "
 	switch {
 	case f.days:
 		iv += "INTEGER))"
 	case unit == unitSecond && num.class() != integer:
-		iv = "to_microseconds(CAST(round(" + num.sql + " * 1000000) AS BIGINT))"
+		iv = "to_microseconds(CAST(round(" + t.arithmetic(sqlparser.MultOp, num, integerLiteral("1000000")).sql + ") AS BIGINT))"
 		scale = value.MaxDateTimeScale
 	default:
 		iv += "BIGINT))"

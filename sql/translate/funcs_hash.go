@@ -10,7 +10,7 @@ var hashFuncs = map[string]function{
 	"md5":  {1, 1, plain("md5", stringType, textArg)},
 	"sha1": {1, 1, plain("sha1", stringType, textArg)},
 	"sha":  {1, 1, plain("sha1", stringType, textArg)},
-	"sha2": {2, 2, func(t *translator, a []expr) (expr, error) {
+	"sha2": orNull(stringType, function{2, 2, func(t *translator, a []expr) (expr, error) {
 		switch bits := literalText(a[1]); bits {
 		case "0", "256":
 			return result(stringType, "sha256(", t.text(a[0]), ")")
@@ -18,7 +18,7 @@ var hashFuncs = map[string]function{
 			return digest("sha"+bits, "0", stringType)(t, a[:1])
 		}
 		return expr{}, doriserr.New(doriserr.Analysis, "the length of sha2 must be one of the constants 224, 256, 384 and 512")
-	}},
+	}}),
 	"md5sum": {1, many, func(t *translator, a []expr) (expr, error) {
 		all, err := t.apply("concat", a)
 		return expr{sql: "md5(" + all.sql + ")", typ: stringType}, err

@@ -10,8 +10,8 @@ import (
 )
 
 var jsonFuncs = map[string]function{
-	"json_extract":         {2, 2, func(t *translator, a []expr) (expr, error) { return jsonPath(t, a, "json_extract", jsonType) }},
-	"jsonb_extract":        {2, 2, func(t *translator, a []expr) (expr, error) { return jsonPath(t, a, "json_extract", jsonType) }},
+	"json_extract":         {2, many, jsonExtract},
+	"jsonb_extract":        {2, many, jsonExtract},
 	"json_extract_string":  {2, 2, jsonString},
 	"jsonb_extract_string": {2, 2, jsonString},
 	"get_json_string":      {2, 2, jsonString},
@@ -30,7 +30,7 @@ var jsonFuncs = map[string]function{
 		return result(stringType, "(CASE WHEN ", s, " LIKE '\"%\"' AND json_valid(", s, ") THEN json_extract_string(", s, ", '$') ELSE ", s, " END)")
 	}},
 	"json_length": {1, 2, func(t *translator, a []expr) (expr, error) {
-		s := t.text(a[0])
+		s := document(t, a[0])
 		if len(a) == 2 {
 			e, err := jsonPath(t, a, "json_extract", jsonType)
 			if err != nil {
@@ -42,16 +42,23 @@ var jsonFuncs = map[string]function{
 	}},
 	"json_valid": {1, 1, func(t *translator, a []expr) (expr, error) { return result(boolType, "json_valid(", t.text(a[0]), ")") }},
 
-	"json_extract_largeint":    {2, 2, jsonCast(largeType)},
-	"json_extract_bool":        formula(boolType, "CASE WHEN json_type($1, $2) = 'BOOLEAN' THEN json_extract_string($1, $2) END", aText, aPath),
-	"json_extract_isnull":      formula(boolType, "json_type($1, $2) = 'NULL'", aText, aPath),
-	"json_exists_path":         formula(boolType, "json_exists($1, $2)", aText, aPath),
-	"json_type":                atPath(stringType, jsonTypeName, aText),
-	"json_keys":                atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aText),
-	"json_contains":            atPath(boolType, "json_includes(json($1), json($2))", aText, aText),
-	"json_quote":               formula(stringType, "to_json($1)", aText),
-	"json_parse":               formula(jsonType, "json($1)", aText),
-	"json_parse_error_to_null": formula(jsonType, "CASE WHEN json_valid($1) THEN json($1) END", aText),
+	"json_extract_largeint": {2, 2, jsonCast(largeType)},
+	"json_extract_bool":     formula(boolType, "CASE WHEN json_type($1, $2) = 'BOOLEAN' THEN json_extract_string($1, $2) END", aDocument, aPath),
+	"json_extract_isnull":   formula(boolType, "json_type($1, $2) = 'NULL'", aDocument, aPath),
+	"json_exists_path":      formula(boolType, "json_exists($1, $2)", aDocument, aPath),
+	"json_type":             atPath(stringType, jsonTypeName, aDocument),
+	"json_keys":             atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aDocument),
+	"json_contains":         atPath(boolType, "json_includes(json($1), json($2))", aDocument, aDocument),
+	"json_quote":            formula(stringType, "to_json($1)", aText),
+	"json_parse": {1, 1, func(t *translator, a []expr) (expr, error) {
+		s := t.text(a[0])
+		return result(jsonType, "COALESCE(", asJSON(a[0]).sql, ", CASE WHEN ", s, " IS NOT NULL THEN ", t.failure("'json_parse cannot read ' || left("+s+", 64)"), " END)")
+	}},
+	"json_parse_error_to_null": {1, 1, func(_ *translator, a []expr) (expr, error) { return asJSON(a[0]), nil }},
+	"json_set":                 {3, maxDepth, jsonEdit("set")},
+	"json_insert":              {3, maxDepth, jsonEdit("insert")},
+	"json_replace":             {3, maxDepth, jsonEdit("replace")},
+	"json_remove":              {2, maxDepth, jsonEdit("remove")},
 	"json_array":               {0, many, func(t *translator, a []expr) (expr, error) { return jsonOf(t, "json_array", a) }},
 	"json_object":              {0, many, jsonObject},
 }
@@ -67,16 +74,101 @@ func atPath(typ value.Type, sql string, params ...parameter) function {
 	return overloaded(formula(typ, sql, params...), formula(typ, expand(sql, part), append(params, aPath)...))
 }
 
+// document is x as a text, NULL unless that is JSON: the engine's functions fail for anything else.
+func document(t *translator, x expr) string {
+	s := t.text(x)
+	if x.typ.Kind == value.JSON || x.null {
+		return s
+	}
+	return "(CASE WHEN json_valid(" + s + ") THEN " + s + " END)"
+}
+
+var aDocument = infallible(document)
+
 // aPath wants a literal path of the shape that both dialects read alike.
 func aPath(_ *translator, p expr) (string, error) {
+	if p.null {
+		return asText(p), nil
+	}
 	if p.lit == nil || !p.lit.string || !strings.HasPrefix(p.lit.text, "$") || strings.Contains(p.lit.text, "*") {
 		return "", unsupported("a JSON path that is computed, has wildcards or does not start with $")
+	}
+	if rest, ok := strings.CutPrefix(p.lit.text, "$.["); ok { // Doris' other spelling
+		return quote("$[" + rest), nil
 	}
 	return p.sql, nil
 }
 
 func jsonPath(t *translator, a []expr, fn string, typ value.Type) (expr, error) {
-	return formula(typ, fn+"($1, $2)", aText, aPath).build(t, a)
+	if a[0].typ.Kind != value.JSON && !strings.ContainsAny(unmark.Replace(a[0].sql), "(\x00") {
+		// This parses a column once, not twice. TRY takes no aggregate or subquery.
+		return formula(typ, "TRY("+fn+"($1, $2))", aText, aPath).build(t, a)
+	}
+	return formula(typ, fn+"($1, $2)", aDocument, aPath).build(t, a)
+}
+
+// jsonExtract gives what several paths find as an array.
+func jsonExtract(t *translator, a []expr) (expr, error) {
+	if len(a) == 2 {
+		return jsonPath(t, a, "json_extract", jsonType)
+	}
+	found := make([]string, len(a)-1)
+	for i, path := range a[1:] {
+		e, err := jsonPath(t, []expr{a[0], path}, "json_extract", jsonType)
+		if err == nil {
+			err = t.take(len(e.sql), "the document of json_extract")
+		}
+		if err != nil {
+			return expr{}, err
+		}
+		found[i] = e.sql
+	}
+	return strict(expr{sql: "CAST('[' || list_aggr([" + strings.Join(found, ", ") + "], 'string_agg', ',') || ']' AS VARCHAR)", typ: jsonType}, a[1:]...), nil
+}
+
+// jsonMember is SQL for x as a part of a document, where a text is a string.
+func jsonMember(x expr) string {
+	sql := asJSON(x).sql
+	if x.class() == text && x.typ.Kind != value.JSON {
+		sql = "CAST(to_json(" + x.sql + ") AS VARCHAR)"
+	}
+	return "COALESCE(" + sql + ", 'null')"
+}
+
+// jsonEdit changes a document at one path after the other. All but a removal have a value for each.
+func jsonEdit(verb string) func(*translator, []expr) (expr, error) {
+	return func(t *translator, a []expr) (expr, error) {
+		paths, vals := a[1:], []expr(nil)
+		if verb != "remove" {
+			var err error
+			if paths, vals, err = alternating("json_"+verb, a[1:]); err != nil {
+				return expr{}, err
+			}
+		}
+		doc := t.text(a[0])
+		for i, path := range paths {
+			member := "''"
+			if vals != nil {
+				member = jsonMember(vals[i])
+			}
+			doc = "json_edit(" + doc + ", " + quote(verb) + ", " + t.text(path) + ", " + member + ")"
+		}
+		return result(jsonType, doc)
+	}
+}
+
+// jsonAggregate is json_arrayagg of a value, or json_objectagg of a key and a value. Of equal
+// keys any one stays.
+func (t *translator) jsonAggregate(a []expr) expr {
+	if len(a) == 1 {
+		call := aggregate{name: "string_agg", arg: jsonMember(a[0]), further: ", ','"}
+		call.call = "string_agg(" + call.arg + call.further + ")"
+		return expr{sql: "('[' || " + t.aggregated(call) + " || ']')", typ: jsonType}
+	}
+	key := "CAST(to_json(" + t.text(a[0]) + ") AS VARCHAR)"
+	pairs := t.aggregated(aggregate{call: "list([" + key + ", " + jsonMember(a[1]) + "] ORDER BY " + key + ") FILTER (WHERE " + key + " IS NOT NULL)"})
+	once := "list_filter($1, lambda __e, __i: __i = 1 OR ($1)[__i - 1][1] <> __e[1])"
+	return expr{sql: expand("CAST('{' || list_aggr(list_transform("+once+", lambda __e: __e[1] || ':' || __e[2]), 'string_agg', ',') || '}' AS VARCHAR)", pairs), typ: jsonType}
 }
 
 func jsonObject(t *translator, a []expr) (expr, error) {
@@ -100,7 +192,7 @@ func jsonOf(t *translator, fn string, a []expr) (expr, error) {
 		switch x.typ.Kind {
 		case value.JSON, value.LargeInt, value.Array, value.Map, value.Struct:
 			a[i].sql = "CAST(" + t.text(x) + " AS JSON)"
-		case value.DateTime, value.Time:
+		case value.Date, value.DateTime, value.Time:
 			a[i].sql = t.text(x)
 		}
 	}
@@ -117,6 +209,7 @@ func jsonCast(typ value.Type) func(*translator, []expr) (expr, error) {
 		if err != nil {
 			return expr{}, err
 		}
+		e.typ = jsonType // whose true and false are numbers too
 		return t.castTo(e, typ)
 	}
 }
@@ -139,6 +232,14 @@ func jsonCall(e sqlparser.Expr) (name string, args []sqlparser.Expr) {
 			args = append(args, p.Key, p.Value)
 		}
 		return "json_object", args
+	case *sqlparser.JSONValueModifierExpr:
+		args = append(args, e.JSONDoc)
+		for _, p := range e.Params {
+			args = append(args, p.Key, p.Value)
+		}
+		return e.Type.ToString(), args
+	case *sqlparser.JSONRemoveExpr:
+		return "json_remove", append([]sqlparser.Expr{e.JSONDoc}, e.PathList...)
 	}
 	return "", nil
 }

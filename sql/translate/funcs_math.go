@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"strconv"
 	"strings"
 
 	"vitess.io/vitess/go/vt/sqlparser"
@@ -12,33 +11,10 @@ import (
 var mathFuncs = map[string]function{
 	"abs": {1, 1, func(t *translator, a []expr) (expr, error) {
 		n := t.number(a[0])
-		if n.class() == integer && n.typ.Kind < value.BigInt {
+		if n.null || n.class() == integer && n.typ.Kind < value.BigInt {
 			return result(bigType, "abs(CAST(", n.sql, " AS BIGINT))")
 		}
 		return result(n.typ, "abs(", n.sql, ")")
-	}},
-	"ceil":    {1, 1, whole("ceil")},
-	"ceiling": {1, 1, whole("ceil")},
-	"floor":   {1, 1, whole("floor")},
-	"round":   {1, 2, round},
-	"truncate": {2, 2, func(t *translator, a []expr) (expr, error) {
-		n := t.number(a[0])
-		d, ok := digitsArg(a[1])
-		if !ok {
-			return expr{}, unsupported("truncate to a computed number of digits")
-		}
-		if n.class() == integer && d >= 0 || n.class() == decimal && d >= int(n.typ.Scale) {
-			return n, nil
-		}
-		if n.class() == integer || n.class() == decimal {
-			return t.cutOff(n, d), nil
-		}
-		f := "1" + strings.Repeat("0", abs(d))
-		x := "CAST(" + n.sql + " AS DOUBLE)"
-		if d < 0 {
-			return result(doubleType, "(trunc(", x, " / ", f, ") * ", f, ")")
-		}
-		return result(doubleType, "(trunc(", x, " * ", f, ") / ", f, ")")
 	}},
 	"mod":     {2, 2, func(t *translator, a []expr) (expr, error) { return t.arithmetic(sqlparser.ModOp, a[0], a[1]), nil }},
 	"power":   {2, 2, plain("pow", doubleType, doubleArg)},
@@ -69,7 +45,7 @@ var mathFuncs = map[string]function{
 		return result(tinyType, "CAST(sign(", t.number(a[0]).sql, ") AS TINYINT)")
 	}},
 	// As texts, since 64 bits without a sign are beyond BIGINT.
-	"conv":   {3, 3, plain("conv", stringType, textArg)},
+	"conv":   formula(stringType, "conv($1, CAST($2 AS VARCHAR), CAST($3 AS VARCHAR))", aText, aCount, aCount),
 	"rand":   {0, 2, random},
 	"random": {0, 2, random},
 
@@ -95,17 +71,19 @@ var mathFuncs = map[string]function{
 	"negative": {1, 1, func(t *translator, a []expr) (expr, error) {
 		return t.arithmetic(sqlparser.MinusOp, integerLiteral("0"), a[0]), nil
 	}},
-	"gcd":       formula(bigType, "gcd($1, $2)", anInt, anInt),
-	"lcm":       formula(bigType, "lcm($1, $2)", anInt, anInt),
-	"factorial": formula(bigType, "CASE WHEN $1 BETWEEN 0 AND 20 THEN factorial(CAST($1 AS INTEGER)) END", anInt),
+	"gcd":       formula(bigType, "gcd($1, $2)", theBits, theBits),
+	"lcm":       formula(bigType, "lcm($1, $2)", theBits, theBits),
+	"factorial": formula(bigType, "CASE WHEN $1 BETWEEN 0 AND 20 THEN factorial(CAST($1 AS INTEGER)) END", aCount),
 	"width_bucket": formula(bigType, "CASE WHEN $4 > 0 AND $2 < $3 THEN CASE WHEN $1 < $2 THEN 0 WHEN $1 >= $3 THEN $4 + 1 ELSE floor(($1 - $2) * $4 / ($3 - $2)) + 1 END END",
-		aDouble, aDouble, aDouble, anInt),
+		aDouble, aDouble, aDouble, aCount),
 
-	"bitand":    formula(bigType, "$1 & $2", anInt, anInt),
-	"bitor":     formula(bigType, "$1 | $2", anInt, anInt),
-	"bitxor":    formula(bigType, "xor($1, $2)", anInt, anInt),
-	"bitnot":    formula(bigType, "~$1", anInt),
-	"bit_count": formula(tinyType, "bit_count($1)", anInt),
+	"bitand":       formula(bigType, "$1 & $2", theBits, theBits),
+	"bitor":        formula(bigType, "$1 | $2", theBits, theBits),
+	"bitxor":       formula(bigType, "xor($1, $2)", theBits, theBits),
+	"bitnot":       formula(bigType, "~$1", theBits),
+	"bit_test":     {2, maxDepth, bitTest},
+	"bit_test_all": {2, maxDepth, bitTest},
+	"bit_count":    formula(tinyType, "bit_count($1)", theBits),
 }
 
 func random(t *translator, a []expr) (expr, error) {
@@ -114,7 +92,10 @@ func random(t *translator, a []expr) (expr, error) {
 		return result(doubleType, "random()")
 	}
 	if len(a) == 2 {
-		return formula(bigType, "CASE WHEN $1 <= $2 THEN least($1 + CAST(floor(random() * (CAST($2 AS HUGEINT) - $1 + 1)) AS HUGEINT), $2) END", anInt, anInt).build(t, a)
+		return formula(bigType, "CASE WHEN $1 <= $2 THEN least($1 + CAST(floor(random() * (CAST($2 AS HUGEINT) - $1 + 1)) AS HUGEINT), $2) END", theBits, theBits).build(t, a)
+	}
+	if a[0].null {
+		a[0] = integerLiteral("0")
 	}
 	if a[0].lit == nil {
 		return expr{}, unsupported("rand with a computed seed")
@@ -122,105 +103,20 @@ func random(t *translator, a []expr) (expr, error) {
 	return result(doubleType, "seeded_random(", t.bits(a[0]), ")")
 }
 
-// cutOff is an exact number without what comes after d digits of its fraction, or
-// before that for a d below 0.
-func (t *translator) cutOff(n expr, d int) expr {
-	p, s := digits(n.typ)
-	rest := n
-	switch {
-	case d > 0:
-		rest = t.arithmetic(sqlparser.ModOp, n, decimalLiteral("0."+strings.Repeat("0", d-1)+"1"))
-	case -d < p-s:
-		rest = t.arithmetic(sqlparser.ModOp, n, integerLiteral("1"+strings.Repeat("0", -d)))
-	}
-	e := t.arithmetic(sqlparser.MinusOp, n, rest)
-	if n.class() == integer {
-		return e
-	}
-	typ := decimalType(p, max(d, 0))
-	return expr{sql: asDecimal(e, typ), typ: typ}
-}
-
-func abs(n int) int { return max(n, -n) }
-
-// digitsArg is a literal number of digits.
-func digitsArg(e expr) (int, bool) {
-	if e.lit == nil || e.class() != integer {
-		return 0, false
-	}
-	n, err := strconv.Atoi(e.lit.text)
-	return n, err == nil && abs(n) <= value.MaxDecimalPrecision
-}
-
-// whole is ceil or floor: integers as they are, decimals as a BIGINT if that
-// holds them.
-func whole(name string) func(*translator, []expr) (expr, error) {
-	return func(t *translator, a []expr) (expr, error) {
-		n := t.number(a[0])
-		switch n.class() {
-		case integer:
-			return n, nil
-		case decimal:
-			typ := decimalType(min(int(n.typ.Precision)-int(n.typ.Scale)+1, value.MaxDecimalPrecision), 0)
-			if typ.Precision <= 18 {
-				typ = bigType
-			}
-			return result(typ, "CAST(", name, "(", n.sql, ") AS ", sqlType(typ), ")")
-		}
-		return result(doubleType, name, "(", n.sql, ")")
-	}
-}
-
-// round goes half away from zero.
-func round(t *translator, a []expr) (expr, error) {
+// bitTest says whether all the bits at some positions are set. One beyond the type is not.
+func bitTest(t *translator, a []expr) (expr, error) {
 	n := t.number(a[0])
-	if len(a) == 1 {
-		if n.class() == integer {
-			return n, nil
+	if n.class() != integer {
+		n = expr{sql: t.bits(n), typ: bigType}
+	}
+	set := make([]string, len(a)-1)
+	for i, at := range a[1:] {
+		if err := t.take(len(n.sql), "the number of bit_test"); err != nil {
+			return expr{}, err
 		}
-		if n.class() == decimal {
-			typ := decimalType(int(n.typ.Precision)-int(n.typ.Scale)+1, 0)
-			return result(typ, "CAST(round(", n.sql, ") AS ", sqlType(typ), ")")
-		}
-		return result(n.typ, "round(", n.sql, ")")
+		set[i] = expand("CASE WHEN $2 < 0 OR $2 >= $3 THEN $1 & 0 ELSE (CAST($1 AS HUGEINT) >> $2) & 1 END", n.sql, t.count(at), itoa(8*n.typ.Width()))
 	}
-	d, ok := digitsArg(a[1])
-	if !ok && n.class() == decimal {
-		return t.roundEach(n, a[1]), nil
-	}
-	if !ok {
-		return result(doubleType, "round(", doubleArg(t, a[0]), ", CAST(", t.number(a[1]).sql, " AS INTEGER))")
-	}
-	if n.class() == decimal {
-		if d >= int(n.typ.Scale) {
-			return n, nil
-		}
-		typ := decimalType(int(n.typ.Precision)-int(n.typ.Scale)+max(d, 0)+1, max(d, 0))
-		return result(typ, "CAST(round(", n.sql, ", ", itoa(d), ") AS ", sqlType(typ), ")")
-	}
-	if n.class() == integer {
-		if d < 0 {
-			// DuckDB's round wraps around at the end of the type.
-			n.sql = "CAST(round(CAST(" + n.sql + " AS HUGEINT), " + itoa(d) + ") AS " + sqlType(n.typ) + ")"
-		}
-		return n, nil
-	}
-	return result(n.typ, "round(", n.sql, ", ", itoa(d), ")")
-}
-
-// roundEach rounds a decimal to a number of digits that each row has of its own;
-// DuckDB wants a constant.
-func (t *translator) roundEach(n, d expr) expr {
-	p, scale := digits(n.typ)
-	typ := decimalType(p+1, scale)
-	ds := t.bits(d)
-	var sb strings.Builder
-	sb.WriteString("(CASE WHEN " + ds + " >= " + itoa(scale) + " THEN " + asDecimal(n, typ))
-	for i := scale - 1; i >= scale-p; i-- {
-		sb.WriteString(" WHEN " + ds + " = " + itoa(i) + " THEN CAST(round(" + n.sql + ", " + itoa(i) + ") AS " + sqlType(typ) + ")")
-	}
-	sb.WriteString(" WHEN " + ds + " IS NOT NULL THEN 0 END)")
-	return expr{sql: sb.String(), typ: typ}
+	return result(tinyType, "CAST(", strings.Join(set, " & "), " AS TINYINT)")
 }
 
 // inDomain gives NULL where the function has no value; DuckDB fails there.

@@ -29,13 +29,19 @@ var nestedFuncs = map[string]function{
 	"map_keys":   over(mapKeys, 1, 1, asArray),
 	"map_values": over(mapValues, 1, 1, asArray),
 
-	"array_join":     over(elements, 2, 3, arrayJoin),
-	"array_min":      over(elements, 1, 1, arrayExtreme("list_min")),
-	"array_max":      over(elements, 1, 1, arrayExtreme("list_max")),
-	"array_sum":      over(elements, 1, 1, arraySum),
-	"array_sort":     over(elements, 1, 1, arraySort),
-	"array_concat":   {1, many, arrayConcat},
-	"array_distinct": over(part{value.Array, 0, "distinct"}, 1, 1, asArray),
+	"array_join":      over(elements, 2, 3, arrayJoin),
+	"array_min":       over(elements, 1, 1, arrayExtreme("list_min")),
+	"array_max":       over(elements, 1, 1, arrayExtreme("list_max")),
+	"array_sum":       over(elements, 1, 1, arraySum),
+	"array_sort":      over(elements, 1, 1, arraySort),
+	"array_slice":     over(elements, 2, 3, arraySlice),
+	"array_popback":   over(elements, 1, 1, without("[:-2]")),
+	"array_popfront":  over(elements, 1, 1, without("[2:]")),
+	"array_pushback":  {2, 2, push(false)},
+	"array_append":    {2, 2, push(false)},
+	"array_pushfront": {2, 2, push(true)},
+	"array_concat":    {1, many, arrayConcat},
+	"array_distinct":  over(part{value.Array, 0, "distinct"}, 1, 1, asArray),
 	"split_by_string": {2, 2, func(t *translator, a []expr) (expr, error) {
 		parts := column{tokens: expand("(CASE WHEN $1 = '' THEN [] WHEN $2 IS NOT NULL THEN string_split($1, $2) END)", t.text(a[0]), t.text(a[1]))}
 		return column{parts.each(tokenOf(expr{sql: "__e", typ: stringType}, stringType)), stringType}.array()
@@ -130,7 +136,7 @@ func elementAt(t *translator, a []expr) (expr, error) {
 		return structElement(t, a)
 	case x.typ.Kind == value.Array:
 		c, err := elements.of(x)
-		return fromToken("list_extract("+c.tokens+", "+t.bits(a[1])+")", c.typ), err
+		return fromToken("list_extract("+c.tokens+", "+t.count(a[1])+")", c.typ), err
 	case x.typ.Kind == value.Map:
 		keys, _ := mapKeys.of(x)
 		vals, _ := mapValues.of(x)
@@ -183,16 +189,43 @@ func search(p part, typ value.Type, sql string) function {
 
 // arrayJoin leaves NULLs out, unless it has a text for them.
 func arrayJoin(t *translator, c column, a []expr) (expr, error) {
-	if slices.ContainsFunc(a, func(x expr) bool { return x.lit == nil }) {
-		return expr{}, unsupported("array_join with a separator or a replacement that is computed or NULL")
-	}
-	body := "nested_plain(__e)"
+	texts := c.each("nested_plain(__e)")
 	if len(a) == 2 {
-		body = "COALESCE(" + body + ", " + t.text(a[1]) + ")"
-	} else {
-		c.tokens = "list_filter(" + c.tokens + ", lambda __e: __e <> 'null')"
+		texts = c.each("COALESCE(nested_plain(__e), " + t.text(a[1]) + ")")
 	}
-	return result(stringType, joinList(c.each(body), t.text(a[0])))
+	return strict(joinTexts(texts, a[0]), a[1:]...), nil
+}
+
+// arraySlice takes elements from a position on, which counts from the end if it is negative.
+func arraySlice(t *translator, c column, a []expr) (expr, error) {
+	length := "2147483647"
+	if len(a) == 2 {
+		length = t.length(a[1])
+	}
+	from := expand("(CASE WHEN $2 < 0 THEN len($1) + $2 + 1 ELSE $2 END)", c.tokens, t.count(a[0]))
+	c.tokens = expand("list_slice($1, greatest($2, 1), CASE WHEN $2 < 1 THEN $3 * 0 ELSE $2 + $3 - 1 END)", c.tokens, from, length)
+	return c.array()
+}
+
+func without(slice string) func(*translator, column, []expr) (expr, error) {
+	return func(_ *translator, c column, _ []expr) (expr, error) {
+		c.tokens += slice
+		return c.array()
+	}
+}
+
+// push adds an element at one end of an ARRAY.
+func push(front bool) func(*translator, []expr) (expr, error) {
+	return func(t *translator, a []expr) (expr, error) {
+		one, err := makeArray(t, a[1:])
+		if err != nil {
+			return expr{}, err
+		}
+		if front {
+			return arrayConcat(t, []expr{one, a[0]})
+		}
+		return arrayConcat(t, []expr{a[0], one})
+	}
 }
 
 func arrayExtreme(duck string) func(*translator, column, []expr) (expr, error) {

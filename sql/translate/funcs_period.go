@@ -25,17 +25,19 @@ func periodFuncs() map[string]function {
 
 // toPeriod is the last start of a period up to a moment, or the first one from it on.
 func (t *translator) toPeriod(a []expr, unit sqlparser.IntervalType, up bool) (expr, error) {
-	period, origin := 1, expr{sql: "TIMESTAMP '0001-01-01 00:00:00'", typ: datetimeType}
+	f := intervalFuncs[unit]
+	period, origin := "1", expr{sql: "TIMESTAMP '0001-01-01 00:00:00'", typ: datetimeType}
 	rest := a[1:]
-	if len(rest) > 0 && rest[0].class() == integer {
-		n, err := strconv.Atoi(literalText(rest[0]))
-		if err != nil || n < 1 || n > 1<<20 {
-			return expr{}, doriserr.New(doriserr.Analysis, "the period must be a constant positive integer")
+	if len(rest) == 2 || len(rest) == 1 && rest[0].class().numeric() {
+		// Any period that is longer than the calendar has the same effect.
+		most := strconv.FormatInt(f.most, 10)
+		period = expand("(CASE WHEN $1 > "+most+" THEN "+most+" WHEN $1 > 0 THEN $1 END)", t.long(rest[0]))
+		if n, err := strconv.ParseInt(literalText(rest[0]), 10, 64); err == nil && n < 1 {
+			return expr{}, doriserr.New(doriserr.Analysis, "the period must be a positive integer")
+		} else if err == nil {
+			period = strconv.FormatInt(min(n, f.most), 10)
 		}
-		period, rest = n, rest[1:]
-	}
-	if len(rest) > 1 {
-		return expr{}, doriserr.New(doriserr.Analysis, "the period must be a constant positive integer")
+		rest = rest[1:]
 	}
 	m, err := t.moment(a[0])
 	if err != nil {
@@ -47,15 +49,14 @@ func (t *translator) toPeriod(a []expr, unit sqlparser.IntervalType, up bool) (e
 		}
 	}
 	at, from := stampOf(m).sql, stampOf(origin).sql
-	f := intervalFuncs[unit]
-	step := f.fn + "(CAST(" + f.factor + itoa(period) + " AS BIGINT))"
+	step := f.fn + "(CAST(" + f.factor + period + " AS BIGINT))"
 	if f.days {
-		step = f.fn + "(" + f.factor + itoa(period) + ")"
+		step = f.fn + "(CAST(" + f.factor + period + " AS INTEGER))"
 	}
 	var start string
 	switch unit {
 	case unitYear, unitQuarter, unitMonth:
-		months := itoa(period * map[sqlparser.IntervalType]int{unitYear: 12, unitQuarter: 3, unitMonth: 1}[unit])
+		months := "(" + period + " * " + itoa(int(unitMonths[unit])) + ")"
 		n := "date_diff('month', " + from + ", " + at + ")"
 		n = "(" + n + " - CAST(" + from + " + to_months(CAST(" + n + " AS INTEGER)) > " + at + " AS BIGINT))"
 		start = "(" + from + " + to_months(CAST(" + n + " - ((" + n + " % " + months + ") + " + months + ") % " + months + " AS INTEGER)))"
@@ -65,6 +66,7 @@ func (t *translator) toPeriod(a []expr, unit sqlparser.IntervalType, up bool) (e
 	if up {
 		start = "(CASE WHEN " + start + " = " + at + " THEN " + at + " ELSE " + start + " + " + step + " END)"
 	}
+	start = "in_calendar(" + start + ")"
 	if m.typ.Kind == value.Date && f.days && len(rest) == 0 {
 		return result(dateType, "CAST(", start, " AS DATE)")
 	}
@@ -113,19 +115,11 @@ func weekFunc(withYear bool) func(*translator, []expr) (expr, error) {
 	}
 }
 
-// convertZone moves a moment from one time zone to another.
+// convertZone moves a moment from one time zone to another; NULL if one is unknown.
 func convertZone(t *translator, a []expr) (expr, error) {
 	m, err := t.moment(a[0])
 	if err != nil {
 		return expr{}, err
-	}
-	for _, zone := range a[1:] {
-		if zone.lit == nil {
-			continue
-		}
-		if _, err := value.ParseZone(zone.lit.text); err != nil {
-			return expr{}, doriserr.New(doriserr.Analysis, "Invalid timezone: %s: %v", zone.lit.text, err)
-		}
 	}
 	return result(datetime(scaleOf(m.typ)), "CAST(convert_zone(strftime(", stampOf(m).sql, ", '%Y-%m-%d %H:%M:%S.%f'), ", t.text(a[1]), ", ", t.text(a[2]), ") AS TIMESTAMP)")
 }

@@ -1,8 +1,11 @@
 package translate
 
 import (
+	"regexp/syntax"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"vitess.io/vitess/go/vt/sqlparser"
 
@@ -21,7 +24,7 @@ var stringFuncs = map[string]function{
 	"ucase":   {1, 1, plain("upper", stringType, textArg)},
 	"lower":   {1, 1, plain("lower", stringType, textArg)},
 	"lcase":   {1, 1, plain("lower", stringType, textArg)},
-	"reverse": {1, 1, plain("reverse", stringType, textArg)},
+	"reverse": {1, 1, reverse},
 	"concat": {1, many, func(t *translator, a []expr) (expr, error) {
 		// The operator gives NULL if a part is NULL; DuckDB's concat skips it.
 		parts := make([]string, len(a))
@@ -33,12 +36,12 @@ var stringFuncs = map[string]function{
 		}
 		return result(stringType, "(", strings.Join(parts, " || "), ")")
 	}},
-	"concat_ws": {2, many, plain("concat_ws", stringType, textArg)},
+	"concat_ws": {2, many, concatWith},
 	"uuid": {0, 0, func(t *translator, _ []expr) (expr, error) {
 		t.volatile++
 		return result(stringType, "CAST(uuid() AS VARCHAR)")
 	}},
-	"format":       {2, many, formatted},
+	"format":       {2, many, patterned},
 	"format_round": {2, 2, formatted},
 	"money_format": {1, 1, func(t *translator, a []expr) (expr, error) { return formatted(t, []expr{a[0], integerLiteral("2")}) }},
 	"replace":      {3, 3, plain("replace", stringType, textArg)},
@@ -63,18 +66,15 @@ var stringFuncs = map[string]function{
 		if len(a) == 2 {
 			return result(bigType, "instr(", s, ", ", sub, ")")
 		}
-		pos := "CAST(" + t.number(a[2]).sql + " AS BIGINT)"
-		at := "instr(substring(" + s + ", " + pos + "), " + sub + ")"
-		return result(bigType, "(CASE WHEN ", pos, " < 1 OR ", at, " = 0 THEN 0 ELSE ", at, " + ", pos, " - 1 END)")
+		return formula(bigType, "CASE WHEN $3 < 1 OR $3 > length($2) + 1 THEN instr($2, $1) * 0 WHEN instr(substring($2, $3), $1) = 0 THEN 0 "+
+			"ELSE instr(substring($2, $3), $1) + $3 - 1 END", aText, aText, aCount).build(t, a)
 	}},
 	"strcmp": {2, 2, func(t *translator, a []expr) (expr, error) {
 		l, r := t.text(a[0]), t.text(a[1])
 		return result(intType, "(CASE WHEN ", l, " = ", r, " THEN 0 WHEN ", l, " < ", r, " THEN -1 WHEN ", l, " > ", r, " THEN 1 END)")
 	}},
-	"bin": {1, 1, func(t *translator, a []expr) (expr, error) { return result(stringType, "bin(", t.bits(a[0]), ")") }},
-	"split_part": {3, 3, func(t *translator, a []expr) (expr, error) {
-		return result(stringType, "split_part(", t.text(a[0]), ", ", t.text(a[1]), ", ", t.bits(a[2]), ")")
-	}},
+	"bin":             {1, 1, func(t *translator, a []expr) (expr, error) { return result(stringType, "bin(", t.bits(a[0]), ")") }},
+	"split_part":      {3, 3, splitPart},
 	"substring_index": {3, 3, substringIndex},
 	"field": {2, many, func(t *translator, a []expr) (expr, error) {
 		var sb strings.Builder
@@ -88,10 +88,10 @@ var stringFuncs = map[string]function{
 		}
 		return result(intType, sb.String(), " ELSE 0 END)")
 	}},
-	"find_in_set": {2, 2, func(t *translator, a []expr) (expr, error) {
-		s, set := t.text(a[0]), t.text(a[1])
-		return result(intType, "(CASE WHEN instr(", s, ", ',') > 0 OR ", set, " = '' THEN 0 ELSE COALESCE(list_position(string_split(", set, ", ','), ", s, "), 0) END)")
-	}},
+	"find_in_set": formula(intType, "CASE WHEN $1 IS NULL OR $2 IS NULL THEN NULL WHEN $2 = '' THEN 0 ELSE COALESCE(list_position(string_split($2, ','), $1), 0) END", aText, aText),
+	"sub_replace": overloaded(
+		formula(stringType, expand(subReplace, "$1", "$2", "$3", "length($2)"), aText, aText, aCount),
+		formula(stringType, subReplace, aText, aText, aCount, aCount)),
 	"ascii":  {1, 1, ascii},
 	"char":   {1, many, char},
 	"insert": {4, 4, insert},
@@ -103,12 +103,15 @@ var stringFuncs = map[string]function{
 		return result(stringType, "regexp_replace(", t.text(a[0]), ", ", t.text(a[1]), ", ", t.text(a[2]), ", 'g')")
 	}},
 	"regexp_extract": {3, 3, func(t *translator, a []expr) (expr, error) {
-		if a[2].lit == nil || a[2].class() != integer {
-			return expr{}, unsupported("regexp_extract with a computed group")
+		if n, ok := digitsArg(a[2]); !ok || n < 0 || n > 9 {
+			e, err := t.apply("regexp_extract_or_null", a)
+			return strict(expr{sql: "COALESCE(" + e.sql + ", '')", typ: stringType}, a...), err
 		}
 		return result(stringType, "regexp_extract(", t.text(a[0]), ", ", t.text(a[1]), ", ", a[2].sql, ")")
 	}},
-	"regexp_extract_or_null": formula(stringType, "regexp_extract_all($1, $2, CAST($3 AS INTEGER))[1]", aText, aText, anInt),
+	// The groups that are added, which match nothing, keep the engine from failing for one that the pattern lacks.
+	"regexp_extract_or_null": formula(stringType, "CASE WHEN $3 BETWEEN 0 AND 32 THEN regexp_extract_all($1, '(?:' || $2 || ')(?:' || repeat('()', 32) || '\\b\\B)?', CAST($3 AS INTEGER))[1] END", aText, aText, aCount),
+	"regexp_extract_all":     {2, 3, allMatches},
 	"regexp_substr":          formula(stringType, "regexp_extract_all($1, $2)[1]", aText, aText),
 	"regexp_count":           formula(intType, "len(regexp_extract_all($1, $2))", aText, aText),
 	"regexp_replace_one":     formula(stringType, "regexp_replace($1, $2, $3)", aText, aText, aText),
@@ -123,13 +126,13 @@ var stringFuncs = map[string]function{
 	"oct":              formula(stringType, "conv($1, '10', '8')", aText),
 	"ord":              formula(bigType, "'0x0' || hex(left($1, 1))", aText),
 	"elt": {2, many, func(t *translator, a []expr) (expr, error) {
-		return result(stringType, "list_extract(", texts(a[1:]), ", greatest(", t.bits(a[0]), ", 0))")
+		return result(stringType, "list_extract(", texts(a[1:]), ", greatest(", t.count(a[0]), ", 0))")
 	}},
 	"append_trailing_char_if_absent": formula(stringType, "CASE WHEN length($2) = 1 THEN $1 || if(ends_with($1, $2), '', $2) END", aText, aText),
 
-	"mask":            {1, 4, mask},
-	"mask_first_n":    overloaded(function{1, 1, mask}, formula(stringType, masked("left($1, $2)")+" || substring($1, $2 + 1)", aText, infallible(count))),
-	"mask_last_n":     overloaded(function{1, 1, mask}, formula(stringType, "left($1, greatest(length($1) - $2, 0)) || "+masked("right($1, $2)"), aText, infallible(count))),
+	"mask":            orNull(stringType, function{1, 4, mask}),
+	"mask_first_n":    overloaded(function{1, 1, mask}, formula(stringType, masked("left($1, $2)")+" || substring($1, $2 + 1)", aText, aLength)),
+	"mask_last_n":     overloaded(function{1, 1, mask}, formula(stringType, "left($1, greatest(length($1) - $2, 0)) || "+masked("right($1, $2)"), aText, aLength)),
 	"digital_masking": formula(stringType, "left($1, 3) || '****' || right($1, 4)", aText),
 }
 
@@ -164,26 +167,110 @@ func masked(sql string, with ...rune) string {
 	return "translate(" + sql + ", 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789', " + quote(to) + ")"
 }
 
-// formatted writes a number with commas and a number of digits. With a text in front, it
-// puts values into that pattern instead, as Doris does.
-func formatted(t *translator, a []expr) (expr, error) {
-	if a[0].class() == text {
-		return result(stringType, "format(", list(a), ")")
+// patterned is format: with a text in front it puts values into that pattern, as Doris does.
+// A text without a place for its one value is a number, as in MySQL.
+func patterned(t *translator, a []expr) (expr, error) {
+	if a[0].class() != text {
+		return formatted(t, a)
 	}
-	d, ok := digitsArg(a[1])
+	values := slices.Clone(a)
+	for i, x := range values {
+		if c := x.class(); !c.numeric() {
+			values[i].sql = asText(x)
+		}
+	}
+	filled := expr{sql: "format(" + list(values) + ")", typ: stringType}
+	if _, digits := digitsArg(a[1]); len(a) > 2 || !digits || strings.Contains(literalText(a[0]), "{") {
+		return filled, nil
+	}
+	number, err := formatted(t, a)
+	return expr{sql: "(CASE WHEN contains(" + a[0].sql + ", '{') THEN " + filled.sql + " ELSE " + number.sql + " END)", typ: stringType}, err
+}
+
+// formatted writes a number with commas and a number of digits.
+func formatted(t *translator, a []expr) (expr, error) {
+	if a[1].null {
+		return nullOf(stringType), nil
+	}
+	d, ok := digitsArg(t.number(a[1]))
 	if !ok || len(a) > 2 {
-		return expr{}, unsupported("format with a computed number of digits")
+		return expr{}, unsupported("format with a number of digits that is computed or beyond 38")
 	}
 	n, d := t.number(a[0]), max(d, 0)
-	if c := n.class(); c != integer && c != decimal {
-		return result(stringType, "format('{:,.", itoa(d), "f}', ", doubleArg(t, n), ")")
+	if a[0].class() == text && a[0].lit == nil {
+		n = fromText(a[0], decimalType(value.MaxDecimalPrecision, d)) // a DOUBLE would lose digits
 	}
-	s := "CAST(CAST(" + n.sql + " AS " + sqlType(decimalType(value.MaxDecimalPrecision, d)) + ") AS VARCHAR)"
-	whole := "reverse(regexp_replace(regexp_replace(reverse(split_part(" + s + ", '.', 1)), '([0-9]{3})', '\\1,', 'g'), ',(-?)$', '\\1'))"
-	if d == 0 {
-		return result(stringType, whole)
+	n, err := round(t, []expr{n, integerLiteral(itoa(d))})
+	if !n.exact() {
+		return expr{sql: "format('{:,." + itoa(d) + "f}', " + n.sql + " + 0)", typ: stringType}, err
 	}
-	return result(stringType, "(", whole, " || right(", s, ", ", itoa(d+1), "))")
+	s := "string_split(" + asText(n) + ", '.')"
+	sql := "reverse(regexp_replace(regexp_replace(reverse(" + s + "[1]), '([0-9]{3})', '\\1,', 'g'), ',(-?)$', '\\1'))"
+	if d > 0 {
+		sql += " || '.' || rpad(COALESCE(" + s + "[2], ''), " + itoa(d) + ", '0')"
+	}
+	return expr{sql: "CAST(" + sql + " AS VARCHAR)", typ: stringType}, err
+}
+
+// reverse turns an ARRAY or a text around.
+func reverse(t *translator, a []expr) (expr, error) {
+	if a[0].typ.Kind != value.Array {
+		return result(stringType, "reverse(", t.text(a[0]), ")")
+	}
+	c, _ := elements.of(a[0])
+	c.tokens = "list_reverse(" + c.tokens + ")"
+	return c.array()
+}
+
+// concatWith is concat_ws, which joins the elements of an ARRAY like arguments.
+func concatWith(t *translator, a []expr) (expr, error) {
+	if !slices.ContainsFunc(a[1:], func(x expr) bool { return x.typ.Kind == value.Array }) {
+		return plain("concat_ws", stringType, textArg)(t, a)
+	}
+	lists := make([]string, len(a)-1)
+	for i, x := range a[1:] {
+		if lists[i] = texts([]expr{x}); x.typ.Kind == value.Array {
+			c, _ := elements.of(x)
+			lists[i] = c.each("nested_plain(__e)")
+		}
+	}
+	return joinTexts("flatten(["+strings.Join(lists, ", ")+"])", a[0]), nil
+}
+
+// joinTexts joins those of a list of texts that are not NULL.
+func joinTexts(list string, separator expr) expr {
+	if separator.lit != nil {
+		return expr{sql: joinList("list_filter("+list+", lambda __e: __e IS NOT NULL)", asText(separator)), typ: stringType}
+	}
+	// DuckDB joins with a constant only: each text gets the separator in front, and the first loses it.
+	each := "list_transform(list_zip(list_resize([]::VARCHAR[], len($1), $2), $1), lambda __e: COALESCE(__e[1] || __e[2], ''))"
+	return expr{sql: expand("CAST(substring(COALESCE(list_aggr("+each+", 'string_agg', ''), left(CAST($1 AS VARCHAR), 0)), length($2) + 1) AS VARCHAR)", list, asText(separator)), typ: stringType}
+}
+
+// subReplace puts $2 in the place of $4 characters of $1, from position $3 on, counted from 0.
+const subReplace = "CASE WHEN $3 >= 0 AND $4 >= 0 AND $3 < length($1) THEN left($1, $3) || $2 || substring($1, least($3 + $4, length($1)) + 1) END"
+
+// allMatches is regexp_extract_all: a text such as ['a','b'] with a group of each match.
+func allMatches(t *translator, a []expr) (expr, error) {
+	if len(a) == 2 {
+		if re, err := syntax.Parse(literalText(a[1]), syntax.Perl); err == nil && a[1].lit != nil && re.MaxCap() == 0 {
+			return result(stringType, "left(", t.text(a[0]), ", 0)")
+		}
+		a = append(a, integerLiteral("1"))
+	}
+	matches := "list_transform(regexp_extract_all($1, $2, CAST($3 AS INTEGER)), lambda __e: COALESCE(__e, ''))"
+	e, err := formula(stringType, "COALESCE("+quote("['")+" || list_aggr("+matches+", 'string_agg', "+quote("','")+") || "+quote("']")+", '')", aText, aText, aCount).build(t, a)
+	return strict(e, a...), err
+}
+
+// splitPart is NULL for a part that is not there, and for a text without the separator. Negative
+// positions search from the right, which matters where separators overlap.
+func splitPart(t *translator, a []expr) (expr, error) {
+	part := "string_split($1, $2)[$3]"
+	if n, ok := digitsArg(a[2]); (!ok || n < 0) && utf8.RuneCountInString(literalText(a[1])) != 1 {
+		part = "CASE WHEN $3 < 0 THEN reverse(string_split(reverse($1), reverse($2))[-$3]) ELSE " + part + " END"
+	}
+	return formula(stringType, "CASE WHEN $2 = '' AND $3 <> 0 THEN left($1, 0) WHEN contains($1, $2) THEN "+part+" END", aText, aText, aCount).build(t, a)
 }
 
 // substring counts from 1; a negative position counts from the end, and 0 or
@@ -193,23 +280,18 @@ func substring(t *translator, a []expr) (expr, error) {
 	pos := t.number(a[1])
 	length := ""
 	if len(a) == 3 {
-		length = ", " + count(t, a[2])
+		length = ", " + t.length(a[2])
 	}
-	if pos.lit != nil && pos.class() == integer {
-		switch n, err := strconv.ParseInt(pos.lit.text, 10, 64); {
-		case err == nil && n > 0:
-			return result(stringType, "substring(", s, ", ", pos.sql, length, ")")
-		case err == nil && n < 0:
-			return result(stringType, "(CASE WHEN length(", s, ") < ", strings.TrimPrefix(pos.lit.text, "-"), " THEN '' ELSE substring(", s, ", ", pos.sql, length, ") END)")
-		}
+	if n, err := strconv.ParseInt(literalText(pos), 10, 32); err == nil && n > 0 {
+		return result(stringType, "substring(", s, ", ", pos.sql, length, ")")
 	}
-	p := "CAST(" + pos.sql + " AS BIGINT)"
-	return result(stringType, "(CASE WHEN ", p, " = 0 OR length(", s, ") < -", p, " THEN '' ELSE substring(", s, ", ", p, length, ") END)")
+	p := t.count(pos)
+	return result(stringType, "substring(", s, ", CASE WHEN ", p, " = 0 OR length(", s, ") < -", p, " THEN 2147483647 ELSE ", p, " END", length, ")")
 }
 
 func cut(name string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
-		return result(stringType, name, "(", t.text(a[0]), ", ", count(t, a[1]), ")")
+		return result(stringType, name, "(", t.text(a[0]), ", ", t.length(a[1]), ")")
 	}
 }
 
@@ -217,13 +299,18 @@ func cut(name string) func(*translator, []expr) (expr, error) {
 // that columns take by default. The engine makes 2,048 of them at a time.
 const maxMade = 1 << 20
 
-// tooLong is for a text above maxMade: an error, but in a load's row, whose errors
+// failure fails the statement with a message, SQL for a text; but the errors of a load's row
 // are NULL.
-func (t *translator) tooLong(name string) string {
+func (t *translator) failure(message string) string {
 	if t.oneRow {
 		return "NULL"
 	}
-	return "error('" + name + " would make a text longer than 1 MB')"
+	return "error(" + message + ")"
+}
+
+// tooLong is the failure for a text above maxMade.
+func (t *translator) tooLong(name string) string {
+	return t.failure(quote(name + " would make a text longer than 1 MB"))
 }
 
 // fits reports whether a text of size bytes, times a literal count, is within maxMade.
@@ -236,7 +323,7 @@ func fits(size int, times expr) bool {
 }
 
 func repeat(t *translator, name string, what, times expr) (expr, error) {
-	s, n := t.text(what), count(t, times)
+	s, n := t.text(what), t.length(times)
 	call := "repeat(" + s + ", " + n + ")"
 	if what.lit != nil && fits(len(what.lit.text), times) {
 		return result(stringType, call)
@@ -247,7 +334,7 @@ func repeat(t *translator, name string, what, times expr) (expr, error) {
 // pad: nothing to pad with gives the empty string if padding is needed.
 func pad(name string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
-		s, n, p := t.text(a[0]), "CAST("+t.number(a[1]).sql+" AS INTEGER)", t.text(a[2])
+		s, n, p := t.text(a[0]), "CAST("+t.count(a[1])+" AS INTEGER)", t.text(a[2])
 		call := name + "(" + s + ", " + n + ", " + p + ")"
 		if a[2].lit != nil && a[2].lit.text != "" && a[1].lit != nil && a[1].lit.text[0] != '-' && fits(1, a[1]) {
 			return result(stringType, call)
@@ -257,50 +344,38 @@ func pad(name string) func(*translator, []expr) (expr, error) {
 	}
 }
 
+// substringIndex searches from the right for a negative count, as splitPart does.
 func substringIndex(t *translator, a []expr) (expr, error) {
-	n := t.number(a[2])
-	if n.lit == nil || n.class() != integer || a[1].lit == nil || a[1].lit.text == "" {
-		return formula(stringType, "CASE WHEN $1 IS NULL OR $2 IS NULL OR $3 IS NULL THEN NULL WHEN $2 = '' OR $3 = 0 THEN '' "+
-			"WHEN $3 > 0 THEN left($1, "+joinedLength("[:$3]")+") ELSE right($1, "+joinedLength("[$3:]")+") END", aText, aText, anInt).build(t, a)
+	if n, ok := digitsArg(a[2]); ok && literalText(a[1]) != "" && (n > 0 || n < 0 && utf8.RuneCountInString(a[1].lit.text) == 1) {
+		slice := "[:" + itoa(n) + "]"
+		if n < 0 {
+			slice = "[" + itoa(n) + ":]"
+		}
+		return formula(stringType, "list_aggr(string_split($1, $2)"+slice+", 'string_agg', $2)", aText, aText).build(t, a)
 	}
-	delim := t.text(a[1])
-	parts := "string_split(" + t.text(a[0]) + ", " + delim + ")"
-	if n.lit.text[0] == '-' {
-		return result(stringType, "array_to_string((", parts, ")[", n.lit.text, ":], ", delim, ")")
-	}
-	return result(stringType, "array_to_string(list_slice(", parts, ", 1, ", n.sql, "), ", delim, ")")
-}
-
-// joinedLength is the length of a slice of the parts of $1 with $2 between them. DuckDB joins
-// with a constant only.
-func joinedLength(slice string) string {
-	parts := "string_split($1, $2)" + slice
-	return "length(array_to_string(" + parts + ", '')) + (len(" + parts + ") - 1) * length($2)"
+	// DuckDB joins with a constant only, so this adds up lengths.
+	length := "length(list_aggr(string_split($1, $2)[:$3], 'string_agg', '')) + (len(string_split($1, $2)[:$3]) - 1) * length($2)"
+	return formula(stringType, "CASE WHEN $1 IS NULL OR $2 IS NULL OR $3 IS NULL THEN NULL WHEN $2 = '' OR $3 = 0 THEN '' WHEN $3 > 0 THEN left($1, "+length+
+		") ELSE right($1, "+expand(length, "reverse($1)", "reverse($2)", "-$3")+") END", aText, aText, aCount).build(t, a)
 }
 
 // trimChars removes one string (blanks without it) from the ends, as often as
 // it is there. DuckDB's removes characters of a set.
 func trimChars(name string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
-		s, what := t.text(a[0]), " "
+		s, what := t.text(a[0]), expr{sql: "' '", typ: stringType, lit: &literal{text: " ", string: true}}
 		if len(a) == 2 {
-			if a[1].lit == nil || !a[1].lit.string {
-				return expr{}, unsupported("%s of a computed string", name)
-			}
-			what = a[1].lit.text
+			what = a[1]
 		}
-		switch len([]rune(what)) {
-		case 0:
-			return result(stringType, s)
-		case 1:
-			return result(stringType, name, "(", s, ", ", quote(what), ")")
+		if utf8.RuneCountInString(literalText(what)) == 1 {
+			return result(stringType, name, "(", s, ", ", t.text(what), ")")
 		}
-		re := `(?:\Q` + strings.ReplaceAll(what, `\E`, `\E\\E\Q`) + `\E)+`
+		re := "'(?:' || regexp_escape(" + t.text(what) + ") || ')+'"
 		if name != "rtrim" {
-			s = "regexp_replace(" + s + ", " + quote("^"+re) + ", '')"
+			s = "regexp_replace(" + s + ", '^' || " + re + ", '')"
 		}
 		if name != "ltrim" {
-			s = "regexp_replace(" + s + ", " + quote(re+"$") + ", '')"
+			s = "regexp_replace(" + s + ", " + re + " || '$', '')"
 		}
 		return result(stringType, s)
 	}
@@ -323,27 +398,21 @@ func ascii(t *translator, a []expr) (expr, error) {
 	return result(intType, "(CASE WHEN ", s, " = '' THEN 0 ELSE CAST('0x' || left(hex(", s, "), 2) AS INTEGER) END)")
 }
 
+// char is the text whose bytes are those of some numbers of 32 bits. It skips NULLs.
 func char(t *translator, a []expr) (expr, error) {
 	parts := make([]string, len(a))
 	for i, x := range a {
-		if x.lit == nil || x.class() != integer {
-			return expr{}, unsupported("char of a computed number")
-		}
-		n, err := strconv.Atoi(x.lit.text)
-		if err != nil || n < 1 || n > 127 {
-			return expr{}, unsupported("char(%s)", x.lit.text)
-		}
-		parts[i] = "chr(" + x.sql + ")"
+		parts[i] = "regexp_replace(printf('%08X', " + t.long(x) + " & 4294967295), '^(00){1,3}', '')"
 	}
-	return result(stringType, "(", strings.Join(parts, " || "), ")")
+	return ofDigits("concat(" + strings.Join(parts, ", ") + ")"), nil
 }
 
 // insert replaces n characters from a position; a position outside changes
 // nothing.
 func insert(t *translator, a []expr) (expr, error) {
-	s, pos, n, with := t.text(a[0]), t.bits(a[1]), t.bits(a[2]), t.text(a[3])
+	s, pos, n, with := t.text(a[0]), t.count(a[1]), t.count(a[2]), t.text(a[3])
 	head := "substring(" + s + ", 1, " + pos + " - 1) || " + with
-	return result(stringType, "(CASE WHEN ", pos, " < 1 OR ", pos, " > length(", s, ") THEN ", s,
+	return result(stringType, "(CASE WHEN ", pos, " + ", n, " IS NULL OR ", with, " IS NULL THEN NULL WHEN ", pos, " < 1 OR ", pos, " > length(", s, ") THEN ", s,
 		" WHEN ", n, " < 0 OR ", pos, " + ", n, " > length(", s, ") THEN ", head,
 		" ELSE ", head, " || substring(", s, ", ", pos, " + ", n, ") END)")
 }

@@ -18,6 +18,7 @@ var grammarFuncs = map[string]string{
 	"cast": "1 AS INT", "convert": "1, CHAR", "position": "'a' IN 'b'", "extract": "DAY FROM now()",
 	"timestampadd": "DAY, 1, now()", "timestampdiff": "DAY, now(), now()",
 	"regexp_like": "1, 1", "curtime": "", "current_time": "", "utc_time": "", "utc_timestamp": "",
+	"json_arrayagg": "1", "json_objectagg": "1, 1", "date_floor": "now(), INTERVAL 1 DAY", "date_ceil": "now(), INTERVAL 1 DAY",
 }
 
 func TestThePageListsEveryFunction(t *testing.T) {

@@ -18,14 +18,14 @@ var timeFuncs = map[string]function{
 	"addtime":     addTime(" + "),
 	"subtime":     addTime(" - "),
 	"timediff":    {2, 2, timeDiff},
-	"time_format": {2, 2, timeFormat},
+	"time_format": orNull(stringType, function{2, 2, timeFormat}),
 	"time_to_sec": formula(intType, "$1 // 1000000", aTime),
 	"sec_to_time": {1, 1, func(t *translator, a []expr) (expr, error) {
-		return timeOf("(CAST("+t.bits(a[0])+" AS HUGEINT) * 1000000)", 0), nil
+		return timeOf("(CAST("+t.count(a[0])+" AS HUGEINT) * 1000000)", 0), nil
 	}},
 	"maketime": {3, 3, func(t *translator, a []expr) (expr, error) {
 		return timeOf(expand("(CASE WHEN $2 BETWEEN 0 AND 59 AND $3 BETWEEN 0 AND 59 THEN (CAST($1 AS HUGEINT) * 3600 + if($1 < 0, -1, 1) * ($2 * 60 + $3)) * 1000000 END)",
-			t.bits(a[0]), t.bits(a[1]), t.bits(a[2])), 0), nil
+			t.count(a[0]), t.count(a[1]), t.count(a[2])), 0), nil
 	}},
 }
 
@@ -128,7 +128,7 @@ func addTime(sign string) function {
 			return timeOf("("+parsedTime(a[0])+sign+span+")", t.timeScale(a)), nil
 		}
 		stamp, err := aStamp(t, a[0])
-		return expr{sql: "(" + stamp + sign + "to_microseconds(" + span + "))", typ: datetime(uint8(t.timeScale(a)))}, err
+		return expr{sql: "in_calendar(" + stamp + sign + "to_microseconds(" + span + "))", typ: datetime(uint8(t.timeScale(a)))}, err
 	}}
 }
 

@@ -48,5 +48,5 @@ func parseURL(t *translator, a []expr) (expr, error) {
 	if !ok {
 		return expr{}, doriserr.New(doriserr.Analysis, "the part of parse_url must be one of the constants %s", strings.Join(slices.Sorted(maps.Keys(urlParts)), ", "))
 	}
-	return result(stringType, "list_extract(regexp_extract_all(trim(", t.text(a[0]), "), ", quote(pattern), ", 1), 1)")
+	return result(stringType, "CAST(list_extract(regexp_extract_all(trim(", t.text(a[0]), "), ", quote(pattern), ", 1), 1) AS VARCHAR)")
 }

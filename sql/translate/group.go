@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -54,6 +55,68 @@ const maxGroupingSets = 64
 var groupingFuncs = map[string]function{
 	"grouping":    {1, 1, plain("grouping", bigType, asItIs)},
 	"grouping_id": {1, many, plain("grouping", bigType, asItIs)},
+}
+
+// groupedConstant makes an expression of a constant in the select list that is in some
+// grouping sets: the engine then makes it NULL in the others, as it does a column.
+func (t *translator) groupedConstant(e expr, item *sqlparser.AliasedExpr, sc *scope) expr {
+	s := sc.stmt
+	if e.lit == nil || s.GroupBy == nil {
+		return e
+	}
+	n := slices.Index(s.SelectExprs.Exprs, sqlparser.SelectExpr(item)) + 1
+	var names func(list []sqlparser.Expr, inSet bool) bool
+	names = func(list []sqlparser.Expr, inSet bool) bool {
+		return slices.ContainsFunc(list, func(g sqlparser.Expr) bool {
+			switch g := g.(type) {
+			case *sqlparser.FuncExpr:
+				return slices.Contains([]string{"rollup", "cube", setsMark}, g.Name.Lowered()) && names(g.Exprs, true)
+			case sqlparser.ValTuple:
+				return names(g, inSet)
+			case *sqlparser.ColName:
+				return inSet && g.Qualifier.IsEmpty() && g.Name.Equal(item.As)
+			case *sqlparser.Literal:
+				return inSet && g.Type == sqlparser.IntVal && g.Val == itoa(n)
+			}
+			return false
+		})
+	}
+	if !names(s.GroupBy.Exprs, s.GroupBy.WithRollup) {
+		return e
+	}
+	// The position keeps it apart from an equal constant.
+	sql := mark("(CASE WHEN " + itoa(n) + " > 0 THEN " + e.sql + " END)")
+	t.types[sql] = e.typ
+	return expr{sql: sql, typ: e.typ}
+}
+
+// groupingArgs translates the arguments of grouping(), which may be aliases, as in GROUP BY.
+func (t *translator) groupingArgs(list []sqlparser.Expr, sc *scope) ([]expr, error) {
+	out := make([]expr, len(list))
+	for i, arg := range list {
+		var err error
+		if out[i], err = t.expr(arg, sc); err == nil {
+			continue
+		}
+		name, ok := arg.(*sqlparser.ColName)
+		if !ok || !name.Qualifier.IsEmpty() || sc.stmt == nil || sc.inAggregate > 0 {
+			return nil, err
+		}
+		items := sc.stmt.SelectExprs.Exprs
+		at := slices.IndexFunc(items, func(se sqlparser.SelectExpr) bool {
+			item, ok := se.(*sqlparser.AliasedExpr)
+			return ok && item.As.Equal(name.Name)
+		})
+		if at < 0 {
+			return nil, err
+		}
+		it, err := t.item(items[at].(*sqlparser.AliasedExpr), sc)
+		if err != nil {
+			return nil, err
+		}
+		out[i], t.aliased[name] = it.expr, true
+	}
+	return out, nil
 }
 
 // groupBy translates GROUP BY; the scope knows the groups afterwards.

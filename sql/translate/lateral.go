@@ -134,10 +134,12 @@ func (t *translator) exploded(name string, args []expr) (cols []column, err erro
 		if args[0], err = t.apply("split_by_string", args); err != nil {
 			return nil, err
 		}
+	case name == "explode_numbers" && len(args) == 1:
+		return []column{{"CAST(range(" + t.count(args[0]) + ") AS VARCHAR[])", intType}}, nil
 	case name == "explode_map" && len(args) == 1:
 		parts = []part{mapKeys, mapValues}
 	case name != "explode" || len(args) != 1:
-		return nil, doriserr.New(doriserr.Unsupported, "LATERAL VIEW takes explode(array), explode_map(map) or explode_split(text, separator), not this call of %s", name)
+		return nil, doriserr.New(doriserr.Unsupported, "LATERAL VIEW takes explode(array), explode_map(map), explode_numbers(count) or explode_split(text, separator), not this call of %s", name)
 	}
 	for _, p := range parts {
 		c, err := p.of(args[0])

@@ -113,6 +113,11 @@ func decimalLiteral(s string) expr {
 	return expr{sql: "CAST(" + quote(s) + " AS DOUBLE)", typ: doubleType, lit: &literal{text: s}}
 }
 
+func doubleLiteral(f float64) expr {
+	s := strconv.FormatFloat(f, 'g', -1, 64)
+	return expr{sql: "CAST(" + quote(s) + " AS DOUBLE)", typ: doubleType, lit: &literal{text: s}}
+}
+
 // stampLiteral reads the text of a date or datetime: a Date if it has no time.
 func (t *translator) stampLiteral(s string) (expr, bool) {
 	s = strings.TrimSpace(s)
@@ -173,8 +178,7 @@ func constantExpr(val any) (expr, error) {
 	case uint64:
 		return integerLiteral(strconv.FormatUint(v, 10)), nil
 	case float64:
-		s := strconv.FormatFloat(v, 'g', -1, 64)
-		return expr{sql: "CAST(" + quote(s) + " AS DOUBLE)", typ: doubleType, lit: &literal{text: s}}, nil
+		return doubleLiteral(v), nil
 	case string:
 		return stringLiteral(v)
 	}

@@ -255,21 +255,26 @@ func (t *translator) inSubquery(left sqlparser.Expr, sub *sqlparser.Subquery, no
 	if len(q.items) != len(ls) {
 		return expr{}, doriserr.New(doriserr.Analysis, "Operand should contain %d column(s)", len(ls))
 	}
-	parts := make([]string, len(ls))
+	// The columns are compared as by =. They convert around the subquery, whose DISTINCT and
+	// ORDER BY mean the values as they are.
+	parts, columns, converted := make([]string, len(ls)), make([]string, len(ls)), false
 	for i, l := range ls {
-		typ := common([]expr{l, q.items[i].expr})
-		if typ.Kind != value.Invalid && l.class() != null && (l.class() != (expr{typ: typ}).class() || typ.IsNested()) {
-			l.sql = convert(l, typ)
+		column := expr{sql: `"__in".c` + itoa(i), typ: q.items[i].typ, null: q.items[i].null}
+		l, r, err := t.coerce(l, column)
+		if err != nil {
+			return expr{}, err
 		}
-		q.want(i, typ)
-		parts[i] = l.sql
+		parts[i], columns[i], converted = l.sql, r.sql, converted || r.sql != column.sql
 	}
-	s := strings.Join(parts, ", ")
+	s, rows := strings.Join(parts, ", "), t.inside(q)
 	if len(parts) > 1 {
 		s = "(" + s + ")"
 	}
-	if s = "(" + s + " " + not + "IN (" + t.inside(q) + "))"; not != "" {
-		return expr{sql: s, typ: boolType}, nil // any NULL in the subquery decides it
+	if converted {
+		rows = "SELECT " + strings.Join(columns, ", ") + " FROM (" + rows + `) AS "__in"`
+	}
+	if s = "(" + s + " " + not + "IN (" + rows + "))"; not != "" || converted {
+		return expr{sql: s, typ: boolType}, nil // any NULL in the subquery decides NOT IN
 	}
 	return t.shaped(s, shape{equal: parts, in: q}), nil
 }
@@ -338,6 +343,9 @@ func (t *translator) like(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) 
 		if n%2 == 1 {
 			pattern = quote(r.lit.text + escape)
 		}
+	}
+	if r.lit == nil && escape == `\` {
+		pattern = "regexp_replace(" + pattern + `, '((?:^|[^\\])(?:\\\\)*\\)$', '\1\\')`
 	}
 	word := " LIKE "
 	if e.Operator == sqlparser.NotLikeOp {

@@ -157,7 +157,7 @@ func outputs(q *query, names sqlparser.Columns) ([]*sourceColumn, error) {
 			return nil, doriserr.New(doriserr.Analysis, "Duplicate column name '%s'", name)
 		}
 		seen[strings.ToLower(name)] = true
-		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i}
+		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i, computed: !it.declared}
 	}
 	q.derived, q.wanted = true, map[int]bool{}
 	return cols, nil
@@ -246,6 +246,7 @@ func (t *translator) item(se *sqlparser.AliasedExpr, sc *scope) (item, error) {
 	if err != nil {
 		return item{}, err
 	}
+	e = t.groupedConstant(e, se, sc)
 	e.window = len(sc.windows) != before
 	it := item{expr: e, name: nodeName(se.Expr)}
 	if n, ok := se.Expr.(*sqlparser.ColName); ok {

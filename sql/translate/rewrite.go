@@ -148,12 +148,31 @@ func (r *rewriter) call(i int) {
 	switch k := r.toks[i]; {
 	case k.is("DATE_ADD"):
 		r.replace(k.start, k.end, "ADDDATE")
+	case k.is("DATE_FLOOR"), k.is("DATE_CEIL"):
+		r.period(i)
 	case k.is("ARRAY"):
 		r.replace(k.start, k.end, "`array`")
 	case k.is("DATE_SUB"):
 		r.replace(k.start, k.end, "SUBDATE")
 	case k.is("REGEXP") && slices.ContainsFunc([]string{"SELECT", "WHERE", "WHEN", "AND", "OR", "(", ","}, r.toks[i-1].is):
 		r.replace(k.start, k.end, "REGEXP_LIKE")
+	}
+}
+
+// period has date_floor(d, INTERVAL n unit) become unit_floor(d, n), and so for date_ceil.
+func (r *rewriter) period(i int) {
+	end := r.pairs[i+1]
+	for j := i + 2; j < end-2; j++ {
+		switch k := r.toks[j]; {
+		case k.text == "(":
+			j = max(j, r.pairs[j])
+		case k.is("INTERVAL") && r.toks[j-1].text == ",":
+			unit := r.toks[end-1]
+			r.replace(r.toks[i].start, r.toks[i].start+len("date"), unit.text)
+			r.replace(k.start, k.end, "")
+			r.replace(unit.start, unit.end, "")
+			return
+		}
 	}
 }
 

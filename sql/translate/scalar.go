@@ -87,6 +87,9 @@ func (t *translator) scalarAs(e sqlparser.Expr, sc *scope, want value.Type) (str
 		x, err = t.castNested(x, want)
 		return x.sql, stringType, err
 	}
+	if c := x.class(); want.Kind == value.JSON && c != text {
+		return asJSON(x).sql, stringType, nil
+	}
 	if c := x.class(); want.IsVar() || c == text || c == unknown {
 		return t.text(x), stringType, nil
 	}

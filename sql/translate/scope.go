@@ -24,7 +24,9 @@ type scope struct {
 	// aliases are the select list's names, known once it is translated. Which
 	// clause may use them, and when, is decided by mode.
 	aliases map[string]expr
-	mode    aliasMode
+	// stmt is the SELECT whose list is being translated.
+	stmt *sqlparser.Select
+	mode aliasMode
 
 	// inAggregate counts the aggregate functions around the present expression.
 	inAggregate int
@@ -87,6 +89,8 @@ type sourceColumn struct {
 	index int
 	// sides are the columns that a FULL JOIN merges: whichever is not NULL counts.
 	sides []*sourceColumn
+	// computed is the opposite of expr.declared.
+	computed bool
 	// hidden keeps the column out of * and NATURAL JOIN.
 	hidden bool
 }
@@ -107,7 +111,7 @@ func (c *sourceColumn) expr() expr {
 	if c.ref != nil {
 		c.ref.use(c.index)
 	}
-	return expr{sql: c.text(), typ: c.typ}
+	return expr{sql: c.text(), typ: c.typ, declared: !c.computed}
 }
 
 func (c *sourceColumn) text() string {

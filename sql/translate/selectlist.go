@@ -14,7 +14,7 @@ func (t *translator) selectList(s *sqlparser.Select, sc *scope, q *query) error 
 	if s.SelectExprs == nil {
 		return unsupported("an empty select list")
 	}
-	sc.aliases = map[string]expr{}
+	sc.aliases, sc.stmt = map[string]expr{}, s
 	list := s.SelectExprs.Exprs
 	for i, se := range list {
 		switch se := se.(type) {

@@ -146,6 +146,9 @@ type Column struct {
 	Type value.Type
 	// DB, Table and OrgName are set if the column is a table's, unchanged.
 	DB, Table, OrgName string
+	// Computed says that Type follows from an operator or a function, and is not that of a
+	// table's column, a CAST or a literal.
+	Computed bool
 }
 
 // maxDepth bounds how deep expressions and queries nest. DuckDB's own limit
@@ -179,7 +182,7 @@ func Select(sql string, env *Env) (*Translated, error) {
 		if !it.named && names != nil {
 			it.name = string(token.WithoutKeys([]byte(names[i])))
 		}
-		out.Columns[i] = Column{Name: it.name, Type: it.typ, DB: it.db, Table: it.table, OrgName: it.org}
+		out.Columns[i] = Column{Name: it.name, Type: it.typ, DB: it.db, Table: it.table, OrgName: it.org, Computed: !it.declared && it.lit == nil}
 	}
 	q.named, t.outermost = true, q
 	t.analyze(q)

@@ -1,6 +1,10 @@
 package translate
 
-import "dorisgo/value"
+import (
+	"slices"
+
+	"dorisgo/value"
+)
 
 // class is what matters of a type to the rules of comparison and arithmetic.
 type class uint8
@@ -47,6 +51,9 @@ type expr struct {
 	// null marks the literal NULL, lit any other literal.
 	null bool
 	lit  *literal
+	// declared says that the type is that of a table's column or of a CAST. That of a sum, say,
+	// has room for far more digits than its values need.
+	declared bool
 	// equal are the sides of a comparison with a literal by =.
 	equal *[2]expr
 	// digits is SQL for the hexadecimal digits of a text that may be no UTF-8. The text
@@ -115,8 +122,25 @@ func common(es []expr) value.Type {
 			out = wider(out, e.typ)
 		}
 	}
+	if out.Kind == value.Decimal && out.Precision == value.MaxDecimalPrecision {
+		whole := 0
+		for _, e := range es {
+			if !e.null {
+				whole = max(whole, e.wholeDigits())
+			}
+		}
+		out.Scale = uint8(keptScale(whole, int(out.Scale), allWide(es...)))
+	}
 	return out
 }
+
+// declared reports whether the common type of es is one that a statement or a table names.
+func declared(es ...expr) bool {
+	return !slices.ContainsFunc(es, func(e expr) bool { return !e.declared && !e.null && e.lit == nil })
+}
+
+// nullOf is NULL with a type.
+func nullOf(typ value.Type) expr { return expr{sql: "CAST(NULL AS " + sqlType(typ) + ")", typ: typ} }
 
 // needsCast reports whether DuckDB would not take e to the common type by itself. Beyond 38
 // digits it rounds fractions away.

@@ -42,7 +42,7 @@ func (t *translator) union(u *sqlparser.Union, parent *scope) (*query, error) {
 	q.items = make([]item, len(left.items))
 	for i := range q.items {
 		l, r := &left.items[i], &right.items[i]
-		it := item{expr: expr{typ: common([]expr{l.expr, r.expr})}, name: l.name, named: l.named}
+		it := item{expr: expr{typ: common([]expr{l.expr, r.expr}), declared: l.declared && r.declared}, name: l.name, named: l.named}
 		it.sql = strconv.Itoa(i + 1)
 		it.null = l.null && r.null
 		for _, arm := range q.arms {

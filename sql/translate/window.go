@@ -112,8 +112,17 @@ func neighbour(name string) func(*translator, []expr) (expr, error) {
 		vals := []expr{a[0]}
 		if len(a) == 3 {
 			vals = append(vals, a[2])
+			if c := a[0].class(); a[2].class() == text && c != text && c != null && c != unknown {
+				var err error
+				if vals[1], err = t.castTo(a[2], a[0].typ); err != nil {
+					return expr{}, err
+				}
+			}
 		}
 		typ := unify(vals)
+		if vals[0].null && !typ.null {
+			vals[0] = nullOf(typ.typ) // the engine casts the default to its type
+		}
 		args := vals[0].sql + ", " + offset
 		if len(a) == 3 {
 			args += ", " + vals[1].sql

@@ -128,6 +128,9 @@ func fromUnixtime(t *translator, a []expr) (expr, error) {
 	default:
 		stamp = t.localStamp("TRY_CAST("+n.sql+" AS BIGINT)", 0)
 	}
+	if len(a) == 2 && a[1].null {
+		return nullOf(stringType), nil
+	}
 	if len(a) == 2 {
 		f, err := formatArg(a[1], false, dateSpecs)
 		return expr{sql: f.write(stamp), typ: stringType}, err
@@ -146,7 +149,7 @@ func powerOfTen(n uint8) string { return "CAST(1" + strings.Repeat("0", int(n)) 
 // fromEpoch makes a DATETIME in the session's zone of a count of 10^-scale seconds since 1970.
 func fromEpoch(scale uint8) function {
 	return function{1, 1, func(t *translator, a []expr) (expr, error) {
-		return result(datetime(scale), t.localStamp(t.bits(a[0]), scale))
+		return result(datetime(scale), t.localStamp(t.long(a[0]), scale))
 	}}
 }
 

@@ -1,0 +1,157 @@
+package duck
+
+import "C"
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unsafe"
+
+	"github.com/duckdb/duckdb-go/v2/mapping"
+
+	"dorisgo/value"
+)
+
+// json_compact(text) is a document as a JSON column stores it, NULL if it is not valid.
+// DuckDB's json() rewrites numbers and escapes, and takes what is not JSON.
+//
+//export dorisgo_json_compact
+func dorisgo_json_compact(info, input, output unsafe.Pointer) {
+	eachText(info, input, output, func(a []string) (string, bool) { return compactJSON(a[0]) })
+}
+
+func compactJSON(text string) (string, bool) {
+	b := []byte(text)
+	if !value.ValidJSON(b) {
+		return "", false
+	}
+	return string(value.AppendCompactJSON(nil, b)), true
+}
+
+// json_edit(document, verb, path, value) is MySQL's json_set, json_insert, json_replace or
+// json_remove for one path. The value is compact JSON.
+//
+//export dorisgo_json_edit
+func dorisgo_json_edit(info, input, output unsafe.Pointer) {
+	var failed error
+	eachText(info, input, output, func(a []string) (string, bool) {
+		path, err := jsonPath(a[2])
+		if err == nil && a[1] == "remove" && path == nil {
+			err = fmt.Errorf("json_remove cannot remove the whole document: %q", a[2])
+		}
+		if err != nil {
+			failed = err
+			return "", false
+		}
+		doc, ok := compactJSON(a[0])
+		if !ok {
+			return "", false
+		}
+		return jsonEdit{a[1], a[3]}.apply(doc, path), true
+	})
+	if failed != nil {
+		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, failed.Error())
+	}
+}
+
+// jsonStep leads to a member of an object, or else to an element of an array.
+type jsonStep struct {
+	member bool
+	key    string
+	index  int
+}
+
+var jsonStepText = regexp.MustCompile(`^(?:\.?\[\s*([0-9]{1,9})\s*\]|\.("(?:[^"\\]|\\.)*")|\.([^.\[*"\s]+))`)
+
+func jsonPath(text string) (steps []jsonStep, _ error) {
+	rest, ok := strings.CutPrefix(strings.TrimSpace(text), "$")
+	for ok && rest != "" {
+		m := jsonStepText.FindStringSubmatch(rest)
+		if ok = m != nil; !ok {
+			break
+		}
+		step := jsonStep{member: m[1] == "", key: m[3]}
+		if m[2] != "" {
+			ok = json.Unmarshal([]byte(m[2]), &step.key) == nil
+		}
+		step.index, _ = strconv.Atoi(m[1]) // 0 for a member
+		steps, rest = append(steps, step), rest[len(m[0]):]
+	}
+	if !ok {
+		return nil, fmt.Errorf("%q is not a JSON path such as $.a[0], without wildcards", value.TruncateUTF8([]byte(text), 64))
+	}
+	return steps, nil
+}
+
+type jsonEdit struct{ verb, value string }
+
+// apply changes a compact document. What is not on the path keeps its text.
+func (e jsonEdit) apply(doc string, path []jsonStep) string {
+	// As in MySQL, anything but an array is its own first element.
+	for e.verb != "remove" && len(path) > 0 && path[0] == (jsonStep{}) && doc[0] != '[' {
+		path = path[1:]
+	}
+	if len(path) == 0 {
+		if e.verb == "insert" {
+			return doc
+		}
+		return e.value
+	}
+	step, rest := path[0], path[1:]
+	adds := len(rest) == 0 && (e.verb == "set" || e.verb == "insert")
+	switch {
+	case !step.member && doc[0] != '[' && adds:
+		return "[" + doc + "," + e.value + "]"
+	case step.member && doc[0] != '{', !step.member && doc[0] != '[':
+		return doc
+	}
+	parts, i, name := splitJSON(doc[1:len(doc)-1], ','), step.index, ""
+	if step.member {
+		name = string(value.AppendQuoted(nil, []byte(step.key))) + ":"
+		i = slices.IndexFunc(parts, func(part string) bool {
+			var key string
+			return json.Unmarshal([]byte(splitJSON(part, ':')[0]), &key) == nil && key == step.key
+		})
+	}
+	switch found := i >= 0 && i < len(parts); {
+	case !found && adds:
+		parts = append(parts, name+e.value)
+	case !found:
+	case len(rest) == 0 && e.verb == "remove":
+		parts = slices.Delete(parts, i, i+1)
+	case step.member:
+		pair := splitJSON(parts[i], ':')
+		parts[i] = pair[0] + ":" + e.apply(pair[1], rest)
+	default:
+		parts[i] = e.apply(parts[i], rest)
+	}
+	return doc[:1] + strings.Join(parts, ",") + doc[len(doc)-1:]
+}
+
+// splitJSON cuts valid, compact text at a separator outside of strings, arrays and objects.
+func splitJSON(s string, separator byte) (parts []string) {
+	if s == "" {
+		return nil
+	}
+	depth, start, inString := 0, 0, false
+	for i := 0; i < len(s); i++ {
+		switch c := s[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case inString:
+		case c == '[' || c == '{':
+			depth++
+		case c == ']' || c == '}':
+			depth--
+		case c == separator && depth == 0:
+			parts, start = append(parts, s[start:i]), i+1
+		}
+	}
+	return append(parts, s[start:])
+}

@@ -1,0 +1,91 @@
+package translate
+
+import (
+	"strconv"
+	"strings"
+
+	"dorisgo/value"
+)
+
+// A text becomes a boolean, a number or a date by the rules of package value, as in a load:
+// a literal here, anything else in the engine, whose own casts know other spellings
+// ('1_000', '0x10'). They serve only for texts on which both agree, since they are faster.
+
+// fromText is a text as a boolean or a number, NULL if it is none or does not fit.
+func fromText(x expr, typ value.Type) expr {
+	to := " AS " + sqlType(typ) + ")"
+	if x.lit != nil {
+		token, err := value.ShapeOf(typ).Append(nil, []byte(strings.ToUpper(x.lit.text)), value.NestedOptions{})
+		if err != nil {
+			return nullOf(typ)
+		}
+		return expr{sql: "CAST(" + quote(string(token)) + to, typ: typ}
+	}
+	// In lower case, a member of a nested value reads JSON's true and false as numbers too.
+	s, member := x.sql, "upper("+x.sql+")"
+	if x.typ.Kind == value.JSON {
+		s = unquoted(x).sql
+		member = s
+	}
+	sql, usual := "CAST("+tokenOf(expr{sql: member, typ: stringType}, typ)+to, ""
+	switch (expr{typ: typ}).class() {
+	case boolean:
+		return expr{sql: sql, typ: typ}
+	case float:
+		return expr{sql: "COALESCE(CASE WHEN NOT contains(" + s + ", '_') THEN TRY_CAST(" + s + to + " END, " + sql + ")", typ: typ}
+	case decimal:
+		usual = `(\.[0-9]{0,` + itoa(int(typ.Scale)) + `})?`
+	}
+	return expr{sql: "(CASE WHEN regexp_full_match(" + s + ", '-?[0-9]{1,18}" + usual + "') THEN TRY_CAST(" + s + to + " ELSE " + sql + " END)", typ: typ}
+}
+
+// unquoted is a text, or a JSON value without the quotes of a string.
+func unquoted(x expr) expr {
+	if x.typ.Kind == value.JSON {
+		return expr{sql: "trim(" + x.sql + `, '"')`, typ: stringType}
+	}
+	return x
+}
+
+// numberOf is the number that a string literal means, exact unless it has an exponent; one
+// that is not a number is NULL, as in Doris.
+func numberOf(l *literal) expr {
+	if l.hex && len(l.text) <= 7 {
+		n := int64(0)
+		for i := range len(l.text) {
+			n = n<<8 | int64(l.text[i])
+		}
+		return integerLiteral(strconv.FormatInt(n, 10))
+	}
+	f, err := value.ParseFloat([]byte(l.text), value.Double)
+	if err != nil {
+		return nullOf(doubleType)
+	}
+	switch s := strings.TrimPrefix(strings.TrimSpace(l.text), "+"); {
+	case strings.Trim(s, "-0123456789") == "":
+		return integerLiteral(s)
+	case strings.Trim(s, "-.0123456789") == "":
+		return decimalLiteral(s)
+	}
+	return doubleLiteral(f)
+}
+
+// longestStamp is the length of the longest usual text whose fraction needs no rounding to
+// microseconds. To round twice would move 23:59:59.9999999 to the next day.
+const longestStamp = len("2006-01-02 15:04:05.999999")
+
+// momentFromText is a text as a DATE or a DATETIME, NULL if it is none.
+func (t *translator) momentFromText(x expr, typ value.Type) expr {
+	if x.lit != nil {
+		token, err := value.ShapeOf(typ).Append(nil, []byte(x.lit.text), value.NestedOptions{Loc: t.env.Now.Location()})
+		if err != nil {
+			return nullOf(typ)
+		}
+		return expr{sql: sqlType(typ) + " " + quote(string(value.Unquote(token))), typ: typ}
+	}
+	x = unquoted(x)
+	usual := t.momentOf(x.sql)
+	usual.typ.Scale = value.MaxDateTimeScale
+	return expr{sql: "(CASE WHEN strlen(" + x.sql + ") <= " + itoa(longestStamp) + " THEN " + momentAs(usual, typ).sql +
+		" ELSE " + fromToken(tokenIn(x, typ, t.zone()), typ).sql + " END)", typ: typ}
+}
