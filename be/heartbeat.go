@@ -17,6 +17,7 @@ import (
 func (n *Node) repeat() {
 	reported, told := map[int64]int64{}, &replicaReports{}
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", func(ctx context.Context) error { return n.beat(ctx, reported, told) })
+	n.every(n.cfg.Heartbeat, "cannot look for WAL files that were set aside", n.findFailures())
 	n.every(settleEvery, "still waiting for the outcome of transactions", n.settlePending())
 	dropped := map[int64]bool{}
 	n.every(dropEvery, "cannot remove dropped partitions", func(ctx context.Context) error { return n.dropGone(ctx, dropped) })
@@ -63,7 +64,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, told *replica
 	for _, c := range n.WALs.Counts() {
 		r.WalFiles += int64(c)
 	}
-	r.Counted = n.counted.Load()
+	r.Counted, r.Findings = n.counted.Load(), n.findings()
 	n.addUsage(r)
 	at := time.Now()
 	replicas := told.next(n.allReplicas(), at, n.cfg.Heartbeat)

@@ -39,6 +39,7 @@ type frontend struct {
 	// pools are the FE's and those of the lives of BEs.
 	pools []*peer.Pool
 	grpc  *peer.Server
+	rpc   *ferpc.Server
 	stop  context.CancelFunc
 	// logger is that of the lives of BEs.
 	logger *slog.Logger
@@ -85,8 +86,8 @@ func newFrontend(t testing.TB, log [][]byte) *frontend {
 	orders := backends.New(pool)
 	txns := txnmgr.New(txnmgr.Config{Node: f, Orders: orders, Logger: slog.New(slog.DiscardHandler)})
 	f.grpc = peer.NewServer(pool.Self())
-	rpc := ferpc.New(f, func() string { return feAddr }, txns, &router.Router{}, slog.New(slog.DiscardHandler))
-	rpc.Offer(f.grpc, rpc)
+	f.rpc = ferpc.New(f, func() string { return feAddr }, txns, &router.Router{}, slog.New(slog.DiscardHandler))
+	f.rpc.Offer(f.grpc, f.rpc)
 	for port := range f.backends {
 		f.backends[port] = f.pipes.Listen(net.JoinHostPort("be", strconv.Itoa(port)))
 	}

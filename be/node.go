@@ -102,6 +102,8 @@ type Node struct {
 	streamLoads atomic.Pointer[behttp.Server]
 	// counted is to where the directories have counted the boot epoch on.
 	counted atomic.Uint64
+	// failures are what findFailures last found.
+	failures atomic.Pointer[[]*fepb.Failure]
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests busy

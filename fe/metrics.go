@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"dorisgo/fe/exec"
 	"dorisgo/internal/metric"
 	"dorisgo/meta"
 )
@@ -32,6 +33,7 @@ var (
 	reusedTokens = MetricList.Gauge("dorisgo_fe_reused_tokens", "tokens", "Those of them under which different rows were stored. Above 0, a client reuses tokens.")
 	committed    = MetricList.Gauge("dorisgo_fe_committed_txns", "transactions", "Transactions that are committed and not visible yet. If it stays above 0, backends do not publish.")
 	lostGroups   = MetricList.Gauge("dorisgo_fe_lost_groups", "groups", "Groups of which acknowledged rows are lost, until CLEAN LABEL acknowledges the loss.")
+	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `wal_set_aside`, `damaged_tablet` (no sound replica). Only the frontend that leads has it.", "kind")
 	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the frontend that leads: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
 
 	unhealthy  = MetricList.Gauge("dorisgo_fe_unhealthy_tablets", "tablets", "Tablets that have fewer complete replicas than they should. Only the frontend that leads has it.")
@@ -81,6 +83,15 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	s := c.n.sched.Stats()
 	if s.Unhealthy >= 0 {
 		unhealthy.Send(ch, float64(s.Unhealthy))
+	}
+	if c.n.Raft.IsLeader() {
+		count := map[string]float64{}
+		for _, p := range c.n.Exec.Problems() {
+			count[p.Kind]++
+		}
+		for _, kind := range exec.ProblemKinds {
+			problems.Send(ch, count[kind], kind)
+		}
 	}
 	cloning.Send(ch, float64(s.Running))
 	for id, sent := range c.n.Raft.Snapshots() {

@@ -289,7 +289,7 @@ func (n *Node) newestBeats() map[int64]exec.Beat {
 		return out
 	}
 	for id, b := range n.rpc.Beats() {
-		out[id] = exec.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalByte}
+		out[id] = exec.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalByte, Findings: b.Findings}
 	}
 	return out
 }

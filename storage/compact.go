@@ -16,13 +16,14 @@ import (
 // and publishes of the tablet continue meanwhile. It may use the reserve below the
 // floor of free space, since it frees more than it takes. A tablet that is not
 // here is not an error.
-func (e *Engine) Compact(ctx context.Context, tabletID int64) (bool, error) {
+func (e *Engine) Compact(ctx context.Context, tabletID int64) (did bool, err error) {
 	t := e.tablet(tabletID)
 	if t == nil {
 		return false, nil
 	}
 	t.compactMu.Lock()
 	defer t.compactMu.Unlock()
+	defer func() { e.noteWork(ctx, Compacting, t, err) }()
 	policy, series := e.policyOf(t)
 	t.mu.Lock()
 	var inputs []*tablet.Rowset

@@ -104,7 +104,13 @@ func TestCompactFails(t *testing.T) {
 		if names := list(t, mem, "/r1/data/11"); len(names) != 2 {
 			t.Errorf("files %v", names)
 		}
+		if f := e.Failures(); len(f) != 1 || f[0].Work != storage.Compacting || f[0].TabletID != 11 || !errors.Is(f[0].Err, errorfs.ErrInjected) {
+			t.Errorf("failures %v", f)
+		}
 		compact(t, e, 11)
+		if f := e.Failures(); len(f) != 0 {
+			t.Errorf("failures after a success: %v", f)
+		}
 		if got, err := read(t.Context(), mem, e, 11, 3); err != nil || len(got) != 400 {
 			t.Errorf("%d rows, %v", len(got), err)
 		}

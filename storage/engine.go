@@ -47,6 +47,7 @@ type Engine struct {
 	// flush and compact are the tablets that are due for it.
 	flush, compact *wanted
 	stats          stats
+	failures       failures
 	// fileLookups has room for the lookups that read files.
 	fileLookups chan struct{}
 	// steps has room for the large steps of partial updates.

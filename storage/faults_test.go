@@ -158,6 +158,13 @@ func TestCodecErrors(t *testing.T) {
 		t.Errorf("files %v are left", files)
 	}
 	wantRows(t, fs, e, 11, 2, 1, 2)
+	if f := e.Failures(); len(f) != 1 || f[0].Work != storage.Flushing || f[0].TabletID != 11 {
+		t.Errorf("failures %v", f)
+	}
+	codec.how = ""
+	if err := e.Flush(t.Context(), 11); err != nil || len(e.Failures()) != 0 {
+		t.Errorf("with a sound codec: %v, failures %v", err, e.Failures())
+	}
 }
 
 type badCodec struct {

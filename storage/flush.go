@@ -18,13 +18,14 @@ import (
 // versions a…b serves reads at b or later; what it replaced stays readable for
 // Options.StaleSweep and as long as a snapshot holds it. It needs free space
 // above the floor. A tablet that is not here is not an error.
-func (e *Engine) Flush(ctx context.Context, tabletID int64) error {
+func (e *Engine) Flush(ctx context.Context, tabletID int64) (err error) {
 	t := e.tablet(tabletID)
 	if t == nil {
 		return nil
 	}
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
+	defer func() { e.noteWork(ctx, Flushing, t, err) }()
 	t.mu.Lock()
 	upTo := e.mergeLimit(t)
 	t.mu.Unlock()

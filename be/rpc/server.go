@@ -143,6 +143,12 @@ func (s *Server) Publish(ctx context.Context, r *bepb.PublishRequest) (*bepb.Pub
 		}
 		seen[v.TxnId] = true
 	}
+	for _, b := range r.Bases {
+		s.Engine.NotePublish(ctx, b.PartitionId, stuck[b.PartitionId])
+	}
+	for _, v := range r.Versions {
+		s.Engine.NotePublish(ctx, v.PartitionId, stuck[v.PartitionId])
+	}
 	for id := range seen {
 		if _, failed := reply.Failed[id]; !failed {
 			reply.DoneTxnIds = append(reply.DoneTxnIds, id)

@@ -77,11 +77,17 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 	for _, r := range rows {
 		s.Repairs = append(s.Repairs, Repair{r.number("TabletId"), r.number("SrcBe"), r.number("DestBe")})
 	}
+	found, err := ask(ctx, c, "SHOW PROC '/cluster_health/problems'")
+	// The frontend, or the leader that it asks, may be of a release without this list.
+	if err != nil && !strings.Contains(err.Error(), "is not supported") {
+		return nil, err
+	}
 	var lost []Txn
+	err = nil
 	if slices.ContainsFunc(s.Frontends, func(f Frontend) bool { return f.Leads }) { // nobody else knows
 		lost, err = Txns(ctx, c, "", []string{"LOST"})
 	}
-	s.judge(lost)
+	s.judge(lost, found...)
 	if err != nil {
 		s.Healthy = false
 		s.Problems = append(s.Problems, Problem{"cannot look for lost rows: " + err.Error(), "ask again"})
@@ -92,8 +98,8 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 // fullDisk is the use of a backend's disks, in percent, from which on somebody should know.
 const fullDisk = 85
 
-// judge finds what is wrong.
-func (s *Status) judge(lost []Txn) {
+// judge finds what is wrong, and adds what the leader has found.
+func (s *Status) judge(lost []Txn, found ...row) {
 	s.Problems = []Problem{}
 	add := func(cure, what string, args ...any) {
 		s.Problems = append(s.Problems, Problem{fmt.Sprintf(what, args...), cure})
@@ -137,7 +143,8 @@ func (s *Status) judge(lost []Txn) {
 		}
 	}
 	for _, d := range s.Databases {
-		if d.Unreadable > 0 {
+		damaged := slices.ContainsFunc(found, func(r row) bool { return r["Kind"] == "damaged_tablet" && r["DbName"] == d.DB })
+		if d.Unreadable > 0 && (!damaged || slices.ContainsFunc(s.Backends, func(b Backend) bool { return !b.Alive })) {
 			add("start the backends that are down. To see the tables: dorisgo table list "+d.DB, "%d tablets of database %s have no whole replica that answers: queries of their tables fail", d.Unreadable, d.DB)
 		}
 		if n := d.Missing + d.Behind; n > 0 {
@@ -147,6 +154,9 @@ func (s *Status) judge(lost []Txn) {
 			}
 			add(cure, "%d tablets of database %s have too few whole replicas", n, d.DB)
 		}
+	}
+	for _, r := range found {
+		add(r["Cure"], "%s", r["Problem"])
 	}
 	for _, t := range lost {
 		add(fmt.Sprintf(`load them again, then acknowledge the loss: dorisgo sql -e "CLEAN LABEL %s FROM %s"`, t.Label, t.DB), "%s", t.Problem)

@@ -105,6 +105,8 @@ type Beat struct {
 	FailedRoots int64
 	// AvailBytes and TotalBytes are those of its disks; 0 if nothing is known.
 	AvailBytes, TotalBytes int64
+	// Findings may be nil.
+	Findings *fepb.Findings
 }
 
 func showBackends(_ context.Context, s *Session, _ *ddl.Show) (*result, error) {

@@ -12,11 +12,12 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-// procs are the paths of SHOW PROC that we answer, with Doris' columns.
+// procs are the paths of SHOW PROC that we answer, with Doris' columns where it has them.
 var procs = map[string]func(context.Context, *Session, *ddl.Show) (*result, error){
 	"/backends":                        showBackends,
 	"/frontends":                       showFrontends,
 	"/colocation_group":                showColocations,
+	"/cluster_health/problems":         showProblems,
 	"/cluster_health/tablet_health":    showTabletHealth,
 	"/cluster_balance/running_tablets": showRunningTablets,
 }

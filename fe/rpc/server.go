@@ -87,6 +87,8 @@ type Beat struct {
 	Stopping bool
 	// Wall is what the BE's clock showed.
 	Wall time.Time
+	// Findings are the last that the BE sent, nil if it sent none. Nobody changes them.
+	Findings *fepb.Findings
 }
 
 // New returns a server over a node, the leader's address (host:port, empty while nobody
@@ -278,10 +280,14 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		return nil, s.refuse(ctx, err)
 	}
 	s.mu.Lock()
-	failed := s.beats[r.BackendId].FailedRoots
+	failed, findings := s.beats[r.BackendId].FailedRoots, r.Findings
+	if last := s.beats[r.BackendId]; findings == nil && last.BootEpoch == r.BootEpoch {
+		findings = last.Findings
+	}
 	s.beats[r.BackendId] = Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, DataBytes: r.DataBytes, AvailBytes: r.AvailBytes, TotalByte: r.TotalBytes,
 		WALFiles: r.WalFiles, Tablets: r.Tablets, FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),
+		Findings: findings,
 	}
 	s.mu.Unlock()
 	s.hint()

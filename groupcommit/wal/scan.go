@@ -210,6 +210,17 @@ func (m *Manager) eachAside(ctx context.Context, visit func(a aside) error) erro
 	return nil
 }
 
+// EachWaiting visits the files that were set aside and stay until a person decides. It opens none.
+func (m *Manager) EachWaiting(ctx context.Context, visit func(path string, tableID int64, reason Reason)) error {
+	return m.eachAside(ctx, func(a aside) error {
+		if a.reason.Waits() {
+			table, _ := number(a.table)
+			visit(a.path, table, a.reason)
+		}
+		return nil
+	})
+}
+
 // Sweep removes files from tmp that were set aside before the given time as
 // Torn or Erased, and returns how many.
 func (m *Manager) Sweep(ctx context.Context, before time.Time) (int, error) {

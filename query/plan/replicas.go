@@ -280,6 +280,10 @@ func (r *reader) describe(part *meta.Partition, t *meta.Tablet, version int64) s
 			out = append(out, fmt.Sprintf("backend %d (%s) is not alive", b.ID, b.Host))
 		case r.Avoid.HasReplica(t.ID, b.ID):
 			out = append(out, fmt.Sprintf("backend %d (%s) failed", b.ID, b.Host))
+		case rep.Cloning && !slices.ContainsFunc(t.Replicas, func(o meta.Replica) bool { return !o.Cloning }):
+			out = append(out, fmt.Sprintf("the replica on backend %d (%s) is damaged or lost, and there is none to copy it from", b.ID, b.Host))
+		case len(t.Replicas) == 1 && r.st.FirstMissing(part.ID, t.ID, b.ID) > 0:
+			out = append(out, fmt.Sprintf("the only replica is damaged or lost: backend %d (%s) lacks versions after %d of %d", b.ID, b.Host, r.st.GapFree(part.ID, t.ID, b.ID), version))
 		case rep.Cloning:
 			out = append(out, fmt.Sprintf("backend %d (%s) is still cloning it", b.ID, b.Host))
 		default:

@@ -1,0 +1,72 @@
+package be
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dorisgo/groupcommit/wal"
+	"dorisgo/rpc/fepb"
+	"dorisgo/storage"
+)
+
+const (
+	// mostFailures bounds the failures of one kind in a heartbeat.
+	mostFailures = 100
+	// Publishes and replays also fail for a moment when another node restarts.
+	publishPatience, replayPatience = 5 * time.Second, time.Minute
+)
+
+var failureKinds = map[storage.Work]fepb.Failure_Kind{
+	storage.Publishing: fepb.Failure_PUBLISH, storage.Flushing: fepb.Failure_FLUSH, storage.Compacting: fepb.Failure_COMPACTION,
+}
+
+// findings are what a heartbeat tells of what needs an operator.
+func (n *Node) findings() *fepb.Findings {
+	f := &fepb.Findings{}
+	if list := n.failures.Load(); list != nil {
+		f.Failures = *list
+	}
+	return f
+}
+
+// findFailures keeps Node.failures up to date. It reads directories, for which no heartbeat
+// should wait.
+func (n *Node) findFailures() func(context.Context) error {
+	waitsSince := map[int64]time.Time{}
+	return func(ctx context.Context) error {
+		var list []*fepb.Failure
+		count := map[fepb.Failure_Kind]int{}
+		add := func(f *fepb.Failure) {
+			if count[f.Kind]++; count[f.Kind] <= mostFailures {
+				f.Reason, f.Path = cut(f.Reason), strings.ToValidUTF8(f.Path, "?")
+				list = append(list, f)
+			}
+		}
+		for _, f := range n.Engine.Failures() {
+			if f.Work != storage.Publishing || time.Since(f.Since) >= publishPatience {
+				add(&fepb.Failure{Kind: failureKinds[f.Work], PartitionId: f.PartitionID, Reason: f.Err.Error()})
+			}
+		}
+		tables := n.Groups.Stats()
+		maps.DeleteFunc(waitsSince, func(id int64, _ time.Time) bool { return tables[id].Waiting == 0 })
+		for _, id := range slices.Sorted(maps.Keys(tables)) {
+			switch t := tables[id]; {
+			case t.Waiting == 0 || t.LastError == nil:
+			case waitsSince[id].IsZero():
+				waitsSince[id] = time.Now()
+			case time.Since(waitsSince[id]) >= replayPatience:
+				add(&fepb.Failure{Kind: fepb.Failure_REPLAY, TableId: id, Reason: t.LastError.Error()})
+			}
+		}
+		err := n.WALs.EachWaiting(ctx, func(path string, tableID int64, reason wal.Reason) {
+			if reason != wal.Empty { // it has nothing to save, and its group is reported as lost
+				add(&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tableID, Reason: string(reason), Path: path})
+			}
+		})
+		n.failures.Store(&list)
+		return err
+	}
+}

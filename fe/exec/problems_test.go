@@ -1,0 +1,96 @@
+package exec
+
+import (
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"dorisgo/client/admin"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
+)
+
+const showProblemsSQL = "SHOW PROC '/cluster_health/problems'"
+
+func TestFindingsAreProblems(t *testing.T) {
+	w, tb, run := replicatedThrough(t, 3)
+	part, backend := tb.Partitions[0].ID, tb.Partitions[0].Tablets[0].Replicas[0].BackendID
+	viewer, err := w.server.Viewer("root", &net.TCPAddr{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tc := range []struct {
+		failure          *fepb.Failure
+		kind, what, cure string
+	}{
+		{&fepb.Failure{Kind: fepb.Failure_PUBLISH, PartitionId: part, Reason: "no memory"}, "publish", "cannot publish committed rows of table db.t: no memory", "mem_limit"},
+		{&fepb.Failure{Kind: fepb.Failure_FLUSH, PartitionId: part, Reason: "no space"}, "flush", "table db.t: no space", "full disk"},
+		{&fepb.Failure{Kind: fepb.Failure_COMPACTION, PartitionId: part, Reason: "no memory"}, "compaction", "cannot compact the files of table db.t", "five minutes"},
+		{&fepb.Failure{Kind: fepb.Failure_REPLAY, TableId: tb.ID, Reason: "few replicas"}, "replay", "table db.t: few replicas", "backends that are down"},
+		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tb.ID, Reason: "damaged", Path: "/w/f"}, "wal_set_aside", "table db.t aside as damaged", "wal salvage /w/f"},
+		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: 7, Reason: "unknown", Path: "/w/f"}, "wal_set_aside", "table 7 aside as unknown", "wal export /w/f"},
+		{&fepb.Failure{Kind: fepb.Failure_COMPACTION, PartitionId: 7, Reason: "of a dropped partition"}, "", "", ""},
+		{&fepb.Failure{Kind: 99, PartitionId: part, Reason: "of a newer build"}, "", "", ""},
+	} {
+		failures := []*fepb.Failure{tc.failure}
+		if tc.failure.Path == "" {
+			failures = append(failures, tc.failure) // another tablet of the table
+		}
+		w.beats = map[int64]Beat{backend: {Findings: &fepb.Findings{Failures: failures}}}
+		if got := strings.TrimSpace(shown(tb, must(t, run, showProblemsSQL), "Kind")); got != tc.kind {
+			t.Errorf("%v: kinds %q", tc.failure, got)
+		}
+		if tc.kind == "" {
+			continue
+		}
+		status, err := admin.Look(t.Context(), viewer)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var text strings.Builder
+		if err := status.WriteText(&text); err != nil || !strings.Contains(text.String(), tc.what) || !strings.Contains(text.String(), tc.cure) {
+			t.Errorf("%v: %v\n%s", tc.failure, err, &text)
+		}
+	}
+}
+
+func TestProblemsOfTheLog(t *testing.T) {
+	w, tb, run := replicatedThrough(t, 3)
+	do := func(c meta.Command) meta.Result {
+		t.Helper()
+		res, err := w.Change(t.Context(), c)
+		if err != nil {
+			t.Fatalf("%T: %v", c, err)
+		}
+		return res
+	}
+	want := func(when, kinds string) {
+		t.Helper()
+		if got := shown(tb, must(t, run, showProblemsSQL), "Kind", "TableName"); got != kinds {
+			t.Errorf("%s: %q, want %q", when, got, kinds)
+		}
+	}
+	p, tablet := tb.Partitions[0], tb.Partitions[0].Tablets[0]
+	var bes []int64
+	for _, r := range tablet.Replicas {
+		bes = append(bes, r.BackendID)
+	}
+	for age, kinds := range map[time.Duration]string{-time.Hour: "", time.Hour: "invisible|t\n"} {
+		id := do(&meta.BeginTxn{DBID: tb.DBID, TableID: tb.ID, TableEpoch: tb.Epoch, SchemaVersion: tb.SchemaVersion, Label: "l" + age.String(), TimeoutMs: 1000}).ID
+		do(&meta.CommitTxn{TxnID: id, WallMs: time.Now().Add(-age).UnixMilli(), Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{
+			{TabletID: tablet.ID, RowsetID: [16]byte{byte(id)}, Rows: 1, Backends: bes},
+		}}}})
+		want("committed "+age.String()+" ago", kinds)
+		do(&meta.PublishDone{TxnID: id, BackendIDs: bes})
+		want("published", "")
+	}
+	for _, r := range tablet.Replicas {
+		want("with a sound replica", "")
+		do(&meta.ReportReplica{TabletID: tablet.ID, BackendID: r.BackendID, BootEpoch: 1, ReplicaID: r.ID, Event: meta.ReplicaMissing, Version: 2})
+	}
+	want("without a sound replica", "damaged_tablet|t\n")
+	must(t, run, "TRUNCATE TABLE t")
+	want("truncated", "")
+}

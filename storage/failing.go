@@ -1,0 +1,95 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Work is what the engine does after a commit, where no client hears of a failure.
+type Work int
+
+// The kinds of work.
+const (
+	Publishing Work = iota
+	Flushing
+	Compacting
+)
+
+// Failure is work whose last attempt failed.
+type Failure struct {
+	Work Work
+	// TabletID is 0 for a publish.
+	PartitionID, TabletID int64
+	// Since is when the first of the attempts in a row failed; Err is from the last one.
+	Since time.Time
+	Err   error
+	last  time.Time
+}
+
+// publishGivenUp is how long a failed publish is remembered. The leader repeats its order every
+// few seconds while it wants the version here.
+const publishGivenUp = 2 * time.Minute
+
+type failureKey struct {
+	work                  Work
+	partitionID, tabletID int64
+}
+
+// failures are safe for concurrent use; mu is taken under any other lock.
+type failures struct {
+	mu  sync.Mutex
+	all map[failureKey]Failure
+}
+
+// note takes down how an attempt ended. One that its caller gave up says nothing.
+func (f *failures) note(ctx context.Context, k failureKey, err error) {
+	if err != nil && errors.Is(err, ctx.Err()) {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err == nil {
+		delete(f.all, k)
+		return
+	}
+	if f.all == nil {
+		f.all = map[failureKey]Failure{}
+	}
+	now := time.Now()
+	f.all[k] = Failure{k.work, k.partitionID, k.tabletID, cmp.Or(f.all[k].Since, now), err, now}
+}
+
+func (e *Engine) noteWork(ctx context.Context, w Work, t *tabletState, err error) {
+	e.failures.note(ctx, failureKey{w, t.partitionID, t.id}, err)
+}
+
+// NotePublish takes down how an order ended for a partition. Publish cannot: a repeated order
+// begins with versions that succeed again.
+func (e *Engine) NotePublish(ctx context.Context, partitionID int64, err error) {
+	e.failures.note(ctx, failureKey{Publishing, partitionID, 0}, err)
+}
+
+// Failures are the work that has not succeeded since it failed and is still to do, by partition.
+func (e *Engine) Failures() []Failure {
+	f := &e.failures
+	e.mu.Lock()
+	f.mu.Lock()
+	maps.DeleteFunc(f.all, func(_ failureKey, x Failure) bool {
+		if x.Work == Publishing {
+			return time.Since(x.last) > publishGivenUp
+		}
+		return e.tablets[x.TabletID] == nil
+	})
+	list := slices.Collect(maps.Values(f.all))
+	f.mu.Unlock()
+	e.mu.Unlock()
+	slices.SortFunc(list, func(a, b Failure) int {
+		return cmp.Or(cmp.Compare(a.PartitionID, b.PartitionID), cmp.Compare(a.Work, b.Work), cmp.Compare(a.TabletID, b.TabletID))
+	})
+	return list
+}
