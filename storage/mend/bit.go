@@ -1,6 +1,7 @@
 package mend
 
 import (
+	"bytes"
 	"errors"
 	"hash/crc32"
 	"math/bits"
@@ -8,9 +9,18 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// maxMendBytes bounds what one checksum is asked about. Worse damage looks like a flipped
-// bit once in 2^32 / bits cases: one in 130,000 for the usual block of 4 KiB.
-const maxMendBytes = 2 << 20
+// maxMendBytes bounds what one checksum is asked about. Two wrong bits never look like one, but
+// garbage does once in 2^32 / bits cases, and would then pass for sound: one in 130,000 for the
+// usual block of 4 KiB, one in 16,000 for the largest chunk of a log.
+const maxMendBytes = blockBytes
+
+// blankBytes is more zeros or ones in a row than compression leaves in a table.
+const blankBytes = 64
+
+// blank reports whether a block of a table has the trace of a sector that was lost or erased.
+func blank(block []byte) bool {
+	return bytes.Contains(block, make([]byte, blankBytes)) || bytes.Contains(block, bytes.Repeat([]byte{0xff}, blankBytes))
+}
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

@@ -4,7 +4,8 @@
 // Invariants:
 //
 //   - A flipped bit is put back in place: the checksum shows which it is. Nothing is lost,
-//     and the Pebble may be open meanwhile.
+//     and the Pebble may be open meanwhile. In a block that is large or partly blank the
+//     checksum proves too little, and the bit counts as other damage.
 //   - Any other damage to a table becomes a Gap. Outside the gaps every key has its value;
 //     inside it may be missing, or have an older value.
 //   - Any other damage to a log takes the Pebble back to an earlier state, as a whole.

@@ -175,7 +175,7 @@ func (t *tableFile) mend(fs vfs.FS, path string, off int64, n, sumAt int) (bool,
 	}
 	body := slices.Concat(b[:sumAt], b[sumAt+sumBytes:])
 	bit, ok := flippedBit(body, binary.LittleEndian.Uint32(b[sumAt:]))
-	if !ok {
+	if !ok || blank(b) {
 		return false, nil
 	}
 	at := bit / 8
