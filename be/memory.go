@@ -56,3 +56,6 @@ func (m memory) part(n int64) int64 { return max(m.limit/n, 1<<20) }
 
 // block bounds a block of a large load, which is copied several times on its way into a file.
 func (m memory) block() int64 { return m.part(48) }
+
+// publishes is how many large publishes run at a time. Each takes up to about 50 MB.
+func (m memory) publishes() int { return int(max(m.limit/(192<<20), 2)) }

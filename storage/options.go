@@ -46,6 +46,9 @@ type Options struct {
 	// InlineBatchBytes bounds the inline rowsets of one call on one root: the
 	// largest ones beyond it become files; default 16 MiB.
 	InlineBatchBytes int64
+	// MaxPublishes is how many publishes may hold megabytes of rows at a time, and how many
+	// more may hold a step's worth. Small ones are not counted. Default 8.
+	MaxPublishes int
 	// MinFreeBytes is the floor of free space on a root: below it WritePending
 	// is refused, and a quarter of it is kept even from replay, so that Pebble
 	// never meets a full disk; default 1 GiB, negative for none.
@@ -130,6 +133,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	setDefault(&o.InlineLimitBytes, 1<<20)
 	setDefault(&o.InlineBatchBytes, 16<<20)
+	setDefault(&o.MaxPublishes, 8)
 	setDefault(&o.MinFreeBytes, 1<<30)
 	setDefault(&o.FullPercent, 90)
 	setDefault(&o.CacheBytes, 32<<20)

@@ -183,8 +183,8 @@ const (
 	stepBytes = 4 << 20
 	// stepRows bounds the keys that a step looks up.
 	stepRows = 1 << 16
-	// maxSteps is how many steps of more than smallStep bytes run at a time. Publishes take
-	// turns step by step, so none waits for the whole of another.
+	// maxSteps is how many steps of more than smallStep bytes run at a time. The publishes
+	// that run take turns step by step.
 	maxSteps  = 2
 	smallStep = 256 << 10
 )

@@ -64,7 +64,16 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 	part := e.partition(p.PartitionID)
 	part.turn.Lock()
 	defer part.turn.Unlock()
-	u, err := e.decideEarly(part, &p)
+	work := e.uniqueRowsets(part, &p)
+	if room := e.publishRoom(work); room != nil {
+		select {
+		case room <- struct{}{}:
+			defer func() { <-room }()
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	u, err := e.decideEarly(work, &p)
 	if err != nil {
 		return nil, err
 	}

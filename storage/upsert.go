@@ -79,14 +79,11 @@ func (u upserts) close() {
 	}
 }
 
-// decideEarly does a publish's lookups before it takes the partition's lock, which
-// writes and reports need meanwhile. part.turn is held.
-func (e *Engine) decideEarly(part *partition, p *Publish) (upserts, error) {
-	u := upserts{}
+// uniqueRowsets are those that a publish enters into key indexes, by tablet. part.turn is held.
+func (e *Engine) uniqueRowsets(part *partition, p *Publish) (work [][]*pendingRowset) {
 	if p.Version != part.published.Load()+1 {
-		return u, nil
+		return nil
 	}
-	var work [][]*pendingRowset
 	tx := e.lockTxn(p.TxnID)
 	for _, named := range p.Tablets {
 		rs := tx.rowsets[named.RowsetID]
@@ -98,7 +95,13 @@ func (e *Engine) decideEarly(part *partition, p *Publish) (upserts, error) {
 		}
 	}
 	e.unlockTxn(tx)
-	entry := p.entry(nil)
+	return work
+}
+
+// decideEarly does a publish's lookups before it takes the partition's lock, which
+// writes and reports need meanwhile. part.turn is held.
+func (e *Engine) decideEarly(work [][]*pendingRowset, p *Publish) (upserts, error) {
+	u, entry := upserts{}, p.entry(nil)
 	for _, rowsets := range work {
 		if _, err := e.decide(u, rowsets, p.Version, &entry); err != nil {
 			u.close()
