@@ -48,25 +48,35 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) (err error) {
 	if !in.inflight.admit() {
 		return doriserr.New(doriserr.Stopping, "backend %d is stopping", in.id)
 	}
-	defer in.inflight.leave()
+	var (
+		item *bepb.LoadItem
+		conv *insert.Converter
+	)
+	defer func(start time.Time) {
+		rows := 0
+		if conv != nil {
+			rows = conv.Result().Loaded
+		}
+		in.done(item.GetTableId(), start, int64(rows), err)
+	}(time.Now())
 	first, err := stream.Recv()
 	if err != nil {
 		return doriserr.FromStatus(err)
 	}
-	ctx, item := stream.Context(), first.Job.GetLoad()
+	ctx := stream.Context()
+	item = first.Job.GetLoad()
 	target, err := in.target(ctx, first.Job)
 	if err != nil {
 		return err
 	}
+	conv = insert.NewConverter(target)
 	if item.Turn != nil {
-		return in.serveTurn(stream, first.Job, target)
+		return in.serveTurn(stream, first.Job, target.Table(), conv)
 	}
 	tx, err := in.begin(ctx, target.Table(), [16]byte(item.RequestId), item.Label, time.Duration(item.TimeoutMs)*time.Millisecond, txn.InsertStreaming)
 	if err != nil {
 		return err
 	}
-	conv, start := insert.NewConverter(target), time.Now()
-	defer func() { in.pulse.Add(item.TableId, start, int64(conv.Result().Loaded), err == nil) }()
 	written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
 	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err == nil {
 		err = awaitCommitOrder(stream, conv.Result())
@@ -86,9 +96,8 @@ func (in *inserter) serve(stream bepb.Backend_InsertServer) (err error) {
 }
 
 // serveTurn writes a statement's rows for a transaction of the FE.
-func (in *inserter) serveTurn(stream bepb.Backend_InsertServer, job *bepb.InsertJob, target *insert.Target) error {
-	conv := insert.NewConverter(target)
-	written, err := in.write(stream.Context(), turnTxn(job.Load.Turn), target.Table(), job, conv)
+func (in *inserter) serveTurn(stream bepb.Backend_InsertServer, job *bepb.InsertJob, t *meta.Table, conv *insert.Converter) error {
+	written, err := in.write(stream.Context(), turnTxn(job.Load.Turn), t, job, conv)
 	if err != nil {
 		return err
 	}

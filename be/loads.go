@@ -53,8 +53,16 @@ type loads struct {
 	publishWait time.Duration
 	// wait is wait_internal_group_commit_finish: async loads run as sync.
 	wait func() bool
-	// pulse counts the loads that were answered.
+	// pulse counts the loads that were answered: those of FEs in done, Stream Loads in
+	// countStreamLoad.
 	pulse pulse.Tables
+}
+
+// done ends every load of an FE that inflight admitted, whichever way it came. It is also where
+// they are counted, so that none can end without.
+func (l *loads) done(tableID int64, start time.Time, rows int64, err error) {
+	l.pulse.Add(tableID, start, rows, err == nil)
+	l.inflight.leave()
 }
 
 // handle takes the loads that came together from an FE. Those that have their place
@@ -74,15 +82,14 @@ func (l *loads) handle(requests []*peer.Request[*bepb.LoadItem]) {
 		}
 		ctx := r.Context()
 		go func() {
-			defer l.inflight.leave()
 			if r.Message.TimeoutMs > 0 {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, time.Duration(r.Message.TimeoutMs)*time.Millisecond)
 				defer cancel()
 			}
 			reply, err := l.load(ctx, r.Message)
-			l.pulse.Add(r.Message.TableId, start, r.Message.Rows, err == nil)
 			r.Answer(reply, err)
+			l.done(r.Message.TableId, start, r.Message.Rows, err)
 		}()
 	}
 	for _, joined := range same {
@@ -115,9 +122,8 @@ func (l *loads) acknowledge(joined []joinedLoad, start time.Time) {
 		requests[i] = joined[i].request
 	}
 	peer.AnswerAll(requests, func(i int) (proto.Message, error) {
-		defer l.inflight.leave()
 		ack, err := joined[i].Wait(requests[i].Connection())
-		l.pulse.Add(requests[i].Message.TableId, start, requests[i].Message.Rows, err == nil)
+		l.done(requests[i].Message.TableId, start, requests[i].Message.Rows, err)
 		return groupReply(&ack), err
 	})
 }

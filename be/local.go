@@ -2,6 +2,7 @@ package be
 
 import (
 	"context"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
@@ -13,8 +14,10 @@ func (n *Node) Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, 
 	if !n.inflight.admit() {
 		return nil, errStopping
 	}
-	defer n.inflight.leave()
-	return n.loads.load(ctx, item)
+	start := time.Now()
+	reply, err := n.loads.load(ctx, item)
+	n.loads.done(item.TableId, start, item.Rows, err)
+	return reply, err
 }
 
 // Lookup reads rows by key for an FE in the same process, on the caller's goroutine.
