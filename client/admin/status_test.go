@@ -1,8 +1,12 @@
 package admin
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
+
+	"dorisgo/client"
 )
 
 func TestJudge(t *testing.T) {
@@ -58,6 +62,39 @@ func TestNoLeader(t *testing.T) {
 		s.judge(nil)
 		if !strings.Contains(s.Problems[0].Cure, want) {
 			t.Errorf("b is up: %v, %+v", up, s.Problems[0])
+		}
+	}
+}
+
+// withoutProblems is a frontend that has no rows for any SHOW, and fails that of the problems.
+type withoutProblems struct{ err error }
+
+func (w withoutProblems) Run(_ context.Context, stmt string) (*client.Result, error) {
+	if strings.Contains(stmt, "/problems") {
+		return nil, w.err
+	}
+	return &client.Result{}, nil
+}
+
+// TestLookAtAnOlderFrontend: it has no list of problems. Any other failure is not passed over.
+func TestLookAtAnOlderFrontend(t *testing.T) {
+	for text, fails := range map[string]bool{
+		"Error 1235 (42000): SHOW PROC '/cluster_health/problems' is not supported, the paths are /backends": false,
+		"invalid connection": true,
+	} {
+		if _, err := Look(t.Context(), withoutProblems{errors.New(text)}); (err != nil) != fails {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+// TestDamagedTablets: to start backends is no cure while all are up.
+func TestDamagedTablets(t *testing.T) {
+	for alive, want := range map[bool]int{true: 1, false: 3} {
+		s := &Status{Frontends: []Frontend{{Address: "a:9010", Leads: true, Alive: true}}, Backends: []Backend{{Alive: alive}}, Databases: []Health{{DB: "d", Unreadable: 1}}}
+		s.judge(nil, row{"Kind": "damaged_tablet", "DbName": "d", "Problem": "damaged", "Cure": "restore"})
+		if len(s.Problems) != want || s.Problems[want-1] != (Problem{"damaged", "restore"}) {
+			t.Errorf("alive %v: %+v", alive, s.Problems)
 		}
 	}
 }

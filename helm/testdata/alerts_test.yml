@@ -1,13 +1,49 @@
-# For promtool: two backends on one host, and a pod that starts with a damaged WAL.
+# For promtool: two backends on one host.
 rule_files: [alerts.yml]
 tests:
 - input_series:
   - {series: 'doris_fe_backend_alive{job="dorisgo",host="a",backend_id="1"}', values: 1x200}
   - {series: 'doris_fe_backend_alive{job="dorisgo",host="a",backend_id="2"}', values: 0x200}
-  - {series: 'doris_be_wal_quarantined_total{job="dorisgo",instance="new"}', values: _x5 1x200}
-  - {series: 'doris_be_wal_quarantined_total{job="dorisgo",instance="ok"}', values: 0x200}
   interval: 1m
   promql_expr_test:
   - {expr: 'count(ALERTS{alertname="DorisgoBackendDown"})', eval_time: 10m, exp_samples: [{value: 1}]}
-  - {expr: 'count(ALERTS{alertname="DorisgoWALSetAside"})', eval_time: 10m, exp_samples: [{value: 1}]}
-  - {expr: 'count(ALERTS{alertname="DorisgoWALSetAside"})', eval_time: 80m, exp_samples: []}
+# A WAL that is set aside for two hours, across an election.
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",instance="a",kind="wal_set_aside"}', values: 0x4 1x25 stale}
+  - {series: 'dorisgo_fe_problems{job="dorisgo",instance="b",kind="wal_set_aside"}', values: _x32 1x90 0x20}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoWALSetAside"})', eval_time: 3m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoWALSetAside"})', eval_time: 31m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoWALSetAside"})', eval_time: 120m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoWALSetAside"})', eval_time: 126m, exp_samples: []}
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="invisible"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoRowsNotVisible",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoRowsNotVisible"})', eval_time: 35m, exp_samples: []}
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="publish"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoRowsNotVisible",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoRowsNotVisible"})', eval_time: 35m, exp_samples: []}
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="damaged_tablet"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoTabletDamaged",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoTabletDamaged"})', eval_time: 35m, exp_samples: []}
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="flush"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoCompactionFails",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoCompactionFails"})', eval_time: 35m, exp_samples: []}
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="compaction"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoCompactionFails",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoCompactionFails"})', eval_time: 35m, exp_samples: []}

@@ -19,12 +19,20 @@
   labels: {severity: critical}
   annotations: {summary: Acknowledged rows are lost, runbook: "docs/alerts.md#dorisgorowslost"}
 - alert: DorisgoWALSetAside
-  # Damage is found at start-up, so the first sample of a new series may already have it.
-  expr: >-
-    increase(doris_be_wal_quarantined_total{CLUSTER}[1h]) > 0
-    or (doris_be_wal_quarantined_total{CLUSTER} > 0 unless doris_be_wal_quarantined_total{CLUSTER} offset 1h)
+  # Only the leader has dorisgo_fe_problems: two minutes bridge an election.
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="wal_set_aside"}[2m])) > 0
   labels: {severity: critical}
-  annotations: {summary: "{{ $labels.pod }} has set a damaged WAL file aside", runbook: "docs/alerts.md#dorisgowalsetaside"}
+  annotations: {summary: "{{ $value }} WAL files are set aside", runbook: "docs/alerts.md#dorisgowalsetaside"}
+- alert: DorisgoRowsNotVisible
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind=~"invisible|publish"}[2m])) > 0
+  for: 5m
+  labels: {severity: critical}
+  annotations: {summary: Committed rows are not published, runbook: "docs/alerts.md#dorisgorowsnotvisible"}
+- alert: DorisgoTabletDamaged
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="damaged_tablet"}[2m])) > 0
+  for: 5m
+  labels: {severity: critical}
+  annotations: {summary: "{{ $value }} tables have tablets without a sound replica", runbook: "docs/alerts.md#dorisgotabletdamaged"}
 - alert: DorisgoGroupsNotCommitted
   expr: increase(doris_be_wal_replay_failures_total{CLUSTER}[10m]) > 0
   for: 10m
@@ -53,3 +61,8 @@
   for: 6h
   labels: {severity: warning}
   annotations: {summary: "The tablets of {{ $labels.pod }} get more and more files", runbook: "docs/alerts.md#dorisgocompactiontooslow"}
+- alert: DorisgoCompactionFails
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind=~"flush|compaction"}[2m])) > 0
+  for: 15m
+  labels: {severity: warning}
+  annotations: {summary: A backend cannot flush or compact a table, runbook: "docs/alerts.md#dorisgocompactionfails"}
