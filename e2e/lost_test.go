@@ -122,3 +122,36 @@ func TestSalvage(t *testing.T) {
 	s.run("TRUNCATE TABLE t")
 	a.stop()
 }
+
+// TestLostWithABackend: the rows in the WAL of a backend that is given up are named before and
+// after, and are lost wherever an operator looks, until the label is cleaned.
+func TestLostWithABackend(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	s := connect(t, c.address(""))
+	createT(s, `, "group_commit_interval_ms" = "600000"`)
+	s.run("SET group_commit = async_mode")
+	s.run("INSERT INTO db.t (id) VALUES (1)")
+	label, id := s.column("SHOW TRANSACTION FROM db WHERE status = 'prepare'", "Label"), s.column("SHOW BACKENDS", "BackendId")
+	c.be[0].kill()
+	for _, step := range []struct {
+		command string
+		code    int
+		says    string
+		lost    string
+	}{
+		{"be drop " + id, 2, "\n  the rows of group " + label + " of table db.t,", "0"},
+		{"be drop --accept-loss " + id, 0, "the rows of group " + label + " of table db.t,", "1"},
+		{"cluster health", 1, "acknowledged rows of table t are lost, backend " + id + " (dropped)", "1"},
+		{"cluster health", 1, "CLEAN LABEL " + label + " FROM db", "1"},
+	} {
+		code, out, told := tool(t, "", append(strings.Fields(step.command), "-P", fmt.Sprint(c.mysql))...)
+		if lost := metric(t, c.feHTTP, "dorisgo_fe_lost_groups"); code != step.code || !strings.Contains(out+told, step.says) || lost != step.lost {
+			t.Errorf("%s: exit code %d, %s lost groups\n%s%s", step.command, code, lost, out, told)
+		}
+	}
+	s.run("CLEAN LABEL " + label + " FROM db")
+	if n := metric(t, c.feHTTP, "dorisgo_fe_lost_groups"); n != "0" {
+		t.Errorf("%s groups are lost after CLEAN LABEL", n)
+	}
+}

@@ -113,16 +113,10 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	unconverted.Send(ch, float64(c.n.Exec.Unconverted.Load()))
 	c.n.Raft.View(func(st *meta.State) {
 		level.Send(ch, float64(st.FeatureLevel()))
-		lost := 0
 		for _, b := range st.Backends() {
-			for _, t := range st.Groups(b.ID) {
-				if t.Group.Lost {
-					lost++
-				}
-			}
 			alive.Send(ch, number(b.Alive), fmtID(b.ID), b.Host)
 		}
-		lostGroups.Send(ch, float64(lost))
+		lostGroups.Send(ch, float64(st.LostCount()))
 		all, reused := st.TokenCount()
 		tokens.Send(ch, float64(all))
 		reusedTokens.Send(ch, float64(reused))

@@ -222,9 +222,16 @@ func (s *State) dropBackend(c *DropBackend) (Result, error) {
 				"backend %d still has %d replicas and %d unfinished WALs", b.ID, replicas, groups)
 		}
 	}
-	s.book.DropOwner(c.ID, c.WallMs)
+	s.book.DropOwner(c.ID, c.WallMs, func(g *txn.Txn) bool {
+		return s.featureLevel >= 2 && s.LostWithWAL(g)
+	})
 	delete(s.backends, c.ID)
 	return Result{ID: c.ID}, nil
+}
+
+// LostWithWAL reports whether a table may lack acknowledged rows once a group's WAL is gone.
+func (s *State) LostWithWAL(g *txn.Txn) bool {
+	return g.HasWAL() && (g.State.Undecided() || g.Group.Lost) && s.GroupTable(g.TableID) != nil
 }
 
 // OnlyOn are the tables that lose rows with a BE: no other one has a complete replica of one of
@@ -233,7 +240,9 @@ func (s *State) OnlyOn(backendID int64) []*Table {
 	ids := map[int64]bool{}
 	for _, p := range s.places {
 		for _, holders := range p.holders {
-			if len(holders) == 1 && holders[0] == backendID {
+			// The replicas of a dropped BE are listed until the scheduler takes them out.
+			elsewhere := slices.ContainsFunc(holders, func(id int64) bool { return id != backendID && s.backends[id] != nil })
+			if !elsewhere && slices.Contains(holders, backendID) {
 				ids[p.tableID] = true
 			}
 		}

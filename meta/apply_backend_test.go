@@ -189,6 +189,47 @@ func TestDropBackendCountsReplicasAndGroups(t *testing.T) {
 	}
 }
 
+// TestGroupsAreLostWithTheirBackend: from level 2 on, until the loss is acknowledged or the table erased.
+func TestGroupsAreLostWithTheirBackend(t *testing.T) {
+	for level, want := range map[uint32]string{1: "ABORTED", 2: "LOST"} {
+		r := newRoom(t)
+		r.s.featureLevel = level
+		r.do(&CreateTable{DB: "d", Table: r.newTable("gone")})
+		async := func(table, label string) *txn.Txn { return r.begin(table, label, &txn.GroupRecord{Async: true}) }
+		open, other, done, needless := async("t", "group_commit_1"), async("t", "group_commit_2"), async("t", "group_commit_3"), async("gone", "group_commit_4")
+		sync := r.begin("t", "group_commit_5", &txn.GroupRecord{})
+		r.do(r.commit(done, r.table("t")))
+		r.do(&DropTable{DB: "d", Name: "gone", Force: true})
+		r.do(&DropBackend{ID: r.be, Force: true, WallMs: 7})
+		for _, c := range []struct {
+			g    *txn.Txn
+			want string
+		}{{open, want}, {other, want}, {done, "COMMITTED"}, {needless, "ABORTED"}, {sync, "ABORTED"}} {
+			if x := r.s.Txn(c.g.ID); x.Status() != c.want || x.State.Undecided() || x.HasWAL() != (c.want == "LOST") {
+				t.Errorf("level %d: %s is %s, %+v, want %s", level, x.Label, x.State, x.Group, c.want)
+			}
+		}
+		if level == 1 {
+			continue
+		}
+		var image bytes.Buffer
+		if err := r.s.Snapshot().Write(&image); err != nil {
+			t.Fatal(err)
+		}
+		if back, err := Restore(&image); err != nil || back.LostCount() != 2 {
+			t.Fatalf("the snapshot lacks the lost groups: %v", err)
+		}
+		r.do(&ReleaseLost{TxnID: open.ID})
+		if n := r.s.LostCount(); n != 1 {
+			t.Errorf("%d groups are lost after one of two was acknowledged", n)
+		}
+		r.do(&DropTable{DB: "d", Name: "t", Force: true})
+		if n := r.s.LostCount(); n != 0 {
+			t.Errorf("%d groups of an erased table are lost", n)
+		}
+	}
+}
+
 // TestModifyBackend: tags are set one by one, taken away by an empty value, and
 // survive a registration and a snapshot.
 func TestModifyBackend(t *testing.T) {

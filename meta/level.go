@@ -23,7 +23,8 @@ import (
 // A level that a release has is frozen (docs/releases.md). Level 1 is that of 0.1.0 and 0.2.0.
 // Level 2 brings:
 //
-//   - tables in the recycle bin get new replicas and take the commits of their async groups.
+//   - tables in the recycle bin get new replicas and take the commits of their async groups;
+//   - the open groups of a backend that is dropped by force are lost, not just aborted.
 var FeatureLevel = 2 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows

@@ -63,6 +63,18 @@ func (s *State) RunningTxns(dbID int64) int { return s.book.Running(dbID) }
 // Their number is what decommission and DROP BACKEND wait for (rule 10).
 func (s *State) Groups(backendID int64) []*txn.Txn { return s.book.Groups(backendID) }
 
+// LostCount is the number of groups whose loss no operator has acknowledged. Those that have
+// neither database nor BE do not count: nothing waits for them, and CLEAN LABEL cannot name them.
+func (s *State) LostCount() int {
+	n := 0
+	for _, g := range s.book.LostGroups() {
+		if s.Database(g.DBID) != nil || s.backends[g.Owner.BackendID] != nil {
+			n++
+		}
+	}
+	return n
+}
+
 // GroupCount is the number of Groups.
 func (s *State) GroupCount(backendID int64) int { return s.book.GroupCount(backendID) }
 

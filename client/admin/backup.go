@@ -99,10 +99,7 @@ func (o *BackupOrder) Run(ctx context.Context, c *client.Conn, progress io.Write
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout+time.Minute)
 	defer cancel()
-	rows, _ := ask(ctx, c, "SHOW WARNINGS") //nolint:errcheck // the next statement reports a lost connection
-	for _, r := range rows {
-		fmt.Fprintln(progress, "warning:", r["Message"])
-	}
+	_ = TellWarnings(ctx, c, progress) //nolint:errcheck // the next statement reports a lost connection
 	for told := ""; ; {
 		job, err := o.latest(ctx, c, verb)
 		state := strings.TrimSpace(job["State"] + " " + job["Progress"] + " " + job["TaskErrMsg"])

@@ -187,6 +187,7 @@ func Decommission(ctx context.Context, c *client.Conn, which string, cancel bool
 }
 
 // DropBackend gives up a backend and what only it has, and returns its last state.
+// TellWarnings says afterwards what is lost.
 func DropBackend(ctx context.Context, c *client.Conn, which string) (*Backend, error) {
 	b, err := findBackend(ctx, c, which)
 	if err != nil {
@@ -194,6 +195,29 @@ func DropBackend(ctx context.Context, c *client.Conn, which string) (*Backend, e
 	}
 	_, err = ask(ctx, c, "ALTER SYSTEM DROPP BACKEND %s", quote(b.Address))
 	return b, err
+}
+
+// Losses says what DropBackend would give up. Frontends of 0.2.0 and before name nothing.
+func Losses(ctx context.Context, c *client.Conn, which string) ([]string, error) {
+	b, err := findBackend(ctx, c, which)
+	if err != nil {
+		return nil, err
+	}
+	// With one P the statement is always refused.
+	_, err = ask(ctx, c, "ALTER SYSTEM DROP BACKEND %s", quote(b.Address))
+	if err == nil || !strings.Contains(err.Error(), "use DROPP") {
+		return nil, err
+	}
+	return strings.Split(err.Error(), "\nwould be lost: ")[1:], nil
+}
+
+// TellWarnings writes the warnings of a connection's last statement.
+func TellWarnings(ctx context.Context, c *client.Conn, to io.Writer) error {
+	rows, err := ask(ctx, c, "SHOW WARNINGS")
+	for _, r := range rows {
+		fmt.Fprintln(to, "warning:", r["Message"])
+	}
+	return err
 }
 
 // AwaitGone waits until b has left the cluster with nothing, and tells on the way what it

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -104,14 +106,27 @@ func backendCommands() []*cobra.Command {
 		return found(b, err)
 	}, backendNames)
 	decommission.Flags().BoolVar(&wait, "wait", false, "return once it has left; standard error shows what it still has")
-	drop := askCluster(&cobra.Command{
+	drop := &cobra.Command{
 		Use: "drop HOST:HEARTBEAT_PORT", Short: "Give up a backend that is lost for good, with what only it has", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo be drop db3:9050 --accept-loss -H db1",
-	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+	}
+	askCluster(drop, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		if !accept {
-			return nil, usageError{errors.New("rows that only this backend has would be lost: repeat with --accept-loss, or empty it first with dorisgo be decommission")}
+			losses, err := admin.Losses(ctx, s, args[0])
+			if err != nil {
+				losses = []string{"cannot learn which: " + err.Error()}
+			}
+			const refusal = "rows that only this backend has would be lost: repeat with --accept-loss, or empty it first with dorisgo be decommission"
+			return nil, usageError{errors.New(strings.Join(append([]string{refusal}, losses...), "\n  "))}
 		}
-		return found(admin.DropBackend(ctx, s, args[0]))
+		b, err := admin.DropBackend(ctx, s, args[0])
+		if err != nil {
+			return nil, err
+		}
+		if err := admin.TellWarnings(ctx, s, drop.ErrOrStderr()); err != nil {
+			fmt.Fprintln(drop.ErrOrStderr(), "warning: cannot learn what was lost, see dorisgo cluster status:", err)
+		}
+		return b, nil
 	}, backendNames)
 	drop.Flags().BoolVar(&accept, "accept-loss", false, "give up what no other backend has")
 	return []*cobra.Command{

@@ -37,7 +37,7 @@ func (s *Session) alterSystem(st *ddl.AlterSystem) (meta.Command, error) {
 		}
 		return nil, doriserr.New(doriserr.Unsupported, "backends register by themselves: start one whose be.conf names a frontend (host:rpc_port) in the key frontends")
 	case ddl.DropBackend:
-		return nil, doriserr.New(doriserr.Analysis, "It is highly NOT RECOMMENDED to use DROP BACKEND stmt.It is not safe to directly drop a backend. All data on this backend will be discarded permanently. If you insist, use DROPP instead of DROP")
+		return nil, s.refuseDrop(be)
 	}
 	if be == nil {
 		return nil, doriserr.New(doriserr.Analysis, "Backend does not exist[%s]", host)
@@ -59,19 +59,41 @@ func (s *Session) alterSystem(st *ddl.AlterSystem) (meta.Command, error) {
 	return nil, doriserr.New(doriserr.Unsupported, "this form of ALTER SYSTEM is not supported yet")
 }
 
-// nameLosses says, as warnings and in the log, what is gone with a backend that is given up.
-func (s *Session) nameLosses(be *meta.Backend) {
-	var lost []string
+// losses says what is gone with a backend that is given up.
+func (s *Session) losses(be *meta.Backend) (lost []string) {
 	s.srv.Node.View(func(st *meta.State) {
 		for _, t := range st.OnlyOn(be.ID) {
 			lost = append(lost, fmt.Sprintf("rows of table %s.%s: no other backend has all of its tablets", st.Database(t.DBID).Name, t.Name))
 		}
 		for _, g := range st.Groups(be.ID) {
-			if db := st.Database(g.DBID); db != nil && g.State.Undecided() {
-				lost = append(lost, fmt.Sprintf("the rows of group %s in database %s, which are in this backend's write-ahead log", g.Label, db.Name))
+			if db := st.Database(g.DBID); db != nil && st.LostWithWAL(g) {
+				lost = append(lost, fmt.Sprintf("the rows of group %s of table %s.%s, which are in this backend's write-ahead log", g.Label, db.Name, st.GroupTable(g.TableID).Name))
 			}
 		}
 	})
+	return lost
+}
+
+// namedLosses is how many losses a refusal names.
+const namedLosses = 20
+
+// refuseDrop answers DROP BACKEND as Doris does. A line follows for each thing that DROPP would
+// give up, which dorisgo be drop shows. be is nil if there is no such backend.
+func (s *Session) refuseDrop(be *meta.Backend) error {
+	var lost []string
+	if be != nil {
+		lost = s.losses(be)
+	}
+	if more := len(lost) - namedLosses; more > 0 {
+		lost = append(lost[:namedLosses], fmt.Sprintf("%d more tables or groups", more))
+	}
+	text := "It is highly NOT RECOMMENDED to use DROP BACKEND stmt.It is not safe to directly drop a backend. All data on this backend will be discarded permanently. If you insist, use DROPP instead of DROP"
+	return doriserr.New(doriserr.Analysis, "%s", strings.Join(append([]string{text}, lost...), "\nwould be lost: "))
+}
+
+// nameLosses says, as warnings and in the log, what is gone with a backend that is given up.
+func (s *Session) nameLosses(be *meta.Backend) {
+	lost := s.losses(be)
 	for _, what := range lost {
 		s.warn("given up with backend " + hostPort(be.Host, be.HeartbeatPort) + ": " + what)
 	}

@@ -109,16 +109,29 @@ func TestNewTablesAvoidFullDisks(t *testing.T) {
 	}
 }
 
-// TestWhatIsLostWithABackend: DROPP names it.
+// TestWhatIsLostWithABackend: DROPP names it, and so does the refusal of DROP.
 func TestWhatIsLostWithABackend(t *testing.T) {
-	_, _, run := replicated(t)
-	must(t, run, `CREATE TABLE db.single (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "1")`,
-		`ALTER SYSTEM DROPP BACKEND "be3:3"`)
+	w, _, run := replicated(t)
+	must(t, run, `CREATE TABLE db.single (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "1")`)
+	if _, err := run(`ALTER SYSTEM DROP BACKEND "be3:3"`); err == nil || !strings.Contains(err.Error(), "instead of DROP\nwould be lost: rows of table db.single:") {
+		t.Errorf("DROP: %v", err)
+	}
+	must(t, run, `ALTER SYSTEM DROPP BACKEND "be3:3"`)
 	r, err := run("SHOW WARNINGS")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(r.Rows) != 1 || !strings.Contains(*r.Rows[0][2], "rows of table db.single") {
 		t.Errorf("%d warnings", len(r.Rows))
+	}
+	// Backends that were dropped hold nothing.
+	var left []*meta.Backend
+	w.View(func(st *meta.State) { left = st.Backends() })
+	for i, b := range left {
+		_, err := run("ALTER SYSTEM DROP BACKEND " + itoa(b.ID))
+		if err == nil || strings.Contains(err.Error(), "table db.t:") != (i == len(left)-1) {
+			t.Errorf("with %d backends left: %v", len(left)-i, err)
+		}
+		must(t, run, "ALTER SYSTEM DROPP BACKEND "+itoa(b.ID))
 	}
 }

@@ -108,7 +108,7 @@ func transactionColumn(t *txn.Txn) func(string) (string, bool) {
 // lossText says what a group has lost.
 func lossText(state *meta.State, t *txn.Txn) string {
 	table, host := itoa(t.TableID), "dropped"
-	if x := state.Table(t.TableID); x != nil {
+	if x := state.GroupTable(t.TableID); x != nil {
 		table = x.Name
 	}
 	if b := state.Backend(t.Owner.BackendID); b != nil {

@@ -100,13 +100,21 @@ func (b *Book) EndOwner(backendID int64, bootEpoch uint64, reason string, wallMs
 
 // DropOwner ends everything that a backend owns when it is dropped by force:
 // undecided transactions are aborted and group records released, whatever
-// their WALs may hold.
-func (b *Book) DropOwner(backendID, wallMs int64) {
+// their WALs may hold. Those that isLoss picks stay as Lost, until ReleaseLost.
+func (b *Book) DropOwner(backendID, wallMs int64, isLoss func(*Txn) bool) {
 	b.EndOwner(backendID, math.MaxUint64, ReasonDown, wallMs)
 	for _, t := range b.Groups(backendID) {
+		lost := isLoss(t)
 		if t.State.Undecided() {
 			t = b.abort(t, "backend dropped by force", wallMs)
 		}
-		b.release(t)
+		switch {
+		case !lost:
+			b.release(t)
+		case !t.Group.Lost:
+			b.setGroup(t, func(g *GroupRecord) {
+				g.Lost, g.LostMs, g.LostRows = true, wallMs, "its WAL was given up with the backend"
+			})
+		}
 	}
 }

@@ -175,6 +175,20 @@ func (b *Book) Groups(backendID int64) []*Txn { return b.sorted(maps.Keys(b.grou
 // GroupCount is the number of Groups.
 func (b *Book) GroupCount(backendID int64) int { return len(b.groups[backendID]) }
 
+// LostGroups are the groups whose loss no operator has acknowledged, those of dropped
+// backends included, in id order. It walks all unreleased groups.
+func (b *Book) LostGroups() []*Txn {
+	return b.sorted(func(yield func(int64) bool) {
+		for _, set := range b.groups {
+			for id := range set {
+				if b.txns[id].Group.Lost && !yield(id) {
+					return
+				}
+			}
+		}
+	})
+}
+
 // TableGroups are the unreleased groups with WAL of a table over all backends,
 // in id order. It walks all unreleased groups.
 func (b *Book) TableGroups(tableID int64) []*Txn {

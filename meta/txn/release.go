@@ -36,6 +36,15 @@ func (b *Book) ReleaseLost(txnID, wallMs int64) (*Txn, error) {
 	return b.release(t), nil
 }
 
+// ReleaseDropped releases the lost groups of a table that DropOwner has left.
+func (b *Book) ReleaseDropped(tableID int64, dropped func(backendID int64) bool) {
+	for _, t := range b.LostGroups() {
+		if t.TableID == tableID && dropped(t.Owner.BackendID) {
+			b.release(t)
+		}
+	}
+}
+
 // release marks a decided group's WAL as gone.
 func (b *Book) release(t *Txn) *Txn {
 	next := b.setGroup(t, func(g *GroupRecord) { g.Released = true })
