@@ -1,13 +1,11 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"strconv"
 	"strings"
@@ -15,11 +13,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
-	"dorisgo/block"
 	"dorisgo/client/admin"
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/groupcommit/wal"
-	"dorisgo/value"
 )
 
 // walFile is a file as `wal list` prints it.
@@ -138,149 +134,4 @@ func listWALs(ctx context.Context, dirs []string) ([]walFile, error) {
 		}
 	}
 	return out, nil
-}
-
-func walExportCommand() *cobra.Command {
-	c := &cobra.Command{
-		Use: "export FILE…", Short: "Write the rows of WAL files as CSV or JSON lines, for dorisgo load", Args: cobra.MinimumNArgs(1),
-		Long: `Write the rows of WAL files of one table to standard output, as CSV with a line of names or
-as JSON with a line for each row. No node has to run.
-
-Of a damaged file it writes what is sound, says what is not, and ends with exit code 4.
-
-Load only rows of files that were set aside: those of open ones are committed by their
-backend.`,
-		Example: `  dorisgo wal export /data/be/wal/tmp/10002_10003_….unknown > rows.csv
-  dorisgo load --db shop --table orders --header 'format:csv_with_names?column_separator:,?enclose:"' rows.csv
-
-  dorisgo wal export -o json /data/be/wal/tmp/10002_10003_….unknown > rows.json
-  dorisgo load --db shop --table orders --header 'format:json?read_json_by_line:true' rows.json`,
-	}
-	format := output.OneOf(c, "csv", "json")
-	c.RunE = func(cmd *cobra.Command, files []string) error {
-		return exportWALs(cmd.OutOrStdout(), vfs.Default, files, format.String() == "json")
-	}
-	return c
-}
-
-func exportWALs(w io.Writer, fs vfs.FS, files []string, asJSON bool) error {
-	out := bufio.NewWriter(w)
-	var columns []value.Column
-	var unsound []error
-	for _, path := range files {
-		r, h, err := wal.OpenReader(fs, path)
-		if err != nil {
-			return err
-		}
-		if err := r.Close(); err != nil {
-			return err
-		}
-		if columns == nil {
-			columns = h.Columns
-			if !asJSON {
-				if _, err := out.Write(csvNames(columns)); err != nil {
-					return err
-				}
-			}
-		}
-		if !value.SameColumns(columns, h.Columns) {
-			return fmt.Errorf("%s has other columns than %s: export them one by one", path, files[0])
-		}
-		rows := block.New(value.Types(columns))
-		var line []byte
-		_, err = wal.Rows(fs, path, func(r wal.Record) error {
-			rows.Reset()
-			if _, err := block.DecodeAppend(rows, r.Encoded); err != nil {
-				return fmt.Errorf("cannot read the rows of load %x in %s: %w", r.RequestID, path, err)
-			}
-			for i := range rows.Rows() {
-				if line = line[:0]; asJSON {
-					line = appendJSONRow(line, rows, columns, i)
-				} else {
-					line = appendCSVRow(line, rows, i)
-				}
-				if _, err := out.Write(line); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		switch {
-		case errors.Is(err, wal.ErrTorn) || errors.Is(err, wal.ErrDamaged):
-			unsound = append(unsound, fmt.Errorf("%s: %w", path, err))
-		case err != nil:
-			return err
-		}
-	}
-	if err := out.Flush(); err != nil {
-		return err
-	}
-	if len(unsound) > 0 {
-		return partialError{errors.Join(unsound...)}
-	}
-	return nil
-}
-
-func csvNames(columns []value.Column) (line []byte) {
-	for i, c := range columns {
-		if i > 0 {
-			line = append(line, ',')
-		}
-		line = appendEnclosed(line, []byte(c.Name))
-	}
-	return append(line, '\n')
-}
-
-// appendCSVRow encloses all texts, so that none of them is taken for NULL.
-func appendCSVRow(line []byte, rows *block.Block, row int) []byte {
-	for i := range rows.NumCols() {
-		if i > 0 {
-			line = append(line, ',')
-		}
-		switch c := rows.Col(i); {
-		case c.IsNull(row):
-			line = append(line, `\N`...)
-		case c.Type().IsVar():
-			line = appendEnclosed(line, c.Raw(row))
-		default:
-			line = value.AppendText(line, c.Type(), c.Raw(row))
-		}
-	}
-	return append(line, '\n')
-}
-
-func appendEnclosed(line, text []byte) []byte {
-	line = append(line, '"')
-	for _, c := range text {
-		if c == '"' {
-			line = append(line, c)
-		}
-		line = append(line, c)
-	}
-	return append(line, '"')
-}
-
-func appendJSONRow(line []byte, rows *block.Block, columns []value.Column, row int) []byte {
-	line = append(line, '{')
-	for i := range columns {
-		if i > 0 {
-			line = append(line, ',')
-		}
-		line = append(appendJSONString(line, []byte(columns[i].Name)), ':')
-		switch c := rows.Col(i); {
-		case c.IsNull(row):
-			line = append(line, "null"...)
-		case c.Type().IsVar():
-			line = appendJSONString(line, c.Raw(row))
-		default:
-			// As a text it is exact for every reader, and may be NaN.
-			line = append(value.AppendText(append(line, '"'), c.Type(), c.Raw(row)), '"')
-		}
-	}
-	return append(line, "}\n"...)
-}
-
-func appendJSONString(line, text []byte) []byte {
-	quoted, _ := json.Marshal(string(text)) // a text always has a form
-	return append(line, quoted...)
 }

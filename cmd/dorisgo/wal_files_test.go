@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
 
@@ -64,7 +65,7 @@ func TestExportWAL(t *testing.T) {
 			"{\"id\":\"10\",\"a \\\"b\\\"\":\"é\",\"price\":null}\n" + `{"id":"11","a \"b\"":"last","price":null}` + "\n" + `{"id":"99","a \"b\"":null,"price":"1.50"}` + "\n"},
 	} {
 		var out strings.Builder
-		if err := exportWALs(&out, fs, []string{w.Path()}, tt.asJSON); err != nil || out.String() != tt.want {
+		if err := exportWALs(&out, io.Discard, fs, []string{w.Path()}, tt.asJSON); err != nil || out.String() != tt.want {
 			t.Errorf("JSON %v: %v\n%s\nwant\n%s", tt.asJSON, err, out.String(), tt.want)
 		}
 	}
@@ -78,9 +79,43 @@ func TestExportWAL(t *testing.T) {
 	}
 	f.Close()
 	var out strings.Builder
-	err = exportWALs(&out, fs, []string{w.Path()}, false)
+	err = exportWALs(&out, io.Discard, fs, []string{w.Path()}, false)
 	if _, part := errors.AsType[partialError](err); !part || strings.Count(out.String(), "\n") != 5 {
 		t.Errorf("damaged: %v\n%s", err, out.String())
+	}
+}
+
+// TestExportOldestFirst: whatever the order of the names, a delete follows its upsert.
+func TestExportOldestFirst(t *testing.T) {
+	fs := vfs.NewMem()
+	m, err := wal.Open(fs, []string{"/wal"}, wal.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	columns := []value.Column{{Name: "__DORIS_DELETE_SIGN__", Type: value.Type{Kind: value.TinyInt}}}
+	var files []string
+	for sign, label := range []string{"group_b", "group_a"} {
+		w, err := m.Create(t.Context(), &wal.Header{Label: label, DBID: 1, TableID: 2, Columns: columns, CreatedMs: int64(sign)}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := block.New(value.Types(columns))
+		b.Col(0).AppendInt64(int64(sign))
+		b.EndRow()
+		p, err := w.Enqueue([16]byte{1}, 1, block.AppendEncoded(nil, b))
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-p.Done()
+		w.Seal()
+		<-w.Finished()
+		files = append([]string{w.Path()}, files...)
+	}
+	var out, notes strings.Builder
+	err = exportWALs(&out, &notes, fs, files, false)
+	if err != nil || !strings.HasSuffix(out.String(), "\n0\n1\n") || !strings.Contains(notes.String(), "-H 'hidden_columns: __DORIS_DELETE_SIGN__'") {
+		t.Errorf("%v\n%s%s", err, out.String(), notes.String())
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"dorisgo/meta"
 )
 
 // maxKeys bounds the keys that are told apart.
@@ -131,7 +133,26 @@ func (f *File) layJSON(t *table) text {
 	if len(p.fields) > 0 {
 		p.lacking(t)
 	}
+	p.nameHidden(t)
 	return o
+}
+
+// nameHidden has the keys of hidden columns loaded. Stream Load passes over them unless a
+// header names them, and would store the row of a delete.
+func (p *plan) nameHidden(t *table) {
+	if t.named || p.headers["hidden_columns"] != "" || p.headers["merge_type"] != "" || strings.EqualFold(p.headers["unique_key_update_mode"], "UPDATE_FLEXIBLE_COLUMNS") {
+		return // the headers say what becomes of them
+	}
+	var hidden []string
+	for _, x := range p.fields {
+		if x.column == meta.DeleteSignColumn || x.column == meta.SequenceColumn {
+			hidden = append(hidden, x.column)
+		}
+	}
+	if hidden != nil {
+		p.headers["hidden_columns"] = strings.Join(hidden, ",")
+		p.find("hidden %s", listOf("column", hidden))
+	}
 }
 
 // field is that of a key, nil if there are too many.

@@ -89,6 +89,8 @@ func TestInto(t *testing.T) {
 		{"given headers win", head + "1,\"a\",,\n", Options{Headers: map[string]string{"enclose": "", "skip_lines": "0"}}, `id|name|born|price|1|"a"|||`},
 		{"an expression gets the text", head + "1,a,1/2/2024,\n", Options{Headers: map[string]string{"columns": "born=str_to_date(born,'%d/%m/%Y')"}}, "1|a|1/2/2024||"},
 		{"JSON Lines", `{"ID":1, "born":"17/05/1990","x":2}` + "\n", Options{}, `sent:{"ID":1, "born":"1990-05-17","x":2}`},
+		{"a delete in JSON", `{"id":1,"__DORIS_DELETE_SIGN__":1}`, Options{}, "hidden_columns:__DORIS_DELETE_SIGN__ "},
+		{"and in CSV", "id,name,born,price,__DORIS_DELETE_SIGN__\n1,a,,,1\n", Options{}, "`price`,`__DORIS_DELETE_SIGN__` "},
 		{"an array", "[\n{\"id\":1}\n]", Options{}, "1|||| format:json strip_outer_array:true"},
 		{"a workbook", "PK\x03\x04", Options{}, "save the sheet as CSV"},
 	} {
