@@ -113,6 +113,17 @@ func TestHungReplica(t *testing.T) {
 	})
 }
 
+func TestNoReplicaInService(t *testing.T) {
+	tb := table(meta.DuplicateKeys, []int{0}, []int64{1})
+	tb.Partitions[0].Tablets[0].Replicas[0].Cloning = true
+	s := newSink(nil, &writer{})
+	defer s.Close()
+	const want = "tablet 100 takes no rows: all of its replicas are damaged, lost or being copied, see `dorisgo cluster status`"
+	if _, err := s.Write(t.Context(), Txn{ID: 1}, tb, blockOf(tb, row{key(1), "a"}), false); err == nil || err.Error() != want {
+		t.Error(err)
+	}
+}
+
 // TestReplicasThatCount: one that is cloned gets the rows and counts for no
 // majority; too few replicas fail the write, whose context ends it at once.
 func TestReplicasThatCount(t *testing.T) {

@@ -191,6 +191,9 @@ func (w *write) tabletWrite(b *builtRowset) *tabletWrite {
 }
 
 func notWritten(tablet int64, written, replicas int, cause error) error {
+	if cause == nil { // no write has failed, so none counted
+		return fmt.Errorf("tablet %d takes no rows: all of its replicas are damaged, lost or being copied, see `dorisgo cluster status`", tablet)
+	}
 	err := fmt.Errorf("tablet %d has %d of %d replicas written, fewer than a majority: %w", tablet, written, replicas, cause)
 	if doriserr.Is(cause, doriserr.Unknown) {
 		return doriserr.New(doriserr.NoBackend, "%s", err)
