@@ -6,8 +6,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-
-	"github.com/minio/minio-go/v7"
 )
 
 // List returns the sorted base names of the files in a folder, those of local drafts included.
@@ -52,5 +50,5 @@ func (d directory) syncParent(name string) error {
 func (*bucket) MakeFolder(string) error { return nil }
 
 func (b *bucket) Remove(ctx context.Context, key string) error {
-	return b.failed(ctx, "remove", key, b.core.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}))
+	return b.failed(ctx, "remove", key, b.remove(ctx, key))
 }

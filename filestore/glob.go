@@ -54,6 +54,12 @@ func Glob(ctx context.Context, s Store, pattern string) ([]string, error) {
 	return names, nil
 }
 
+// Match reports whether a name, or a part of one between slashes, matches a pattern of Glob.
+func Match(pattern, name string) bool {
+	re, ok := compile(pattern)
+	return pattern == name || ok && re.MatchString(name)
+}
+
 var (
 	piece       = regexp.MustCompile(`(?s)\[[^]/]+]|\{[^{}/]*}|.`)
 	numberRange = regexp.MustCompile(`^(\d{1,9})\.\.(\d{1,9})$`)

@@ -125,7 +125,7 @@ func (r *exact) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (d directory) Create(name string) (Draft, error) {
+func (d directory) Create(name string, _ int64) (Draft, error) {
 	temp := path.Join(path.Dir(name), "."+rand.Text()+".tmp")
 	f, err := d.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

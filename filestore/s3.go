@@ -4,16 +4,15 @@ import (
 	"bytes"
 	"context"
 	"crypto/md5"
+	"crypto/x509"
 	"encoding/base64"
 	"errors"
-	"io"
 	"iter"
-	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"strings"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -36,10 +35,13 @@ type S3 struct {
 }
 
 const (
-	// partSize is what an upload keeps in memory. S3 wants at least 5 MiB.
-	partSize = 8 << 20
-	// replyWait bounds the wait for a connection, for the start of a reply, and for the
-	// requests that outlive their caller's context.
+	// An upload keeps one part in memory. S3 wants at least 5 MiB in each, and takes maxParts
+	// of them, up to maxObject bytes.
+	minPart   = 8 << 20
+	maxParts  = 10_000
+	maxObject = 5 << 40
+	// replyWait bounds the wait for a connection, any silence on it, and the requests that
+	// outlive their caller's context.
 	replyWait = 30 * time.Second
 )
 
@@ -47,37 +49,32 @@ type bucket struct {
 	core      *minio.Core
 	name      string
 	transport *http.Transport
+	// answered is set once the service has replied to anything.
+	answered atomic.Bool
 }
 
 // OpenS3 prepares requests to a bucket; it sends none. Redirects are never followed.
-func OpenS3(c *S3) (Store, error) {
-	b := &bucket{name: c.Bucket, transport: &http.Transport{
-		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         (&net.Dialer{Timeout: replyWait, Control: refuseLinkLocal}).DialContext,
-		TLSHandshakeTimeout: replyWait, ResponseHeaderTimeout: replyWait, IdleConnTimeout: replyWait, DisableCompression: true,
-	}}
+func OpenS3(c *S3) (Store, error) { return openBucket(c, dialer.DialContext) }
+
+func openBucket(c *S3, dial dialFunc) (Store, error) {
+	b := &bucket{name: c.Bucket, transport: newTransport(dial)}
 	o := &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, c.SecretKey, c.SessionToken),
-		Secure: !c.Plain, Region: c.Region, Transport: b.transport, MaxRetries: 4, BucketLookup: minio.BucketLookupDNS,
+		Secure: !c.Plain, Region: c.Region, Transport: b.transport, MaxRetries: libraryAttempts, BucketLookup: minio.BucketLookupDNS,
 	}
-	if c.PathStyle || net.ParseIP((&url.URL{Host: c.Endpoint}).Hostname()) != nil {
+	address, err := netip.ParseAddr((&url.URL{Host: c.Endpoint}).Hostname())
+	// The wildcard of a certificate does not cover a bucket with dots.
+	if c.PathStyle || err == nil || !c.Plain && strings.Contains(c.Bucket, ".") {
 		o.BucketLookup = minio.BucketLookupPath
 	}
-	var err error
-	if b.core, err = minio.NewCore(c.Endpoint, o); err != nil {
+	// Behind a proxy the dialer sees only the proxy's address.
+	if err = checkAddress(address); err == nil {
+		b.core, err = minio.NewCore(c.Endpoint, o)
+	}
+	if err != nil {
 		return nil, doriserr.Wrap(doriserr.BadProperty, err, "invalid S3 endpoint")
 	}
 	return b, nil
-}
-
-// refuseLinkLocal keeps requests away from the metadata services of clouds, which hand out
-// the machine's credentials. It sees the address after the name was resolved.
-func refuseLinkLocal(_, address string, _ syscall.RawConn) error {
-	a, err := netip.ParseAddrPort(address)
-	if err == nil && a.Addr().IsLinkLocalUnicast() {
-		return errors.New("link-local addresses are not allowed")
-	}
-	return err
 }
 
 func (b *bucket) Close() error {
@@ -97,63 +94,53 @@ func (b *bucket) failed(ctx context.Context, verb, key string, err error) error 
 	if e, ok := errors.AsType[minio.ErrorResponse](err); ok {
 		return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %.64s (HTTP %d)", verb, b.name, key, e.Code, e.StatusCode)
 	}
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s; give the backends the authority's certificate, by SSL_CERT_DIR or the chart's extraCA", verb, b.name, key, err)
+	}
 	return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s", verb, b.name, key, err)
 }
 
 func (b *bucket) list(ctx context.Context, prefix string, depth int) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		for o := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: strings.Count(prefix, "/") < depth}) {
-			if !strings.HasSuffix(o.Key, "/") && !yield(o.Key, b.failed(ctx, "list", prefix, o.Err)) {
+		opts := minio.ListObjectsOptions{Prefix: prefix, Recursive: strings.Count(prefix, "/") < depth}
+		for r := (retries{}); ; {
+			var err error
+			for o := range b.core.ListObjectsIter(ctx, b.name, opts) {
+				if err = o.Err; err != nil {
+					break
+				}
+				if strings.HasSuffix(o.Key, "/") {
+					continue
+				}
+				b.answered.Store(true)
+				if opts.StartAfter, r = o.Key, (retries{}); !yield(o.Key, nil) {
+					return
+				}
+			}
+			if !b.transient(err) || !r.wait(ctx) {
+				if err != nil {
+					yield("", b.failed(ctx, "list", prefix, err))
+				}
 				return
 			}
 		}
 	}
 }
 
-func (b *bucket) Open(ctx context.Context, key string) (File, error) {
-	info, err := b.core.StatObject(ctx, b.name, key, minio.StatObjectOptions{})
-	if err == nil && info.Size < 0 {
-		err = errors.New("the service does not report its size")
+func (b *bucket) Create(key string, size int64) (Draft, error) {
+	if size > maxObject {
+		return nil, doriserr.New(doriserr.ExceededLimit, "cannot write s3://%s/%s: it has %d bytes, and an object at most 5 TiB", b.name, key, size)
 	}
-	if err != nil {
-		return nil, b.failed(ctx, "read", key, err)
-	}
-	return &object{b, key, info.ETag, info.Size}, nil
+	return &upload{b: b, key: key, partSize: int(max(minPart, (size+maxParts-1)/maxParts))}, nil
 }
-
-type object struct {
-	b         *bucket
-	key, etag string
-	size      int64
-}
-
-func (o *object) Size() int64  { return o.size }
-func (o *object) Close() error { return nil }
-
-func (o *object) Range(ctx context.Context, offset, n int64) (io.ReadCloser, error) {
-	var opts minio.GetObjectOptions
-	if err := opts.SetRange(offset, offset+n-1); err != nil {
-		return nil, err
-	}
-	body, info, _, err := o.b.core.GetObject(ctx, o.b.name, o.key, opts)
-	if err == nil && info.ETag != o.etag {
-		body.Close()
-		err = errors.New("the object changed while it was read")
-	}
-	if err != nil {
-		return nil, o.b.failed(ctx, "read", o.key, err)
-	}
-	return &exact{body, ctx, n}, nil
-}
-
-func (b *bucket) Create(key string) (Draft, error) { return &upload{b: b, key: key}, nil }
 
 // upload is a multipart upload, which is invisible until it is completed.
 type upload struct {
-	b       *bucket
-	key, id string
-	buf     []byte
-	parts   []minio.CompletePart
+	b        *bucket
+	key, id  string
+	partSize int
+	buf      []byte
+	parts    []minio.CompletePart
 	// mayExist is set before the request that publishes, whose reply can be lost.
 	mayExist, published bool
 }
@@ -165,8 +152,8 @@ func detached(ctx context.Context) (context.Context, context.CancelFunc) {
 
 func (u *upload) Write(ctx context.Context, p []byte) error {
 	for len(p) > 0 {
-		n := min(len(p), partSize-len(u.buf))
-		if u.buf, p = append(u.buf, p[:n]...), p[n:]; len(u.buf) == partSize {
+		n := min(len(p), u.partSize-len(u.buf))
+		if u.buf, p = append(u.buf, p[:n]...), p[n:]; len(u.buf) == u.partSize {
 			if err := u.flush(ctx); err != nil {
 				return err
 			}
@@ -175,17 +162,30 @@ func (u *upload) Write(ctx context.Context, p []byte) error {
 	return nil
 }
 
-func (u *upload) flush(ctx context.Context) (err error) {
+// contentMD5 goes with every PUT: a bucket with Object Lock refuses one without.
+func contentMD5(p []byte) string {
+	sum := md5.Sum(p)
+	return base64.StdEncoding.EncodeToString(sum[:])
+}
+
+func (u *upload) flush(ctx context.Context) error {
 	if u.id == "" {
 		begin, cancel := detached(ctx)
 		defer cancel()
-		if u.id, err = u.b.core.NewMultipartUpload(begin, u.b.name, u.key, minio.PutObjectOptions{}); err != nil {
+		err := u.b.try(ctx, func() (err error) {
+			u.id, err = u.b.core.NewMultipartUpload(begin, u.b.name, u.key, minio.PutObjectOptions{})
+			return err
+		})
+		if err != nil {
 			return u.b.failed(ctx, "write", u.key, err)
 		}
 	}
-	sum, number := md5.Sum(u.buf), len(u.parts)+1
-	part, err := u.b.core.PutObjectPart(ctx, u.b.name, u.key, u.id, number, bytes.NewReader(u.buf), int64(len(u.buf)),
-		minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true})
+	var part minio.ObjectPart
+	number, opts := len(u.parts)+1, minio.PutObjectPartOptions{Md5Base64: contentMD5(u.buf), DisableContentSha256: true}
+	err := u.b.try(ctx, func() (err error) {
+		part, err = u.b.core.PutObjectPart(ctx, u.b.name, u.key, u.id, number, bytes.NewReader(u.buf), int64(len(u.buf)), opts)
+		return err
+	})
 	// The transport may still read the old buffer.
 	u.parts, u.buf = append(u.parts, minio.CompletePart{PartNumber: number, ETag: part.ETag}), nil
 	return u.b.failed(ctx, "write", u.key, err)
@@ -198,29 +198,38 @@ func (u *upload) Finish(ctx context.Context) error {
 	return u.flush(ctx)
 }
 
-func (u *upload) Publish(ctx context.Context) (err error) {
-	ctx, cancel := detached(ctx)
+func (u *upload) Publish(ctx context.Context) error {
+	request, cancel := detached(ctx)
 	defer cancel()
 	u.mayExist = true
-	if u.id == "" {
-		_, err = u.b.core.PutObject(ctx, u.b.name, u.key, bytes.NewReader(nil), 0, "", "", minio.PutObjectOptions{DisableContentSha256: true})
-	} else {
-		_, err = u.b.core.CompleteMultipartUpload(ctx, u.b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
-	}
+	// Only the request under way outlives ctx: a backup must not publish after its lease.
+	err := u.b.try(ctx, func() (err error) {
+		if u.id == "" {
+			_, err = u.b.core.PutObject(request, u.b.name, u.key, bytes.NewReader(nil), 0, contentMD5(nil), "", minio.PutObjectOptions{DisableContentSha256: true})
+		} else {
+			_, err = u.b.core.CompleteMultipartUpload(request, u.b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
+		}
+		return err
+	})
 	u.published = err == nil
-	return u.b.failed(ctx, "write", u.key, err)
+	return u.b.failed(request, "write", u.key, err)
 }
 
 func (u *upload) Discard(ctx context.Context) (err error) {
 	ctx, cancel := detached(ctx)
 	defer cancel()
 	if u.id != "" && !u.published {
-		if err = u.b.core.AbortMultipartUpload(ctx, u.b.name, u.key, u.id); minio.ToErrorResponse(err).Code == minio.NoSuchUpload {
+		err = u.b.try(ctx, func() error { return u.b.core.AbortMultipartUpload(ctx, u.b.name, u.key, u.id) })
+		if minio.ToErrorResponse(err).Code == minio.NoSuchUpload {
 			err = nil
 		}
 	}
 	if u.mayExist {
-		err = errors.Join(err, u.b.core.RemoveObject(ctx, u.b.name, u.key, minio.RemoveObjectOptions{}))
+		err = errors.Join(err, u.b.remove(ctx, u.key))
 	}
 	return u.b.failed(ctx, "remove", u.key, err)
+}
+
+func (b *bucket) remove(ctx context.Context, key string) error {
+	return b.try(ctx, func() error { return b.core.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}) })
 }

@@ -4,6 +4,7 @@
 // Invariants:
 //   - No name leads out of the directory, neither by ".." nor by a symbolic link.
 //   - A file has its name only once it is complete and published.
+//   - No wait for a service is without a bound, and a failure that passes within seconds fails nothing.
 //   - Requests are signed with the keys that the caller gave, or not at all; errors
 //     contain neither keys nor the text of a server's reply.
 package filestore
@@ -18,8 +19,8 @@ import (
 type Store interface {
 	// Open opens a file for reading.
 	Open(ctx context.Context, name string) (File, error)
-	// Create starts a file that nobody sees yet.
-	Create(name string) (Draft, error)
+	// Create starts a file that nobody sees yet. size is about what it will have at most.
+	Create(name string, size int64) (Draft, error)
 	// MakeFolder lets files be created in a folder.
 	MakeFolder(name string) error
 	// Remove removes a file durably, if it exists.

@@ -31,7 +31,7 @@ func (r Repository) leased(ctx context.Context, snapshot, owner string, work fun
 	defer cancel()
 	owner = fmt.Sprintf("%.8x", sha256.Sum256([]byte(owner)))
 	own := r.path(leases, fmt.Sprintf("%d.%s.%s.%s", end.Add(leaseMargin).Unix(), snapshot, owner, rand.Text()))
-	if err := r.write(ctx, own, content(nil)); err != nil {
+	if err := r.write(ctx, own, 0, content(nil)); err != nil {
 		return err
 	}
 	defer func() {
@@ -48,7 +48,8 @@ func (r Repository) leased(ctx context.Context, snapshot, owner string, work fun
 		seconds, err := strconv.ParseInt(fields[0], 10, 64)
 		switch until := time.Unix(seconds, 0); {
 		case err != nil || len(fields) != 4: // a draft
-		case time.Now().After(until):
+		// No backend whose clock is within the margin writes a lease that ends so late.
+		case time.Now().After(until), time.Until(until) > leaseWork+2*leaseMargin:
 			if err := r.Store.Remove(ctx, r.path(leases, name)); err != nil {
 				return err
 			}

@@ -162,7 +162,7 @@ func (r Repository) commit(ctx context.Context, snapshot string, m *bepb.Manifes
 	if err != nil {
 		return err
 	}
-	return r.write(ctx, r.path(snapshots, snapshot), content(data))
+	return r.write(ctx, r.path(snapshots, snapshot), int64(len(data)), content(data))
 }
 
 // drop removes a snapshot, if it exists, and then all objects that no other one needs. It
@@ -221,8 +221,8 @@ func content(data []byte) func(context.Context, io.Writer) error {
 }
 
 // write makes a file. It is not an error if another writer was first.
-func (r Repository) write(ctx context.Context, name string, fill func(context.Context, io.Writer) error) error {
-	d, err := r.Store.Create(name)
+func (r Repository) write(ctx context.Context, name string, size int64, fill func(context.Context, io.Writer) error) error {
+	d, err := r.Store.Create(name, size)
 	if err != nil {
 		return err
 	}

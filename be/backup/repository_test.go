@@ -48,7 +48,7 @@ func withOld(t *testing.T) Repository {
 	t.Cleanup(func() { store.Close() })
 	r := Repository{store, "a/b"}
 	must(t, r.prepare(t.Context()))
-	must(t, r.write(t.Context(), r.path(objects, objectName(object)), content([]byte{1})))
+	must(t, r.write(t.Context(), r.path(objects, objectName(object)), 0, content([]byte{1})))
 	must(t, r.try(t, commit("old", "1")))
 	return r
 }
@@ -65,9 +65,9 @@ type hooked struct {
 	before func()
 }
 
-func (h hooked) Create(name string) (filestore.Draft, error) {
+func (h hooked) Create(name string, size int64) (filestore.Draft, error) {
 	h.before()
-	return h.Store.Create(name)
+	return h.Store.Create(name, size)
 }
 
 func (h hooked) Remove(ctx context.Context, name string) error {
@@ -95,9 +95,9 @@ func TestDropBesideCommit(t *testing.T) {
 
 func TestTheLeaseOfACrashedBackendExpires(t *testing.T) {
 	r := withOld(t)
-	for _, left := range []time.Duration{-time.Hour, time.Hour} {
-		must(t, r.write(t.Context(), r.path(leases, fmt.Sprintf("%d.new.owner.x", time.Now().Add(left).Unix())), content(nil)))
-		if err := r.try(t, commit("new", "2")); doriserr.Is(err, doriserr.Blocked) != (left > 0) {
+	for _, left := range []time.Duration{-time.Hour, time.Hour, 1e6 * time.Hour, leaseWork + leaseMargin + 4*time.Minute} {
+		must(t, r.write(t.Context(), r.path(leases, fmt.Sprintf("%d.new.owner.x", time.Now().Add(left).Unix())), 0, content(nil)))
+		if err := r.try(t, commit("new", "2")); doriserr.Is(err, doriserr.Blocked) != (left > 0 && left < time.Hour) {
 			t.Errorf("with %v left: %v", left, err)
 		}
 	}
@@ -109,8 +109,8 @@ func TestTheLeaseOfACrashedBackendExpires(t *testing.T) {
 
 func TestDropSparesWhatItDoesNotUnderstand(t *testing.T) {
 	r := withOld(t)
-	must(t, r.write(t.Context(), r.path(objects, "README"), content(nil)))
-	must(t, r.write(t.Context(), r.path(snapshots, "torn"), content([]byte(manifestMagic))))
+	must(t, r.write(t.Context(), r.path(objects, "README"), 0, content(nil)))
+	must(t, r.write(t.Context(), r.path(snapshots, "torn"), 0, content([]byte(manifestMagic))))
 	if err := r.try(t, drop); !strings.Contains(fmt.Sprint(err), "torn") || r.count(t, objects) != 2 {
 		t.Errorf("beside a damaged manifest: %v", err)
 	}

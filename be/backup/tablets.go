@@ -102,7 +102,7 @@ func (r Repository) put(ctx context.Context, name string, piece storage.Piece) e
 			return err
 		}
 	}
-	return r.write(ctx, name, piece.Write)
+	return r.write(ctx, name, piece.Bytes, piece.Write)
 }
 
 // Restore fills a replica of a new tablet from a saved one.

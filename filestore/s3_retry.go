@@ -1,0 +1,78 @@
+package filestore
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+)
+
+const (
+	// retryTime is how long after its first failure a request is still repeated. The library
+	// counts attempts instead: too few for a service that is busy for seconds, or too many for
+	// one that is silent in each.
+	retryTime = 20 * time.Second
+	// libraryAttempts leaves the library room to turn to a bucket's true region.
+	libraryAttempts = 3
+	maxPause        = 2 * time.Second
+)
+
+// retries paces the attempts of one request. The zero value has seen no failure.
+type retries struct {
+	since time.Time
+	pause time.Duration
+}
+
+// wait is called after a failure, and reports whether to try again.
+func (r *retries) wait(ctx context.Context) bool {
+	if r.since.IsZero() {
+		r.since, r.pause = time.Now(), 100*time.Millisecond
+		return ctx.Err() == nil
+	}
+	if time.Since(r.since) >= retryTime {
+		return false
+	}
+	select {
+	case <-time.After(r.pause/2 + rand.N(r.pause/2)):
+		r.pause = min(2*r.pause, maxPause)
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+var (
+	busyStatuses = []int{
+		http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError,
+		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
+	}
+	// busyCodes also come with the status 200 or 400.
+	busyCodes = []string{"RequestTimeout", "InternalError", "SlowDown"}
+)
+
+// transient reports whether the outcome of a request is a failure that may pass. An endpoint
+// that has never answered is more likely misspelled than restarting.
+func (b *bucket) transient(err error) bool {
+	if e, ok := errors.AsType[minio.ErrorResponse](err); ok || err == nil {
+		b.answered.Store(true)
+		return slices.Contains(busyStatuses, e.StatusCode) || slices.Contains(busyCodes, e.Code)
+	}
+	_, network := errors.AsType[net.Error](err)
+	return network && b.answered.Load() || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
+}
+
+// try repeats a request while it fails for a reason that may pass.
+func (b *bucket) try(ctx context.Context, request func() error) error {
+	for r := (retries{}); ; {
+		if err := request(); !b.transient(err) || !r.wait(ctx) {
+			return err
+		}
+	}
+}

@@ -1,0 +1,208 @@
+package filestore
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// pipes is a listener for one's own dials, so that a service can run in a bubble.
+type pipes chan net.Conn
+
+func (p pipes) Accept() (net.Conn, error) {
+	if c, ok := <-p; ok {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (p pipes) Close() error   { close(p); return nil }
+func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
+
+// served is a bucket whose requests reach a handler without a network.
+func served(t *testing.T, handle http.HandlerFunc) Store {
+	l, srv := make(pipes), &http.Server{Handler: handle}
+	go srv.Serve(l)
+	s, err := openBucket(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, func(context.Context, string, string) (net.Conn, error) {
+		ours, theirs := net.Pipe()
+		l <- theirs
+		return ours, nil
+	})
+	check(t, err)
+	t.Cleanup(func() {
+		s.Close()
+		srv.Close()
+		time.Sleep(time.Second) // the server lingers on a connection with an unread body
+	})
+	return s
+}
+
+// broken is a reply that calls end after some bytes.
+type broken struct {
+	http.ResponseWriter
+	left int
+	end  func()
+}
+
+func (b *broken) Write(p []byte) (int, error) {
+	if len(p) <= b.left {
+		b.left -= len(p)
+		return b.ResponseWriter.Write(p)
+	}
+	b.ResponseWriter.Write(p[:b.left])
+	b.ResponseWriter.(http.Flusher).Flush()
+	b.end()
+	panic(http.ErrAbortHandler)
+}
+
+func TestReadsResume(t *testing.T) {
+	var content []byte
+	for i := range 2000 {
+		content = fmt.Appendln(content, i)
+	}
+	const always = 1000
+	for _, tt := range []struct {
+		// The first GETs have a fault, after some bytes; then the service may change.
+		fault        string
+		times, after int
+		then, want   string
+		within       time.Duration
+	}{
+		{"cut", 1, 1000, "", "", time.Second},
+		{"cut", always, 1000, "", "", time.Second},
+		{"cut", always, 0, "", "again and again", 25 * time.Second},
+		{"stall", 2, 1000, "", "", 25 * time.Second},
+		{"stall", always, 1000, "", "sent nothing for 10s", 35 * time.Second},
+		{"busy", 20, 0, "", "", 25 * time.Second},
+		{"busy", always, 0, "", "HTTP 503", 25 * time.Second},
+		{"mute", always, 0, "", "timeout", 4 * time.Minute},
+		{"cut", 1, 1000, "replaced", "changed", time.Second},
+		{"cut", 1, 1000, "no ranges", "range of bytes", time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var gets atomic.Int64
+			s := served(t, func(w http.ResponseWriter, r *http.Request) {
+				w.Header().Set("ETag", `"1"`)
+				switch {
+				case r.Method == http.MethodHead:
+				case gets.Add(1) > int64(tt.times):
+					if tt.then == "replaced" {
+						w.Header().Set("ETag", `"2"`)
+					} else if tt.then == "no ranges" {
+						r.Header.Del("Range")
+					}
+				case tt.fault == "busy":
+					w.WriteHeader(http.StatusServiceUnavailable)
+					return
+				case tt.fault == "mute":
+					<-r.Context().Done()
+					return
+				case tt.fault == "stall":
+					w = &broken{w, tt.after, func() { <-r.Context().Done() }}
+				default:
+					w = &broken{w, tt.after, func() {}}
+				}
+				http.ServeContent(w, r, "", time.Now(), bytes.NewReader(content))
+			})
+			f, err := s.Open(t.Context(), "f")
+			check(t, err)
+			var got []byte
+			begun := time.Now()
+			r, err := f.Range(t.Context(), 0, f.Size()-3)
+			if err == nil {
+				got, err = io.ReadAll(r)
+				r.Close()
+			}
+			if (err == nil) != (tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) || time.Since(begun) > tt.within ||
+				!bytes.HasPrefix(content, got) || err == nil && len(got) != len(content)-3 {
+				t.Errorf("%+v: %d bytes after %s, %v", tt, len(got), time.Since(begun), err)
+			}
+		})
+	}
+}
+
+func TestListsResume(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stalled atomic.Bool
+		s := served(t, func(w http.ResponseWriter, r *http.Request) {
+			if q := r.URL.Query(); !q.Has("continuation-token") && !q.Has("start-after") {
+				io.WriteString(w, "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken><Contents><Key>d/a</Key></Contents></ListBucketResult>")
+				return
+			}
+			if !stalled.Swap(true) {
+				w = &broken{w, 30, func() { <-r.Context().Done() }}
+			}
+			io.WriteString(w, "<ListBucketResult><Contents><Key>d/b</Key></Contents></ListBucketResult>")
+		})
+		if got := fmt.Sprint(List(t.Context(), s, "d")); got != "[a b] <nil>" {
+			t.Error(got)
+		}
+	})
+}
+
+// TestUploads: a bucket with Object Lock takes them, and one that stops reading fails them.
+func TestUploads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := served(t, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.Method == http.MethodPost:
+				io.WriteString(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
+			case r.Header.Get("Content-MD5") == "":
+				w.WriteHeader(http.StatusBadRequest)
+			case r.ContentLength > 0:
+				<-t.Context().Done()
+			}
+		})
+		check(t, draft(t, s, "empty", nil).Publish(t.Context()))
+		d, err := s.Create("f", 0)
+		check(t, err)
+		if err := d.Write(t.Context(), make([]byte, minPart)); !strings.Contains(fmt.Sprint(err), "timeout") {
+			t.Errorf("an upload that nobody reads: %v", err)
+		}
+	})
+}
+
+func TestPartsFitTheObject(t *testing.T) {
+	for _, size := range []int64{0, minPart * maxParts, minPart*maxParts + 1, maxObject} {
+		d, err := (&bucket{}).Create("f", size)
+		check(t, err)
+		if part := int64(d.(*upload).partSize); part < minPart || part*maxParts < size {
+			t.Errorf("%d bytes in parts of %d", size, part)
+		}
+	}
+	if _, err := (&bucket{}).Create("f", maxObject+1); !strings.Contains(fmt.Sprint(err), "5 TiB") {
+		t.Errorf("too large an object: %v", err)
+	}
+}
+
+func TestBucketsWithDotsGoIntoThePath(t *testing.T) {
+	for name, want := range map[string]string{"lake": "https://lake.s3.test/f", "my.lake": "https://s3.test/my.lake/f"} {
+		s, err := OpenS3(&S3{Endpoint: "s3.test", Bucket: name, Region: "here", AccessKey: "a", SecretKey: "s"})
+		check(t, err)
+		// This makes the URL of a request, and sends none.
+		if u, err := s.(*bucket).core.PresignedGetObject(t.Context(), name, "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), want) {
+			t.Errorf("%s: %v, %v", name, u, err)
+		}
+	}
+}
+
+func TestCheckAddress(t *testing.T) {
+	for address, allowed := range map[string]bool{
+		"169.254.169.254": false, "::ffff:169.254.169.254": false, "fe80::1%eth0": false, "fd00:ec2::254": false, "fd00:ec2::254%eth0": false,
+		"100.100.100.200": false, "::ffff:100.100.100.200": false, "fd20:ce::254": false, "168.63.129.16": false,
+		"127.0.0.1": true, "10.0.0.1": true, "100.100.100.201": true, "fd00::1": true,
+	} {
+		if err := checkAddress(netip.MustParseAddr(address)); (err == nil) != allowed {
+			t.Errorf("%s: %v", address, err)
+		}
+	}
+}
