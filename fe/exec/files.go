@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func (s *Session) outfile(ctx context.Context, into *translate.Outfile, tr *tran
 	switch {
 	case err != nil:
 	case target.S3 != nil:
-		err = s.mayCall(target.S3.Endpoint)
+		err = cmp.Or(s.mayCall(target.S3.Endpoint), s.avoidRepositories(target.Avoid))
 	case !s.srv.Limits().OutfileToLocal:
 		err = doriserr.New(doriserr.Analysis, "Exporting results to local disk is not allowed: set enable_outfile_to_local in fe.conf and user_files_secure_path in be.conf")
 	}
@@ -52,7 +53,31 @@ func (s *Session) outfile(ctx context.Context, into *translate.Outfile, tr *tran
 	for _, c := range tr.Columns {
 		out.Columns = append(out.Columns, c.Name)
 	}
+	for _, r := range s.repositories() {
+		if strings.HasPrefix(r.Location, "file://") {
+			out.Repositories = append(out.Repositories, r.Location)
+		}
+	}
 	return out, nil
+}
+
+func (s *Session) repositories() (all []*meta.Repository) {
+	s.srv.Node.View(func(st *meta.State) { all = st.Repositories() })
+	return all
+}
+
+// avoidRepositories asks avoid about each repository for backups.
+func (s *Session) avoidRepositories(avoid func(*files.Location) error) error {
+	for _, r := range s.repositories() {
+		l, err := files.ParseRepository(r.Location, r.Properties)
+		if err == nil {
+			err = avoid(l)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // mayCall decides whether the user may have backends send requests to an endpoint: they
@@ -80,7 +105,10 @@ func (s *Session) bindFiles(ctx context.Context, call *translate.FileCall) error
 	switch {
 	case err != nil:
 	case source.S3 != nil:
-		err = s.mayCall(source.S3.Endpoint)
+		// Whoever may restore a snapshot may read its files.
+		if err = s.mayCall(source.S3.Endpoint); err == nil && s.allowed("ANY S3 ENDPOINT", meta.Scope{}) != nil {
+			err = s.avoidRepositories(source.Avoid)
+		}
 	default:
 		err = s.allowed("READ LOCAL FILES", meta.Scope{})
 	}

@@ -49,6 +49,35 @@ func TestWhoMayUseFiles(t *testing.T) {
 	}
 }
 
+func TestRepositoriesAreKeptFromUsers(t *testing.T) {
+	w, session := start(t)
+	w.server.Limits = func() Limits { return Limits{S3Endpoints: "minio:9000", OutfileToLocal: true} }
+	var told atomic.Value
+	w.answer = func(_ *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
+		told.Store(fmt.Sprint(r.GetOutfile().GetRepositories()))
+		return one(2, io.EOF), nil
+	}
+	for _, r := range []meta.Repository{
+		{Name: "bucket", Location: "s3://lake/vault", Properties: map[string]string{"s3.endpoint": "minio:9000"}},
+		{Name: "directory", Location: "file:///vault"},
+	} {
+		if _, err := w.Change(t.Context(), &meta.CreateRepository{Repository: r}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	inVault := strings.NewReplacer("lake/f", "lake/vault/objects/f")
+	read, write := "SELECT * FROM "+inVault.Replace(fromLake), inVault.Replace(intoLake)
+	for _, tt := range [][2]string{{"nobody", read}, {"nobody", write}, {"root", write}} {
+		if _, err := session(tt[0])(tt[1]); !strings.Contains(fmt.Sprint(err), "backup repository") {
+			t.Errorf("%s: %v", tt, err)
+		}
+	}
+	must(t, session("root"), read)
+	if must(t, session("nobody"), `SELECT 1 INTO OUTFILE "file:///f"`); told.Load() != "[file:///vault]" {
+		t.Errorf("the backend is told of %v", told.Load())
+	}
+}
+
 func TestExportIsNotRepeatedAfterALostReply(t *testing.T) {
 	w, session := start(t)
 	var tries atomic.Int32

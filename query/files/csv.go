@@ -18,6 +18,7 @@ const (
 // writeCSV writes rows until the file is full, at least one if there is any.
 func (e *export) writeCSV(ctx context.Context) error {
 	w := newCSVWriter(e.names, e.csv)
+	w.escapeFormulas = e.escapeFormulas
 	if e.bom {
 		w.buf = append(w.buf, bom...)
 	}
@@ -29,7 +30,11 @@ func (e *export) writeCSV(ctx context.Context) error {
 		if c.IsNull(e.at) {
 			return append(dst, null...), true
 		}
-		return value.AppendText(dst, c.Type(), c.Raw(e.at)), false
+		out := value.AppendText(dst, c.Type(), c.Raw(e.at))
+		if w.escapeFormulas && c.Type().IsVar() { // a negative number stays a number
+			out = escapeFormula(out, len(dst))
+		}
+		return out, false
 	}
 	for first, limit := true, e.bytes+e.maxBytes; ; first = false {
 		more, err := e.more()
@@ -60,8 +65,9 @@ type csvWriter struct {
 	separator, delimiter []byte
 	enclose              byte
 	// special are the bytes for which a field is enclosed.
-	special string
-	buf     []byte
+	special        string
+	escapeFormulas bool
+	buf            []byte
 }
 
 func newCSVWriter(names []string, o csv.Options) *csvWriter {
@@ -76,7 +82,13 @@ func (w *csvWriter) header(lines int, types []value.Type) error {
 		return nil
 	}
 	// Readers skip a header by lines, whatever is enclosed.
-	err := w.row(func(dst []byte, i int) ([]byte, bool) { return append(dst, w.names[i]...), false })
+	err := w.row(func(dst []byte, i int) ([]byte, bool) {
+		out := append(dst, w.names[i]...)
+		if w.escapeFormulas {
+			out = escapeFormula(out, len(dst))
+		}
+		return out, false
+	})
 	if err != nil || !endsAtFirst(w.buf, w.delimiter) {
 		return doriserr.New(doriserr.Analysis, "a column name contains the column separator or line delimiter: give the column an alias")
 	}

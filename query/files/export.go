@@ -46,6 +46,9 @@ func (s *Service) Export(ctx context.Context, r *bepb.QueryRequest, query func(c
 		if err != nil {
 			return err
 		}
+		if err := s.avoidRepositories(dir, r.Outfile.Repositories); err != nil {
+			return err
+		}
 		e.prefix, url = rel+"/"+start, "file:///"+s.Host+t.path
 	}
 	leave, err := enter(ctx, s.exports)
@@ -145,7 +148,7 @@ func (e *export) writeAll(ctx context.Context, query func(Send) error) error {
 }
 
 func (e *export) file(ctx context.Context, name string, fill func(context.Context) error) error {
-	d, err := e.store.Create(e.prefix + name)
+	d, err := e.store.Create(e.prefix+name, e.maxBytes)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ type Target struct {
 	Location
 	format, compression string
 	csv                 csv.Options
-	bom                 bool
+	bom, escapeFormulas bool
 	maxBytes            int64
 	suffix, success     string
 }
@@ -108,6 +108,10 @@ func ParseTarget(uri, format string, given map[string]string) (*Target, error) {
 	switch {
 	case isCSV(format):
 		t.csv, t.bom, t.suffix = p.csv(), p.flag("with_bom"), cmp.Or(t.suffix, "csv")
+		// The apostrophe must stay the first character of its field.
+		if t.escapeFormulas = p.flag("escape_formulas"); t.escapeFormulas && (t.csv.Enclose != 0 && t.csv.Enclose != '"' || strings.Contains(t.csv.Separator+t.csv.Delimiter, "'")) {
+			p.fail(`escape_formulas needs separators without an apostrophe, and no other enclose than "`)
+		}
 	case format == "parquet":
 		t.suffix = cmp.Or(t.suffix, "parquet")
 		if t.compression = parquetCodecs[strings.ToLower(p.text("compress_type", "parquet.compression"))]; t.compression == "" {

@@ -4082,7 +4082,9 @@ type Outfile struct {
 	// As the client wrote them, secrets included.
 	Properties map[string]string `protobuf:"bytes,3,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The names of the result's columns.
-	Columns       []string `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	Columns []string `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	// The locations of the backup repositories in directories, which take no export.
+	Repositories  []string `protobuf:"bytes,5,rep,name=repositories,proto3" json:"repositories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4141,6 +4143,13 @@ func (x *Outfile) GetProperties() map[string]string {
 func (x *Outfile) GetColumns() []string {
 	if x != nil {
 		return x.Columns
+	}
+	return nil
+}
+
+func (x *Outfile) GetRepositories() []string {
+	if x != nil {
+		return x.Repositories
 	}
 	return nil
 }
@@ -5487,14 +5496,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05limit\x18\x06 \x01(\x03R\x05limit\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf7\x01\n" +
 	"\aOutfile\x12\x10\n" +
 	"\x03uri\x18\x01 \x01(\tR\x03uri\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12E\n" +
 	"\n" +
 	"properties\x18\x03 \x03(\v2%.dorisgo.bepb.Outfile.PropertiesEntryR\n" +
 	"properties\x12\x18\n" +
-	"\acolumns\x18\x04 \x03(\tR\acolumns\x1a=\n" +
+	"\acolumns\x18\x04 \x03(\tR\acolumns\x12\"\n" +
+	"\frepositories\x18\x05 \x03(\tR\frepositories\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x01\n" +
