@@ -13,10 +13,10 @@ import (
 // authenticate checks that the client is who it says. fresh asks the client to
 // prove it with a new salt (COM_CHANGE_USER).
 //
-// Every user is led through the same packets, also one that does not exist:
-// the server's own plugin first, whatever the client offers; only a user whose
-// hash for that plugin is not known is asked for the native one, or for the password
-// itself if TLS hides it.
+// Every user is led through the same packets, also one that does not exist. A client that
+// offers caching_sha2_password goes on with it, since it may have no other plugin; the rest
+// get the server's own. Only a user whose hash for caching_sha2_password is not known is asked
+// for the native one, or for the password itself if TLS hides it.
 func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	cred, found, err := c.server.handler.Credential(ctx, r.user, c.w.conn.RemoteAddr())
 	if err != nil {
@@ -26,12 +26,18 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 		cred = c.server.nobody
 	}
 	plugin := c.server.opt.AuthPlugin
+	if r.plugin == proto.AUTH_CACHING_SHA2_PASSWORD {
+		plugin = r.plugin
+	}
 	onlyNative := plugin == proto.AUTH_CACHING_SHA2_PASSWORD && len(cred.SHA2) == 0 && len(cred.Native) > 0
 	if onlyNative && !c.tls {
 		plugin = proto.AUTH_NATIVE_PASSWORD
 	}
 	auth := r.auth
-	if r.plugin != plugin || fresh && c.has(proto.CLIENT_PLUGIN_AUTH) || r.caps&proto.CLIENT_SECURE_CONNECTION == 0 {
+	// MySQL's client does not use the salt of a greeting for another plugin: it sends nothing
+	// at first, whatever its password.
+	unasked := plugin != c.server.opt.AuthPlugin && noPassword(auth)
+	if r.plugin != plugin || unasked || fresh && c.has(proto.CLIENT_PLUGIN_AUTH) || r.caps&proto.CLIENT_SECURE_CONNECTION == 0 {
 		if auth, err = c.switchPlugin(plugin); err != nil {
 			return err
 		}

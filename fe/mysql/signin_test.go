@@ -35,9 +35,16 @@ func TestSignIn(t *testing.T) {
 		{"no password, one sent", native, "root", "x", native, "", "", 1045},
 		{"nobody", native, "nobody", "secret", native, "", "", 1045},
 		{"nobody, no password", native, "nobody", "", native, "", "", 1045},
-		{"newer client, right", native, "ann", "secret", sha2, "", native, 0},
-		{"newer client, wrong", native, "ann", "guess", sha2, "", native, 1045},
-		{"newer client, nobody", native, "nobody", "guess", sha2, "", native, 1045},
+		{"newer client, right", native, "ann", "secret", sha2, "", "", 0},
+		{"newer client, wrong", native, "ann", "guess", sha2, "", "", 1045},
+		{"newer client, nobody", native, "nobody", "guess", sha2, "", "", 1045},
+		{"newer client, only a native hash", native, "old", "secret", sha2, "", native, 0},
+		{"MySQL 9, right", native, "ann", "secret", sha2, "", sha2, 0},
+		{"MySQL 9, wrong", native, "ann", "guess", sha2, "", sha2, 1045},
+		{"MySQL 9, none", native, "ann", "", sha2, "", sha2, 1045},
+		{"MySQL 9, nobody", native, "nobody", "guess", sha2, "", sha2, 1045},
+		{"MySQL 9, no password", native, "root", "", sha2, "", sha2, 0},
+		{"MySQL 9, no password, one sent", native, "root", "x", sha2, "", sha2, 1045},
 		{"odd plugin", native, "ann", "secret", "dialog", "", native, 0},
 		{"database", native, "ann", "secret", native, "shop", "", 0},
 		{"unknown database", native, "ann", "secret", native, "nosuch", "", 1049},
@@ -59,7 +66,11 @@ func TestSignIn(t *testing.T) {
 			if tt.db != "" {
 				caps |= proto.CLIENT_CONNECT_WITH_DB
 			}
-			c.write(c.response(caps, tt.user, tt.db, tt.plugin, scramble(tt.plugin, tt.password, c.salt)))
+			first := scramble(tt.plugin, tt.password, c.salt)
+			if tt.switched == tt.plugin { // it waits for a salt that is meant for its plugin
+				first = nil
+			}
+			c.write(c.response(caps, tt.user, tt.db, tt.plugin, first))
 			answer := c.read()
 			plugin := tt.plugin
 			if tt.switched != "" {
