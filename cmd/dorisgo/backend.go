@@ -49,6 +49,8 @@ func loadBE(src conf.Source) (*conf.BE, []string, error) {
 }
 
 func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
+	started := watchStart(cmd.Context(), abandonStart)
+	defer started()
 	spareProcs()
 	c, warnings, err := loadBE(src)
 	if err != nil {
@@ -112,6 +114,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if err := g.Belong(pool.Self().Identity().Cluster); err != nil {
 		log.Warn(err.Error())
 	}
+	started()
 	fmt.Fprintf(cmd.OutOrStdout(), "ready backend_id=%d http=%d rpc=%d\n", n.ID, tcpPort(web), tcpPort(rpc))
 	select {
 	case <-ctx.Done():

@@ -44,6 +44,8 @@ func loadFE(src conf.Source) (*conf.FE, []string, error) {
 }
 
 func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
+	started := watchStart(cmd.Context(), abandonStart)
+	defer started()
 	spareProcs()
 	c, warnings, err := loadFE(src)
 	if err != nil {
@@ -133,6 +135,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if err := g.Belong(pool.Self().Identity().Cluster); err != nil {
 		log.Warn(err.Error())
 	}
+	started()
 	fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%d http=%d rpc=%d raft=%d gossip=%d\n", tcpPort(mysqlL), tcpPort(httpL), tcpPort(rpcL), tcpPort(raftL), g.Port())
 	select {
 	case <-ctx.Done():

@@ -26,6 +26,7 @@ const healthTime, healthPause = 5 * time.Second, 250 * time.Millisecond
 
 func healthCommand() *cobra.Command {
 	var wait time.Duration
+	var started bool
 	c := &cobra.Command{
 		Use: "health [fe|be]", Short: "Ask the node on this machine whether it is ready for clients",
 		Example: "  dorisgo health be --conf /etc/dorisgo/be.conf",
@@ -44,7 +45,7 @@ listens on this machine, as in a container or for a standalone, whose ports are
 		}
 		end := time.Now().Add(wait)
 		for {
-			found, err := askHealth(cmd.Context(), nodes, len(args) == 0)
+			found, err := askHealth(cmd.Context(), nodes, len(args) == 0, started)
 			if err == nil || time.Until(end) <= 0 || cmd.Context().Err() != nil {
 				return found, err
 			}
@@ -55,6 +56,7 @@ listens on this machine, as in a container or for a standalone, whose ports are
 		}
 	})
 	c.Flags().DurationVar(&wait, "wait", 0, "time to wait until it is ready, such as 2m")
+	c.Flags().BoolVar(&started, "started", false, "ask only whether it has opened its port: from then on SIGTERM stops it in order")
 	return c
 }
 
@@ -127,18 +129,23 @@ func (all readinesses) WriteText(w io.Writer) error {
 }
 
 // askHealth asks each node, and returns an error if one is not ready. If only some of them
-// need to run, one that does not listen is left out.
-func askHealth(ctx context.Context, nodes []here, some bool) (found readinesses, err error) {
+// need to run, one that does not listen is left out. With started, it is enough that a node
+// listens, and none is found ready.
+func askHealth(ctx context.Context, nodes []here, some, started bool) (found readinesses, err error) {
 	ctx, cancel := context.WithTimeout(ctx, healthTime)
 	defer cancel()
 	var wrong, absent []string
 	for _, n := range nodes {
-		err := n.ask(ctx)
+		ask := n.ask
+		if started {
+			ask = n.knock
+		}
+		err := ask(ctx)
 		if some && errors.Is(err, syscall.ECONNREFUSED) {
 			absent = append(absent, n.addr)
 			continue
 		}
-		r := readiness{Node: n.name, Address: n.addr, Ready: err == nil}
+		r := readiness{Node: n.name, Address: n.addr, Ready: err == nil && !started}
 		if err != nil {
 			r.Problem = err.Error()
 			wrong = append(wrong, r.Problem)
@@ -152,6 +159,15 @@ func askHealth(ctx context.Context, nodes []here, some bool) (found readinesses,
 		return found, errors.New(strings.Join(wrong, "; "))
 	}
 	return found, nil
+}
+
+// knock returns nil if a node has opened its port, which it does only after it takes signals.
+func (n here) knock(ctx context.Context) error {
+	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", n.addr)
+	if err != nil {
+		return fmt.Errorf("the %s does not listen at %s: %w", n.name, n.addr, err)
+	}
+	return c.Close()
 }
 
 // ask returns nil if a node says that it is ready for clients, or else why it is not.

@@ -66,6 +66,8 @@ func TestHealth(t *testing.T) {
 		{"a frontend in a container", "--set " + fe + port(up) + " --set " + be + closed, 0, "frontend: ready"},
 		{"a standalone that is half ready", "--set " + fe + port(up) + " --set " + be + port(busy), 1, "it waits for db2"},
 		{"a frontend that is ready later", "--wait 1m fe --set " + fe + port(late), 0, "frontend: ready"},
+		{"a frontend that waits has started", "--started fe --set " + fe + port(busy), 0, ""},
+		{"a backend that is down has not", "--started --wait 1ms be --set " + be + closed, 1, "the backend does not listen at 127.0.0.1:" + closed},
 		{"nobody", "--set " + fe + closed + " --set " + be + closed, 1, "no node listens at 127.0.0.1:" + closed},
 		{"a file of nobody", "--conf " + file(""), 2, "dorisgo health fe"},
 		{"a file that is not there", "fe --conf " + filepath.Join(t.TempDir(), "none"), 2, "cannot read the configuration"},

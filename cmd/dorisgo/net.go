@@ -25,7 +25,8 @@ const stopTimeout = 30 * time.Second
 const failedStopTimeout = 2 * time.Second
 
 func listen(ctx context.Context, what, host string, port int) (net.Listener, error) {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+	// A signal must not look like a port that is taken: the steps after this one heed it.
+	l, err := (&net.ListenConfig{}).Listen(context.WithoutCancel(ctx), "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the %s port %d on %s (choose another one, or 0 for any free one): %w", what, port, host, err)
 	}

@@ -105,6 +105,8 @@ func standaloneConf(dir string, sets []string) (*conf.FE, *conf.BE, error) {
 }
 
 func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
+	started := watchStart(cmd.Context(), abandonStart)
+	defer started()
 	spareProcs()
 	dir, err := filepath.Abs(f.dir)
 	if err != nil {
@@ -138,6 +140,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	if err != nil {
 		return startError(ctx, log, err)
 	}
+	started()
 	out := cmd.OutOrStdout()
 	if err := writePorts(dir, s.Ports); err != nil {
 		log.Error("ports.json could not be written", "err", err)
