@@ -1,4 +1,4 @@
-# The static binary and nothing else, for any user and a read-only root: make image
+# The static binary and root certificates, for any user and a read-only root: make image
 FROM scratch
 ARG VERSION=dev
 ARG REVISION=unknown
@@ -7,7 +7,7 @@ LABEL org.opencontainers.image.title="dorisgo" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION"
-# The binary, and /data and /tmp, where every user may write.
+# The binary, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data and /tmp, where every user may write.
 COPY bin/image/ /
 USER 65532:65532
 WORKDIR /data

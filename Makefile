@@ -27,8 +27,12 @@ compiler:
 ## image: the container image IMAGE. Its /data and /tmp belong to every user.
 IMAGE ?= dorisgo
 BINARY = bin/dorisgo
+# The root certificates of the image are this machine's, from where Debian, Red Hat, SUSE or Alpine keep them.
+CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem /etc/ssl/cert.pem))
 image: build
+	@grep -qs 'BEGIN CERTIFICATE' '$(CA_BUNDLE)' || { echo "the image needs root certificates: install the package ca-certificates, or name a PEM file with CA_BUNDLE=" >&2; exit 1; }
 	rm -rf bin/image && mkdir -p bin/image/data bin/image/tmp && chmod 1777 bin/image/* && ln $(BINARY) bin/image/dorisgo
+	umask 022 && mkdir -p bin/image/etc/ssl/certs && cat '$(CA_BUNDLE)' >bin/image/etc/ssl/certs/ca-certificates.crt
 	docker build -q -t $(IMAGE) --build-arg VERSION=$(VERSION) --build-arg REVISION=$$(git rev-parse HEAD) .
 
 ## test: everything that needs nothing but Go and a C++ compiler.

@@ -17,6 +17,10 @@ tls:
   enabled: false
   existingSecret: ""
 
+extraCA:
+  pem: ""
+  existingSecret: ""
+
 onePerHost: true
 
 fe:
@@ -34,6 +38,9 @@ fe:
     annotations: {}
   scheduling: {}
   podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
 
 be:
   replicas: 3
@@ -49,6 +56,9 @@ be:
     annotations: {}
   scheduling: {}
   podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
   drainSeconds: 86400
 
 command:

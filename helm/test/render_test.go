@@ -83,9 +83,40 @@ var matrix = map[string]struct {
 	"monitoring":           {db, `{monitoring: {prometheusOperator: true, dashboard: true, labels: {release: prometheus}}}`},
 	"clients from outside": {db, `{fe: {service: {type: LoadBalancer, annotations: {a/b: c}}}, be: {service: {type: NodePort}}, networkPolicy: {clients: [{ipBlock: {cidr: 10.0.0.0/8}}]}}`},
 	"a command":            {db, `{command: {node: be-2, args: [wal, inspect, /disks/0/storage/wal/x]}, be: {disks: [{size: 1Gi}, {size: 1Gi}]}}`},
+	"extras":               {db, extras},
 	"scheduling": {db, `{image: {repository: registry.example/dorisgo, tag: v1, pullPolicy: Always, pullSecrets: [{name: pull}]}, fullnameOverride: other,
 		fe: {scheduling: {nodeSelector: {disk: ssd}, tolerations: [{operator: Exists}]}, podAnnotations: {x: z}},
 		be: {scheduling: {priorityClassName: high, affinity: {nodeAffinity: {}}}, drainSeconds: 600}}`},
+}
+
+const extras = `{tls: {enabled: true}, command: {node: be-0, args: [version]},
+	extraCA: {pem: "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n", existingSecret: authority},
+	fe: {extraEnv: [{name: TZ, value: UTC}]},
+	be: {extraEnv: [{name: NO_PROXY, value: .svc}], extraVolumes: [{name: files, persistentVolumeClaim: {claimName: files}}],
+		extraVolumeMounts: [{name: files, mountPath: /files}]}}`
+
+func TestExtras(t *testing.T) {
+	c := loadChart(t)
+	has := map[string][]string{
+		"db-dorisgo-be":       {"NO_PROXY", `"mountPath":"/files"`, "/etc/ssl/certs:/etc/dorisgo/extra-ca", `"name":"authority"`, "db-dorisgo-extra-ca"},
+		"db-dorisgo-fe":       {`"TZ"`, `"mountPath":"/etc/dorisgo/extra-ca"`},
+		"db-dorisgo-command":  {"NO_PROXY", `"mountPath":"/files"`},
+		"db-dorisgo-extra-ca": {`\nMIIB\n`},
+	}
+	texts := map[string]string{}
+	for _, x := range db.objects(t, c, extras).all {
+		texts[x.GetName()] += string(x.text)
+	}
+	for name, wants := range has {
+		for _, want := range wants {
+			if !strings.Contains(texts[name], want) {
+				t.Errorf("%s lacks %s", name, want)
+			}
+		}
+	}
+	// With --reuse-values the defaults are those of the chart before.
+	delete(c.Values, "extraCA")
+	db.objects(t, c, ``)
 }
 
 // theirs are the secrets that the values above leave to the user.
@@ -122,6 +153,7 @@ func TestRefusals(t *testing.T) {
 		{`{fe: {replicas: 2}}`, "/fe/replicas"},
 		{`{be: {config: {mem_limits: 80%}}}`, "mem_limits"},
 		{`{be: {config: {be_port: 1}}}`, "be.config.be_port: the chart sets this key itself"},
+		{`{extraCA: {pem: ca.crt}}`, "/extraCA/pem"},
 		{`{be: {disks: []}}`, "/be/disks"},
 		{`{image: {tag: 1.10}}`, "/image/tag"},
 		{`{auth: {clusterToken: short}}`, "/auth/clusterToken"},

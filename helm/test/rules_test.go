@@ -20,7 +20,7 @@ import (
 // rules are what makes a set of valid objects a working whole.
 var rules = []func(t *testing.T, o *objects, namespace string){
 	namesAreValid, selectorsMatch, servicesLeadToPorts, nodesFindEachOther, referencesExist, budgetsKeepAMajority,
-	podsAreRestricted, rolesAllowOneThing, configurationFitsThePod, monitoringFindsItsServices,
+	podsAreRestricted, rolesAllowOneThing, configurationFitsThePod, monitoringFindsItsServices, stopsWaitForTheStart,
 }
 
 func selects(t *testing.T, s *metav1.LabelSelector, l map[string]string) bool {
@@ -329,6 +329,16 @@ func monitoringFindsItsServices(t *testing.T, o *objects, _ string) {
 		}
 		if n != 1 {
 			t.Errorf("ServiceMonitor %s finds %d services", m.Name, n)
+		}
+	}
+}
+
+// A node that gets SIGTERM before it has a handler runs on for its whole grace period.
+func stopsWaitForTheStart(t *testing.T, o *objects, _ string) {
+	for _, s := range o.sets {
+		l := s.Spec.Template.Spec.Containers[0].Lifecycle
+		if l == nil || l.PreStop == nil || l.PreStop.Exec == nil || !strings.Contains(strings.Join(l.PreStop.Exec.Command, " "), "--started --wait") {
+			t.Errorf("%s is stopped before it takes signals: %+v", s.Name, l)
 		}
 	}
 }

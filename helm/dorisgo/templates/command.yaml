@@ -3,6 +3,7 @@
 {{- if .node }}
 {{- $name := include "dorisgo.name" $ }}
 {{- $role := splitList "-" .node | first }}
+{{- $v := index $.Values $role }}
 {{- $disks := ternary (list $.Values.fe.disk) $.Values.be.disks (eq $role "fe") }}
 apiVersion: v1
 kind: Pod
@@ -23,12 +24,18 @@ spec:
       args: {{ toJson .args }}
       env:
         - {name: POD_NAME, value: {{ $name }}-{{ .node }}}
+        {{- with $v.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       securityContext: {{- include "dorisgo.restricted" $ | nindent 8 }}
       volumeMounts:
         - {name: conf, mountPath: /etc/dorisgo/conf}
         - {name: secret, mountPath: /etc/dorisgo/secret}
         {{- range $i, $_ := $disks }}
         - {name: disk{{ $i }}, mountPath: /disks/{{ $i }}}
+        {{- end }}
+        {{- with $v.extraVolumeMounts }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumes:
     - name: conf
@@ -38,6 +45,9 @@ spec:
     {{- range $i, $_ := $disks }}
     - name: disk{{ $i }}
       persistentVolumeClaim: {claimName: disk{{ $i }}-{{ $name }}-{{ $.Values.command.node }}}
+    {{- end }}
+    {{- with $v.extraVolumes }}
+    {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}

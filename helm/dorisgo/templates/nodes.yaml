@@ -1,5 +1,8 @@
 {{- $name := include "dorisgo.name" . }}
 {{- $tls := .Values.tls.enabled }}
+{{- /* helm upgrade --reuse-values brings no defaults for values that the old chart lacked. */}}
+{{- $ca := default dict .Values.extraCA }}
+{{- $hasCA := or $ca.pem $ca.existingSecret }}
 {{- range $role := list "fe" "be" }}
 {{- $v := index $.Values $role }}
 {{- $disks := ternary (list $v.disk) $v.disks (eq $role "fe") }}
@@ -31,6 +34,10 @@ spec:
       annotations:
         # Only a frontend without data looks at frontends_expected: more or fewer of them restart nobody.
         dorisgo/config: {{ regexReplaceAll "frontends_expected = .*" (include "dorisgo.config" (dict "root" $ "role" $role)) "" | sha256sum | trunc 16 | quote }}
+        {{- with $ca.pem }}
+        # A node reads the authorities once.
+        dorisgo/extra-ca: {{ sha256sum . | trunc 16 | quote }}
+        {{- end }}
         {{- with $v.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -69,8 +76,14 @@ spec:
             # Nodes that pass loads on to backends verify them by this.
             - {name: SSL_CERT_FILE, value: /etc/dorisgo/tls/ca.crt}
             {{- end }}
+            {{- if $hasCA }}
+            - {name: SSL_CERT_DIR, value: "/etc/ssl/certs:/etc/dorisgo/extra-ca"}
+            {{- end }}
             - name: DORISGO_PASSWORD
               valueFrom: {secretKeyRef: {name: {{ include "dorisgo.secret" $ }}, key: root-password}}
+            {{- with $v.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             {{- if eq $role "fe" }}
             - {name: mysql, containerPort: 9030}
@@ -88,6 +101,11 @@ spec:
             - {name: gossip, containerPort: 9061}
             - {name: gossip-udp, containerPort: 9061, protocol: UDP}
             {{- end }}
+          # The kernel drops a SIGTERM that a container's first process has no handler for yet, and
+          # Kubernetes sends no second one. It does send the first if this step fails or times out.
+          lifecycle:
+            preStop:
+              exec: {command: [/dorisgo, health, {{ $role }}, --started, --wait, 20s, --conf, /etc/dorisgo/conf/{{ $role }}.conf]}
           # A node that starts is given a day, and its pod's events say what it does.
           startupProbe:
             exec: {command: [/dorisgo, health, {{ $role }}, --conf, /etc/dorisgo/conf/{{ $role }}.conf]}
@@ -114,6 +132,12 @@ spec:
             {{- range $i, $_ := $disks }}
             - {name: disk{{ $i }}, mountPath: /disks/{{ $i }}}
             {{- end }}
+            {{- if $hasCA }}
+            - {name: extra-ca, mountPath: /etc/dorisgo/extra-ca}
+            {{- end }}
+            {{- with $v.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: conf
           configMap: {name: {{ $name }}-{{ $role }}}
@@ -122,6 +146,20 @@ spec:
         {{- if $tls }}
         - name: tls
           secret: {secretName: {{ include "dorisgo.tlsSecret" $ }}, defaultMode: 0440}
+        {{- end }}
+        {{- if $hasCA }}
+        - name: extra-ca
+          projected:
+            sources:
+              {{- if $ca.pem }}
+              - configMap: {name: {{ $name }}-extra-ca}
+              {{- end }}
+              {{- with $ca.existingSecret }}
+              - secret: {name: {{ . }}, items: [{key: ca.crt, path: ca.crt}]}
+              {{- end }}
+        {{- end }}
+        {{- with $v.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     {{- range $i, $disk := $disks }}

@@ -181,7 +181,7 @@ func oneAtATime(ctx context.Context, t *testing.T, db *sql.DB) {
 func TestRollback(t *testing.T) {
 	db := release(t)
 	l := begin(t, db)
-	run(t, "helm", "upgrade", name, chart, "--reuse-values", "--set", "image.tag=missing,be.service.type=NodePort")
+	run(t, "helm", "upgrade", name, chart, "--reuse-values", "--set", "image.tag=missing,image.pullPolicy=Never,be.service.type=NodePort")
 	until(t, "no pod is replaced", func(ctx context.Context) error {
 		pods, err := try(ctx, "kubectl", "get", "pods", "-o", "jsonpath={.items[*].status.containerStatuses[*].state.waiting.reason}")
 		if err == nil && !strings.Contains(pods, "Image") {
@@ -198,6 +198,28 @@ func TestRollback(t *testing.T) {
 	ready(t)
 	whole(t, db)
 	l.planned()
+}
+
+// TestStopAtOnce: a pod that is deleted while its container starts does not wait for the end of
+// its grace period, which is an hour or a day.
+func TestStopAtOnce(t *testing.T) {
+	db := release(t)
+	l := begin(t, db)
+	for _, pod := range []string{name + "-fe-2", name + "-be-2"} {
+		run(t, "kubectl", "delete", "pod", pod)
+		// Where the start falls depends on the cluster, so the deletions cover the first seconds.
+		for age := time.Duration(0); age <= 2*time.Second; age += 200 * time.Millisecond {
+			until(t, pod+" is not made again", func(ctx context.Context) error {
+				_, err := try(ctx, "kubectl", "wait", "--for=condition=PodScheduled", "pod/"+pod)
+				return err
+			})
+			time.Sleep(age)
+			run(t, "kubectl", "delete", "pod", pod, "--timeout=2m")
+		}
+		ready(t)
+	}
+	whole(t, db)
+	l.done()
 }
 
 // TestEverythingRestarts: all pods die at once and come back under other addresses.
