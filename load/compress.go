@@ -152,6 +152,8 @@ func (u *unpacker) fail(err error, between bool) error {
 		return io.EOF
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF
+	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
+		return doriserr.New(doriserr.DataQuality, "cannot unpack the body as zstd: its window exceeds the limit of %d MiB: pack it without --long and --ultra", zstdWindow>>20)
 	}
 	return doriserr.Wrap(doriserr.DataQuality, err, "cannot unpack the body as %s", u.name)
 }

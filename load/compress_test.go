@@ -113,6 +113,18 @@ func TestDecompress(t *testing.T) {
 	}
 }
 
+func TestZstdNamesItsWindow(t *testing.T) {
+	// A frame of one byte with a window of 128 MiB, as zstd --long writes it from a pipe.
+	r, err := Decompress("zstd", strings.NewReader("\x28\xb5\x2f\xfd\x00\x88\x09\x00\x00x"), 100)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if _, err := io.ReadAll(r); !doriserr.Is(err, doriserr.DataQuality) || !strings.Contains(err.Error(), "8 MiB") {
+		t.Errorf("error %v", err)
+	}
+}
+
 func TestParseCompression(t *testing.T) {
 	for name, kind := range map[string]doriserr.Kind{"lzo": doriserr.Unsupported, "LZOP": doriserr.Unsupported, "rar": doriserr.BadProperty} {
 		_, err := ParseCompression(name)
