@@ -27,29 +27,29 @@ type ForeignFile struct {
 
 type foreignColumn struct {
 	name, typ string
+	// elements are the column and its members in the file's schema, depth first.
+	elements []element
 }
 
 // OpenForeign reads the schema of a file inside Options.Dirs. A file that is no
 // Parquet, or is damaged where that shows, is a DataQuality error, which calls it what.
 func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, error) {
 	f := &ForeignFile{db: d, path: path, what: what}
-	rows, err := d.Query(ctx, &Query{SQL: "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM read_parquet(" + quoteString(path) + "))"})
+	err := f.each(ctx, "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM "+f.scan("")+")", func(b *block.Block, i int) {
+		f.cols = append(f.cols, foreignColumn{name: string(b.Col(0).Raw(i)), typ: string(b.Col(1).Raw(i))})
+	})
+	if err == nil {
+		err = f.readSchema(ctx)
+	}
 	if err != nil {
-		return nil, f.wrong(err)
+		return nil, err
 	}
-	defer rows.Close()
-	for {
-		b, err := rows.Next(ctx)
-		switch {
-		case errors.Is(err, io.EOF):
-			return f, nil
-		case err != nil:
-			return nil, f.wrong(err)
-		}
-		for i := range b.Rows() {
-			f.cols = append(f.cols, foreignColumn{string(b.Col(0).Raw(i)), string(b.Col(1).Raw(i))})
-		}
-	}
+	return f, nil
+}
+
+// scan is SQL for the file's rows. By itself the engine takes a key=value in the path for a column.
+func (f *ForeignFile) scan(options string) string {
+	return "read_parquet(" + quoteString(f.path) + ", hive_partitioning = false" + options + ")"
 }
 
 // Columns are the names of the file's columns in order.
@@ -66,6 +66,8 @@ func (f *ForeignFile) wrong(err error) error {
 	switch doriserr.KindOf(err) {
 	case doriserr.Analysis, doriserr.Internal, doriserr.Unsupported:
 		text := strings.ReplaceAll(err.Error(), f.path, f.what)
+		// The engine stops at this type before it names any column.
+		text = strings.ReplaceAll(text, "IO: Unsupported converted type (20)", "a column has the type BSON, which is not supported: write it as JSON, or leave it out")
 		return doriserr.New(doriserr.DataQuality, "cannot read %s as Parquet: %s", f.what, text)
 	}
 	return err
@@ -83,6 +85,9 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 	out := &ForeignRows{file: f}
 	exprs, options := make([]string, len(columns)), ""
 	for i, c := range columns {
+		if err := f.check(f.cols[c]); err != nil {
+			return nil, err
+		}
 		// to_json would spell the bytes of a binary member as \xNN. Older writers store all
 		// strings that way.
 		if f.cols[c].nested() && strings.Contains(f.cols[c].typ, "BLOB") {
@@ -99,7 +104,7 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 		exprs = []string{"'' AS c0"} // the rows count
 		out.hex = []bool{false}
 	}
-	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM read_parquet(" + quoteString(f.path) + options + ")"})
+	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM " + f.scan(options)})
 	if err != nil {
 		return nil, f.wrong(err)
 	}
@@ -113,7 +118,7 @@ func (c foreignColumn) text() (sql string, isHex bool) {
 	name := quoteIdent(c.name)
 	switch typ := c.typ; {
 	case c.nested():
-		return "CAST(to_json(" + name + ") AS VARCHAR)", false
+		return "CAST(to_json(" + c.withInstants() + ") AS VARCHAR)", false
 	case typ == "VARCHAR":
 		return name, false
 	case typ == "BLOB":
@@ -125,7 +130,7 @@ func (c foreignColumn) text() (sql string, isHex bool) {
 	// A cast to text would call the year 0 "0001 (BC)".
 	case typ == "DATE":
 		return "strftime(" + name + ", '%Y-%m-%d')", false
-	case typ == "TIMESTAMP WITH TIME ZONE":
+	case typ == "TIMESTAMP WITH TIME ZONE" || c.elements[0].oldInstant():
 		// An instant: the load's time zone decides what it is called.
 		return "strftime(make_timestamp(epoch_us(" + name + ")), '%Y-%m-%d %H:%M:%S.%f') || 'Z'", false
 	case strings.HasPrefix(typ, "TIMESTAMP"):
@@ -234,30 +239,18 @@ func (f *ForeignFile) Unused(ctx context.Context, columns []int) ([]Span, error)
 		used[top] = true
 	}
 	// Some writers give a dictionary that does not exist the offset 0.
-	rows, err := f.db.Query(ctx, &Query{SQL: "SELECT path_in_schema, least(nullif(dictionary_page_offset, 0), data_page_offset) AS start, start + total_compressed_size " +
-		"FROM parquet_metadata(" + quoteString(f.path) + ") WHERE start > 0 AND total_compressed_size > 0 ORDER BY start"})
-	if err != nil {
-		return nil, f.wrong(err)
-	}
-	defer rows.Close()
+	sql := "SELECT path_in_schema, least(nullif(dictionary_page_offset, 0), data_page_offset) AS start, start + total_compressed_size " +
+		"FROM parquet_metadata(" + quoteString(f.path) + ") WHERE start > 0 AND total_compressed_size > 0 ORDER BY start"
 	var spans []Span
-	for {
-		b, err := rows.Next(ctx)
-		switch {
-		case errors.Is(err, io.EOF):
-			return spans, nil
-		case err != nil:
-			return nil, f.wrong(err)
+	err := f.each(ctx, sql, func(b *block.Block, i int) {
+		top, _, _ := strings.Cut(string(b.Col(0).Raw(i)), nesting)
+		switch s, last := (Span{b.Col(1).Int64(i), b.Col(2).Int64(i)}), len(spans)-1; {
+		case used[top]:
+		case last >= 0 && spans[last].End == s.Start:
+			spans[last].End = s.End
+		default:
+			spans = append(spans, s)
 		}
-		for i := range b.Rows() {
-			top, _, _ := strings.Cut(string(b.Col(0).Raw(i)), nesting)
-			switch s, last := (Span{b.Col(1).Int64(i), b.Col(2).Int64(i)}), len(spans)-1; {
-			case used[top]:
-			case last >= 0 && spans[last].End == s.Start:
-				spans[last].End = s.End
-			default:
-				spans = append(spans, s)
-			}
-		}
-	}
+	})
+	return spans, err
 }
