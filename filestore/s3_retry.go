@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"syscall"
 	"time"
@@ -63,6 +64,9 @@ func (b *bucket) transient(err error) bool {
 	if e, ok := errors.AsType[minio.ErrorResponse](err); ok || err == nil {
 		b.answered.Store(true)
 		return slices.Contains(busyStatuses, e.StatusCode) || slices.Contains(busyCodes, e.Code)
+	}
+	if e, ok := errors.AsType[*url.Error](err); ok && e.Timeout() {
+		return false // the library has waited for a reply in each of its attempts
 	}
 	_, network := errors.AsType[net.Error](err)
 	return network && b.answered.Load() || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)

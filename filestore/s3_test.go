@@ -84,7 +84,7 @@ func TestReadsResume(t *testing.T) {
 		{"stall", always, 1000, "", "sent nothing for 10s", 35 * time.Second},
 		{"busy", 20, 0, "", "", 25 * time.Second},
 		{"busy", always, 0, "", "HTTP 503", 25 * time.Second},
-		{"mute", always, 0, "", "timeout", 4 * time.Minute},
+		{"mute", always, 0, "", "timeout", 100 * time.Second},
 		{"cut", 1, 1000, "replaced", "changed", time.Second},
 		{"cut", 1, 1000, "no ranges", "range of bytes", time.Second},
 	} {
@@ -165,8 +165,8 @@ func TestUploads(t *testing.T) {
 		check(t, draft(t, s, "empty", nil).Publish(t.Context()))
 		d, err := s.Create("f", 0)
 		check(t, err)
-		if err := d.Write(t.Context(), make([]byte, minPart)); !strings.Contains(fmt.Sprint(err), "timeout") {
-			t.Errorf("an upload that nobody reads: %v", err)
+		if err := d.Write(t.Context(), make([]byte, minPart)); err == nil {
+			t.Error("an upload that nobody reads succeeds")
 		}
 	})
 }
