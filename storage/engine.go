@@ -52,8 +52,8 @@ type Engine struct {
 	fileLookups chan struct{}
 	// steps has room for the large steps of partial updates.
 	steps chan struct{}
-	// mediumPublishes and largePublishes bound those that run; see publishRoom.
-	mediumPublishes, largePublishes chan struct{}
+	// rooms are those of publishes, the smallest first.
+	rooms []publishRoom
 
 	// open is set once Open is done; healthy counts the roots in service.
 	open     atomic.Bool
@@ -139,7 +139,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
 		flush: newWanted(), compact: newWanted(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
-		mediumPublishes: make(chan struct{}, opts.MaxPublishes), largePublishes: make(chan struct{}, opts.MaxPublishes),
+		rooms: publishRooms(opts.MaxPublishes),
 	}
 	defer func() {
 		if err != nil {

@@ -90,7 +90,7 @@ func (e *Engine) decideLate(u upserts, part *partition, t *tabletState, version 
 	}
 	hole := t.holeNow()
 	part.mu.Unlock()
-	_, err := e.decide(u, rowsets, version, entry)
+	_, err := e.decide(u, rowsets, version, entry, nil)
 	part.mu.Lock()
 	if fillFrom(part, t) != hole {
 		return errHoleChanged
@@ -116,7 +116,7 @@ func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, ent
 	if !ok || t.isDropped() {
 		return false, nil
 	}
-	if intact, err := e.decide(u, rowsets, version, entry); !intact {
+	if intact, err := e.decide(u, rowsets, version, entry, nil); !intact {
 		return false, err
 	}
 	b := t.root.db.NewBatch()

@@ -31,6 +31,9 @@ type completion struct {
 	staged *pebble.Batch
 	room   int64
 	files  []string
+	// allowed is how many more bytes of whole rows the publish may make before it ends with
+	// errOutgrown; nil for any number.
+	allowed *int
 }
 
 // close removes what was not published.
@@ -66,7 +69,7 @@ func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rows
 	if err != nil {
 		return err
 	}
-	m := &completer{p: p, before: *pinned, cols: out.Columns, rows: rows, step: firstStep(pinned.rowsets)}
+	m := &completer{p: p, before: *pinned, cols: out.Columns, rows: rows, step: firstStep(pinned.rowsets), allowed: c.allowed}
 	m.before.db, m.before.rowsets = c.staged, slices.Concat(pinned.rowsets, c.parts)
 	if err := c.write(ctx, m, out); err != nil {
 		return err
@@ -176,6 +179,7 @@ type completer struct {
 	rows   *block.Block
 	// from is the first row of the next step, which tries to take step rows.
 	from, step int
+	allowed    *int
 }
 
 const (
@@ -241,12 +245,22 @@ func (m *completer) complete(ctx context.Context) (*block.Block, error) {
 	if m.step == 1 {
 		limit = math.MaxInt
 	}
+	tight := m.allowed != nil && *m.allowed <= limit
+	if tight {
+		limit = *m.allowed
+	}
 	old := newAnswer(&m.before, m.cols, limit)
 	whole, err := m.p.Complete(m.cols, m.rows.Slice(m.from, to), old.add, func() (*block.Block, error) { return old.finish(ctx) })
-	if err == nil {
-		m.from = to
+	if tight && doriserr.Is(err, doriserr.ExceededLimit) {
+		return nil, errOutgrown
 	}
-	return whole, err
+	if err != nil {
+		return nil, err
+	}
+	if m.from = to; m.allowed != nil {
+		*m.allowed -= whole.Bytes()
+	}
+	return whole, nil
 }
 
 // HasKeys reports which keys have a row at the last version that is published here. It

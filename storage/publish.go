@@ -64,19 +64,11 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 	part := e.partition(p.PartitionID)
 	part.turn.Lock()
 	defer part.turn.Unlock()
-	work := e.uniqueRowsets(part, &p)
-	if room := e.publishRoom(work); room != nil {
-		select {
-		case room <- struct{}{}:
-			defer func() { <-room }()
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
-	u, err := e.decideEarly(work, &p)
+	u, room, err := e.decideInRoom(ctx, e.uniqueRowsets(part, &p), &p)
 	if err != nil {
 		return nil, err
 	}
+	defer room.leave()
 	defer u.close()
 	part.mu.Lock()
 	defer part.mu.Unlock()
@@ -239,7 +231,7 @@ func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) err
 			continue
 		}
 		rowsets, ok := tx.named(state, s.entry.rowsets)
-		intact, err := e.decide(u, rowsets, p.Version, &s.entry)
+		intact, err := e.decide(u, rowsets, p.Version, &s.entry, nil)
 		if err != nil {
 			return err
 		}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"iter"
 	"maps"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -32,6 +34,21 @@ func (g *gatedReads) ReadParquet(ctx context.Context, f storage.File, cols []val
 	g.mu.Unlock()
 	<-g.open
 	return g.Codec.ReadParquet(ctx, f, cols)
+}
+
+// gatedWrites is a codec whose writes for publishes wait for open, and are counted.
+type gatedWrites struct {
+	storage.Codec
+	open   chan struct{}
+	writes atomic.Int32
+}
+
+func (g *gatedWrites) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	if storage.Owed(ctx) {
+		g.writes.Add(1)
+		<-g.open
+	}
+	return g.Codec.WriteParquet(ctx, path, spec)
 }
 
 // partialUpdate has the first keys, and id for its transaction, partition and tablet.
@@ -89,5 +106,66 @@ func TestPublishesAreBounded(t *testing.T) {
 		close(gate.open)
 		wg.Wait()
 		publish(t, e, orders[6])
+	})
+}
+
+// A partial update of the one wide row among many narrow ones looks small, and is bounded all the same.
+func TestPublishOutgrowsItsRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const wide = 1 << 20
+		o := options(vfs.NewMem())
+		gate := &gatedWrites{Codec: o.Codec, open: make(chan struct{})}
+		o.Codec, o.MaxPublishes = gate, 1
+		e := opened(t, o)
+		cols := storagetest.UniqueColumns(false)
+		cols[2].Type = value.Type{Kind: value.String}
+		version := func(id, v, keys int64, given string) storage.Publish {
+			rs := rows(10*id+v, 10*id+v, id)
+			if rs.Columns = cols; given != "" {
+				rs.Columns = append(slices.Clone(cols), rowset.GivenColumn)
+			}
+			b := block.New(value.Types(rs.Columns))
+			for k := range keys {
+				var text []byte
+				if given != "" {
+					b.Col(4).AppendBytes([]byte(given))
+				} else if k == 0 {
+					text = make([]byte, wide)
+				}
+				b.Col(0).AppendInt64(v)
+				b.Col(1).AppendInt64(k)
+				b.Col(2).AppendBytes(text)
+				b.Col(3).AppendInt64(0)
+				b.EndRow()
+			}
+			rs.PartitionID, rs.Rows, rs.Data = id, keys, block.AppendEncoded(nil, b)
+			rs.Bytes, rs.Checksum = int64(len(rs.Data)), rowset.Checksum(rs.Data)
+			write(t, e, rs.TxnID, rs)
+			p := order(v, rs.TxnID, rs)
+			p.PartitionID = id
+			return p
+		}
+		var wg sync.WaitGroup
+		for _, id := range []int64{1, 2} {
+			publish(t, e, version(id, 2, 100, ""))
+			update := version(id, 3, 1, "ggogi")
+			wg.Go(func() {
+				if holes, err := e.Publish(t.Context(), update); err != nil || len(holes) > 0 {
+					t.Errorf("partition %d: holes %v, %v", id, holes, err)
+				}
+			})
+			synctest.Wait()
+		}
+		if n := gate.writes.Load(); n != 1 {
+			t.Errorf("%d publishes hold their rows", n)
+		}
+		close(gate.open)
+		wg.Wait()
+		for _, id := range []int64{1, 2} {
+			got, _, err := e.RowsByKey(t.Context(), storage.Lookup{PartitionID: id, TabletID: id, Version: 3, Columns: cols}, [][]byte{storagetest.Key(0)})
+			if err != nil || got.Rows() != 1 || got.Col(0).Int64(0) != 3 || len(got.Col(2).Raw(0)) != wide {
+				t.Errorf("partition %d lacks the updated row: %v", id, err)
+			}
+		}
 	})
 }

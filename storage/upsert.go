@@ -100,10 +100,10 @@ func (e *Engine) uniqueRowsets(part *partition, p *Publish) (work [][]*pendingRo
 
 // decideEarly does a publish's lookups before it takes the partition's lock, which
 // writes and reports need meanwhile. part.turn is held.
-func (e *Engine) decideEarly(work [][]*pendingRowset, p *Publish) (upserts, error) {
+func (e *Engine) decideEarly(work [][]*pendingRowset, p *Publish, allowed *int) (upserts, error) {
 	u, entry := upserts{}, p.entry(nil)
 	for _, rowsets := range work {
-		if _, err := e.decide(u, rowsets, p.Version, &entry); err != nil {
+		if _, err := e.decide(u, rowsets, p.Version, &entry, allowed); err != nil {
 			u.close()
 			return nil, err
 		}
@@ -120,8 +120,8 @@ func (t *tabletState) takes(version int64) bool {
 
 // decide adds to u what the rowsets of one tablet do to its index, unless u has that.
 // It reports false if one is damaged, so that the tablet lacks the version. The
-// partition's turn is held.
-func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *entryRecord) (bool, error) {
+// partition's turn is held. allowed is completion.allowed.
+func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *entryRecord, allowed *int) (bool, error) {
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
@@ -130,6 +130,7 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	var whole *completion
 	if rowsets[0].Partial() {
 		whole = u.newCompletion(e, t)
+		whole.allowed = allowed
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
