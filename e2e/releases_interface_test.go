@@ -159,8 +159,15 @@ func (p *player) metrics(src string) []string {
 
 func (p *player) serves(role, method, pattern string) bool {
 	path := strings.NewReplacer("{db}", "db", "{table}", "t", "{file}", "alerts.yml").Replace(pattern)
-	status, body := p.request(method, map[string]int{"fe": p.feHTTP, "be": p.beHTTP}[role], path)
-	_, unknown := p.request(method, map[string]int{"fe": p.feHTTP, "be": p.beHTTP}[role], "/api/no/such/route/at/all")
+	if path == "/api/_load_error_log" { // without a file it is not found either
+		r, err := streamLoad(p.t.Context(), p.beHTTP, "db", "t", strings.NewReader("too\tmany\tfields\n"))
+		must(p.t, err)
+		_, query, _ := strings.Cut(r.ErrorURL, "?")
+		path += "?" + query
+	}
+	port := map[string]int{"fe": p.feHTTP, "be": p.beHTTP}[role]
+	status, body := p.request(method, port, path)
+	_, unknown := p.request(method, port, "/api/no/such/route/at/all")
 	return status != http.StatusMethodNotAllowed && (status != http.StatusNotFound || body != unknown)
 }
 

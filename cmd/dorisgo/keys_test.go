@@ -15,7 +15,7 @@ import (
 // obeys, since both are made by fe.New and be.New, or refuses it.
 func TestEveryKeyIsRead(t *testing.T) {
 	var shared []byte
-	for _, path := range []string{"logs.go", "../../standalone/standalone.go"} {
+	for _, path := range []string{"logs.go", "../../standalone/standalone.go", "../../be/memory.go"} {
 		source, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -35,6 +35,9 @@ func TestEveryKeyIsRead(t *testing.T) {
 			f := typ.Field(i)
 			key := f.Tag.Get("key")
 			if _, apart := elsewhere[key]; key == "" || apart {
+				continue
+			}
+			if key == "mysql_pollers" { // accepted for old configurations, without effect
 				continue
 			}
 			// What ADMIN SET shares through the log is read by its name.
