@@ -32,25 +32,36 @@ func TestExportedDeletes(t *testing.T) {
 			return name
 		}
 		logged, want := create("logged"), create("want")
-		for _, to := range [][2]string{{logged, "async_mode"}, {want, "off_mode"}} {
+		for _, to := range [][2]string{{want, "off_mode"}, {logged, "async_mode"}} {
 			s.run("SET group_commit = " + to[1])
-			insert(to[0], `(1, 6, 0, 'a,"b"\n', 1.234, '{"x":"y"}', '["p,q",null]'), (2, 4, 0, 'stale', 1, '"1"', '[]'), (4, 1, 0, 'brief', 1, NULL, NULL)`)
-			insert(to[0], `(3, 6, 1, NULL, NULL, NULL, NULL), (4, 2, 1, NULL, NULL, NULL, NULL), (5, 1, 0, '', 1, 'null', NULL), (6, 1, 0, '\\N', 1, NULL, NULL)`)
+			insert(to[0], `(1, 6, 0, 'a,"b"\n', 1.234, '{"x":"y"}', '["p,q",null]'), (2, 4, 0, 'stale', 1, '"1"', '[]'), (4, 1, 0, 'brief', 1, NULL, NULL),
+				(3, 6, 1, NULL, NULL, NULL, NULL), (4, 2, 1, NULL, NULL, NULL, NULL), (5, 1, 0, '', 1, 'null', NULL), (6, 1, 0, '\\N', 1, NULL, NULL)`)
 		}
+		// The group of an ordered table is committed within seconds, whatever its interval.
+		a.kill()
 		files := a.wals(t) // the newest table has the highest id
+		if len(files) == 0 {
+			t.Fatal("there is no WAL")
+		}
+		content, err := os.ReadFile(files[len(files)-1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := filepath.Join(t.TempDir(), "wal")
+		writeFile(t, file, content)
+		a.start()
+		s = connect(t, a.address("db"))
 		rows := func(table string) string {
 			return fmt.Sprintf("%q", s.run("SELECT *, v IS NULL, j IS NULL FROM "+table+" ORDER BY k"))
 		}
 		for _, format := range []string{"csv", "json"} {
-			code, export, told := tool(t, "", "wal", "export", "-o", format, files[len(files)-1])
+			code, export, told := tool(t, "", "wal", "export", "-o", format, file)
 			_, shown, ok := strings.Cut(strings.TrimSpace(told), "\n")
 			if code != 0 || !ok {
 				t.Fatalf("wal export: exit code %d, %s", code, told)
 			}
 			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, "rows."+format), []byte(export), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			writeFile(t, filepath.Join(dir, "rows."+format), []byte(export))
 			for way, command := range map[string]string{"shown": shown, "help": "dorisgo load --db DB --table TABLE --workers 1 FILE"} {
 				table := create(way + format)
 				command = strings.NewReplacer("DB", "db", "TABLE", table, "FILE", fmt.Sprintf("--url 127.0.0.1:%d rows.%s", a.feHTTP, format)).Replace(command)
