@@ -48,6 +48,7 @@ type recorder struct {
 	pictures []picture
 	trace    []string
 	last     map[string]string // by file: what was done to it last
+	naming   bool              // the next sync of the root is for namesFile
 }
 
 // ack is a load that was answered with success.
@@ -132,6 +133,11 @@ func (r *recorder) note(line string) {
 		return
 	}
 	op, file, _ := strings.Cut(line, " ")
+	// No row depends on the names of partitions, which are written beside the loads.
+	if strings.Contains(file, namesFile) || r.naming && line == "sync /storage" {
+		r.naming = op == "rename"
+		return
+	}
 	if op == "write" && r.last[file] == op {
 		return
 	}

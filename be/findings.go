@@ -25,7 +25,7 @@ var failureKinds = map[storage.Work]fepb.Failure_Kind{
 
 // findings are what a heartbeat tells of what needs an operator.
 func (n *Node) findings() *fepb.Findings {
-	f := &fepb.Findings{}
+	f := &fepb.Findings{Orphans: n.orphans.report()}
 	if list := n.failures.Load(); list != nil {
 		f.Failures = *list
 	}
@@ -45,7 +45,14 @@ func (n *Node) findFailures() func(context.Context) error {
 				list = append(list, f)
 			}
 		}
+		erased := n.orphans.erased()
+		for _, id := range erased {
+			add(&fepb.Failure{Kind: fepb.Failure_ERASED, PartitionId: id, Reason: "it has erased a partition after a TRUNCATE, DROP or schema change that the metadata forgot"})
+		}
 		for _, f := range n.Engine.Failures() {
+			if slices.Contains(erased, f.PartitionID) {
+				continue
+			}
 			if f.Work != storage.Publishing || time.Since(f.Since) >= publishPatience {
 				add(&fepb.Failure{Kind: failureKinds[f.Work], PartitionId: f.PartitionID, Reason: f.Err.Error()})
 			}

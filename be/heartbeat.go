@@ -15,6 +15,7 @@ import (
 
 // repeat does what this life does again and again.
 func (n *Node) repeat() {
+	n.orphans.readNames()
 	reported, told := map[int64]int64{}, &replicaReports{}
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", func(ctx context.Context) error { return n.beat(ctx, reported, told) })
 	n.every(n.cfg.Heartbeat, "cannot look for WAL files that were set aside", n.findFailures())
@@ -24,6 +25,7 @@ func (n *Node) repeat() {
 	n.every(removeEvery, "cannot remove dropped replicas", n.removeGone)
 	n.every(rebuildEvery, "a tablet without another replica stays out of service", n.rebuildIndexes())
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
+	n.every(n.cfg.Heartbeat, "cannot record the names of partitions", n.orphans.noteNames)
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)
 }
 
@@ -74,6 +76,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, told *replica
 	if err == nil {
 		n.leaving.heard(reply, n.log)
 		n.Engine.Visible(reply.Visible)
+		n.orphans.forgotten.Store(&reply.Forgotten)
 		n.catchUp.to.CompareAndSwap(nil, &reply.Visible)
 		n.cfg.Leader.Learn(reply.Frontends...)
 		for p, v := range r.Durable {

@@ -153,6 +153,7 @@ func newHTTP(c *conf.BE, mem memory, log *slog.Logger) func(*Node) (http.Handler
 				return l
 			},
 			Settings: settings{c, func() { n.Groups.SetLimits(mem.queue(), walLimit(c)) }},
+			Orphans:  &n.orphans,
 			Health:   n.Health, Finished: finished, Metrics: n.Metrics.Handler(), Profiles: profiles.Handler(c.Profiles.Get()), Registerer: n.Metrics.Registry(), Logger: log,
 		})
 		if err != nil {

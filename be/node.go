@@ -109,6 +109,7 @@ type Node struct {
 	inflight, requests busy
 	catchUp            catchUp
 	leaving            leaving
+	orphans            orphans
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -146,6 +147,7 @@ func newNode(cfg Config) *Node {
 	}
 	n := &Node{cfg: cfg, log: cfg.Logger, Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
+	n.orphans.n = n
 	n.Expressions = exec.NewExpressions(n.openLoadEngine)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	return n

@@ -33,7 +33,7 @@ var (
 	reusedTokens = MetricList.Gauge("dorisgo_fe_reused_tokens", "tokens", "Those of them under which different rows were stored. Above 0, a client reuses tokens.")
 	committed    = MetricList.Gauge("dorisgo_fe_committed_txns", "transactions", "Transactions that are committed and not visible yet. If it stays above 0, backends do not publish.")
 	lostGroups   = MetricList.Gauge("dorisgo_fe_lost_groups", "groups", "Groups of which acknowledged rows are lost, until CLEAN LABEL acknowledges the loss.")
-	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `wal_set_aside`, `damaged_tablet` (no sound replica). Only the frontend that leads has it.", "kind")
+	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `wal_set_aside`, `damaged_tablet` (no sound replica), `unsettled`, `erased` and `orphans` (after `fe recover`). Only the frontend that leads has it.", "kind")
 	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the frontend that leads: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
 
 	unhealthy  = MetricList.Gauge("dorisgo_fe_unhealthy_tablets", "tablets", "Tablets that have fewer complete replicas than they should. Only the frontend that leads has it.")

@@ -304,7 +304,7 @@ func (n *Node) usage() map[int64]tabletsched.Usage {
 }
 
 func usage(b ferpc.Beat) tabletsched.Usage {
-	return tabletsched.Usage{Used: b.TotalByte - b.AvailBytes, Total: b.TotalByte}
+	return tabletsched.Usage{Used: b.TotalByte - b.AvailBytes, Total: b.TotalByte, Orphans: len(b.Findings.GetOrphans()) > 0}
 }
 
 func (n *Node) replica(backendID, tabletID, replicaID int64) (exec.ReplicaReport, bool) {

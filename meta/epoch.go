@@ -2,6 +2,7 @@ package meta
 
 import (
 	"encoding/binary"
+	"iter"
 	"slices"
 
 	"dorisgo/doriserr"
@@ -51,6 +52,18 @@ func (s *State) leapTables() {
 			next.AutoReserved += min(idLeap, (t.MaxAutoID()-max(t.AutoReserved, 0))/4)
 		}
 		s.tables[id] = &next
+	}
+}
+
+// Forgotten yields the ranges of ids, each from the first to below the second, that may have been
+// given out before the metadata went back.
+func (s *State) Forgotten() iter.Seq2[int64, int64] {
+	return func(yield func(int64, int64) bool) {
+		for _, l := range s.leaps {
+			if !yield(l.id, l.nextID) {
+				return
+			}
+		}
 	}
 }
 

@@ -35,6 +35,19 @@ func (e *Engine) DropPartition(ctx context.Context, partitionID int64) error {
 	return e.DropTablets(ctx, ids)
 }
 
+// Dropped reports whether a partition was dropped here, as long as that is remembered.
+func (e *Engine) Dropped(partitionID int64) bool {
+	e.mu.Lock()
+	p := e.partitions[partitionID]
+	e.mu.Unlock()
+	if p == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.dropped
+}
+
 func (e *Engine) markPartition(partitionID int64) error {
 	p := e.partition(partitionID)
 	p.mu.Lock()

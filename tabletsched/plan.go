@@ -37,7 +37,11 @@ func DefaultLimits() Limits {
 }
 
 // Usage is what is known of a backend's disks, in bytes; zero if nothing is.
-type Usage struct{ Used, Total int64 }
+type Usage struct {
+	Used, Total int64
+	// Orphans says that they hold partitions that the metadata forgot, which nothing moves.
+	Orphans bool
+}
 
 // Full reports whether a share of the disks, in percent, is in use.
 func (u Usage) Full(percent int) bool { return u.Total > 0 && u.Used*100 >= u.Total*int64(percent) }
@@ -465,10 +469,10 @@ func (p *planner) movable(t *meta.Table, tablet *meta.Tablet, from int64, to *me
 const emptyDelayMs = 5000
 
 // empty finds the decommissioned backends that have neither replicas nor groups,
-// nor loads that are not decided.
+// nor loads that are not decided, nor orphans.
 func (p *planner) empty() {
 	for _, b := range p.s.Backends() {
-		if !b.Decommissioned || p.s.ReplicasOn(b.ID) > 0 || p.s.GroupCount(b.ID) > 0 || p.loads(b.ID) {
+		if !b.Decommissioned || p.s.ReplicasOn(b.ID) > 0 || p.s.GroupCount(b.ID) > 0 || p.loads(b.ID) || p.in.Usage[b.ID].Orphans {
 			continue
 		}
 		p.bare[b.ID] = since(p.in.EmptySeen, b.ID, p.in.NowMs)

@@ -143,6 +143,11 @@ func TestDecommission(t *testing.T) {
 	id := c.table("t", be[:3], be[1:]).ID
 	c.commit(id)
 	c.do(&meta.DecommissionBackend{ID: be[1]})
+	in := input()
+	in.Usage = map[int64]Usage{be[1]: {Orphans: true}}
+	if c.settle(in, 60); !c.known(be[1]) {
+		t.Fatal("a backend was dropped with its orphans")
+	}
 	c.settle(input(), 60)
 	if left := c.backends(); !slices.Equal(left, []int64{be[0], be[2], be[3]}) {
 		t.Errorf("backends %v", left)

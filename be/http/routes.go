@@ -95,6 +95,18 @@ var paths = []path{
     }
 ]`,
 	}, (*Server).updateConfig},
+	{route.Doc{
+		Pattern: "GET /api/orphans",
+		Does:    "For `dorisgo orphans list`: the partitions that this backend has and the metadata [forgot](operations.md#rows-that-the-metadata-forgot).",
+	}, (*Server).listOrphans},
+	{route.Doc{
+		Pattern: "GET /api/orphans/{partition}/{tablet}",
+		Does:    "For `dorisgo orphans export`: the rows of a tablet of such a partition, in an internal form.",
+	}, (*Server).exportOrphan},
+	{route.Doc{
+		Pattern: "DELETE /api/orphans/{partition}",
+		Does:    "For `dorisgo orphans drop`: erases such a partition on this backend.",
+	}, (*Server).dropOrphan},
 	{route.Doc{Pattern: "GET /debug/pprof/", Does: "Profiles of the process, for `go tool pprof`."}, (*Server).profiles},
 	{route.Doc{Pattern: "/"}, (*Server).notFound},
 }

@@ -108,6 +108,8 @@ type Options struct {
 	MaxOpenLoads int64
 	// Settings may be nil: then there is no configuration interface.
 	Settings Settings
+	// Orphans may be nil: then their routes are Not Found.
+	Orphans Orphans
 	// Health says whether the node takes loads, and whether it is stopping.
 	Health func() (ready, stopping bool)
 	// Metrics answers GET /metrics; nil is Not Found. Registerer takes this

@@ -225,9 +225,13 @@ func (b *bundle) listed(ctx context.Context, c *client.Conn) (all []bundleNode) 
 		b.add("backends", nil, err)
 	}
 	for _, n := range backends {
-		all = append(all, bundleNode{"be", backendScheme(c.Address), hostOf(n.Address), strconv.FormatInt(int64(n.HTTPPort), 10), 0})
+		all = append(all, backendNode(c.Address, n))
 	}
 	return all
+}
+
+func backendNode(login client.Address, b admin.Backend) bundleNode {
+	return bundleNode{"be", backendScheme(login), hostOf(b.Address), strconv.FormatInt(int64(b.HTTPPort), 10), 0}
 }
 
 func frontendNode(f admin.Frontend) bundleNode {

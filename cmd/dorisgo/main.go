@@ -87,7 +87,7 @@ func root() *cobra.Command {
 		return usageError{err}
 	})
 	c.AddCommand(versionCommand(), standaloneCommand(), feCommand(), beCommand(), clusterCommand(), tableCommand(), tabletCommand(), txnCommand(),
-		sqlCommand(), loadCommand(), backupCommand(), walCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand())
+		sqlCommand(), loadCommand(), backupCommand(), walCommand(), orphansCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand())
 	checkUsage(c)
 	return c
 }

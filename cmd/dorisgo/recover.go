@@ -109,9 +109,10 @@ type recovery struct {
 func (r *recovery) WriteText(w io.Writer) error {
 	const loss = `
 Changes that only the lost frontends had are gone: tables, users and settings of the
-last moments. So are the rows of tables and partitions that were made since, also by
+last moments. No query reads the rows of tables and partitions that were made since, also by
 automatic partitioning, TRUNCATE or a schema change that rewrites a table. Backends keep
-their files, but no query reads them and nothing reports them.
+them: once those run, dorisgo cluster status names each table with its rows, and
+dorisgo orphans export writes them out, so that you can load them again.
 `
 	if err := r.stopped.WriteText(w); err != nil {
 		return err

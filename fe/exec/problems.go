@@ -22,10 +22,15 @@ const (
 	problemReplay     = "replay"
 	problemWALAside   = "wal_set_aside"
 	problemDamaged    = "damaged_tablet"
+	problemUnsettled  = "unsettled"
+	problemErased     = "erased"
+	problemOrphans    = "orphans"
 )
 
 // ProblemKinds are all values of Problem.Kind.
-var ProblemKinds = []string{problemInvisible, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALAside, problemDamaged}
+var ProblemKinds = []string{
+	problemInvisible, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALAside, problemDamaged, problemUnsettled, problemErased, problemOrphans,
+}
 
 // Problem is something that needs an operator, and that no client may hear of.
 type Problem struct {
@@ -47,7 +52,7 @@ func (s *Server) Problems() (list []Problem) {
 		beats = s.Beats()
 	}
 	s.Node.View(func(st *meta.State) {
-		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()))
+		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unsettledTables(st), forgottenRows(st, beats))
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
@@ -131,6 +136,7 @@ var failedWork = map[fepb.Failure_Kind]struct{ kind, verb, cure string }{
 	fepb.Failure_PUBLISH:    {problemPublish, "publish committed rows of", cureWork},
 	fepb.Failure_FLUSH:      {problemFlush, "flush the small loads of", cureWork},
 	fepb.Failure_COMPACTION: {problemCompaction, "compact the files of", cureWork + " within five minutes"},
+	fepb.Failure_ERASED:     {problemErased, "read or write all of", "truncate or drop that table or partition again, before you load its orphans"},
 	fepb.Failure_REPLAY:     {problemReplay, "commit the acknowledged rows in its WAL to", "remove the reason, mostly backends that are down or a full disk; the backend tries again by itself"},
 }
 

@@ -325,6 +325,9 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		for _, f := range st.Frontends() {
 			reply.Frontends = append(reply.Frontends, f.RPCAddr)
 		}
+		for first, end := range st.Forgotten() {
+			reply.Forgotten = append(reply.Forgotten, &fepb.IDRange{First: first, End: end})
+		}
 	})
 	return reply, nil
 }

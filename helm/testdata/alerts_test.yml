@@ -36,6 +36,12 @@ tests:
   - {expr: 'count(ALERTS{alertname="DorisgoTabletDamaged",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
   - {expr: 'count(ALERTS{alertname="DorisgoTabletDamaged"})', eval_time: 35m, exp_samples: []}
 - input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="orphans"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoRecoveryUnfinished",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoRecoveryUnfinished"})', eval_time: 35m, exp_samples: []}
+- input_series:
   - {series: 'dorisgo_fe_problems{job="dorisgo",kind="flush"}', values: 1x30 0x30}
   interval: 1m
   promql_expr_test:

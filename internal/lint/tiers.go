@@ -5,7 +5,7 @@ package lint
 var tiers = [][]string{
 	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "trust", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "gossip", "filestore"},
-	2: {"autoid", "duck", "sql", "raftfsm", "groupcommit/wal"},
+	2: {"orphan", "autoid", "duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.

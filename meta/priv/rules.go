@@ -198,6 +198,9 @@ var rules = []Rule{
 	{"BE GET /metrics", open, nil},
 	{"BE GET /api/show_config", cluster, []Privilege{Admin}},
 	{"BE POST /api/update_config", cluster, []Privilege{Admin}},
+	{"BE GET /api/orphans", cluster, []Privilege{Admin}},
+	{"BE GET /api/orphans/{partition}/{tablet}", cluster, []Privilege{Admin}},
+	{"BE DELETE /api/orphans/{partition}", cluster, []Privilege{Admin}},
 	{"BE GET /debug/pprof/", cluster, []Privilege{Admin}},
 	{"BE /", open, nil},
 }

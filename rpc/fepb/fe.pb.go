@@ -82,6 +82,8 @@ const (
 	Failure_COMPACTION Failure_Kind = 3
 	Failure_REPLAY     Failure_Kind = 4
 	Failure_WAL_ASIDE  Failure_Kind = 5
+	// The BE has erased a partition that metadata which went back still have.
+	Failure_ERASED Failure_Kind = 6
 )
 
 // Enum value maps for Failure_Kind.
@@ -93,6 +95,7 @@ var (
 		3: "COMPACTION",
 		4: "REPLAY",
 		5: "WAL_ASIDE",
+		6: "ERASED",
 	}
 	Failure_Kind_value = map[string]int32{
 		"UNKNOWN":    0,
@@ -101,6 +104,7 @@ var (
 		"COMPACTION": 3,
 		"REPLAY":     4,
 		"WAL_ASIDE":  5,
+		"ERASED":     6,
 	}
 )
 
@@ -5300,13 +5304,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"v\n" +
 	"\bFindings\x121\n" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
-	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\"\xfb\x01\n" +
+	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\"\x87\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"V\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\"b\n" +
 	"\x04Kind\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\v\n" +
 	"\aPUBLISH\x10\x01\x12\t\n" +
@@ -5315,7 +5319,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"COMPACTION\x10\x03\x12\n" +
 	"\n" +
 	"\x06REPLAY\x10\x04\x12\r\n" +
-	"\tWAL_ASIDE\x10\x05\"\xd1\x02\n" +
+	"\tWAL_ASIDE\x10\x05\x12\n" +
+	"\n" +
+	"\x06ERASED\x10\x06\"\xd1\x02\n" +
 	"\x0fOrphanPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x14\n" +

@@ -33,6 +33,11 @@
   for: 5m
   labels: {severity: critical}
   annotations: {summary: "{{ $value }} tables have tablets without a sound replica", runbook: "docs/alerts.md#dorisgotabletdamaged"}
+- alert: DorisgoRecoveryUnfinished
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind=~"orphans|unsettled|erased"}[2m])) > 0
+  for: 15m
+  labels: {severity: warning}
+  annotations: {summary: Tables need an operator after the metadata went back, runbook: "docs/alerts.md#dorisgorecoveryunfinished"}
 - alert: DorisgoGroupsNotCommitted
   expr: increase(doris_be_wal_replay_failures_total{CLUSTER}[10m]) > 0
   for: 10m
