@@ -3,9 +3,13 @@ package mend
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -53,5 +57,41 @@ func TestMendOnlyWhatIsProven(t *testing.T) {
 				t.Errorf("the file has other bytes, %v", err)
 			}
 		})
+	}
+}
+
+// A bad block that is large costs its keys alone, and never reaches Pebble's slow search for a bit.
+func TestLargeBlock(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	o := &pebble.Options{FS: vfs.NewMem(), FormatMajorVersion: pebble.FormatTableFormatV6}
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, 100<<10)
+	data, err := build(o, 520<<10, func(w sstable.RawWriter) (err error) {
+		for _, k := range []byte("abcde") {
+			_, _ = random.Read(value) // never fails
+			err = errors.Join(err, w.Add(pebble.MakeInternalKey([]byte{k}, 10, pebble.InternalKeyKindSet), value, false))
+		}
+		return err
+	})
+	must(err)
+	f, err := o.FS.Create("table", vfs.WriteCategoryUnspecified)
+	must(err)
+	_, err = f.Write(bytes.Clone(data))
+	must(errors.Join(err, f.Close()))
+	_, err = Check(o, "table")
+	must(err)
+
+	must(writeByte(o.FS, "table", 250<<10, data[250<<10]^4))
+	if _, err := Check(o, "table"); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "does not match its checksum") {
+		t.Fatal(err)
+	}
+	_, lost, err := Salvage(o, Table{"table", int64(len(data)), Everything})
+	must(err)
+	if !lost.Touch([]byte("c")) || lost.Touch([]byte("a")) || lost.Touch([]byte("e")) {
+		t.Errorf("lost: %q", lost)
 	}
 }
