@@ -89,9 +89,12 @@ func TestLargeBlock(t *testing.T) {
 	if _, err := Check(o, "table"); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "does not match its checksum") {
 		t.Fatal(err)
 	}
-	_, lost, err := Salvage(o, Table{"table", int64(len(data)), Everything})
+	left, lost, err := Salvage(o, Table{"table", int64(len(data)), Everything})
 	must(err)
 	if !lost.Touch([]byte("c")) || lost.Touch([]byte("a")) || lost.Touch([]byte("e")) {
 		t.Errorf("lost: %q", lost)
+	}
+	if !bytes.Contains(left, data[350<<10:351<<10]) {
+		t.Error("the value behind the bad block is gone")
 	}
 }

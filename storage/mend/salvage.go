@@ -97,7 +97,15 @@ func copyTable(w sstable.RawWriter, r *sstable.Reader, keys Gap) (Gaps, error) {
 	}
 	// The newest value of that key may be in the block before.
 	gap.To = after(first)
-	if _, whole, err = copyPoints(w, r, gap.To); err == nil && !whole {
+	// It stays if it can be found, since a value that never changes is of use in a gap too.
+	var copied []byte
+	if bytes.Compare(first, last) > 0 {
+		copied, whole, err = copyPoints(w, r, first)
+	}
+	if copied == nil && err == nil {
+		_, whole, err = copyPoints(w, r, gap.To)
+	}
+	if err == nil && !whole {
 		err = ErrDamaged
 	}
 	return Gaps{gap}, err
