@@ -22,11 +22,11 @@ type Orphans interface {
 
 // forOrphans admits a request and answers the error of serve, if any.
 func (s *Server) forOrphans(w http.ResponseWriter, r *http.Request, serve func() error) {
-	if s.o.Orphans == nil {
-		s.notFound(w, r)
+	if !s.admit(w, r) {
 		return
 	}
-	if !s.admit(w, r) {
+	if s.o.Orphans == nil {
+		s.notFound(w, r)
 		return
 	}
 	if err := serve(); err != nil {
