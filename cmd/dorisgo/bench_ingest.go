@@ -110,6 +110,7 @@ func (f *sweepFlags) measure(cmd *cobra.Command) (err error) {
 	servers, err := f.startAll(cmd.Context())
 	for _, s := range servers {
 		defer func() { err = errors.Join(err, s.Stop()) }()
+		s.Target.Name = s.Kind
 		targets = append(targets, s.Target)
 	}
 	if err != nil {
