@@ -191,9 +191,9 @@ func TestRollback(t *testing.T) {
 	})
 	l.goesOn()
 	run(t, "helm", "rollback", name)
-	// Kubernetes does not replace a pod that was never ready by itself.
+	// Kubernetes may not replace a pod that was never ready by itself.
 	for _, role := range []string{"fe", "be"} {
-		run(t, "kubectl", "delete", "pod", name+"-"+role+"-2")
+		run(t, "kubectl", "delete", "pod", name+"-"+role+"-2", "--ignore-not-found")
 	}
 	ready(t)
 	whole(t, db)
