@@ -125,8 +125,9 @@ func TestARepeatWaitsForItsFirstTry(t *testing.T) {
 			return doriserr.New(doriserr.Unknown, "connection refused")
 		})
 		m := c.manager()
-		defer lead(m, 1)()
+		// It bypasses the manager, which finds it only in its first look.
 		first := c.do(c.begin("t1")).Txn
+		defer lead(m, 1)()
 		repeat := &meta.CommitTxn{TxnID: c.begin("t1").TxnID, Claim: txn.Claim{Repeats: 1, Holders: []int64{first.ID}}}
 		if out, err := m.Commit(t.Context(), repeat, time.Second); err != nil || out.State != txn.Committed {
 			t.Errorf("%+v, %v", out, err)
