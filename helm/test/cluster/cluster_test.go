@@ -234,7 +234,8 @@ func TestEverythingRestarts(t *testing.T) {
 // TestLostVolumes: a frontend and a backend come back with empty disks.
 func TestLostVolumes(t *testing.T) {
 	db := release(t)
-	l := begin(t, db)
+	// Async rows are on one volume until their group commits, so they can be lost with it.
+	l := beginIn(t, db, "sync_mode", "off_mode")
 	for _, node := range []string{name + "-fe-1", name + "-be-1"} {
 		old := run(t, "kubectl", "get", "pvc", "disk0-"+node, "-o", "jsonpath={.metadata.uid}")
 		run(t, "kubectl", "delete", "pvc", "disk0-"+node, "--wait=false")
