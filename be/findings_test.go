@@ -13,7 +13,7 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// TestFailuresReachTheLeader: it hears of each until it is cured.
+// TestFailuresReachTheLeader: each is reported until it is cured.
 func TestFailuresReachTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()

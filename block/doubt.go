@@ -23,7 +23,7 @@ func hasFraction(number []byte) bool {
 	if bytes.IndexByte(number, '.') < 0 {
 		return false
 	}
-	v, _ := value.ParseFloat(number, value.Double) // 0 for what is no number
+	v, _ := value.ParseFloat(number, value.Double) // 0 if it is not a number
 	return v != math.Trunc(v)
 }
 

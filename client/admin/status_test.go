@@ -88,7 +88,7 @@ func TestLookAtAnOlderFrontend(t *testing.T) {
 	}
 }
 
-// TestDamagedTablets: to start backends is no cure while all are up.
+// TestDamagedTablets: starting backends is not advised while all are up.
 func TestDamagedTablets(t *testing.T) {
 	for alive, want := range map[bool]int{true: 1, false: 3} {
 		s := &Status{Frontends: []Frontend{{Address: "a:9010", Leads: true, Alive: true}}, Backends: []Backend{{Alive: alive}}, Databases: []Health{{DB: "d", Unreadable: 1}}}

@@ -110,7 +110,7 @@ func (o *orphans) readTablet(ctx context.Context, r orphan.Replica, write func([
 	path := fmt.Sprintf("/api/orphans/%d/%d", r.Partition, r.Tablet)
 	return o.web.read(ctx, http.MethodGet, o.backends[r.Backend], path, func(body io.Reader) error {
 		return orphan.ReadRows(body, func(columns []value.Column, rows *block.Block) error {
-			silence.Stop() // a slow reader of the output is no silent backend
+			silence.Stop() // a slow reader of the output does not mean a silent backend
 			defer silence.Reset(exportSilence)
 			return write(columns, rows)
 		})

@@ -86,7 +86,7 @@ func monthOf(s string) int {
 	return 0
 }
 
-// atoi is 0 for what is no number.
+// atoi returns 0 if the text is not a number.
 func atoi(s string) int {
 	n, err := strconv.Atoi(s)
 	if err != nil {
