@@ -13,9 +13,9 @@ import (
 	"golang.org/x/term"
 
 	"dorisgo/client/bulkload"
+	"dorisgo/client/sniff"
 	"dorisgo/client/streamload"
 	"dorisgo/cmd/dorisgo/output"
-	"dorisgo/cmd/dorisgo/sniff"
 )
 
 // loadFlags are named as doris-streamloader names them; what it has no name for

@@ -14,8 +14,8 @@ import (
 
 	behttp "dorisgo/be/http"
 	"dorisgo/client/bulkload"
+	"dorisgo/client/sniff"
 	"dorisgo/client/streamload"
-	"dorisgo/cmd/dorisgo/sniff"
 )
 
 // loadFiles finds how each source goes into the table. One goroutine uses it.

@@ -14,8 +14,8 @@ import (
 	"dorisgo/client"
 	"dorisgo/client/admin"
 	"dorisgo/client/bulkload"
+	"dorisgo/client/sniff"
 	"dorisgo/client/streamload"
-	"dorisgo/cmd/dorisgo/sniff"
 	"dorisgo/meta"
 	"dorisgo/trust"
 )
