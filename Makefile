@@ -120,7 +120,7 @@ next: compiler
 	go build -o bin/dorisgo-next -ldflags '$(LDFLAGS) -X dorisgo/meta.trial=+' ./cmd/dorisgo
 
 .PHONY: chaos
-## chaos: three FEs and three BEs in containers under load and faults for DURATION (docs/chaos.md).
+## chaos: three FEs and three BEs in containers under load and faults for DURATION (docs/internals/testing.md).
 ## FROM=0.2.0 or FROM=last starts them on that release.
 chaos: build next
 	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)

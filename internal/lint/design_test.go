@@ -13,23 +13,23 @@ import (
 // and packages must be in the tier that the page says.
 func TestDesignNamesWhatExists(t *testing.T) {
 	root := filepath.Join("..", "..")
-	page, err := os.ReadFile(filepath.Join(root, "docs", "design.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "internals", "design.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	paths := regexp.MustCompile("`([a-z]+(?:/[a-z_*]+)+(?:\\.[a-z]+)?)`").FindAllStringSubmatch(string(page), -1)
 	rows := regexp.MustCompile("(?m)^\\| (\\d) \\| `([^`]+)` \\|").FindAllStringSubmatch(string(page), -1)
 	if len(paths) == 0 || len(rows) == 0 {
-		t.Fatalf("found %d paths and %d packages in docs/design.md", len(paths), len(rows))
+		t.Fatalf("found %d paths and %d packages in docs/internals/design.md", len(paths), len(rows))
 	}
 	for _, p := range paths {
 		if found, _ := filepath.Glob(filepath.Join(root, p[1])); len(found) == 0 && !strings.HasPrefix(p[1], "testing/") {
-			t.Errorf("docs/design.md names %s, which does not exist", p[1])
+			t.Errorf("docs/internals/design.md names %s, which does not exist", p[1])
 		}
 	}
 	for _, r := range rows {
 		if tier, _ := place(r[2]); strconv.Itoa(tier) != r[1] {
-			t.Errorf("docs/design.md puts %s in tier %s, tiers.go in %d", r[2], r[1], tier)
+			t.Errorf("docs/internals/design.md puts %s in tier %s, tiers.go in %d", r[2], r[1], tier)
 		}
 	}
 }
