@@ -127,7 +127,7 @@ chaos: build next
 	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -count=1 -timeout 0 -v ./...
 
 .PHONY: mutations
-## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=H61 takes those of one scenario.
+## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=write-order takes those of one rule.
 mutations: compiler
 	go test -count 1 -timeout 0 -v -run 'TestMutations/($(RULE))' ./internal/lint -mutations
 

@@ -96,7 +96,8 @@ func script(t *testing.T, f *frontend, r *recorder) {
 }
 
 // TestCrash cuts the power at every file operation of the script, starts a new
-// life on what is left, and wants every acknowledged row once.
+// life on what is left, and wants every acknowledged row once. A group whose BE died before
+// its WAL's header was on disk must not stay in PREPARE.
 func TestCrash(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

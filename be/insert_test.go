@@ -35,7 +35,7 @@ func (s *scriptedInsert) Recv() (*bepb.InsertRequest, error) {
 }
 
 // TestInsertCommitsOnlyOnOrder: rows that reached the replicas stay invisible unless the
-// query ends well and the FE orders the commit (docs/protocol.md, H72 and H73).
+// query ends well and the FE orders the commit.
 func TestInsertCommitsOnlyOnOrder(t *testing.T) {
 	const blocks = 5
 	for _, tc := range []struct {

@@ -14,7 +14,7 @@ import (
 	"dorisgo/value"
 )
 
-// goldenBlocks are small blocks of every shape that docs/format/block.md names.
+// goldenBlocks are small blocks of every shape that docs/internals/format/block.md names.
 func goldenBlocks(t testing.TB) (names []string, blocks []*Block) {
 	add := func(name string, types []value.Type, rows ...[]any) {
 		b := New(types)
@@ -55,7 +55,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestDecodeRefuses names each departure from docs/format/block.md.
+// TestDecodeRefuses names each departure from docs/internals/format/block.md.
 func TestDecodeRefuses(t *testing.T) {
 	cases := []struct {
 		what  string

@@ -8,5 +8,40 @@
 // inflicts them, upgrade_test.go changes the nodes' build, cluster_test.go has the nodes,
 // docker_test.go what it takes to make and remove them, clients_test.go and stream_test.go
 // the load, keys_test.go that of UNIQUE KEY tables, ledger_test.go the bookkeeping.
-// docs/chaos.md says how to run it.
+// docs/internals/testing.md says how to run it.
+//
+// # Clients
+//
+// 34 clients insert rows with unique ids into a table with six buckets of three replicas:
+// INSERTs as text and prepared, with and without a label, Stream Loads, and Stream Loads in
+// two phases, some of which are aborted, in all modes of group commit. Loads with a label
+// are repeated until their outcome is known. Each client uses any FE, and moves to another
+// after an error. Other clients
+//
+//   - create, fill, truncate and drop their own tables, and reuse labels after CLEAN LABEL;
+//   - create, drop and read one table concurrently, and check the history with porcupine;
+//   - upsert into a UNIQUE KEY table in all modes, where the row acknowledged last must win
+//     and an UPDATE must find it;
+//   - increment counters, which must lie between the number of acknowledged increments and
+//     the number of those not refused;
+//   - move amounts between two tables in BEGIN ... COMMIT, whose sum must never change;
+//   - repeat loads with their tokens after 3 s without an answer, read each row back at once,
+//     and find each bad row in $rejected once;
+//   - check that each FE has all rows that another has shown or acknowledged as visible.
+//
+// # Rounds
+//
+// The first round is short, and hits the cluster in the middle of an upgrade: a kill of the
+// leader and of a BE, a stop of an FE and of a BE, three faults of the network, a link and a
+// process, and an exchange of all addresses, in any order. Later rounds have every fault on
+// the leader, on any FE and on any BE, some at the same time. After two steps in three the
+// cluster gets two minutes to recover, until every FE sees all nodes alive and every kind of
+// load is acknowledged again. A fault that cannot be inflicted or undone fails the test. The
+// FEs compare their metadata every 5 s, and one that differs would exit.
+//
+// Beside each node runs a small container (sidecar) that keeps the node's network and volume
+// over restarts, and breaks them from inside. It cuts a link by a wrong entry in the node's
+// neighbour table: packets vanish, nobody gets an error, and connections stay open. Slow
+// links (200 ms) and lossy ones (a tenth) go through a relay. The last FE and the last BE have
+// small disks, which are filled until 1 MiB is left.
 package clustertest

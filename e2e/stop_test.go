@@ -307,7 +307,7 @@ func startReaders(tb testing.TB, a client.Address, n int) func() {
 	return wg.Wait
 }
 
-// TestStopBeforeReady: nodes that still wait for others end in order, too.
+// TestStopBeforeReady: nodes that still wait for others stop gracefully too, with exit code 0.
 func TestStopBeforeReady(t *testing.T) {
 	t.Parallel()
 	base, absent := t.TempDir(), freePort(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A commit may wait minutes for a statement that has its table (docs/protocol.md, H79).
+// A commit may wait minutes for a statement that has its table.
 func TestACommitThatWaitsLeavesTheMemoryToOtherTables(t *testing.T) {
 	for _, alone := range []bool{false, true} {
 		bubble(t, func(t *testing.T) {

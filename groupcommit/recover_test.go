@@ -98,7 +98,9 @@ func forgotten(f *fsm) {
 }
 
 // TestRecoverStates: what a start does with a WAL, by what the FSM says of its
-// group and by what is in the file. Nothing is deleted that may be needed.
+// group and by what is in the file. Nothing is deleted that may be needed. A file that was
+// cut off before its group began raises no alarm, since nothing was acknowledged from it.
+// The group of an erased table is released, or its backend could never be emptied.
 func TestRecoverStates(t *testing.T) {
 	all := ints(0, 10)
 	tests := []struct {

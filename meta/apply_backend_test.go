@@ -11,7 +11,7 @@ import (
 	"dorisgo/meta/txn"
 )
 
-// Rule 6 and scenario H13.
+// An empty or exchanged disk would count in majorities with data that it lacks.
 func TestABackendWithOtherDirectoriesIsRefused(t *testing.T) {
 	r := newRoom(t)
 	dirs := r.s.Backend(r.be).Dirs
@@ -33,7 +33,7 @@ func TestABackendWithOtherDirectoriesIsRefused(t *testing.T) {
 	r.refused(back(dirs), doriserr.Conflict, "is an older copy, of boot epoch 1 where it wrote in 2: put the newest one back, or give up what was written since with --accept-loss=root")
 }
 
-// Scenario H13: directories restored from an older copy.
+// Directories that were restored from an older copy lack what was committed since.
 func TestRolledBackDirectoriesAreRefused(t *testing.T) {
 	r := newRoom(t)
 	dirs := r.s.Backend(r.be).Dirs
@@ -49,7 +49,7 @@ func TestRolledBackDirectoriesAreRefused(t *testing.T) {
 	r.do(c)
 }
 
-// Scenario H13, with a copy of the BE's present life: its rows and its acknowledged
+// A copy made since the BE's last start is too old as well: its rows and its acknowledged
 // group are not there any more.
 func TestAnOlderCopyOfThisLifeIsRefused(t *testing.T) {
 	r := newRoom(t)
@@ -90,7 +90,7 @@ func TestAnOlderCopyOfThisLifeIsRefused(t *testing.T) {
 	r.do(&RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 9050, Dirs: dirs, LastBootEpoch: 4})
 }
 
-// Scenario H56: an address goes to who shows its UUID there.
+// An address goes to who shows its UUID there.
 func TestBackendsSwapAddresses(t *testing.T) {
 	r := newRoom(t)
 	a := &RegisterBackend{UUID: "a", Host: "10.0.0.2", HTTPPort: 8040, RPCPort: 9060, HeartbeatPort: 9050}
@@ -109,7 +109,7 @@ func TestBackendsSwapAddresses(t *testing.T) {
 	}
 }
 
-// Scenario H28 through registration.
+// A registration that does not report a WAL marks its group as lost.
 func TestAnAcceptedWALLossMarksGroupsLost(t *testing.T) {
 	r := newRoom(t)
 	g := r.begin("t", "group_commit_1", &txn.GroupRecord{Async: true})
@@ -168,7 +168,7 @@ func TestAGroupWithoutItsWALIsLost(t *testing.T) {
 	}
 }
 
-// Rule 10 and scenario H10.
+// A backend that does not answer may still have replicas and acknowledged rows.
 func TestDropBackendCountsReplicasAndGroups(t *testing.T) {
 	r := newRoom(t)
 	g := r.begin("t", "group_commit_1", &txn.GroupRecord{Async: true})

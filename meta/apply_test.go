@@ -204,7 +204,7 @@ func TestBeginChecksTheCatalog(t *testing.T) {
 	r.refused(&good, doriserr.ExceededLimit, "disable_load_job is set to true, all load jobs are prevented")
 }
 
-// Rule 11 and scenario H18.
+// A group from before a TRUNCATE must take no rows that are sent after it.
 func TestTruncateWaitsForOlderGroups(t *testing.T) {
 	r := newRoom(t)
 	g := r.begin("t", "group_commit_1", &txn.GroupRecord{Async: true, LifeMs: 10_000})
@@ -250,7 +250,7 @@ func TestTruncateInAnOlderLog(t *testing.T) {
 	r.do(c)
 }
 
-// Scenario H27: RECOVER brings back what was committed and what waits in WALs.
+// RECOVER brings back what was committed and what waits in WALs.
 func TestDropRecoverAndErase(t *testing.T) {
 	r := newRoom(t)
 	tab := r.table("t")

@@ -8,7 +8,8 @@ import (
 	"dorisgo/meta"
 )
 
-// TestAMemberThatIsBackGetsTheLog at once, however long it was away.
+// TestAMemberThatIsBackGetsTheLog at once, however long it was away. Raft by itself pauses
+// longer after each failure, up to ten seconds.
 func TestAMemberThatIsBackGetsTheLog(t *testing.T) {
 	for _, away := range []time.Duration{10 * time.Second, time.Minute, 10 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {

@@ -6,7 +6,8 @@ import (
 )
 
 // TestAPauseIsNoHang: when a process goes on after a pause, each timer that was due ends
-// once, however long the pause was.
+// once, however long the pause was. Otherwise a frontend would take the pause for a hung
+// disk, and exit.
 func TestAPauseIsNoHang(t *testing.T) {
 	var due func()
 	after := func(_ time.Duration, f func()) func() bool {

@@ -117,7 +117,7 @@ func TestADamagedSnapshotIsNamed(t *testing.T) {
 	}
 }
 
-// TestADamagedSnapshotIsReplaced when another member needs it.
+// TestADamagedSnapshotIsReplaced when another member needs it, which could not join otherwise.
 func TestADamagedSnapshotIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base := t.TempDir()

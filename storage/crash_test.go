@@ -153,7 +153,8 @@ func (l *crashLog) script(t *testing.T, o storage.Options) {
 	closeEngine(t, e)
 }
 
-// TestCrash cuts the power at every file operation of a script.
+// TestCrash cuts the power at every file operation of a script. With two roots, one
+// that lost its last publishes must not pass for current because the other has them.
 func TestCrash(t *testing.T) {
 	for _, roots := range []int{1, 2} {
 		t.Run(fmt.Sprint(roots), func(t *testing.T) {

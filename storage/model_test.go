@@ -267,7 +267,9 @@ func (m *model) check() {
 	m.checkPending()
 }
 
-// TestModel runs random calls against the engine and the model.
+// TestModel runs random calls against the engine and the model. Among its cases: a repeated
+// publish is no conflict after one of its tablets was dropped, and no entry is trimmed
+// before the slowest root has it durably.
 func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{t: t, c: newClock(), holes: newHoleModel(), pending: map[int64][]storage.PendingRowset{}, values: map[storage.RowsetID][]int64{}, dropped: map[int64]bool{}}

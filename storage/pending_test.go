@@ -185,7 +185,7 @@ func TestWriteRefuses(t *testing.T) {
 	}
 }
 
-// TestSpaceFloor is H41 of docs/protocol.md.
+// TestSpaceFloor: new writes are refused before the disk is full, which Pebble would not survive.
 func TestSpaceFloor(t *testing.T) {
 	fs := vfs.NewMem()
 	o := options(fs)

@@ -17,7 +17,7 @@ var (
 	testUUID = UUID{0x6f, 0x1c, 0x0d, 0x9e, 0x3a, 0x7b, 0x4c, 0x55, 0x8e, 0x21, 0x0a, 0x9d, 0x5b, 0x7c, 0x4f, 0x10}
 )
 
-// TestRecords pins the keys and records of docs/format/storage.md.
+// TestRecords pins the keys and records of docs/internals/format/storage.md.
 func TestRecords(t *testing.T) {
 	tab := tabletRecord{partitionID: 200, base: 1, gen: 3, droppedMs: 1_700_000_000_000, replica: 700, hole: 9, cloned: 8, added: true}
 	par := partitionRecord{base: 1, floor: 300}

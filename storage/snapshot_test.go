@@ -37,7 +37,7 @@ func wantGone(t testing.TB, fs vfs.FS, e *storage.Engine, tablet, version int64)
 	}
 }
 
-// TestFlush is H20 of docs/protocol.md.
+// TestFlush: a flush takes no rows away from a reader of an earlier version.
 func TestFlush(t *testing.T) {
 	fs, c := vfs.NewMem(), newClock()
 	o := options(fs)

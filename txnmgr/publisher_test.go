@@ -195,7 +195,8 @@ func TestDeadBackend(t *testing.T) {
 }
 
 // TestDurableBeforeReported: a version that a BE reported durable before the log
-// knows that it was published is still reported, by this term or the next.
+// knows that it was published is still reported, by this term or the next. Otherwise
+// it would stay COMMITTED, and all later versions would wait behind it.
 func TestDurableBeforeReported(t *testing.T) {
 	for _, next := range []bool{false, true} {
 		t.Run(fmt.Sprintf("another term %t", next), func(t *testing.T) {

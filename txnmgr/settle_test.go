@@ -115,7 +115,7 @@ func (k *keepers) whole(be, partition int64) (out []bool) {
 }
 
 // TestSettle: a transaction was committed after the state to which the metadata went back.
-// Two of three backends have published it.
+// Two of three backends have published it. Tablets whose replicas have not must keep its rows too.
 func TestSettle(t *testing.T) {
 	c := newCluster(t, 3)
 	commit := c.begin("t1") // whose outcome is forgotten

@@ -13,7 +13,7 @@ import (
 	"dorisgo/value/valuetest"
 )
 
-// TestBucketGolden holds the bucket hash to docs/format/bucket.md. A
+// TestBucketGolden holds the bucket hash to docs/internals/format/bucket.md. A
 // difference means that rows on disk would be looked for in other tablets: it
 // needs a new HashVersion.
 func TestBucketGolden(t *testing.T) {

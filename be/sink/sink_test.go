@@ -255,7 +255,8 @@ func TestWriteRandom(t *testing.T) {
 }
 
 // TestWriteMajority: a write succeeds if every tablet has a majority, and names
-// only those that have it.
+// only those that have it. Without one the error is definite, never Unknown, so that the
+// transaction is aborted.
 func TestWriteMajority(t *testing.T) {
 	down := doriserr.New(doriserr.Unknown, "connection refused")
 	full := doriserr.New(doriserr.ExceededLimit, "the disk is full")

@@ -15,7 +15,7 @@ import (
 )
 
 // TestNobodyElseObeys: the address of a backend may be another one's by now, which must
-// not take its orders, loads and statements (docs/protocol.md, H57).
+// not take its orders, loads and statements.
 func TestNobodyElseObeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		being := func(uuid string) *peer.Self {

@@ -406,6 +406,8 @@ func TestAStoppingBackendGetsNoLoads(t *testing.T) {
 	}
 }
 
+// TestNobodyIsRedirectedToTheDead: a backend counts as alive for five seconds after it died.
+// Stream Loads, and their retries, must not be sent there for so long.
 func TestNobodyIsRedirectedToTheDead(t *testing.T) {
 	w, session := start(t)
 	run := session("root")

@@ -38,8 +38,7 @@ func (w *world) LoadData(context.Context, *meta.Backend) (bepb.Backend_LoadDataC
 	return nil, errors.New("this world takes no files")
 }
 
-// TestInsertSelectOrdersOneCommit: a statement runs again only while no commit was
-// ordered (docs/protocol.md, H72 and H74).
+// TestInsertSelectOrdersOneCommit: a statement runs again only while no commit was ordered.
 func TestInsertSelectOrdersOneCommit(t *testing.T) {
 	lost, used := doriserr.New(doriserr.Unknown, "connection reset"), doriserr.New(doriserr.LabelExists, "has already been used")
 	for _, tc := range []struct {

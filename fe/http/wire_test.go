@@ -180,7 +180,8 @@ func TestExpectIsNeverAnswered(t *testing.T) {
 }
 
 // TestDrainIsBounded: a body that does not end, one that is announced as too long,
-// and one that stops coming hold no connection.
+// and one that stops coming hold no connection. On a connection that was kept, the rest
+// of the body would be taken for the next request.
 func TestDrainIsBounded(t *testing.T) {
 	f := &fakeFrontend{limits: func(l *Limits) { l.DrainIdle = 100 * time.Millisecond }}
 	addr, generous := start(t, f, 1<<20), start(t, f, 1<<30)

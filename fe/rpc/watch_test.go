@@ -200,7 +200,8 @@ func TestWatchSendsChangesOnly(t *testing.T) {
 	})
 }
 
-// TestAFrontendWithoutALeaderEndsStreams: it may be cut off.
+// TestAFrontendWithoutALeaderEndsStreams: it may be cut off or deposed, and a BE's copy of
+// the catalog would stay with it.
 func TestAFrontendWithoutALeaderEndsStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)

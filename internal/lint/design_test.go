@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
+
 	"testing"
 )
 
@@ -18,18 +18,20 @@ func TestDesignNamesWhatExists(t *testing.T) {
 		t.Fatal(err)
 	}
 	paths := regexp.MustCompile("`([a-z]+(?:/[a-z_*]+)+(?:\\.[a-z]+)?)`").FindAllStringSubmatch(string(page), -1)
-	rows := regexp.MustCompile("(?m)^\\| (\\d) \\| `([^`]+)` \\|").FindAllStringSubmatch(string(page), -1)
+	rows := regexp.MustCompile(`(?m)^\| (\d) \| (.*) \|$`).FindAllStringSubmatch(string(page), -1)
 	if len(paths) == 0 || len(rows) == 0 {
-		t.Fatalf("found %d paths and %d packages in docs/internals/design.md", len(paths), len(rows))
+		t.Fatalf("found %d paths and %d tiers in docs/internals/design.md", len(paths), len(rows))
 	}
 	for _, p := range paths {
-		if found, _ := filepath.Glob(filepath.Join(root, p[1])); len(found) == 0 && !strings.HasPrefix(p[1], "testing/") {
+		if files, _ := filepath.Glob(filepath.Join(root, p[1])); len(files) == 0 {
 			t.Errorf("docs/internals/design.md names %s, which does not exist", p[1])
 		}
 	}
 	for _, r := range rows {
-		if tier, _ := place(r[2]); strconv.Itoa(tier) != r[1] {
-			t.Errorf("docs/internals/design.md puts %s in tier %s, tiers.go in %d", r[2], r[1], tier)
+		for _, pkg := range found("`([a-z0-9/]+)`", r[2]) {
+			if tier, _ := place(pkg); strconv.Itoa(tier) != r[1] {
+				t.Errorf("docs/internals/design.md puts %s in tier %s, tiers.go in %d", pkg, r[1], tier)
+			}
 		}
 	}
 }

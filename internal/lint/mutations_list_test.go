@@ -1,73 +1,73 @@
 package lint
 
-// mutations break the rules of clusters with several frontends: by scenario of
-// docs/protocol.md, or what its section 3 says of raft.
+// mutations break the rules of docs/internals/protocol, whose names begin their labels,
+// and our defences against what raft does not promise (docs/internals/dependencies.md).
 var mutations = []mutation{
-	{"H57: a connection is for one node", "rpc/peer/hello.go", `h.Target != "" && h.Target != there.UUID`, `false`, "rpc/peer", "TestNobodyButTheTarget"},
-	{"H57: raft means one member", "raftfsm/stream.go", `peer.Node{UUID: id, Addr: addr}`, `peer.Node{Addr: addr}`, "raftfsm", "TestRaftFindsWhomItMeans"},
-	{"H57: an order is for one backend", "fe/backends/backends.go", `peer.Node{UUID: b.UUID, Addr: `, `peer.Node{Addr: `, "fe/backends", "TestNobodyElseObeys"},
+	{"peer-handshake: a connection is for one node", "rpc/peer/hello.go", `h.Target != "" && h.Target != there.UUID`, `false`, "rpc/peer", "TestNobodyButTheTarget"},
+	{"peer-handshake: raft means one member", "raftfsm/stream.go", `peer.Node{UUID: id, Addr: addr}`, `peer.Node{Addr: addr}`, "raftfsm", "TestRaftFindsWhomItMeans"},
+	{"peer-handshake: an order is for one backend", "fe/backends/backends.go", `peer.Node{UUID: b.UUID, Addr: `, `peer.Node{Addr: `, "fe/backends", "TestNobodyElseObeys"},
 
-	{"H56: an address goes to a known backend", "meta/apply_backend.go", `if old == nil && holder != nil {`, `if holder != nil && holder != old {`, "meta", "TestBackendsSwapAddresses"},
-	{"H56: who had it has none", "meta/apply_backend.go", `s.leaveAddress(holder, b.ID)`, ``, "meta", "TestBackendsSwapAddresses"},
-	{"H56: nor has a frontend", "meta/apply_frontend.go", `next.Host, next.RaftAddr, next.RPCAddr = "", "", ""`, ``, "meta", "TestFrontends"},
-	{"H56: a frontend is where it was seen last", "fe/member/members.go", `if s.RaftAddr != "" {`, `if false {`, "fe/member", "TestEverybodyMoves"},
+	{"backend-identity: an address goes to a known backend", "meta/apply_backend.go", `if old == nil && holder != nil {`, `if holder != nil && holder != old {`, "meta", "TestBackendsSwapAddresses"},
+	{"backend-identity: who had it has none", "meta/apply_backend.go", `s.leaveAddress(holder, b.ID)`, ``, "meta", "TestBackendsSwapAddresses"},
+	{"odd-voters: a frontend that lost its address has none", "meta/apply_frontend.go", `next.Host, next.RaftAddr, next.RPCAddr = "", "", ""`, ``, "meta", "TestFrontends"},
+	{"frontend-identity: a frontend is where it was seen last", "fe/member/members.go", `if s.RaftAddr != "" {`, `if false {`, "fe/member", "TestEverybodyMoves"},
 
-	{"H67: a promise stands while its founder founds", "fe/member/enter.go", `if founder.ClusterId != was.Cluster {`, `if true {`, "fe/member", "TestAPromiseStands"},
-	{"H67: a frontend gives itself to one cluster", "raftfsm/standing.go", `id.ClusterID != "" && (founder == "" || id.Founder != founder)`, `false`, "raftfsm", "TestALaterPromiseStays"},
-	{"H67: what it takes back is that promise", "raftfsm/standing.go", `id.ClusterID != cluster || len(n.Members()) > 0`, `len(n.Members()) > 0`, "raftfsm", "TestALaterPromiseStays"},
-	{"H67: nobody founds while one is silent", "fe/member/enter.go", `case len(silent) > 0:`, `case false:`, "fe/member", "TestNobodyFounds"},
-	{"H67: nor if one expects another number", "fe/member/enter.go", `case int(s.Expected) != m.cfg.Expected:`, `case false:`, "fe/member", "TestNobodyFounds"},
-	{"H67: nor with one too many", "fe/member/enter.go", `case len(ids) != m.cfg.Expected:`, `case len(ids) < m.cfg.Expected:`, "fe/member", "TestNobodyFounds"},
-	{"H67: nor while a node of a cluster is in sight", "fe/member/enter.go", `inUse != "" {`, `false && inUse != "" {`, "fe/member", "TestNobodyFounds"},
-	{"H67: the log is that of the directory's cluster", "raftfsm/node.go", `if id.ClusterID != "" && id.ClusterID != clusterID {`, `if false {`, "raftfsm", "TestMetadataOfAnotherCluster"},
+	{"founding-once: a promise stands while its founder founds", "fe/member/enter.go", `if founder.ClusterId != was.Cluster {`, `if true {`, "fe/member", "TestAPromiseStands"},
+	{"founding-once: a frontend gives itself to one cluster", "raftfsm/standing.go", `id.ClusterID != "" && (founder == "" || id.Founder != founder)`, `false`, "raftfsm", "TestALaterPromiseStays"},
+	{"founding-once: what it takes back is that promise", "raftfsm/standing.go", `id.ClusterID != cluster || len(n.Members()) > 0`, `len(n.Members()) > 0`, "raftfsm", "TestALaterPromiseStays"},
+	{"founding-once: nobody founds while one is silent", "fe/member/enter.go", `case len(silent) > 0:`, `case false:`, "fe/member", "TestNobodyFounds"},
+	{"founding-once: nor if one expects another number", "fe/member/enter.go", `case int(s.Expected) != m.cfg.Expected:`, `case false:`, "fe/member", "TestNobodyFounds"},
+	{"founding-once: nor with one too many", "fe/member/enter.go", `case len(ids) != m.cfg.Expected:`, `case len(ids) < m.cfg.Expected:`, "fe/member", "TestNobodyFounds"},
+	{"founding-once: nor while a node of a cluster is in sight", "fe/member/enter.go", `inUse != "" {`, `false && inUse != "" {`, "fe/member", "TestNobodyFounds"},
+	{"founding-once: the log is that of the directory's cluster", "raftfsm/node.go", `if id.ClusterID != "" && id.ClusterID != clusterID {`, `if false {`, "raftfsm", "TestMetadataOfAnotherCluster"},
 
-	{"H68: there are no two voters", "fe/member/lead.go", `voters + 1 + voters%2`, `voters + 1`, "fe/member", "TestOneBecomesThree"},
-	{"H68: who votes has caught up", "fe/member/lead.go", `caughtUp[r.ID] >= 3`, `true`, "fe/member", "TestWhoIsAwayGetsNoVote"},
-	{"H68: who lost its place has no vote", "fe/member/lead.go", `f.RaftAddr == "" && r.Voter && `, `false && `, "fe/member", "TestASecondLoss"},
-	{"H68: a voter that is needed stays", "fe/member/lead.go", `if !r.Voter || m.spare(members, r.ID) {`, `if true {`, "fe/member", "TestAVoterThatIsNeededStays"},
+	{"odd-voters: there are no two voters", "fe/member/lead.go", `voters + 1 + voters%2`, `voters + 1`, "fe/member", "TestOneBecomesThree"},
+	{"odd-voters: who votes has caught up", "fe/member/lead.go", `caughtUp[r.ID] >= 3`, `true`, "fe/member", "TestWhoIsAwayGetsNoVote"},
+	{"odd-voters: who lost its place has no vote", "fe/member/lead.go", `f.RaftAddr == "" && r.Voter && `, `false && `, "fe/member", "TestASecondLoss"},
+	{"odd-voters: a voter that is needed stays", "fe/member/lead.go", `if !r.Voter || m.spare(members, r.ID) {`, `if true {`, "fe/member", "TestAVoterThatIsNeededStays"},
 
-	{"H13: an older copy of a backend is refused", "meta/apply_backend.go", `case i >= 0 && epoch >= old.UsedEpoch:`, `case i >= 0:`, "meta", "TestAnOlderCopyOfThisLifeIsRefused"},
-	{"H14: so is one of a frontend", "fe/member/members.go", `s.BootEpoch >= m.cfg.Node.BootEpoch()`, `false`, "fe/member", "TestAnOlderCopy"},
-	{"H14: nor one of its present life", "fe/member/members.go", `s.CallerApplied > m.cfg.Node.LastIndex() || s.CallerTerm > m.cfg.Node.Term()`, `false`, "fe/member", "TestACopyOfThisLife"},
-	{"H14: nor beside its owner", "fe/member/members.go", `is.Member && addr != ""`, `false && addr != ""`, "fe/member", "TestATwin"},
-	{"H14: who has a successor ends", "fe/member/members.go", `if s.BootEpoch > m.cfg.Node.BootEpoch() {`, `if false {`, "fe/member", "TestATwin"},
-	{"H14: who is not admitted is not elected", "raftfsm/node.go", `n.transport = newTransport(w)`, `n.transport = newTransport(w)
+	{"backend-identity: an older copy of a backend is refused", "meta/apply_backend.go", `case i >= 0 && epoch >= old.UsedEpoch:`, `case i >= 0:`, "meta", "TestAnOlderCopyOfThisLifeIsRefused"},
+	{"frontend-identity: an older copy is refused", "fe/member/members.go", `s.BootEpoch >= m.cfg.Node.BootEpoch()`, `false`, "fe/member", "TestAnOlderCopy"},
+	{"frontend-identity: nor one of its present life", "fe/member/members.go", `s.CallerApplied > m.cfg.Node.LastIndex() || s.CallerTerm > m.cfg.Node.Term()`, `false`, "fe/member", "TestACopyOfThisLife"},
+	{"frontend-identity: nor beside its owner", "fe/member/members.go", `is.Member && addr != ""`, `false && addr != ""`, "fe/member", "TestATwin"},
+	{"frontend-identity: who has a successor ends", "fe/member/members.go", `if s.BootEpoch > m.cfg.Node.BootEpoch() {`, `if false {`, "fe/member", "TestATwin"},
+	{"frontend-identity: who is not admitted is not elected", "raftfsm/node.go", `n.transport = newTransport(w)`, `n.transport = newTransport(w)
 	n.transport.admitted.Store(true)`, "raftfsm", "TestWhoIsNotAdmittedIsNotElected"},
 
-	{"H17: older metadata are not asked", "rpc/peer/hello.go", `case h.MetaEpoch > there.MetaEpoch && !joins && h.Service != membership:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
-	{"H17: nor obeyed", "rpc/peer/hello.go", `case h.MetaEpoch < there.MetaEpoch && !joins && !registers:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
-	{"H17: who was given up stays away", "meta/epoch.go", `s.frontends[id] = &Frontend{ID: id, Dropped: true}`, ``, "raftfsm", "TestRecover"},
-	{"H17: a forgotten transaction is not gone", "meta/state_txn.go", ` && !s.Unsettled(id)`, ``, "meta", "TestWhatMetadataForgotIsNotGone"},
-	{"H17: nor is a partition", "meta/state.go", `id >= l.id && id < l.nextID`, `false`, "meta", "TestWhatMetadataForgotIsNotGone"},
-	{"H69: backends publish what others have", "txnmgr/settle.go", `err := here.level(ctx);`, `err := error(nil);`, "txnmgr", "TestSettle"},
-	{"H69: and know what that is", "txnmgr/held.go", `written := p.written(ctx, next)
+	{"meta-epochs: older metadata are not asked", "rpc/peer/hello.go", `case h.MetaEpoch > there.MetaEpoch && !joins && h.Service != membership:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
+	{"meta-epochs: nor obeyed", "rpc/peer/hello.go", `case h.MetaEpoch < there.MetaEpoch && !joins && !registers:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
+	{"meta-epochs: who was given up stays away", "meta/epoch.go", `s.frontends[id] = &Frontend{ID: id, Dropped: true}`, ``, "raftfsm", "TestRecover"},
+	{"meta-epochs: a forgotten transaction is not gone", "meta/state_txn.go", ` && !s.Unsettled(id)`, ``, "meta", "TestWhatMetadataForgotIsNotGone"},
+	{"meta-epochs: nor is a partition", "meta/state.go", `id >= l.id && id < l.nextID`, `false`, "meta", "TestWhatMetadataForgotIsNotGone"},
+	{"reconciling-partitions: backends publish what others have", "txnmgr/settle.go", `err := here.level(ctx);`, `err := error(nil);`, "txnmgr", "TestSettle"},
+	{"reconciling-partitions: and know what that is", "txnmgr/held.go", `written := p.written(ctx, next)
 		if err := p.majorities(); err != nil {`, `written := p.written(ctx, next)
 		if err := error(nil); err != nil {`, "txnmgr", "TestNothingIsPublishedWithoutItsRows"},
-	{"H69: what counts is decided once", "meta/txn/epoch.go", `p.settling == 0 || p.settled != 0`, `p.settling == 0`, "meta/txn", "TestAPartitionIsSettled"},
-	{"H69: who has more is not whole", "txnmgr/held.go", ` || has > p.through`, ``, "txnmgr", "TestSettleOnce"},
-	{"H69: a clone keeps nothing that others lack", "storage/clonesource.go", `if tablet.Ended(rowsets, end) {`, `if end <= s.Through && !tablet.Straddled(rowsets, end) {`, "storage", "TestCloneOfAnotherHistory"},
-	{"H69: nobody says what became of a transaction", "fe/rpc/server.go", `if st.Unsettled(id) {`, `if false {`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
-	{"H70: what was published does not begin again", "fe/rpc/takeover.go", `case found:`, `case false && found:`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
-	{"H58: another cluster is refused", "rpc/peer/hello.go", `h.Cluster != "" && there.Cluster != "" && h.Cluster != there.Cluster`, `false`, "rpc/peer", "TestWhoMaySpeakToWhom"},
+	{"reconciling-partitions: what counts is decided once", "meta/txn/epoch.go", `p.settling == 0 || p.settled != 0`, `p.settling == 0`, "meta/txn", "TestAPartitionIsSettled"},
+	{"reconciling-partitions: who has more is not whole", "txnmgr/held.go", ` || has > p.through`, ``, "txnmgr", "TestSettleOnce"},
+	{"reconciling-partitions: a clone keeps nothing that others lack", "storage/clonesource.go", `if tablet.Ended(rowsets, end) {`, `if end <= s.Through && !tablet.Straddled(rowsets, end) {`, "storage", "TestCloneOfAnotherHistory"},
+	{"reconciling-partitions: nobody says what became of a transaction", "fe/rpc/server.go", `if st.Unsettled(id) {`, `if false {`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
+	{"forgotten-groups: what was published does not begin again", "fe/rpc/takeover.go", `case found:`, `case false && found:`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
+	{"peer-handshake: another cluster is refused", "rpc/peer/hello.go", `h.Cluster != "" && there.Cluster != "" && h.Cluster != there.Cluster`, `false`, "rpc/peer", "TestWhoMaySpeakToWhom"},
 
-	{"H61: what others have applied is current", "raftfsm/leader.go", `index = n.committed()`, `index = n.AppliedIndex()`, "raftfsm", "TestWhatAFollowerShowedIsCurrent"},
-	{"H61: voters alone prove the lead", "raftfsm/read.go", `if s.Suffrage == raft.Voter {`, `if true {`, "raftfsm", "TestAFormerLeaderProvesNothing"},
-	{"H61: a majority of them", "raftfsm/read.go", `if same > len(voters)/2 {`, `if same > 0 {`, "raftfsm", "TestAFormerLeaderProvesNothing"},
-	{"H61: in its own term", "raftfsm/read.go", `if <-terms == term {`, `if <-terms > 0 {`, "raftfsm", "TestAnswersOfAnotherTermProveNothing"},
-	{"H61: the lease ends with a handover", "raftfsm/transport.go", `t.lease.end()`, ``, "raftfsm", "TestTheLeaseEndsWithAHandover"},
-	{"H61: for the rest of the term", "raftfsm/lease.go", `l.over = true`, ``, "raftfsm", "TestTheLeaseByItself"},
-	{"H61: it counts from when a heartbeat was sent", "raftfsm/transport.go", `t.lease.answered(id, m.Term, sent)`, `t.lease.answered(id, m.Term, sent.Add(time.Since(sent)))`, "raftfsm", "TestLateAnswersGiveNoLease"},
-	{"H61: who starts is silent", "raftfsm/transport.go", `case <-time.After(silence):`, `case <-time.After(0 * silence):`, "raftfsm", "TestARestartedMemberIsSilent"},
-	{"H61: labels over HTTP need a proof", "fe/exec/show_transaction.go", `s.Node.CatchUp(ctx, true)`, `s.Node.CatchUp(ctx, false)`, "fe/exec", "TestWhatNeedsTheCluster"},
-	{"H61: labels in statements do", "fe/exec/current.go", `return s.srv.Node.CatchUp(ctx, true) }`, `return s.srv.Node.CatchUp(ctx, false) }`, "fe/exec", "TestWhatNeedsTheCluster"},
-	{"H62: a question serves those who waited", "raftfsm/rounds.go", `		r.next = nil
+	{"linearizable-reads: what others have applied is current", "raftfsm/leader.go", `index = n.committed()`, `index = n.AppliedIndex()`, "raftfsm", "TestWhatAFollowerShowedIsCurrent"},
+	{"linearizable-reads: voters alone prove the lead", "raftfsm/read.go", `if s.Suffrage == raft.Voter {`, `if true {`, "raftfsm", "TestAFormerLeaderProvesNothing"},
+	{"linearizable-reads: a majority of them", "raftfsm/read.go", `if same > len(voters)/2 {`, `if same > 0 {`, "raftfsm", "TestAFormerLeaderProvesNothing"},
+	{"linearizable-reads: in its own term", "raftfsm/read.go", `if <-terms == term {`, `if <-terms > 0 {`, "raftfsm", "TestAnswersOfAnotherTermProveNothing"},
+	{"linearizable-reads: the lease ends with a handover", "raftfsm/transport.go", `t.lease.end()`, ``, "raftfsm", "TestTheLeaseEndsWithAHandover"},
+	{"linearizable-reads: for the rest of the term", "raftfsm/lease.go", `l.over = true`, ``, "raftfsm", "TestTheLeaseByItself"},
+	{"linearizable-reads: it counts from when a heartbeat was sent", "raftfsm/transport.go", `t.lease.answered(id, m.Term, sent)`, `t.lease.answered(id, m.Term, sent.Add(time.Since(sent)))`, "raftfsm", "TestLateAnswersGiveNoLease"},
+	{"linearizable-reads: who starts is silent", "raftfsm/transport.go", `case <-time.After(silence):`, `case <-time.After(0 * silence):`, "raftfsm", "TestARestartedMemberIsSilent"},
+	{"linearizable-reads: labels over HTTP need a proof", "fe/exec/show_transaction.go", `s.Node.CatchUp(ctx, true)`, `s.Node.CatchUp(ctx, false)`, "fe/exec", "TestWhatNeedsTheCluster"},
+	{"linearizable-reads: labels in statements do", "fe/exec/current.go", `return s.srv.Node.CatchUp(ctx, true) }`, `return s.srv.Node.CatchUp(ctx, false) }`, "fe/exec", "TestWhatNeedsTheCluster"},
+	{"linearizable-reads: a question serves those who waited", "raftfsm/rounds.go", `		r.next = nil
 		r.mu.Unlock()
 		now.index, now.err = ask(now.strong)`, `		r.mu.Unlock()
 		now.index, now.err = ask(now.strong)
 		r.mu.Lock()
 		r.next = nil
 		r.mu.Unlock()`, "raftfsm", "TestWhoComesLateWaitsForTheNextRound"},
-	{"H62: the index changes with the state", "raftfsm/fsm.go", `		f.applied.Store(last)
+	{"linearizable-reads: the index changes with the state", "raftfsm/fsm.go", `		f.applied.Store(last)
 	}
 	f.mu.Unlock()
 	if last > 0 {`, `	}
@@ -75,18 +75,18 @@ var mutations = []mutation{
 	if last > 0 {
 		f.applied.Store(last)`, "raftfsm", "TestTheIndexIsNotBehindTheState"},
 
-	{"H60: a statement is of its frontend's present life", "meta/requests.go", `fe.BootEpoch != c.BootEpoch`, `false`, "fe", "TestUnknownEnds"},
-	{"H60: which an older one does not replace", "meta/apply_frontend.go", `if old != nil && old.BootEpoch > 0 && fe.BootEpoch <= old.BootEpoch {`, `if false {`, "fe", "TestALateRegistration"},
-	{"H60: what was given up has no effect", "meta/requests.go", `case c.Seq < r.done:`, `case false:`, "meta", "TestAnswersOfStatements"},
-	{"H60: a statement is not given up while it waits", "fe/change.go", `defer c.open.end(seq)`, `c.open.end(seq)`, "fe", "TestAStatementWaitsBesideOthers"},
-	{"H60: a repeat gets the first answer", "meta/requests.go", `r.answers[c.Seq] = a`, ``, "meta", "TestAnswersOfStatements"},
-	{"H60: but not one of the life before", "meta/apply_frontend.go", `	s.frontends[fe.ID] = &fe
+	{"statements-once: a statement is of its frontend's present life", "meta/requests.go", `fe.BootEpoch != c.BootEpoch`, `false`, "fe", "TestUnknownEnds"},
+	{"statements-once: which an older one does not replace", "meta/apply_frontend.go", `if old != nil && old.BootEpoch > 0 && fe.BootEpoch <= old.BootEpoch {`, `if false {`, "fe", "TestALateRegistration"},
+	{"statements-once: what was given up has no effect", "meta/requests.go", `case c.Seq < r.done:`, `case false:`, "meta", "TestAnswersOfStatements"},
+	{"statements-once: a statement is not given up while it waits", "fe/change.go", `defer c.open.end(seq)`, `c.open.end(seq)`, "fe", "TestAStatementWaitsBesideOthers"},
+	{"statements-once: a repeat gets the first answer", "meta/requests.go", `r.answers[c.Seq] = a`, ``, "meta", "TestAnswersOfStatements"},
+	{"statements-once: but not one of the life before", "meta/apply_frontend.go", `	s.frontends[fe.ID] = &fe
 	delete(s.requests, fe.ID)`, `	s.frontends[fe.ID] = &fe`, "meta", "TestAnswersOfStatements"},
 
-	{"H59: who waits asks who leads", "rpc/peer/leader.go", `func() { l.watch(ctx) }`, `func() {}`, "rpc/peer", "TestAPausedLeaderIsLeft"},
-	{"H59: and goes there", "rpc/peer/leader.go", `a.cancel(errDeposed)`, ``, "rpc/peer", "TestAPausedLeaderIsLeft"},
-	{"H59: an earlier leader does not count", "rpc/peer/leader.go", `term < l.term`, `false`, "rpc/peer", "TestAPausedLeaderIsLeft"},
-	{"H59: what was left may have taken effect", "rpc/peer/leader.go", `maybe = maybe || !NotSent(err)`, ``, "rpc/peer", "TestAPausedLeaderIsLeft"},
+	{"stalled-leader: who waits asks who leads", "rpc/peer/leader.go", `func() { l.watch(ctx) }`, `func() {}`, "rpc/peer", "TestAPausedLeaderIsLeft"},
+	{"stalled-leader: and goes there", "rpc/peer/leader.go", `a.cancel(errDeposed)`, ``, "rpc/peer", "TestAPausedLeaderIsLeft"},
+	{"stalled-leader: an earlier leader does not count", "rpc/peer/leader.go", `term < l.term`, `false`, "rpc/peer", "TestAPausedLeaderIsLeft"},
+	{"stalled-leader: what was left may have taken effect", "rpc/peer/leader.go", `maybe = maybe || !NotSent(err)`, ``, "rpc/peer", "TestAPausedLeaderIsLeft"},
 
 	{"raft: a vote is asked for on a living connection", "raftfsm/transport.go", `for range pooled + 1 {`, `for range 1 {`, "raftfsm", "TestAVoteFindsTheNextLife"},
 	{"raft: a silent sender does not take a vote along", "raftfsm/transport.go", `if c.begun || c.bounded {`, `if false {`, "raftfsm", "TestHalfASnapshotEnds"},
@@ -94,52 +94,52 @@ var mutations = []mutation{
 	{"raft: its end from above", "raftfsm/watch.go", `from, to = max(lo, hi-min(hi, deletePiece-1)), hi`, ``, "raftfsm", "TestTheLogIsDeletedInPieces"},
 	{"raft: a snapshot is synced in pieces", "raftfsm/snapshots.go", `s.written == syncEvery && err == nil`, `false`, "raftfsm", "TestSnapshotsAreSyncedInPieces"},
 
-	{"H66: the log stays for members that lag", "raftfsm/progress.go", `time.Since(m.heard) < keptFor || time.Since(p.since) < keptFor`, `false`, "raftfsm", "TestTheLogIsKeptForLivingMembers"},
-	{"H66: up to a bound", "raftfsm/watch.go", `max(w.needed(hi+1), min(w.size.begin(), hi+1)) - 1`, `w.needed(hi+1) - 1`, "raftfsm", "TestHowMuchLogIsKept"},
-	{"H66: each snapshot is counted", "raftfsm/progress.go", `m.snapshots++`, ``, "raftfsm", "TestTheLogIsKeptForLivingMembers"},
+	{"odd-voters: the log stays for members that lag", "raftfsm/progress.go", `time.Since(m.heard) < keptFor || time.Since(p.since) < keptFor`, `false`, "raftfsm", "TestTheLogIsKeptForLivingMembers"},
+	{"odd-voters: up to a bound", "raftfsm/watch.go", `max(w.needed(hi+1), min(w.size.begin(), hi+1)) - 1`, `w.needed(hi+1) - 1`, "raftfsm", "TestHowMuchLogIsKept"},
+	{"odd-voters: each snapshot is counted", "raftfsm/progress.go", `m.snapshots++`, ``, "raftfsm", "TestTheLogIsKeptForLivingMembers"},
 
-	{"H45: a level that a build does not know is not applied", "meta/level.go", `	if err := checkLevel(c.Level); err != nil {
+	{"feature-levels: a level that a build does not know is not applied", "meta/level.go", `	if err := checkLevel(c.Level); err != nil {
 		return Result{}, err
 	}`, ``, "meta", "TestWhatANewerClusterWroteIsRefused"},
-	{"H45: nor read from the log", "meta/codec.go", `checkLevel(b.GetLevel())`, `checkLevel(0)`, "meta", "TestNewerCommandsAreRefused"},
-	{"H45: nor from a snapshot", "meta/restore.go", `checkLevel(h.GetFeatureLevel())`, `checkLevel(0)`, "meta", "TestWhatANewerClusterWroteIsRefused"},
-	{"H45: who knows less is not admitted", "meta/level.go", `known < s.featureLevel`, `false`, "meta", "TestWhoKnowsLessIsNotAdmitted"},
-	{"H45: all frontends know a level before it is used", "meta/level.go", `max(f.FeatureLevel, 1) < level && !f.Expected()`, `false`, "fe", "TestLevelIsRaised"},
-	{"H64: Apply decides as earlier builds do", "meta/apply_frontend.go", `if fe.Number = s.freeNumber(); fe.Number == 0 {`, `if fe.Number = s.freeNumber() + 1; fe.Number == 0 {`, "meta", "TestRecordedLogs"},
-	{"H64: who is alone with its state stops", "raftfsm/compare.go", `bytes.Equal(sum, most)`, `bytes.Equal(sum, sum)`, "raftfsm", "TestStatesAreCompared"},
+	{"feature-levels: nor read from the log", "meta/codec.go", `checkLevel(b.GetLevel())`, `checkLevel(0)`, "meta", "TestNewerCommandsAreRefused"},
+	{"feature-levels: nor from a snapshot", "meta/restore.go", `checkLevel(h.GetFeatureLevel())`, `checkLevel(0)`, "meta", "TestWhatANewerClusterWroteIsRefused"},
+	{"feature-levels: who knows less is not admitted", "meta/level.go", `known < s.featureLevel`, `false`, "meta", "TestWhoKnowsLessIsNotAdmitted"},
+	{"feature-levels: all frontends know a level before it is used", "meta/level.go", `max(f.FeatureLevel, 1) < level && !f.Expected()`, `false`, "fe", "TestLevelIsRaised"},
+	{"feature-levels: Apply decides as earlier builds do", "meta/apply_frontend.go", `if fe.Number = s.freeNumber(); fe.Number == 0 {`, `if fe.Number = s.freeNumber() + 1; fe.Number == 0 {`, "meta", "TestRecordedLogs"},
+	{"feature-levels: who is alone with its state stops", "raftfsm/compare.go", `bytes.Equal(sum, most)`, `bytes.Equal(sum, sum)`, "raftfsm", "TestStatesAreCompared"},
 
-	{"H63: fe.conf counts at the founding", "meta/apply_database.go", `if s.clusterID != "" {`, `if false {`, "meta", "TestInitClusterIsOnce"},
+	{"pure-apply: fe.conf counts at the founding", "meta/apply_database.go", `if s.clusterID != "" {`, `if false {`, "meta", "TestInitClusterIsOnce"},
 
-	{"H65: who is cut off takes no logins", "fe/standing.go", `t >= closedAfter`, `false`, "fe", "TestAFrontendWithoutALeader"},
-	{"H65: and closes its sessions", "fe/standing.go", `err != nil && dismiss(err) > 0`, `err != nil && false`, "fe", "TestSessionsEndWithoutALeader"},
-	{"H65: it knows how long it is alone", "raftfsm/progress.go", `return min(time.Since(n.opened), time.Since(n.raft.LastContact()))`, `return 0`, "raftfsm", "TestLeaderless"},
-	{"H65: a dropped frontend hears of it", "fe/member/members.go", `Dropped && s.ClusterId == is.Cluster`, `Dropped && false`, "fe/member", "TestADroppedFrontend"},
-	{"H65: and does not start again", "raftfsm/identity.go", `case id.Dropped:`, `case false:`, "raftfsm", "TestDirectoriesThatAreRefused"},
+	{"failure-detection: who is cut off takes no logins", "fe/standing.go", `t >= closedAfter`, `false`, "fe", "TestAFrontendWithoutALeader"},
+	{"failure-detection: and closes its sessions", "fe/standing.go", `err != nil && dismiss(err) > 0`, `err != nil && false`, "fe", "TestSessionsEndWithoutALeader"},
+	{"failure-detection: it knows how long it is alone", "raftfsm/progress.go", `return min(time.Since(n.opened), time.Since(n.raft.LastContact()))`, `return 0`, "raftfsm", "TestLeaderless"},
+	{"failure-detection: a dropped frontend hears of it", "fe/member/members.go", `Dropped && s.ClusterId == is.Cluster`, `Dropped && false`, "fe/member", "TestADroppedFrontend"},
+	{"failure-detection: and does not start again", "raftfsm/identity.go", `case id.Dropped:`, `case false:`, "raftfsm", "TestDirectoriesThatAreRefused"},
 
-	{"H34: one backend acknowledges async rows", "meta/txn/order.go", `g.Owner.BackendID != backendID &&`, `false &&`, "groupcommit", "TestRandomOrder"},
-	{"H34: a group that takes loads is not passed", "meta/txn/order.go", `g.Closes() <= b.clock`, `true`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
-	{"H34: a late group counts as older", "meta/txn/order.go", `= t.CountsAs(pc.PartitionID),`, `= 0,`, "groupcommit", "TestRandomOrder"},
-	{"H34: the barrier is that of the commit", "meta/txn/order.go", `next.Barrier = b.nextID`, `next.Barrier = t.ID`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
-	{"H34: and does not move", "meta/txn/order.go", `if t.Barrier == 0 {`, `if true {`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
-	{"H34: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
-	{"H34: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
+	{"write-order: one backend acknowledges async rows", "meta/txn/order.go", `g.Owner.BackendID != backendID &&`, `false &&`, "groupcommit", "TestRandomOrder"},
+	{"write-order: a group that takes loads is not passed", "meta/txn/order.go", `g.Closes() <= b.clock`, `true`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"write-order: a late group counts as older", "meta/txn/order.go", `= t.CountsAs(pc.PartitionID),`, `= 0,`, "groupcommit", "TestRandomOrder"},
+	{"write-order: the barrier is that of the commit", "meta/txn/order.go", `next.Barrier = b.nextID`, `next.Barrier = t.ID`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"write-order: and does not move", "meta/txn/order.go", `if t.Barrier == 0 {`, `if true {`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"write-order: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesAGroupOnlyAfterItsLife"},
+	{"write-order: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
 
-	{"H140: no commit without the bad rows", "be/loader.go", `err = n.Written()`, `_ = n.Written`, "internal/testcluster", "TestNoCommitWithoutBadRows"},
-	{"H140: nor a place in a group", "be/http/badrows.go", `bad.NotKept(err); err != nil`, `bad.NotKept(err); err != nil && false`, "be/http", "TestBadRowsGoFirst"},
-	{"H140: nor for an INSERT", "fe/exec/badrows.go", `bad.NotKept(err); err != nil`, `bad.NotKept(err); err != nil && false`, "fe/exec", "TestBadRowsGoFirst"},
-	{"H141: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
-	{"H142: no row is omitted without a ratio", "be/http/badrows.go", `return s.lossless.CheckWhole()`, `return nil`, "be/http", "TestNoRowIsLostWithoutARatio"},
-	{"H143: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
-	{"H144: a wrong clock erases no bad rows", "fe/exec/badrows.go", `s.checkClock(now)`, `error(nil)`, "fe/exec", "TestTrimBadRows"},
+	{"bad-rows-first: no commit without the bad rows", "be/loader.go", `err = n.Written()`, `_ = n.Written`, "internal/testcluster", "TestNoCommitWithoutBadRows"},
+	{"bad-rows-first: nor a place in a group", "be/http/badrows.go", `bad.NotKept(err); err != nil`, `bad.NotKept(err); err != nil && false`, "be/http", "TestBadRowsGoFirst"},
+	{"bad-rows-first: nor for an INSERT", "fe/exec/badrows.go", `bad.NotKept(err); err != nil`, `bad.NotKept(err); err != nil && false`, "fe/exec", "TestBadRowsGoFirst"},
+	{"bad-rows-first: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
+	{"bad-rows-first: no row is omitted without a ratio", "be/http/badrows.go", `return s.lossless.CheckWhole()`, `return nil`, "be/http", "TestNoRowIsLostWithoutARatio"},
+	{"bad-rows-follow: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
+	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/exec/badrows.go", `s.checkClock(now)`, `error(nil)`, "fe/exec", "TestTrimBadRows"},
 
-	{"H160: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
-	{"H160: also if its rows arrive after the publish", "storage/fill.go", `version, entry.countsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
-	{"H160: and in a clone", "storage/clonetarget.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
-	{"H160: so does a value in a merged file", "duck/fold.go", `rank += fmt.Sprintf(" FILTER`, `_ = fmt.Sprintf(" FILTER`, "be", "TestAggregateModel"},
-	{"H160: checksums leave out rounded sums", "storage/fold.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
-	{"H160: a wider sum is rewritten", "meta/alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},
-	{"H160: copied rows replace no later ones", "meta/commit_shadow.go", `table.Keys != DuplicateKeys`, `table.Keys == UniqueKeys`, "internal/testcluster", "TestAggregateKey"},
+	{"associative-aggregates: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
+	{"associative-aggregates: also if its rows arrive after the publish", "storage/fill.go", `version, entry.countsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
+	{"associative-aggregates: and in a clone", "storage/clonetarget.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
+	{"associative-aggregates: so does a value in a merged file", "duck/fold.go", `rank += fmt.Sprintf(" FILTER`, `_ = fmt.Sprintf(" FILTER`, "be", "TestAggregateModel"},
+	{"associative-aggregates: checksums leave out rounded sums", "storage/fold.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
+	{"associative-aggregates: a wider sum is rewritten", "meta/alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},
+	{"associative-aggregates: copied rows replace no later ones", "meta/commit_shadow.go", `table.Keys != DuplicateKeys`, `table.Keys == UniqueKeys`, "internal/testcluster", "TestAggregateKey"},
 
-	{"H16: a deposed leader is not obeyed", "be/rpc/server.go", `metaEpoch == o.metaEpoch && term < o.term`, `false`, "be", "TestOrdersOfADeposedLeader"},
-	{"H16: nor by a backend that was restarted", "be/node.go", `server.ObeySince(n.identity.MetaEpoch, n.term)`, ``, "be", "TestARestartedBackendKnowsWhoLeads"},
+	{"leader-fencing: a deposed leader is not obeyed", "be/rpc/server.go", `metaEpoch == o.metaEpoch && term < o.term`, `false`, "be", "TestOrdersOfADeposedLeader"},
+	{"leader-fencing: nor by a backend that was restarted", "be/node.go", `server.ObeySince(n.identity.MetaEpoch, n.term)`, ``, "be", "TestARestartedBackendKnowsWhoLeads"},
 }

@@ -1,22 +1,21 @@
 package lint
 
-// partialMutations break the rules of DELETE by predicate and of partial updates
-// (docs/protocol.md, H82, H83).
+// partialMutations break the rules of DELETE by predicate and of partial updates.
 var partialMutations = []mutation{
-	{"H82: a DELETE spares newer rows", "storage/tablet/deletes.go", `d.predicates[i:]`, `d.predicates[i*0:]`, "storage", "TestDeletesModel"},
-	{"H82: a DELETE stays while it is needed", "storage/tablet/replace.go", `rs.End > clean`, `rs.End > upTo`, "storage", "TestDeletesModel"},
-	{"H82: only visible DELETEs are merged", "storage/deletes.go", `max(e.mergeLimit(t), purged)`, `t.graph.Last()`, "storage", "TestDeletesModel"},
-	{"H82: no read below a merged DELETE", "storage/deletes.go", `out.Purged = max(d.Last(), purged)`, ``, "storage", "TestDeletesModel"},
-	{"H82: a clone keeps nothing unpurged", "storage/tablet/clone.go", `max(rs.End, rs.Purged)`, `rs.End`, "storage", "TestDeletesModel"},
-	{"H82: a file with matches is not clean", "storage/deletes.go", `left < rs.Rows`, `left == 0`, "storage", "TestDeletesModel"},
+	{"delete-predicates: a DELETE spares newer rows", "storage/tablet/deletes.go", `d.predicates[i:]`, `d.predicates[i*0:]`, "storage", "TestDeletesModel"},
+	{"delete-predicates: a DELETE stays while it is needed", "storage/tablet/replace.go", `rs.End > clean`, `rs.End > upTo`, "storage", "TestDeletesModel"},
+	{"delete-predicates: only visible DELETEs are merged", "storage/deletes.go", `max(e.mergeLimit(t), purged)`, `t.graph.Last()`, "storage", "TestDeletesModel"},
+	{"delete-predicates: no read below a merged DELETE", "storage/deletes.go", `out.Purged = max(d.Last(), purged)`, ``, "storage", "TestDeletesModel"},
+	{"delete-predicates: a clone keeps nothing unpurged", "storage/tablet/clone.go", `max(rs.End, rs.Purged)`, `rs.End`, "storage", "TestDeletesModel"},
+	{"delete-predicates: a file with matches is not clean", "storage/deletes.go", `left < rs.Rows`, `left == 0`, "storage", "TestDeletesModel"},
 
-	{"H78: also before a partial update", "txnmgr/earlier.go", `Read: true`, `Read: false`, "internal/testcluster", "TestPartialInserts"},
+	{"acknowledged-rows-first: also before a partial update", "txnmgr/earlier.go", `Read: true`, `Read: false`, "internal/testcluster", "TestPartialInserts"},
 
-	{"H83: a deleted row is not revived", "storage/pk/partial.go", `!live && given[n] == rowset.OnlyUpdate`, `false`, "storage", "TestPartialModel"},
-	{"H83: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestPartialModel"},
-	{"H83: but for its sequence value", "storage/pk/partial.go", ` || inherits && i == m.sequence`, ``, "storage", "TestPartialModel"},
-	{"H83: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
-	{"H83: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
-	{"H83: a step ends with its key", "storage/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
-	{"H83: pending files outlast the publish", "storage/publish.go", `r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })`, `r.unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestPartialFiles"},
+	{"partial-updates: a deleted row is not revived", "storage/pk/partial.go", `!live && given[n] == rowset.OnlyUpdate`, `false`, "storage", "TestPartialModel"},
+	{"partial-updates: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestPartialModel"},
+	{"partial-updates: but for its sequence value", "storage/pk/partial.go", ` || inherits && i == m.sequence`, ``, "storage", "TestPartialModel"},
+	{"partial-updates: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
+	{"partial-updates: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
+	{"partial-updates: a step ends with its key", "storage/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
+	{"partial-updates: pending files outlast the publish", "storage/publish.go", `r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })`, `r.unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestPartialFiles"},
 }

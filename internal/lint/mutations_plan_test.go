@@ -1,6 +1,6 @@
 package lint
 
-// These mutations break the rules by which queries are planned (docs/design.md).
+// These mutations break the rules by which queries are planned (docs/internals/design.md).
 func init() {
 	mutations = append(mutations, []mutation{
 		{"plan: filters are pushed", "sql/translate/tree.go", `t.push(&q.conditions[i])`, ``, "query/plan", "TestGolden"},

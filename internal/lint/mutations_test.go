@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// mutation breaks a rule of docs/protocol.md: old becomes new in one place of a file.
+// mutation breaks a rule: old becomes new in one place of a file.
 type mutation struct {
 	rule           string
 	file, old, new string
@@ -21,13 +21,17 @@ type mutation struct {
 
 var runMutations = flag.Bool("mutations", false, "run the test of each mutation, which takes a while, and not only see whether its edit applies")
 
+func allMutations() []mutation {
+	return slices.Concat(mutations, tokenMutations, backupMutations, tableMutations, rewriteMutations, partitionMutations, changeMutations, uniqueMutations, turnMutations, readMutations, partialMutations)
+}
+
 // TestMutations: for each rule there is a test that notices when it is broken.
 func TestMutations(t *testing.T) {
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range slices.Concat(mutations, tokenMutations, backupMutations, tableMutations, rewriteMutations, partitionMutations, changeMutations, uniqueMutations, turnMutations, readMutations, partialMutations) {
+	for _, m := range allMutations() {
 		t.Run(m.rule, func(t *testing.T) {
 			path := filepath.Join(root, m.file)
 			source, err := os.ReadFile(path)

@@ -127,7 +127,7 @@ func run(ctx context.Context, seed uint64, fault string, counts map[string]int) 
 
 // tick moves the log's clock, which trims publish lists. Damage is seen before: the
 // log takes a replica for whole until it is, and gives up what the lists of those
-// that are away have for it (docs/protocol.md, H50).
+// that are away have for it.
 func (c *cluster) tick() {
 	for _, b := range c.bes {
 		if len(b.damaged) > 0 && b.down {

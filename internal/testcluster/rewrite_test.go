@@ -349,7 +349,9 @@ func (r *rewriting) partitions() {
 	r.want(allRows, "1,1,1", "2,5,5", "3,3,3", "3,6,6", "4,4,4", "4,7,7", "5,8,8")
 }
 
-// lateShadow is that of the first partition, and the only one that waits for a group.
+// lateShadow is that of the first partition, and the only one that waits for a group. That
+// happens when a partition is made or truncated during the job, which must not then wait out
+// the group's interval.
 func (r *rewriting) lateShadow() {
 	r.create("p INT NOT NULL, k INT, v VARCHAR(9)", "DUPLICATE KEY(p, k) AUTO PARTITION BY LIST(p) (PARTITION b VALUES IN (2), PARTITION c VALUES IN (3))"+oneBucket+")")
 	r.runTo(meta.CutShadow, retypeBoth)

@@ -97,7 +97,7 @@ func (d *desk) wantError(err error, kind doriserr.Kind, text string) {
 	}
 }
 
-// Scenario H1: two of three replicas hold each version, but no majority holds
+// Two of three replicas hold each version, but no majority holds
 // both.
 func TestAReplicaWithAnOlderHoleDoesNotCount(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
@@ -121,7 +121,7 @@ func TestAReplicaWithAnOlderHoleDoesNotCount(t *testing.T) {
 	}
 }
 
-// Scenario H2: a backend that reported the publish without holding the rowset
+// A backend that reported the publish without holding the rowset
 // does not count.
 func TestOnlyTrueHoldersMakeItVisible(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
@@ -152,7 +152,7 @@ func TestVersionsBecomeVisibleInOrder(t *testing.T) {
 	}
 }
 
-// Scenario H38: a dropped partition does not hold up the others.
+// A dropped partition does not hold up the others.
 func TestADroppedPartitionIsVoid(t *testing.T) {
 	d := newDesk(t, 1)
 	stuck := d.commit(d.begin("stuck", nil), rows(100, 1))
@@ -168,7 +168,7 @@ func TestADroppedPartitionIsVoid(t *testing.T) {
 	}
 }
 
-// Scenario H18: rows planned before a TRUNCATE go; rows of the new epoch
+// Rows planned before a TRUNCATE go; rows of the new epoch
 // planned on the old partitions are planned again.
 func TestTruncateDropsOlderRowsOnly(t *testing.T) {
 	d := newDesk(t, 1)
@@ -189,7 +189,7 @@ func TestTruncateDropsOlderRowsOnly(t *testing.T) {
 	}
 }
 
-// Scenario H5: the label outlives count, age and CLEAN LABEL until the WAL is
+// The label outlives count, age and CLEAN LABEL until the WAL is
 // gone.
 func TestAGroupLabelLivesUntilItsWALIsGone(t *testing.T) {
 	d := newDesk(t, 1)
@@ -270,7 +270,7 @@ func restored(t *testing.T, b *Book) *Book {
 	return again
 }
 
-// A publish list is kept until every holder has it durably (rule 2), also when
+// A publish list is kept until every holder has it durably, also when
 // its label is gone.
 func TestThePublishListOutlivesTheLabel(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
@@ -363,7 +363,7 @@ func TestAbortedLabelsAreFreeAtOnce(t *testing.T) {
 	}
 }
 
-// Scenario H29: nothing expires before the new leader's ticks ran for a while.
+// Nothing expires before the new leader's ticks ran for a while.
 func TestANewLeaderGivesGrace(t *testing.T) {
 	d := newDesk(t, 1)
 	d.tick(10_000)
@@ -382,7 +382,7 @@ func TestANewLeaderGivesGrace(t *testing.T) {
 	}
 }
 
-// Scenario H28: a lost WAL directory is not silent.
+// A lost WAL directory is not silent.
 func TestALostGroupStaysUntilAnOperatorReleasesIt(t *testing.T) {
 	d := newDesk(t, 1)
 	lost := d.begin("group_commit_1", &GroupRecord{Async: true})
@@ -496,7 +496,7 @@ func TestAMissingReportMakesAHole(t *testing.T) {
 	if d.publish(x, 1, 2).State != Committed {
 		t.Fatal("a replica that lacks the rowset counts")
 	}
-	// Scenario H30: a clone of the committed version counts.
+	// A clone of the committed version counts.
 	d.ReportRepaired(100, 1, 3, 2, 0, d.place)
 	if d.publish(x, 3).State != Visible {
 		t.Error("a repaired replica does not count")

@@ -8,7 +8,7 @@ import (
 )
 
 // TestAPartitionIsSettled: the metadata went back while a version was not published yet,
-// and a group counted as lost that was committed since (docs/protocol.md, H17).
+// and a group counted as lost that was committed since.
 func TestAPartitionIsSettled(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
 	group := d.begin("group_commit_1", &GroupRecord{Async: true})

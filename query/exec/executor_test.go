@@ -146,7 +146,7 @@ func TestTwoBackends(t *testing.T) {
 }
 
 // TestSelfJoinOverHotRows: one input is scanned as often as the statement
-// mentions it (docs/protocol.md, section 3).
+// mentions it.
 func TestSelfJoinOverHotRows(t *testing.T) {
 	b := newBoxes(t, 1, 4)[0]
 	b.load(101, schema1, numbered(t, 1, 5))

@@ -156,7 +156,7 @@ func TestLeaderNamesEachOther(t *testing.T) {
 }
 
 // TestLeaderDoubt: a call that may have taken effect and then found no leader is
-// Unknown, never NotLeader (docs/protocol.md, rule 5).
+// Unknown, never NotLeader.
 func TestLeaderDoubt(t *testing.T) {
 	cluster(t, func(t *testing.T, l *Leader, _ []*frontend) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestBothEndsResendSoon looks at the sockets of a connection between nodes.
+// TestBothEndsResendSoon looks at the sockets of a connection between nodes. TCP doubles its
+// pauses, so after a cut of 8 s a connection would stay silent for up to 8 s more.
 func TestBothEndsResendSoon(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
