@@ -35,7 +35,7 @@ type BE struct {
 	_ struct{} `section:"Storage"`
 
 	Roots        Text `key:"storage_root_path" default:"storage" doc:"storage directories, separated by semicolons"`
-	InlineLimit  Int  `key:"inline_rowset_max_bytes" default:"1048576" range:"0..67108864" doc:"rowsets up to this size are kept in the row store until a flush, in bytes; larger ones become Parquet files at once. 0 means the default, and 1 makes a file of every rowset"`
+	InlineLimit  Int  `key:"inline_rowset_max_bytes" default:"1048576" range:"0..67108864" doc:"rowsets up to this size are kept in the key-value store until a flush, in bytes; larger ones become Parquet files at once. 0 means the default, and 1 makes a file of every rowset"`
 	FlushBytes   Int  `key:"tablet_flush_bytes" default:"33554432" range:"65536..4294967296" doc:"size of a tablet's inline rowsets that starts a flush, in bytes"`
 	FlushRowsets Int  `key:"tablet_flush_rowsets" default:"256" range:"2..100000" doc:"number of a tablet's inline rowsets that starts a flush"`
 	CompactFiles Int  `key:"compaction_min_files" default:"5" range:"2..64" doc:"number of neighbouring files of similar size in a tablet that starts a compaction"`

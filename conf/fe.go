@@ -70,6 +70,8 @@ type FE struct {
 	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"have the backend behind a public or private endpoint pass group commit Stream Loads on to the one that takes those of their table; needs the key of the same name on backends"`
 	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers answer group commit Stream Loads in turn, whichever frontend they reach: sign-in, checks and the choice of the backend"`
 	WaitInternal Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"make every group commit load wait until its group is visible"`
+	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token"`
+	MaxTokens    Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"tokens that the frontends remember, in about 45 bytes each; beyond it new loads with a token are refused"`
 
 	_ struct{} `section:"Loads and transactions"`
 
@@ -78,7 +80,7 @@ type FE struct {
 	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"transactions of a database that may run at a time; groups with a WAL do not count"`
 	Precommit      Int  `key:"stream_load_default_precommit_timeout_second" default:"3600" range:"1..2147483647" mutable:"cluster" doc:"how long a Stream Load that was pre-committed with two_phase_commit waits for its second phase before it is aborted, in seconds"`
 	LostHeartbeat  Int  `key:"abort_txn_after_lost_heartbeat_time_second" default:"300" range:"1..86400" mutable:"cluster" doc:"how long a backend may be silent before its transactions without a WAL are aborted, in seconds"`
-	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"address of the backend to which Stream Loads are redirected if they have no header redirect-policy: empty, direct, random-be, public, private, public-private, same-host or proxy (docs/operations.md)"`
+	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"address of the backend to which Stream Loads are redirected if they have no header redirect-policy: empty, direct, random-be, public, private, public-private, same-host or proxy (docs/stream-load.md)"`
 	DrainBytes     Int  `key:"stream_load_redirect_bounded_drain_max_bytes" default:"1073741824" range:"0..1099511627776" mutable:"true" doc:"how much of a body to read and drop, in bytes, if a client sends it without waiting for the redirect; otherwise the client may not see the redirect. 0 turns this off; longer bodies are not read at all"`
 	DrainIdle      Int  `key:"stream_load_redirect_bounded_drain_max_idle_time_ms" default:"1000" range:"1..3600000" mutable:"true" doc:"how long such a client may pause before the frontend stops reading, in milliseconds"`
 	DisableLoad    Bool `key:"disable_load_job" default:"false" mutable:"cluster" doc:"refuse every load"`
@@ -106,8 +108,6 @@ type FE struct {
 	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to even out the backends"`
 	CheckStart       Int  `key:"consistency_check_start_time" default:"23" range:"0..23" mutable:"true" doc:"hour of the day, by the frontend's clock, from which the replicas of tablets are compared with each other"`
 	CheckEnd         Int  `key:"consistency_check_end_time" default:"4" range:"0..23" mutable:"true" doc:"hour of the day until which replicas are compared; the same hour as the start turns comparison off"`
-	TokenSeconds     Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token"`
-	MaxTokens        Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"tokens that the frontends remember, in about 45 bytes each; beyond it new loads with a token are refused"`
 	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"versions of a partition that are remembered for a backend that is away; if it misses more, its replicas are copied from other backends"`
 
 	_ struct{} `section:"Logs"`

@@ -2,6 +2,7 @@ package conf
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -30,29 +31,43 @@ frontend, ` + "`POST /api/update_config?key=value`" + ` for a backend. Sizes are
 Keys marked *cluster* are the same on all frontends and mutable. ` + "`fe.conf`" + ` sets them for a new cluster; afterwards
 ` + "`ADMIN SET FRONTEND CONFIG`" + ` alone changes them, on any frontend, for good.
 `)
-	reference(&b, "Frontend (fe.conf)", DefaultFE().Entries())
-	reference(&b, "Backend (be.conf)", DefaultBE().Entries())
+	fe := DefaultFE().Entries()
+	b.WriteString("\n## Frontend (fe.conf)\n")
+	reference(&b, fe)
+	var shared []string
+	be := slices.DeleteFunc(DefaultBE().Entries(), func(e Entry) bool {
+		same := slices.ContainsFunc(fe, func(f Entry) bool { return row(f) == row(e) })
+		if same {
+			shared = append(shared, "`"+e.Key+"`")
+		}
+		return same
+	})
+	fmt.Fprintf(&b, "\n## Backend (be.conf)\n\nAs on frontends: %s.\n", strings.Join(shared, ", "))
+	reference(&b, be)
 	return b.String()
 }
 
-func reference(b *strings.Builder, title string, entries []Entry) {
-	fmt.Fprintf(b, "\n## %s\n", title)
+func reference(b *strings.Builder, entries []Entry) {
 	section := ""
 	for _, e := range entries {
 		if e.Section != section {
 			section = e.Section
 			fmt.Fprintf(b, "\n### %s\n\n| key | default | type | meaning |\n|---|---|---|---|\n", section)
 		}
-		def, kind := "", e.Type
-		if e.Default != "" {
-			def = "`" + e.Default + "`"
-		}
-		switch {
-		case e.Cluster:
-			kind += ", cluster"
-		case e.Mutable:
-			kind += ", mutable"
-		}
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", e.Key, def, kind, e.Doc)
+		b.WriteString(row(e))
 	}
+}
+
+func row(e Entry) string {
+	def, kind := "", e.Type
+	if e.Default != "" {
+		def = "`" + e.Default + "`"
+	}
+	switch {
+	case e.Cluster:
+		kind += ", cluster"
+	case e.Mutable:
+		kind += ", mutable"
+	}
+	return fmt.Sprintf("| `%s` | %s | %s | %s |\n", e.Key, def, kind, e.Doc)
 }

@@ -1,4 +1,5 @@
-// Package docs makes the pages that are lists of what the code has.
+// Package docs generates the pages that list what the code has, and checks the links and the
+// size of all pages.
 package docs
 
 import (
@@ -18,23 +19,28 @@ import (
 	"dorisgo/meta/priv"
 )
 
-var update = flag.Bool("update", false, "write metrics.md and http.md")
+var update = flag.Bool("update", false, "write metrics.md, http.md and speed.svg")
 
 func TestPagesAreCurrent(t *testing.T) {
-	for path, want := range map[string]string{"metrics.md": metricsPage(), "http.md": httpPage()} {
+	for path, want := range map[string]string{"metrics.md": metricsPage(), "http.md": httpPage(), "speed.svg": chart(t)} {
 		if *update {
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
-		got, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if string(got) != want {
-			t.Errorf("docs/%s differs from the code; run go test ./docs -update", path)
+		if read(t, path) != want {
+			t.Errorf("docs/%s differs from what it is made of; run go test ./docs -update", path)
 		}
 	}
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
 
 func metricsPage() string {
@@ -70,9 +76,9 @@ func httpPage() string {
 	var b strings.Builder
 	b.WriteString(`# HTTP interface
 
-Frontends listen on port 8030, backends on 8040. Users sign in with Basic authentication
+Frontends listen on port 8030, backends on 8040. Users log in with Basic authentication
 (` + "`curl -u user:password`" + `); ` + "`curl --location-trusted`" + ` sends the login along when a frontend redirects to a backend.
-This page is generated; ` + "`go test ./docs -update`" + ` updates it.
+[Stream Load](stream-load.md) has a guide. This page is generated; ` + "`go test ./docs -update`" + ` updates it.
 
 Both also answer probes, from their first moment on and without a login:
 
@@ -94,13 +100,10 @@ Both also answer probes, from their first moment on and without a login:
 				continue
 			}
 			rule := priv.For(server.role + " " + r.Pattern)
-			fmt.Fprintf(&b, "\n### `%s`\n\n%s\n\nNeeds %s.\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, rule.Needs())
-			if r.Example != "" {
-				answer := r.Answer
-				if strings.HasPrefix(answer, "http://") {
-					answer = "# 307 to " + answer
-				}
-				fmt.Fprintf(&b, "\n```\n$ %s\n%s\n```\n", curl(r, server.host, !rule.Open()), answer)
+			fmt.Fprintf(&b, "\n### `%s`\n\n%s Needs %s.\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, rule.Needs())
+			// The guide to Stream Load has examples of the requests that are redirected.
+			if r.Example != "" && !strings.HasPrefix(r.Answer, "http://") {
+				fmt.Fprintf(&b, "\n```\n$ %s\n%s\n```\n", curl(r, server.host, !rule.Open()), r.Answer)
 			}
 		}
 	}
@@ -108,7 +111,6 @@ Both also answer probes, from their first moment on and without a login:
 	for name, does := range behttp.Headers {
 		fmt.Fprintf(&b, "| `%s` | %s |\n", name, does)
 	}
-	b.WriteString("\nOthers are [for tables of other kinds](compatibility.md#headers-for-other-kinds-of-tables).\n")
 	return b.String()
 }
 
@@ -119,9 +121,6 @@ func curl(d route.Doc, host string, login bool) string {
 	args := "curl"
 	if login {
 		args += " -u root:"
-	}
-	if strings.HasPrefix(d.Answer, "http://") {
-		args += " --location-trusted"
 	}
 	for h := range strings.Lines(headers) {
 		args += fmt.Sprintf(" -H '%s'", strings.TrimSpace(h))

@@ -89,6 +89,9 @@ func interfaceOf(p *player, src string) []string {
 			return text
 		}
 		names = append(names, matches("key "+role+" ", "^\\| `(\\w+)` \\|", section("configuration.md"))...)
+		for _, shared := range matches("", "^As on frontends: (.*)", section("configuration.md")) {
+			names = append(names, matches("key "+role+" ", "`(\\w+)`", shared)...)
+		}
 		routes := cmp.Or(section("http.md"), strings.ReplaceAll(read(t, src, role, "http", "routes.go"), "\t{\"", "### `"))
 		names = append(names, matches("route "+role+" ", "^### `([A-Z]+ /[^`\"]*)", routes)...)
 	}

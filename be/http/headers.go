@@ -70,8 +70,8 @@ type head struct {
 // headerRule checks one header that is there with a value.
 type headerRule struct {
 	name string
-	// does is the header's line in docs/http.md. Headers without one change nothing, or
-	// are for other kinds of tables.
+	// does is the header's line in docs/http.md. Headers without one change nothing, are
+	// refused, or are another way to say the same.
 	does  string
 	check func(h *head, name, v string, l Limits) error
 }
@@ -84,16 +84,16 @@ var headerRules = []headerRule{
 	{"label", "a name of your own, up to 128 letters, digits and `-_:`. Only one load per database can succeed under it: send a load whose outcome you do not know again with the same label", setLabel},
 	{"format", "`csv` (default), `csv_with_names`, `csv_with_names_and_types` (the first lines are skipped), `json` or `parquet`", setFormat},
 	{"timeout", "seconds for the whole load", setTimeout},
-	{"comment", "a text that comes back in the answer", func(h *head, _, v string, _ Limits) error { h.comment = v; return nil }},
+	{"comment", "a text that comes back in the reply", func(h *head, _, v string, _ Limits) error { h.comment = v; return nil }},
 	{"columns", "the fields in their order, and computed columns: `a, b, day=to_date(a)`", func(h *head, _, v string, _ Limits) (err error) {
 		h.columns, h.derived, err = load.ParseColumns(v)
 		return err
 	}},
 	{"column_separator", "between fields, also in hexadecimal: `\\x01`. Default: a tab", func(h *head, _, v string, _ Limits) (err error) { h.csv.Separator, err = csv.Separator(v); return err }},
 	{"line_delimiter", "between rows. Default: a line feed", func(h *head, _, v string, _ Limits) (err error) { h.csv.Delimiter, err = csv.Separator(v); return err }},
-	{"enclose", "one character, such as `\"`, round fields that contain separators", oneByte(func(h *head) *byte { return &h.csv.Enclose })},
-	{"escape", "one character that takes away the meaning of `enclose`", oneByte(func(h *head) *byte { return &h.csv.Escape })},
-	{"trim_double_quotes", "`true` drops the quotes round a field", flag(func(h *head) *bool { return &h.csv.TrimDoubleQuotes })},
+	{"enclose", "one character, such as `\"`, around fields that contain separators", oneByte(func(h *head) *byte { return &h.csv.Enclose })},
+	{"escape", "one character that escapes `enclose`", oneByte(func(h *head) *byte { return &h.csv.Escape })},
+	{"trim_double_quotes", "`true` drops the quotes around a field", flag(func(h *head) *bool { return &h.csv.TrimDoubleQuotes })},
 	{"skip_lines", "lines to skip at the start", setSkipLines},
 	{"empty_field_as_null", "`true` stores empty fields as NULL", flag(func(h *head) *bool { return &h.csv.EmptyFieldAsNull })},
 	{"compress_type", "`gz`, `lz4`, `zstd` and others, of a compressed body", func(h *head, _, v string, _ Limits) (err error) {
@@ -119,14 +119,14 @@ var headerRules = []headerRule{
 	{"partitions", "of the table, that the rows may go to", setPartitions},
 	{"temporary_partitions", "", refused},
 	{"function_column.sequence_col", "the field with the sequence value, for a table with `function_column.sequence_type`", func(h *head, _, v string, _ Limits) error { h.sequenceCol = v; return nil }},
-	{"two_phase_commit", "`true`: the rows become visible when [`_stream_load_2pc`](#frontend) commits them", flag(func(h *head) *bool { return &h.twoPhase })},
+	{"two_phase_commit", "`true`: the rows become visible when [`_stream_load_2pc`](stream-load.md#two-phase-commit) commits them", flag(func(h *head) *bool { return &h.twoPhase })},
 	{tokenHeader, "up to 128 bytes that no other load into the table has. A [repeat with the same token](contract.md#retry-with-a-token) stores nothing", setToken},
 	{"group_commit_token_number", "tells apart loads that share a token. Default: 1", setTokenNumber},
-	{"negative", "", flag(func(h *head) *bool { return &h.negative })},
-	{"partial_columns", "", setPartial},
-	{partialUpdateHeader, "", setStarRocksPartial},
-	{"unique_key_update_mode", "", setUpdateMode},
-	{"partial_update_new_key_behavior", "", setNewKeyBehavior},
+	{"negative", "`true` changes the sign of the `SUM` columns of an [AGGREGATE KEY table](table-models.md#aggregate-key)", flag(func(h *head) *bool { return &h.negative })},
+	{"partial_columns", "`true`: a [partial update](table-models.md#partial-updates) of the columns in `columns`", setPartial},
+	{partialUpdateHeader, "StarRocks' name for `partial_columns`", setStarRocksPartial},
+	{"unique_key_update_mode", "`UPSERT` (default), `UPDATE_FIXED_COLUMNS` (as `partial_columns`) or `UPDATE_FLEXIBLE_COLUMNS` (the fields of each JSON row)", setUpdateMode},
+	{"partial_update_new_key_behavior", "`APPEND` (default) inserts a new key, `ERROR` fails the load", setNewKeyBehavior},
 	{"merge_type", "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` decides by `delete`", setMergeType},
 	{"delete", "a condition on the fields; rows that meet it delete their keys", func(h *head, _, v string, _ Limits) error { h.deleteOn = v; return nil }},
 	{"where", "a condition; other rows are left out", func(h *head, _, v string, _ Limits) error { h.where = v; return nil }},

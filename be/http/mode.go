@@ -16,7 +16,7 @@ type mode struct {
 }
 
 // modeOf decides between group commit and a normal load
-// (docs/compatibility.md). A load with a label or partitions of its own, in two phases
+// (docs/group-commit.md). A load with a label or partitions of its own, in two phases
 // or without a body is a normal load, and so is a partial update.
 // A body of unknown length runs as sync.
 func modeOf(h *head, p *Plan, length int64) mode {

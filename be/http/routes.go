@@ -47,7 +47,7 @@ var paths = []path{
 	}, (*Server).streamLoad},
 	{route.Doc{
 		Pattern: "PUT /api/_http_stream",
-		Does:    "The same with a statement in header `sql`, which names the table and converts the fields. See [HTTP stream](compatibility.md#http-stream-and-parquet).",
+		Does:    "The same with a statement in header `sql`, which names the table and converts the fields. See [the guide](stream-load.md#compute-and-filter).",
 	}, (*Server).httpStream},
 	{route.Doc{
 		Pattern: "PUT /api/{db}/_stream_load_2pc",
@@ -97,7 +97,7 @@ var paths = []path{
 	}, (*Server).updateConfig},
 	{route.Doc{
 		Pattern: "GET /api/orphans",
-		Does:    "For `dorisgo orphans list`: the partitions that this backend has and the metadata [forgot](operations.md#rows-that-the-metadata-forgot).",
+		Does:    "For `dorisgo orphans list`: the partitions that this backend has and the metadata [forgot](troubleshooting.md#rows-that-the-metadata-forgot).",
 	}, (*Server).listOrphans},
 	{route.Doc{
 		Pattern: "GET /api/orphans/{partition}/{tablet}",

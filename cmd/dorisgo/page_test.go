@@ -17,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "write the commands in docs/tool.md")
 
-// TestPageIsCurrent: the part of docs/tool.md about the single commands is made of their help.
+// TestPageIsCurrent: the table of commands in docs/tool.md is made of their help.
 func TestPageIsCurrent(t *testing.T) {
 	const path, heading = "../../docs/tool.md", "\n## Commands\n"
 	page, err := os.ReadFile(path)
@@ -76,7 +76,7 @@ func leaves(c *cobra.Command) (all []*cobra.Command) {
 	return all
 }
 
-// manyFlags is how many flags of its own a command may have in the page.
+// manyFlags is how many flags of its own the page names for a command.
 const manyFlags = 12
 
 func commandPage(t *testing.T) string {
@@ -85,36 +85,24 @@ func commandPage(t *testing.T) string {
 	everywhere := &cobra.Command{}
 	shared.flags(everywhere)
 	output.Flag(everywhere)
+	b.WriteString("\n| `dorisgo` | does | own flags |\n|---|---|---|\n")
 	for _, c := range leaves(root()) {
 		if c.Short == "" || c.Example == "" {
 			t.Errorf("%s: its help needs a line about it and an example", c.CommandPath())
 		}
-		_, args, _ := strings.Cut(c.Use, " ")
-		fmt.Fprintf(&b, "\n### %s\n\n%s.\n\n", strings.TrimSpace(c.CommandPath()+" "+args), c.Short)
-		for line := range strings.Lines(c.Example) {
-			b.WriteString(strings.TrimRight("    "+strings.TrimSpace(line), " ") + "\n")
-		}
-		var own []*pflag.Flag
+		var own []string
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			known := everywhere.Flags().Lookup(f.Name)
 			if (known == nil || known.Usage != f.Usage) && f.Name != "help" && !f.Hidden {
-				own = append(own, f)
+				own = append(own, "`--"+f.Name+"`")
 			}
 		})
 		if len(own) > manyFlags {
-			fmt.Fprintf(&b, "\n`%s --help` lists its flags.\n", c.CommandPath())
-			continue
+			own = []string{"see `--help`"}
 		}
-		for i, f := range own {
-			if i == 0 {
-				b.WriteString("\n| flag | |\n|---|---|\n")
-			}
-			name := "--" + f.Name
-			if f.Shorthand != "" {
-				name = "-" + f.Shorthand + ", " + name
-			}
-			fmt.Fprintf(&b, "| `%s` | %s |\n", name, f.Usage)
-		}
+		_, args, _ := strings.Cut(c.Use, " ")
+		use := strings.TrimSpace(strings.TrimPrefix(c.CommandPath(), "dorisgo ") + " " + args)
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.ReplaceAll(use, "|", `\|`), c.Short, strings.Join(own, " "))
 	}
 	return b.String()
 }

@@ -26,7 +26,7 @@ var paths = []path{
 	}, (*Server).streamLoad, true},
 	{route.Doc{
 		Pattern: "PUT /api/_http_stream",
-		Does:    "The same with a statement in header `sql`, which names the table and converts the fields. See [HTTP stream](compatibility.md#http-stream-and-parquet).",
+		Does:    "The same with a statement in header `sql`, which names the table and converts the fields. See [the guide](stream-load.md#compute-and-filter).",
 		Example: "/api/_http_stream\nsql: INSERT INTO db.dt SELECT * FROM http_stream(\"format\"=\"csv\", \"column_separator\"=\",\")", Body: sample,
 		Answer: "http://be1:8040/api/_http_stream",
 	}, (*Server).httpStream, true},

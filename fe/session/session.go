@@ -119,7 +119,7 @@ func (s *Session) value(id int) Value {
 func (s *Session) Location() *time.Location { return s.loc }
 
 // GroupCommit is the mode that SET or SET GLOBAL gave the session, "" if none did:
-// then the table's property counts (docs/compatibility.md).
+// then the table's property counts (docs/group-commit.md).
 func (s *Session) GroupCommit() string {
 	if !s.groupCommitSet {
 		return ""

@@ -28,15 +28,12 @@ func found(pattern, text string) (all []string) {
 	return all
 }
 
-// Who is called by an alert finds out there what to do.
+// Whoever is paged by an alert finds its cure behind the rule's link.
 func TestEveryAlertHasACure(t *testing.T) {
 	rules, page := read(t, alertRules), read(t, "docs/alerts.md")
 	alerts := found(`(?m)^- alert: (\w+)$`, rules)
 	if cures := found(`(?m)^## (Dorisgo\w+)$`, page); len(alerts) == 0 || !slices.Equal(alerts, cures) {
 		t.Errorf("the alerts of %s are not the sections of docs/alerts.md:\n%q\n%q", alertRules, alerts, cures)
-	}
-	if rows := found(`(?m)^\| \[(Dorisgo\w+)\]`, read(t, "docs/operations.md")); !slices.Equal(alerts, rows) {
-		t.Errorf("docs/operations.md lists the alerts %q, not %q", rows, alerts)
 	}
 	links := found(`runbook: "docs/alerts.md#(\w+)"`, rules)
 	if want := strings.Fields(strings.ToLower(strings.Join(alerts, " "))); !slices.Equal(links, want) {
@@ -47,7 +44,7 @@ func TestEveryAlertHasACure(t *testing.T) {
 // docs/metrics.md is made of the metrics that nodes have.
 func TestAlertsAndPagesNameMetricsThatExist(t *testing.T) {
 	exported := found("(?m)^\\| `(\\w+)[`{]", read(t, "docs/metrics.md"))
-	for _, path := range []string{alertRules, dashboard, "docs/alerts.md", "docs/operations.md"} {
+	for _, path := range []string{alertRules, dashboard, "docs/alerts.md", "docs/operations.md", "docs/group-commit.md", "docs/contract.md"} {
 		names := found(`\b(doris(?:go)?_(?:be_|fe_|stream_|group_)\w+)`, read(t, path))
 		if len(names) == 0 {
 			t.Errorf("%s names no metric", path)

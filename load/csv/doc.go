@@ -1,6 +1,6 @@
 // Package csv reads delimited text into rows.
 //
-// Rules (docs/compatibility.md and the tests of this package):
+// Rules (docs/stream-load.md and the tests of this package):
 //   - A UTF-8 byte order mark at the very start of the body is dropped.
 //   - With the line delimiter LF a CR just before it belongs to the line end; a
 //     CR elsewhere is data. Other delimiters are taken to the letter.

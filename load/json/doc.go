@@ -2,7 +2,7 @@
 // go from the body's bytes to the columns, numbers digit by digit, strings
 // without any replacement of bytes.
 //
-// Rules (docs/compatibility.md and the tests of this package):
+// Rules (docs/stream-load.md and the tests of this package):
 //   - By line, every line holds one or more values; blank lines are skipped. A
 //     line that is not JSON filters its rest, and reading continues at the next.
 //   - Otherwise the body is a series of values over any number of lines. With

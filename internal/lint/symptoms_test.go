@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-// Operators search docs/operations.md for the text that they see: each one in its
+// Operators search docs/troubleshooting.md for the text that they see: each one in its
 // index of symptoms must be one that the program can print.
 func TestSymptomsOccurInTheCode(t *testing.T) {
 	root := filepath.Join("..", "..")
-	page, err := os.ReadFile(filepath.Join(root, "docs", "operations.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "troubleshooting.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, index, _ := strings.Cut(string(page), "\n## When something is wrong\n")
+	_, index, _ := strings.Cut(string(page), "\n## Symptoms\n")
 	index, _, _ = strings.Cut(index, "\n## ")
 	var missing []string
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(index, -1) {
@@ -46,6 +46,6 @@ func TestSymptomsOccurInTheCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, text := range missing {
-		t.Errorf("docs/operations.md lists %q, which no source has: change it there with the code", text)
+		t.Errorf("docs/troubleshooting.md lists %q, which no source has: change it there with the code", text)
 	}
 }
