@@ -3,6 +3,7 @@ package be
 import (
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
+	"dorisgo/internal/buffer"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/meta/txn"
@@ -145,43 +147,63 @@ func (l *Loader) GroupCommit(ctx context.Context, g *behttp.GroupLoad) (behttp.G
 // addToGroup gives a load to a group of t. taken is false if none of its rows were used.
 func (l *Loader) addToGroup(ctx context.Context, t *meta.Table, g *behttp.GroupLoad, beginBy int64) (ack groupcommit.Ack, taken bool, err error) {
 	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy}
-	// The body was read by the planned schema, and cannot be read again.
-	reshape := func(b *block.Block, err error) (*block.Block, error) {
-		if t == g.Plan.Table || err != nil {
-			return b, err
-		}
-		return sink.Convert(b, g.Plan.Table.Stored(), t.Stored())
-	}
-	var used atomic.Bool
 	if g.Own != nil {
+		var used atomic.Bool
 		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum
 		ack, err = l.groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
 			used.Store(true)
-			return reshape(l.numbered(g.Plan.Table, g.Own.Next)(ctx))
+			rows, err := l.numbered(g.Plan.Table, g.Own.Next)(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return reshape(rows, g.Plan.Table, t)
 		})
 		return ack, used.Load(), err
 	}
-	rows, err := reshape(g.Block, nil)
+	rows, err := reshape(g.Block, g.Plan.Table, t)
 	if err == nil {
 		load.Table, err = l.sink.Cover(ctx, t, 0, rows)
+	}
+	if err == nil {
+		err = checkRowsFit(t, rows)
 	}
 	if err != nil {
 		return ack, false, err
 	}
 	load.Async, load.Token = g.Async && !l.wait(), g.Token.Whole()
-	load.Encoded, load.Rows, load.Bytes = block.AppendEncoded(nil, rows), rows.Rows(), int64(rows.Bytes())
-	if err := checkFits(t, load.Encoded); err != nil {
-		return ack, false, err
-	}
+	load.Block, load.Rows, load.Bytes = rows, rows.Rows(), int64(rows.Bytes())
+	record := walRecord(load)
 	load.Joined = func() {
-		used.Store(true)
-		load.Encoded, g.Block = nil, nil // no budget counts these copies, and the commit may take long
+		// No budget counts these copies, and the commit may take long.
+		if record != nil {
+			record.Release()
+		}
+		load.Encoded, load.Block, g.Block = nil, nil, nil
 		if g.Admitted != nil {
 			g.Admitted()
 		}
 	}
 	ack, err = l.groups.Add(ctx, load)
-	return ack, used.Load(), err
+	return ack, g.Block == nil, err
+}
+
+// walRecord encodes the block of an async load, and returns the memory that it took for that.
+func walRecord(load *groupcommit.Load) *buffer.Buffer {
+	if !load.Async {
+		return nil
+	}
+	record := buffer.Get(int(load.Bytes) + 2*load.Block.NumCols() + binary.MaxVarintLen64)
+	load.Encoded = block.AppendEncoded(record.B, load.Block)
+	return record
+}
+
+// reshape gives rows the columns of the table as it is now. The body was read by the planned
+// schema, and cannot be read again.
+func reshape(rows *block.Block, planned, now *meta.Table) (*block.Block, error) {
+	if now == planned {
+		return rows, nil
+	}
+	return sink.Convert(rows, planned.Stored(), now.Stored())
 }
 
 // drains reports whether this BE is being decommissioned, and so opens no groups.

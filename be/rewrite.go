@@ -31,7 +31,15 @@ func checkFits(t *meta.Table, encoded []byte) error {
 	}
 	rows := block.New(t.Types())
 	_, err := block.DecodeAppend(rows, encoded)
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	return checkRowsFit(t, rows)
+}
+
+// checkRowsFit is checkFits for a block.
+func checkRowsFit(t *meta.Table, rows *block.Block) (err error) {
+	if t.Rewrite != nil {
 		_, err = sink.Convert(rows, t.Stored(), t.Rewrite.To.Stored())
 	}
 	return err

@@ -24,6 +24,9 @@ func (m *Manager) Add(ctx context.Context, l *Load) (Ack, error) {
 	if l.Rows == 0 {
 		return Ack{Visible: true}, nil
 	}
+	if err := l.check(); err != nil {
+		return Ack{}, err
+	}
 	t := m.table(l.Table.DBID, l.Table.ID, l.Table.Name)
 	if err := t.awaitRecovery(ctx); err != nil {
 		return Ack{}, err

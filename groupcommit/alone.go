@@ -12,7 +12,7 @@ import (
 )
 
 // AddAlone gives a load a group of its own, in sync mode: for one that is larger
-// than its table's DataBytes (docs/protocol.md, rule 9). The rows are l.Encoded,
+// than its table's DataBytes (docs/protocol.md, rule 9). The rows are those of l,
 // or the blocks of next if it is not nil, whose memory the caller bounds; l.Rows
 // then need not be known. ctx is the deadline of the load and of its writing.
 func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, error) {
@@ -28,10 +28,13 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 		}
 		written = sync.OnceFunc(func() { m.mem.release(held) })
 		defer written()
-		rows := block.New(l.Table.Types())
-		rest, err := block.DecodeAppend(rows, l.Encoded)
-		if err != nil || len(rest) > 0 || rows.Rows() != l.Rows {
-			return Ack{}, doriserr.New(doriserr.Corrupt, "cannot read the load's rows: %v, %d rows, %d bytes left", err, rows.Rows(), len(rest))
+		rows := l.Block
+		if rows == nil {
+			rows = block.New(l.Table.Types())
+			rest, err := block.DecodeAppend(rows, l.Encoded)
+			if err != nil || len(rest) > 0 || rows.Rows() != l.Rows {
+				return Ack{}, doriserr.New(doriserr.Corrupt, "cannot read the load's rows: %v, %d rows, %d bytes left", err, rows.Rows(), len(rest))
+			}
 		}
 		next = oneBlock(rows)
 	}

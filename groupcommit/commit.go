@@ -26,11 +26,27 @@ type batch struct {
 type held struct {
 	blk   *block.Block
 	bytes int64
+	// room is what blk still counts for in the stock that it came from.
+	room int64
 }
 
-func (h *held) free(m *Manager) {
+// grow notes n more bytes of rows.
+func (h *held) grow(m *Manager, n int64) {
+	h.bytes += n
+	if n = min(n, h.room); n > 0 {
+		h.room -= n
+		m.stock.room.Add(-n)
+	}
+}
+
+// free gives up the rows. Another group of the table may write into their block at once.
+func (h *held) free(t *table) {
+	t.m.stock.room.Add(-h.room)
+	if h.blk != nil {
+		t.m.stock.put(t.id, h.blk)
+	}
 	if h.bytes > 0 {
-		m.mem.release(h.bytes)
+		t.m.mem.release(h.bytes)
 	}
 	*h = held{}
 }
@@ -66,6 +82,7 @@ func (b *batch) run() {
 // discard ends a group in which there is nothing.
 func (b *batch) discard() {
 	b.t.m.counters.Discarded.Add(1)
+	b.free(b.t)
 	b.settle(Outcome{}, errStopping)
 	b.closeLog()
 	if !errors.Is(b.abort(b.txn, string(b.reason)), errStopping) {
@@ -98,7 +115,7 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 		b.txn.Claim = b.tokens.claim()
 		if b.log != nil && b.awaitLog() && b.txn.Claim == nil {
 			// The rows are on the replicas, and in the WAL if they must be written again.
-			b.free(m)
+			b.free(b.t)
 		}
 		if err := b.turn.await(m.ctx); err != nil {
 			b.failed(err, asked)
@@ -108,7 +125,7 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 		out, err := b.askCommit(b.txn, w, b.rows)
 		keep()
 		if err == nil {
-			b.free(m)
+			b.free(b.t)
 			b.committed(out, b.rows, b.reason, b.sealedAt)
 			b.release()
 			return
@@ -154,7 +171,7 @@ func (b *batch) freeAfter(d time.Duration) (keep func()) {
 			case <-time.After(d / 10):
 			}
 		}
-		b.free(b.t.m)
+		b.free(b.t)
 	})
 	return func() {
 		if close(kept); !timer.Stop() {
@@ -227,12 +244,12 @@ func (b *batch) failed(err error, asked bool) {
 			b.park(err)
 			return
 		}
-		b.free(m)
+		b.free(b.t)
 		b.settle(Outcome{}, unknownAsync())
 		b.closeLog()
 		return
 	}
-	b.free(m)
+	b.free(b.t)
 	switch {
 	case doriserr.Is(err, doriserr.Unknown):
 		b.settle(Outcome{}, err)

@@ -58,4 +58,6 @@
 //     TestAutomaticInterval, TestRationsOfSeals, TestRandomReaders.
 //  15. Loads with the same token are stored once, whichever backends take them, and a
 //     repeat does not inherit a failure: TestRandomTokens, TestAFailureIsNotRemembered.
+//  16. A group that reuses a block (stock.go) has its own rows alone, and unused memory is
+//     bounded and given up in time: TestGroupsReuseBlocks, TestStockIsBounded.
 package groupcommit

@@ -97,6 +97,7 @@ type Manager struct {
 	log      *slog.Logger
 	counters Counters
 	mem      budget
+	stock    stock
 	// replayMem bounds the rows that replays hold.
 	replayMem budget
 	maxWALs   atomic.Int64
@@ -144,6 +145,7 @@ func New(opts Options) (*Manager, error) {
 func (m *Manager) SetLimits(memLimit int64, maxWALsPerTable int) {
 	m.mem.limit.Store(memLimit)
 	m.replayMem.limit.Store(memLimit)
+	m.stock.limit.Store(memLimit + memLimit/2) // two groups of half the budget, with their room to grow
 	m.maxWALs.Store(int64(maxWALsPerTable))
 }
 
@@ -235,6 +237,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 		<-done
 	}
 	m.eachTable((*table).abandon)
+	m.stock.empty()
 	m.flushReleases(ctx)
 	m.cancel()
 	return err

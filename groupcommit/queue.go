@@ -36,7 +36,6 @@ const leadTime = 100 * time.Millisecond
 // addSpare keeps a group that has begun until the one before it is sealed. t.mu is held.
 func (t *table) addSpare(k key, o *opening) {
 	q := &queue{batch: o.batch, key: k, closes: o.closes}
-	q.blk = block.New(q.tbl.Types())
 	q.timer = time.AfterFunc(time.Until(q.closes), func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -71,8 +70,11 @@ func (q *queue) seal(reason SealReason) {
 // append gives the load its place in the block and the WAL. t.mu is held. On error
 // the load has left no trace.
 func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
+	if q.blk == nil {
+		q.blk, q.room = q.t.m.stock.take(q.tbl)
+	}
 	before := q.blk.Rows()
-	rest, err := q.decode(l)
+	rest, err := q.copyRows(l)
 	if err == nil && (len(rest) != 0 || q.blk.Rows()-before != l.Rows) {
 		err = fmt.Errorf("%d rows and %d more bytes where %d rows were promised", q.blk.Rows()-before, len(rest), l.Rows)
 	}
@@ -94,7 +96,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	q.seen.put(l.id(), place{q.number, l.Rows})
 	q.tokens.add(l.Token, before, l.Rows)
 	q.rows += int64(l.Rows)
-	q.bytes += l.bytes()
+	q.grow(q.t.m, l.bytes())
 	if q.loads++; q.loads == 1 {
 		interval := min(q.interval, q.closes.Sub(now))
 		q.timer.Reset(interval)
@@ -120,8 +122,22 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	return p, nil
 }
 
-// decode adds a load's rows to the block; after an error some may be there.
-func (q *queue) decode(l *Load) (rest []byte, err error) {
+// copyRows adds a load's rows to the block; after an error some may be there.
+func (q *queue) copyRows(l *Load) (rest []byte, err error) {
 	defer doriserr.Catch(q.t.m.log, &err)
-	return block.DecodeAppend(q.blk, l.Encoded)
+	if l.Block == nil {
+		return block.DecodeAppend(q.blk, l.Encoded)
+	}
+	if l.Block.NumCols() != q.blk.NumCols() {
+		return nil, fmt.Errorf("%d columns where the group has %d", l.Block.NumCols(), q.blk.NumCols())
+	}
+	for i := range q.blk.NumCols() {
+		if c, got := q.blk.Col(i), l.Block.Col(i).Type(); got != c.Type() {
+			return nil, fmt.Errorf("column %d is a %s where the group has a %s", i, got, c.Type())
+		} else if !c.Fits(int(l.bytes())) {
+			return nil, block.ErrFull
+		}
+	}
+	q.blk.AppendBlock(l.Block)
+	return nil, nil
 }

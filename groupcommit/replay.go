@@ -55,7 +55,7 @@ func (b *batch) park(cause error) {
 	t, m := b.t, b.t.m
 	b.logger().Warn("cannot commit a group, will retry from its WAL", "err", cause)
 	if b.awaitLog() {
-		b.free(m)
+		b.free(t)
 	}
 	p := &parked{
 		group: b.group, held: b.held, tokens: b.tokens, path: b.log.Path(), size: b.log.Bytes(), header: *b.log.Header(),
@@ -168,7 +168,7 @@ func (t *table) nextParked() (*parked, time.Duration) {
 func (t *table) attempted(p *parked, err error) {
 	m := t.m
 	if errors.Is(err, errGone) {
-		p.free(m)
+		p.free(p.t)
 		p.settle(Outcome{}, unknownAsync()) // unless it was committed
 		shut(p.turn.decided)
 		t.mu.Lock()
@@ -221,7 +221,7 @@ func (p *parked) attempt() (err error) {
 		out, n, err := p.commit(owner, rows)
 		if err == nil {
 			m.counters.Replayed.Add(1)
-			p.free(m)
+			p.free(p.t)
 			p.committed(out, n, SealReplay, p.since)
 			return p.drop()
 		}

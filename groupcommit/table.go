@@ -153,7 +153,7 @@ func (t *table) abandon() {
 	t.parked = nil
 	t.mu.Unlock()
 	for _, p := range parked {
-		p.free(t.m)
+		p.free(t)
 		p.settle(Outcome{}, unknownAsync())
 	}
 }

@@ -7,7 +7,7 @@ import "context"
 // frame of the WAL. Without ok nothing of the load is anywhere, and Add takes it or
 // says why not.
 func (m *Manager) TryAdd(l *Load) (j Joined, ok bool) {
-	if l.Rows == 0 || !l.Async || l.bytes() > int64(l.Table.Props.GroupCommitDataBytes) {
+	if l.Rows == 0 || !l.Async || l.bytes() > int64(l.Table.Props.GroupCommitDataBytes) || l.check() != nil {
 		return Joined{}, false
 	}
 	t := m.table(l.Table.DBID, l.Table.ID, l.Table.Name)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -30,6 +31,10 @@ type Load struct {
 	// not keep it.
 	Encoded []byte
 	Rows    int
+	// Block, if the caller has it, holds the same rows and spares decoding them. Bytes is
+	// then its size, and only an async load needs Encoded. It must not change unless
+	// Joined was called: a load that goes alone is written from it.
+	Block *block.Block
 	// Bytes is what the rows take in memory, the measure of DataBytes and of
 	// the memory budget; 0 means len(Encoded).
 	Bytes int64
@@ -56,6 +61,17 @@ func (l *Load) token() func() txn.Token {
 		}
 		return t
 	}
+}
+
+// check keeps a value that no replay or replica would read out of a group. Encoded rows are
+// checked as they are decoded.
+func (l *Load) check() error {
+	if l.Block != nil {
+		if err := l.Block.Check(); err != nil {
+			return doriserr.Wrap(doriserr.Corrupt, err, "cannot read the load's rows")
+		}
+	}
+	return nil
 }
 
 func (l *Load) bytes() int64 { return max(l.Bytes, int64(len(l.Encoded)), 1) }
@@ -158,7 +174,8 @@ type Sink interface {
 	Begin(ctx context.Context, r BeginRequest) (Txn, error)
 	// Write builds the rowsets and brings them to a majority of the replicas,
 	// durably. An error means that the rows may be there in part, under this
-	// owner; they are written again only after a TakeOver.
+	// owner; they are written again only after a TakeOver. Once it has returned, nothing
+	// may refer to the memory of rows: the next group writes into it.
 	Write(ctx context.Context, t Txn, table *meta.Table, rows *block.Block) (Written, error)
 	// WriteStream is Write for the blocks of a load larger than a group, as they come.
 	// Any error of next ends it with that error.

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"sync"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/buffer"
 )
 
 // Sizes of an Input's window in bytes.
@@ -22,15 +22,13 @@ const (
 
 var bom = []byte{0xEF, 0xBB, 0xBF}
 
-var windows = sync.Pool{New: func() any { b := make([]byte, windowSize); return &b }}
-
 // Input is a growing window over a body. A decoder looks at Bytes, asks for
 // More if a row is not complete, and consumes rows with Advance. It is used by
 // one goroutine.
 type Input struct {
 	r        io.Reader
 	buf      []byte
-	pooled   *[]byte
+	pooled   *buffer.Buffer
 	pos, end int
 	eof      bool
 	err      error
@@ -50,19 +48,19 @@ func NewInput(r io.Reader, hint int64, maxRow int) *Input {
 		maxRow = DefaultMaxRow
 	}
 	in := &Input{r: r, maxRow: min(maxRow, maxWindow), lineEnd: '\n'}
+	size := windowSize
 	if hint >= 0 && hint < windowSize/2 {
-		in.buf = make([]byte, max(smallest, int(hint)+1))
-	} else {
-		in.pooled = windows.Get().(*[]byte)
-		in.buf = *in.pooled
+		size = max(smallest, int(hint)+1)
 	}
+	in.pooled = buffer.Get(size)
+	in.buf = in.pooled.B[:size:size]
 	return in
 }
 
 // Close gives the window back. Slices of Bytes are invalid from then on.
 func (in *Input) Close() {
 	if in.pooled != nil {
-		windows.Put(in.pooled)
+		in.pooled.Release()
 		in.pooled = nil
 	}
 	in.buf, in.pos, in.end, in.eof = nil, 0, 0, true
@@ -152,7 +150,7 @@ func (in *Input) room() error {
 	grown := make([]byte, min(in.maxRow, 2*len(in.buf)))
 	copy(grown, in.buf[:in.end])
 	if in.pooled != nil {
-		windows.Put(in.pooled)
+		in.pooled.Release()
 		in.pooled = nil
 	}
 	in.buf = grown

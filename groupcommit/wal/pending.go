@@ -1,11 +1,13 @@
 package wal
 
+import "dorisgo/internal/buffer"
+
 // Pending is a frame that is not yet on disk. It is written once somebody waits for
 // it: what was enqueued until then shares the fsync, and so does what arrives while
 // another frame is written.
 type Pending struct {
 	w    *Writer
-	buf  []byte
+	buf  *buffer.Buffer
 	n    int64
 	done chan struct{}
 	err  error

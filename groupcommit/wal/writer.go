@@ -6,12 +6,11 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/buffer"
 )
 
 const (
-	// keepBuffer is the largest frame buffer that a writer keeps for the next
-	// frame.
-	keepBuffer = 4 << 20
 	// The file's length is a multiple of padMin bytes: any other says that somebody
 	// cut it. When a frame of at most padFrame bytes reaches the file's end, it is
 	// lengthened with zeros to a multiple of more, up to padMax, when it is that long
@@ -23,6 +22,8 @@ const (
 	padMin   = 4 << 10
 	padMax   = 64 << 10
 	padFrame = 8 << 10
+	// mostUsual bounds the room that a frame gets before it needs it.
+	mostUsual = 1 << 20
 )
 
 // Writer appends the records of one group to its file. Any number of goroutines
@@ -49,7 +50,7 @@ type Writer struct {
 	mu     sync.Mutex
 	next   *Pending // what the next frame will hold; nil if nothing waits
 	last   *Pending // what was handed out last
-	free   []byte   // an empty buffer with capacity, if one is left
+	usual  int      // the length of the last frame, which the next one gets room for
 	sealed bool
 	err    error // why the file is dead
 
@@ -90,7 +91,7 @@ func (w *Writer) Enqueue(id [16]byte, rows int, encoded []byte) (*Pending, error
 		return nil, fmt.Errorf("%w: %w", ErrDead, w.err)
 	case w.sealed:
 		return nil, ErrClosed
-	case w.next != nil && int64(len(w.next.buf))+size > maxFrame, size > maxFrame:
+	case w.next != nil && int64(len(w.next.buf.B))+size > maxFrame, size > maxFrame:
 		return nil, fmt.Errorf("%w in one frame for %d bytes", ErrNoSpace, len(encoded))
 	case !w.dir.fits(size + frameHeader):
 		return nil, fmt.Errorf("%w in %s for %d bytes", ErrNoSpace, w.dir.path, len(encoded))
@@ -98,16 +99,16 @@ func (w *Writer) Enqueue(id [16]byte, rows int, encoded []byte) (*Pending, error
 	p := w.next
 	var before int
 	if p == nil {
-		p = &Pending{w: w, done: make(chan struct{})}
-		p.buf = append(w.free[:0], make([]byte, frameHeader)...)
-		w.free = nil
+		p = &Pending{w: w, done: make(chan struct{}), buf: buffer.Get(max(w.usual, frameHeader+int(size)))}
+		p.buf.B = p.buf.B[:frameHeader]
 		w.next, w.last = p, p
 	} else {
-		before = len(p.buf)
+		before = len(p.buf.B)
+		p.buf.Grow(int(size))
 	}
-	p.buf = appendRecord(p.buf, id, rows, encoded)
+	p.buf.B = appendRecord(p.buf.B, id, rows, encoded)
 	p.n++
-	w.file.grow(w.dir, int64(len(p.buf)-before))
+	w.file.grow(w.dir, int64(len(p.buf.B)-before))
 	return p, nil
 }
 
@@ -174,35 +175,33 @@ func (w *Writer) takeWaiting() (p *Pending, more bool) {
 	}
 	if w.next != nil && (w.sealed || w.next.wanted) {
 		p, w.next = w.next, nil
+		w.usual = min(len(p.buf.B), mostUsual)
 	}
 	return p, !w.sealed
 }
 
 // write writes a frame and wakes those who wait for it.
 func (w *Writer) write(p *Pending) {
+	n := int64(len(p.buf.B))
 	if err := w.writeFrame(p.buf); err != nil {
 		w.die(p, err)
 		return
 	}
 	w.m.counters.frames.Add(1)
 	w.m.counters.records.Add(p.n)
-	w.m.counters.bytes.Add(int64(len(p.buf)))
-	w.mu.Lock()
-	if cap(p.buf) <= keepBuffer {
-		w.free = p.buf
-	}
-	w.mu.Unlock()
+	w.m.counters.bytes.Add(n)
 	w.finish(p)
 }
 
 func (w *Writer) finish(p *Pending) {
+	p.buf.Release()
 	p.buf = nil
 	close(p.done)
 }
 
-func (w *Writer) writeFrame(buf []byte) error {
-	w.before = sealFrame(buf, w.seed, w.before)
-	n := int64(len(buf))
+func (w *Writer) writeFrame(buf *buffer.Buffer) error {
+	w.before = sealFrame(buf.B, w.seed, w.before)
+	n := int64(len(buf.B))
 	if _, err := w.f.WriteAt(w.padded(buf), w.off); err != nil {
 		return fmt.Errorf("cannot write %s: %w", w.path, err)
 	}
@@ -222,8 +221,8 @@ func blocks(n int64) int64 { return (n + padMin - 1) / padMin * padMin }
 // padded returns what is written for a frame: if it goes beyond the file's end,
 // with zeros behind it up to a whole block, or more if it is small and the
 // directory has room.
-func (w *Writer) padded(buf []byte) []byte {
-	n := int64(len(buf))
+func (w *Writer) padded(buf *buffer.Buffer) []byte {
+	n := int64(len(buf.B))
 	left := w.end - w.off - n
 	if left < 0 {
 		left = blocks(w.off+n) - w.off - n
@@ -237,10 +236,12 @@ func (w *Writer) padded(buf []byte) []byte {
 			}
 		}
 		w.end = w.off + n + left
-		buf = append(buf, make([]byte, left)...)
+		buf.Grow(int(left))
+		buf.B = buf.B[:n+left]
+		clear(buf.B[n:])
 	}
 	w.file.grow(w.dir, left-w.padding.Swap(left))
-	return buf
+	return buf.B
 }
 
 // die answers everybody who waits; their records may or may not be in the file.

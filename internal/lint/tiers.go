@@ -3,7 +3,7 @@ package lint
 // tiers lists the packages of each tier, lowest first. A package imports only
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
-	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "trust", "helm"},
+	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/buffer", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "trust", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "gossip", "filestore"},
 	2: {"orphan", "autoid", "duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "tabletsched", "router", "query"},
