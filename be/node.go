@@ -424,7 +424,10 @@ func (n *Node) serveHTTP() {
 	if n.cfg.HTTP == nil {
 		return
 	}
-	n.http = &http.Server{Handler: n.front, BaseContext: func(net.Listener) context.Context { return n.ctx }, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute, ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
+	n.http = &http.Server{
+		Handler: n.front, BaseContext: func(net.Listener) context.Context { return n.ctx }, ConnContext: behttp.ConnContext,
+		ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute, ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
+	}
 	n.run("HTTP", func() error {
 		if err := n.http.Serve(n.cfg.HTTP); !errors.Is(err, http.ErrServerClosed) {
 			return err

@@ -13,7 +13,7 @@ import (
 )
 
 // Mapping says which source field goes to which column of a table, and what the
-// other columns get. It is made once for a load and then read only.
+// other columns get. It is made once for a load and then read only, until Renew.
 type Mapping struct {
 	table *meta.Table
 	types []value.Type
@@ -36,6 +36,8 @@ type Mapping struct {
 	// omitted are the columns that rows keep in a partial update.
 	omitted           []int
 	partial, flexible bool
+	// renewable says that nothing but the templates depends on the time of the load.
+	renewable bool
 }
 
 type source struct {
@@ -111,7 +113,8 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		flexible:    o.Flexible,
 		opts:        block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
 	}
-	if err := m.evaluate(o); err != nil {
+	m.templates, m.renewable = block.New(m.types), len(o.Derived) == 0 && o.Filter == "" && o.Where == ""
+	if err := m.evaluate(o.Now); err != nil {
 		return nil, err
 	}
 	given := make([]bool, len(m.types))
@@ -225,9 +228,9 @@ func (m *Mapping) fillDefault(col int) error {
 
 // evaluate fills the templates: defaults belong to the request, not to the
 // group that carries it later (docs/protocol.md, rule 14).
-func (m *Mapping) evaluate(o MappingOptions) error {
-	m.templates = block.New(m.types)
-	now := o.Now.In(o.Location)
+func (m *Mapping) evaluate(now time.Time) error {
+	m.templates.Reset()
+	now = now.In(m.opts.Loc)
 	for i := range m.table.Columns {
 		c := &m.table.Columns[i]
 		dst := m.templates.Col(i)

@@ -19,7 +19,7 @@ type login struct {
 // loginOf reads Basic authentication or the token header. The user's "@cluster"
 // is dropped.
 func loginOf(r *http.Request) login {
-	if t := r.Header.Get("token"); t != "" {
+	if t := r.Header.Get("Token"); t != "" {
 		return login{token: t, ok: true}
 	}
 	user, password, ok := r.BasicAuth()
@@ -36,7 +36,12 @@ func (s *Server) authenticate(ctx context.Context, l login) error {
 }
 
 // ruleOf is who may send a request: the row of its route.
-func ruleOf(r *http.Request) *priv.Rule { return priv.For("BE " + r.Pattern) }
+func ruleOf(r *http.Request) *priv.Rule {
+	if r.Pattern == streamLoadPattern {
+		return priv.For("BE " + streamLoadPattern) // a constant
+	}
+	return priv.For("BE " + r.Pattern)
+}
 
 // allowed checks the privilege of a login that is good. The cluster token may do
 // everything.

@@ -46,7 +46,7 @@ func (l *request) keepBadRows(ctx context.Context, src *source, async bool) erro
 	if bad.Len() > 0 {
 		from := badrows.Origin{At: time.Now(), User: l.login.user, Client: l.r.RemoteAddr}
 		if !l.out.group {
-			from.Label = l.head.label
+			from.Label = l.label()
 		}
 		plan := &Plan{DBID: l.plan.DBID, DBName: l.plan.DBName, Table: bad.Into()}
 		token := Token{bad.Token(src.token.Whole()).Key, func() uint32 { return 0 }}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -12,7 +13,6 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/load"
 	"dorisgo/load/csv"
-	"dorisgo/load/json"
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/partition"
 )
@@ -22,10 +22,13 @@ import (
 type received struct {
 	r         io.Reader
 	announced bool
-	limit     int64
-	tooLarge  func(n int64) error
-	// interrupt ends a Read that waits for the sender, after a while.
-	interrupt func()
+	// limitKey is the key that allows limitMB.
+	limitKey string
+	limitMB  int64
+	// w answers the request, unless it has no connection. A load that has failed waits no longer
+	// than idle for a sender who pauses.
+	w    http.ResponseWriter
+	idle time.Duration
 	// ctx ends the reading; nil while no one watches it.
 	ctx context.Context
 	// turn is held by who decodes this body, and given up while it waits for the
@@ -41,8 +44,8 @@ type received struct {
 func (r *received) watch(ctx context.Context) (stop func()) {
 	r.ctx = ctx
 	undo := context.AfterFunc(ctx, func() {
-		if r.interrupt != nil {
-			r.interrupt()
+		if r.w != nil {
+			_ = http.NewResponseController(r.w).SetReadDeadline(time.Now().Add(r.idle))
 		}
 	})
 	return func() {
@@ -66,8 +69,8 @@ func (r *received) Read(p []byte) (int, error) {
 		// Turns are short, since whoever has one gives it up here.
 		_ = r.turn.Acquire(context.Background(), 1)
 	}
-	if r.bytes += int64(n); r.bytes > r.limit {
-		return 0, r.tooLarge(r.bytes)
+	if r.bytes += int64(n); r.bytes > r.limitMB<<20 {
+		return 0, tooLargeError(r.limitKey, r.bytes, r.limitMB)
 	}
 	switch {
 	case err == nil:
@@ -117,10 +120,11 @@ type source struct {
 
 // newSource makes the decoder of a load's headers for its body. ctx is the
 // load's.
-func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log load.ErrorSink) (*source, error) {
+func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share) (*source, error) {
 	h, body, hint := l.head, l.input, l.length
 	bad := l.badRowsList()
-	s := &source{bad: bad, body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
+	s := &l.own.source
+	*s = source{bad: bad, body: l.body, share: sh, size: l.limits.BlockBytes, least: min(firstStep(l.length), l.limits.BlockBytes), ratio: h.ratio}
 	if !h.ratioSet {
 		s.lossless = bad
 	}
@@ -131,7 +135,7 @@ func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log
 	if err != nil {
 		return nil, err
 	}
-	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: log, Keep: bad, Setting: l.setting, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
+	s.rows = load.NewRows(m, load.RowOptions{Partitions: filter, Sink: l, Keep: bad, Setting: l.setting, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
 		return p.Eval(ctx, in)
 	}})
 	if h.compress != "" {
@@ -150,7 +154,7 @@ func (l *request) newSource(ctx context.Context, m *load.Mapping, sh *share, log
 	}
 	s.in = load.NewInput(body, hint, l.limits.MaxRowBytes)
 	if h.json {
-		s.dec = json.NewDecoder(s.in, m, h.jsonForm)
+		s.dec = l.setup.jsonDecoder(s.in, m, h.jsonForm)
 	} else {
 		s.dec = csv.NewDecoder(s.in, m.Fields(), h.csv)
 	}
@@ -270,8 +274,10 @@ func firstStep(length int64) int {
 // bytes or, being large, the memory that is left: then whole is false and the
 // source continues from there.
 func (s *source) collect(ctx context.Context, limit int, length int64) (b *block.Block, whole bool, err error) {
-	defer s.body.watch(ctx)()
-	b = block.New(s.rows.Mapping().Types())
+	// A Read needs no watch: ctx is the load's, and ends with the connection or its deadline.
+	s.body.ctx = ctx
+	defer func() { s.body.ctx = nil }()
+	b = blockFor(length, s.rows.Mapping().Types())
 	for step := firstStep(length); ; step = collectStep {
 		have := b.Bytes()
 		if have >= limit {

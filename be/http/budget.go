@@ -68,8 +68,9 @@ type holding struct {
 
 var nothing = &holding{}
 
-func (b *budget) share() *share {
-	s := &share{b: b}
+// of makes s an empty share of a budget.
+func (s *share) of(b *budget) *share {
+	s.b = b
 	s.state.Store(nothing)
 	return s
 }

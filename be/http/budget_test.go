@@ -16,7 +16,7 @@ import (
 func TestBudgetKeepsAPartForSmallLoads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget(4<<20, time.Second)
-		large := b.share()
+		large := new(share).of(b)
 		if !large.tryGrow(1000) || b.small.held.Load() != 1000 {
 			t.Error("a load that holds little is not among the small ones")
 		}
@@ -24,7 +24,7 @@ func TestBudgetKeepsAPartForSmallLoads(t *testing.T) {
 		if !large.tryGrow(100<<20) || b.small.held.Load() != 0 || b.bulk.held.Load() != 3<<20 || large.size() != 3<<20 {
 			t.Errorf("held %d of the small, %d of the bulk", b.small.held.Load(), b.bulk.held.Load())
 		}
-		other := b.share()
+		other := new(share).of(b)
 		if other.tryGrow(smallShare + 1) {
 			t.Error("two large loads got the same memory")
 		}
@@ -37,7 +37,7 @@ func TestBudgetKeepsAPartForSmallLoads(t *testing.T) {
 		if err := other.grow(ctx, smallShare+1); !errors.Is(err, context.Canceled) {
 			t.Errorf("error %v", err)
 		}
-		small := b.share()
+		small := new(share).of(b)
 		if err := small.grow(t.Context(), smallShare); err != nil {
 			t.Errorf("a small load beside a large one: %v", err)
 		}
@@ -63,7 +63,7 @@ func TestBudgetRoomIsShared(t *testing.T) {
 	b := newBudget(64<<20, time.Second)
 	var taken []int64
 	for range 5 {
-		s := b.share()
+		s := new(share).of(b)
 		n := b.room(4, s)
 		if !s.tryGrow(n) || b.room(4, s) != n {
 			t.Errorf("a load that holds its part, %d, has room for %d", n, b.room(4, s))

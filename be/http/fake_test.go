@@ -43,6 +43,8 @@ type fakeLoader struct {
 	// finish answers the next second phases; finished are those that came.
 	finish   func(*TwoPhase) error
 	finished []TwoPhase
+	// sawToken hears of the token of each load into a group.
+	sawToken func(Token)
 	// hold keeps GroupCommit waiting; started hears of every call that waits.
 	hold    chan struct{}
 	started chan *GroupLoad
@@ -128,6 +130,12 @@ func (f *fakeLoader) GroupCommit(ctx context.Context, l *GroupLoad) (GroupResult
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.rows = append(f.rows, rows...)
+	if f.sawToken != nil {
+		f.sawToken(l.Token)
+	}
+	if l.Admitted != nil && f.hold == nil {
+		l.Admitted()
+	}
 	if f.groupResult.Label != "" {
 		return f.groupResult, nil
 	}

@@ -36,9 +36,10 @@ func (l *request) finished(start time.Time) {
 		ip = l.r.RemoteAddr
 	}
 	o := &l.out
-	l.s.o.Finished(&Finished{
+	l.own.finished = Finished{
 		Label: o.label, DB: l.db, Table: l.table, User: l.login.user, ClientIP: ip,
 		Status: o.status, Message: o.message, ErrorURL: o.errorURL, FirstError: o.firstError, Comment: o.comment,
 		Counts: o.counts, Bytes: o.received, Start: start, End: start.Add(o.total),
-	})
+	}
+	l.s.o.Finished(&l.own.finished)
 }

@@ -133,6 +133,22 @@ var headerRules = []headerRule{
 	{"hidden_columns", "hidden columns that follow the other fields, such as `__DORIS_DELETE_SIGN__`", func(h *head, _, v string, _ Limits) error { h.hiddenColumns = v; return nil }},
 }
 
+// headerKeys are the names of headerRules as an http.Header has them.
+var headerKeys = func() (keys []string) {
+	for _, r := range headerRules {
+		keys = append(keys, http.CanonicalHeaderKey(r.name))
+	}
+	return keys
+}()
+
+// first is the value that counts of a header.
+func first(values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return values[0]
+}
+
 // Headers gives the name of each header of a Stream Load, and what docs/http.md says of it.
 func Headers(yield func(name, does string) bool) {
 	for _, r := range headerRules {
@@ -149,13 +165,14 @@ func Headers(yield func(name, does string) bool) {
 func parseHead(header http.Header, l Limits) (*head, error) {
 	h := &head{timeout: l.Timeout, warnings: misnamed(header)}
 	hasToken := header.Get(tokenHeader) != ""
-	for _, r := range headerRules {
-		v := header.Get(r.name)
+	for i, r := range headerRules {
+		values := header[headerKeys[i]]
+		v := first(values)
 		if v == "" {
-			if r.name == "label" && len(header.Values(r.name)) > 0 {
+			if r.name == "label" && len(values) > 0 {
 				return h, errEmptyLabel
 			}
-			if r.name == tokenHeader && len(header.Values(r.name)) > 0 {
+			if r.name == tokenHeader && len(values) > 0 {
 				return h, errEmptyToken
 			}
 			continue

@@ -21,7 +21,7 @@ import (
 // httpStream answers PUT /api/_http_stream: a Stream Load whose mapping is the
 // INSERT statement in header sql.
 func (s *Server) httpStream(w http.ResponseWriter, r *http.Request) {
-	s.serveLoad(w, r, parseStatement)
+	s.serveLoad(w, r, &setup{}, parseStatement)
 }
 
 // statementHeaders are the headers of a Stream Load that say nothing about its

@@ -33,7 +33,7 @@ type Loader interface {
 	// GroupCommit adds one complete load to a group and returns when it may be
 	// acknowledged: async after its WAL record is on disk, sync after the group
 	// is visible.
-	// Ownership of the blocks passes to the callee.
+	// Ownership of the blocks passes to the callee, until it calls Admitted.
 	GroupCommit(ctx context.Context, l *GroupLoad) (GroupResult, error)
 
 	// Normal runs a load as a transaction of its own. It begins the transaction
@@ -103,8 +103,8 @@ type GroupLoad struct {
 	// ContentLength is the announced body size in bytes, -1 for a chunked body:
 	// the hint for WAL space.
 	ContentLength int64
-	// Admitted, if the callee calls it, says that the block's memory is now the
-	// queue's to account for; without the call the load's share of the memory for
+	// Admitted, if the callee calls it, says that the queue has a copy of the rows, and
+	// gives Block back for another load. Without the call the load's share of the memory for
 	// waiting bodies is held until GroupCommit returns. It may be called once.
 	Admitted func()
 }

@@ -21,8 +21,8 @@ var usualHeaders = sync.OnceValue(func() map[string]bool {
 	for _, name := range []string{"Accept", "Accept-Encoding", "Authorization", "Connection", "Content-Length", "Content-Type", "Expect", "User-Agent"} {
 		usual[name] = true
 	}
-	for _, r := range headerRules {
-		usual[http.CanonicalHeaderKey(r.name)] = true
+	for _, key := range headerKeys {
+		usual[key] = true
 	}
 	return usual
 })

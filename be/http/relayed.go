@@ -27,7 +27,7 @@ func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Count
 	l := &request{
 		s: s, r: req.WithContext(ctx), limits: s.o.Limits(), length: -1,
 		login: login{user: r.User, ok: true}, admitted: true, out: outcome{status: statusSuccess, message: "OK"},
-		setting: clauseOf,
+		setting: clauseOf, setup: &setup{},
 		parse: func(_ *http.Request, limits Limits) (*head, string, string, error) {
 			h, err := parseHead(r.Header, limits)
 			if h.csv.MySQL = true; r.Header.Values("escape") == nil {

@@ -63,9 +63,12 @@ func (o *outcome) fail(err error) {
 	}
 }
 
-// json is the reply's body: Doris' keys in Doris' order, four blanks, a newline.
-func (o *outcome) json() []byte {
-	w := object{buf: append(make([]byte, 0, 640), '{')}
+// replyBytes is room for the reply to a good load.
+const replyBytes = 1 << 10
+
+// appendJSON appends the reply's body: Doris' keys in Doris' order, four blanks, a newline.
+func (o *outcome) appendJSON(dst []byte) []byte {
+	w := object{buf: append(dst, '{')}
 	if o.txnID > 0 {
 		w.number("TxnId", o.txnID)
 	} else {
@@ -185,8 +188,11 @@ func appendJSONText(dst []byte, s string) []byte {
 	return append(dst, bytes.TrimRight(b.Bytes(), "\n")...)
 }
 
+// jsonType is shared by all replies.
+var jsonType = []string{"application/json"}
+
 func writeJSON(w http.ResponseWriter, status int, body []byte) {
-	w.Header().Set("Content-Type", "application/json")
+	w.Header()["Content-Type"] = jsonType
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
 	// A client that is gone needs no answer.

@@ -165,6 +165,7 @@ func New(o Options) (*Server, error) {
 	s.mux = s.routes()
 	s.http = &http.Server{
 		Handler:           s,
+		ConnContext:       ConnContext,
 		ReadHeaderTimeout: 30 * time.Second,
 		IdleTimeout:       5 * time.Minute,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),

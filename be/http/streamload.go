@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/buffer"
 	"dorisgo/load"
 	"dorisgo/load/errlog"
 	"dorisgo/meta/txn"
@@ -19,15 +20,18 @@ import (
 
 // streamLoad answers PUT /api/{db}/{table}/_stream_load.
 func (s *Server) streamLoad(w http.ResponseWriter, r *http.Request) {
-	s.serveLoad(w, r, func(r *http.Request, l Limits) (h *head, db, table string, err error) {
-		h, err = parseHead(r.Header, l)
+	slot := slotOf(r)
+	kept := slot.take()
+	s.serveLoad(w, r, kept, func(r *http.Request, l Limits) (h *head, db, table string, err error) {
+		h, err = kept.parseHead(r.Header, l)
 		return h, r.PathValue("db"), r.PathValue("table"), err
 	})
+	slot.put(kept)
 }
 
 // serveLoad answers a load; parse reads what its request asks for.
-func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, parse func(*http.Request, Limits) (h *head, db, table string, err error)) {
-	l := &request{s: s, r: r, parse: parse, limits: s.o.Limits(), length: r.ContentLength, out: outcome{status: statusSuccess, message: "OK"}}
+func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, kept *setup, parse func(*http.Request, Limits) (h *head, db, table string, err error)) {
+	l := &request{s: s, r: r, setup: kept, parse: parse, limits: s.o.Limits(), length: r.ContentLength, out: outcome{status: statusSuccess, message: "OK"}}
 	if len(r.TransferEncoding) > 0 {
 		l.length = -1
 	}
@@ -36,7 +40,9 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, parse func(*h
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
 	}
-	l.answer(w, status, l.out.json())
+	reply := buffer.Get(replyBytes)
+	defer reply.Release()
+	l.answer(w, status, l.out.appendJSON(reply.B))
 }
 
 // counted calls run if there is room for another load, and records the outcome.
@@ -81,6 +87,7 @@ type request struct {
 	admitted bool // its login is good
 	parse    func(*http.Request, Limits) (h *head, db, table string, err error)
 	head     *head
+	setup    *setup
 	// db and table are the names that the load is for.
 	db, table string
 	// setting is load.RowOptions.Setting.
@@ -92,7 +99,17 @@ type request struct {
 	// unpack is closed at the end if the input was unpacked before its decoder
 	// was made.
 	unpack io.Closer
+	// errors is nil until a row is filtered.
+	errors *errlog.Log
 	out    outcome
+	// own is the memory of the request's parts, which spares an allocation for each.
+	own struct {
+		body     received
+		source   source
+		share    share
+		group    GroupLoad
+		finished Finished
+	}
 }
 
 // run does the load and fills in the outcome; it returns the HTTP status.
@@ -117,10 +134,8 @@ func (l *request) run(w http.ResponseWriter) int {
 	deadline, _ := ctx.Deadline()
 	// A little later than ctx, since a read that meets its deadline cancels the
 	// request's context. Without a connection (tests) ctx alone bounds the load.
-	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(deadline.Add(deadlineSlack))
-	// A load that has failed meanwhile waits no longer for a sender who pauses.
-	l.body.interrupt = func() { _ = rc.SetReadDeadline(time.Now().Add(l.limits.DrainIdle)) }
+	_ = http.NewResponseController(w).SetReadDeadline(deadline.Add(deadlineSlack))
+	l.body.w, l.body.idle = w, l.limits.DrainIdle
 	l.loadBy(ctx, deadline)
 	return http.StatusOK
 }
@@ -157,11 +172,8 @@ func (l *request) checkHead() error {
 	if l.length > mb<<20 {
 		return tooLargeError(key, l.length, mb)
 	}
-	l.body = &received{
-		r: l.r.Body, announced: l.length >= 0, limit: mb << 20,
-		tooLarge: func(n int64) error { return tooLargeError(key, n, mb) },
-	}
-	l.input = l.body
+	l.own.body = received{r: l.r.Body, announced: l.length >= 0, limitKey: key, limitMB: mb}
+	l.body, l.input = &l.own.body, &l.own.body
 	return nil
 }
 
@@ -200,14 +212,14 @@ func (l *request) load(ctx context.Context) (err error) {
 		return err
 	}
 	way := modeOf(l.head, p, l.length)
-	if l.head.label == "" {
-		l.head.label = txn.StreamLabel(l.id)
-	}
-	log := l.s.o.Errors.New(l.db, l.head.label, l.id)
-	defer log.Close()
-	share := l.s.budget.share()
+	defer func() {
+		if l.errors != nil {
+			l.errors.Close()
+		}
+	}()
+	share := l.own.share.of(l.s.budget)
 	defer share.release()
-	src, err := l.newSource(ctx, m, share, log)
+	src, err := l.newSource(ctx, m, share)
 	if err != nil {
 		return err
 	}
@@ -223,14 +235,30 @@ func (l *request) load(ctx context.Context) (err error) {
 	l.out.counts, l.out.warnings = src.rows.Counts(), append(l.head.warnings, src.rows.Warnings()...)
 	l.out.received, l.out.read = l.body.bytes, l.body.spent
 	l.out.firstError = src.rows.FirstError()
-	if name := log.Name(); name != "" {
+	if l.errors != nil && l.errors.Name() != "" {
 		scheme := "http"
 		if l.r.TLS != nil || l.s.o.HTTPS {
 			scheme = "https"
 		}
-		l.out.errorURL = fmt.Sprintf("%s://%s/api/_load_error_log?file=%s", scheme, clientsAddr(l.s.o.Advertise, l.r.Host), name)
+		l.out.errorURL = fmt.Sprintf("%s://%s/api/_load_error_log?file=%s", scheme, clientsAddr(l.s.o.Advertise, l.r.Host), l.errors.Name())
 	}
 	return err
+}
+
+// label is that of the load's own transaction. A load in a group mostly needs none.
+func (l *request) label() string {
+	if l.head.label == "" {
+		l.head.label = txn.StreamLabel(l.id)
+	}
+	return l.head.label
+}
+
+// RowError implements load.ErrorSink.
+func (l *request) RowError(reason string, line []byte) {
+	if l.errors == nil {
+		l.errors = l.s.o.Errors.New(l.db, l.label(), l.id)
+	}
+	l.errors.RowError(reason, line)
 }
 
 // clientsAddr is the host:port by which a client reaches this server: the
@@ -244,7 +272,20 @@ func clientsAddr(advertised, came string) string {
 	return advertised
 }
 
+// mapping is that of the connection's last load if it still holds, or else a new one.
 func (l *request) mapping(ctx context.Context, now time.Time) (*load.Mapping, error) {
+	key := mappingKey{l.plan.Table, l.plan.Location, l.plan.Rejected != nil}
+	if m := l.setup.keptMapping(key, now); m != nil {
+		return m, nil
+	}
+	m, err := l.newMapping(ctx, now)
+	if err == nil && l.setup.head != nil {
+		l.setup.mapping, l.setup.mappedBy = m, key
+	}
+	return m, err
+}
+
+func (l *request) newMapping(ctx context.Context, now time.Time) (*load.Mapping, error) {
 	o := load.MappingOptions{
 		Derived: l.head.computed(l.plan.Table), Where: l.head.where, Strict: l.head.strict, Location: l.head.location,
 		Now: now, StringLimit: l.limits.StringLimit, Partial: l.head.update != "", Flexible: l.head.update == updateFlexible,
@@ -269,10 +310,10 @@ func (l *request) normal(ctx context.Context, src *source) error {
 	src.rows.StopEarly(l.head.ratio == 0)
 	src.enforce = func(load.Counts) bool { return true }
 	src.tooMany = func(string) error { return doriserr.New(doriserr.DataQuality, "too many filtered rows") }
-	l.out.label = l.head.label
+	l.out.label = l.label()
 	writing := time.Now()
 	res, err := l.s.o.Loader.Normal(ctx, &NormalLoad{
-		Plan: l.plan, Label: l.head.label, RequestID: l.id, Token: src.token, TwoPhase: l.head.twoPhase, Timeout: l.head.timeout, Blocks: src,
+		Plan: l.plan, Label: l.label(), RequestID: l.id, Token: src.token, TwoPhase: l.head.twoPhase, Timeout: l.head.timeout, Blocks: src,
 		Counts: func() (loaded, filtered int64) {
 			c := src.rows.Counts()
 			return c.Loaded, c.Filtered
@@ -320,10 +361,14 @@ func (l *request) group(ctx context.Context, src *source, way mode) error {
 			return err
 		}
 	}
-	g := &GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Async: way.async, ContentLength: l.length}
+	g := &l.own.group
+	*g = GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Async: way.async, ContentLength: l.length}
 	if whole {
-		g.Block, g.Admitted = b, src.share.release
-		src.rows.Start(nil) // the loader alone decides how long b lives
+		g.Block, g.Admitted = b, func() {
+			recycle(src.rows.Block(), l.length)
+			src.rows.Start(nil) // no budget counts the block from now on
+			src.share.release()
+		}
 	} else {
 		g.Async, g.Own = false, keeping{l, src}
 		if way.async && b.Bytes() < limit {
@@ -360,8 +405,6 @@ func (l *request) groupDone(src *source, res GroupResult, way mode) {
 		l.out.status, l.out.message = statusPublishTimeout, publishTimeoutText
 	}
 }
-
-var _ load.ErrorSink = (*errlog.Log)(nil)
 
 // answer writes the reply so that the client sees it even if it is still
 // sending: a small rest of the body is read first, and the connection lives on;

@@ -515,6 +515,7 @@ func TestWaitingBodiesShareMemory(t *testing.T) {
 	if rep.load.Status != statusFail || !strings.Contains(rep.load.Message, "[EXCEEDED_LIMIT]other loads use all of this backend's memory for loads (1048576 bytes)") {
 		t.Errorf("%s", rep.text)
 	}
+	loads[0].Block = loads[0].Block.Gather(nil) // the queue's copy
 	loads[0].Admitted()
 	go func() { held <- r.put(body, "group_commit", "sync_mode") }()
 	<-r.f.started

@@ -14,7 +14,8 @@ import (
 
 // useTable gives table t3 other columns. The first is its key.
 func (r *rig) useTable(columns string, keys meta.KeysType) *meta.Table {
-	t := r.f.tables["db.t3"]
+	t := new(*r.f.tables["db.t3"]) // a table never changes
+	r.f.tables["db.t3"] = t
 	t.Columns, t.Keys = loadtest.Table(r.t, columns).Columns, keys
 	t.Columns[0].Key = true
 	return t
