@@ -32,7 +32,7 @@ const anyRows = -1
 // loop drives all connections from one thread: send, wait for the answer, send again. The
 // zero value has no connections.
 type loop struct {
-	ep    int
+	poll  *poller
 	lines []*line
 	busy  int // lines that wait for an answer
 	pass  *pass
@@ -55,7 +55,7 @@ type line struct {
 	in       []byte  // received
 	since    time.Time
 	waits    bool // an answer is due
-	blocked  bool // EPOLLOUT is asked for
+	blocked  bool // it waits for room to send
 	refusals int  // in a row
 }
 
@@ -135,36 +135,26 @@ func (l *loop) close() {
 // play sends requests for d, or until the scripts end if d is 0, and waits for the last answers.
 // It gives up on a server that is silent for timeout.
 func (l *loop) play(ctx context.Context, d, timeout time.Duration, progress func(*pass)) (p *pass, err error) {
-	if l.ep, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
-		return nil, fmt.Errorf("epoll: %w", err)
+	if l.poll, err = newPoller(); err != nil {
+		return nil, fmt.Errorf("cannot poll: %w", err)
 	}
-	defer unix.Close(l.ep)
+	defer l.poll.close()
 	p = &pass{start: time.Now(), limit: d}
 	l.pass = p
 	for _, c := range l.lines {
 		if c.fd < 0 {
 			continue
 		}
-		if err := unix.EpollCtl(l.ep, unix.EPOLL_CTL_ADD, c.fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: c.i}); err != nil {
-			return nil, fmt.Errorf("epoll: %w", err)
+		if err := l.poll.add(c); err != nil {
+			return nil, fmt.Errorf("cannot poll: %w", err)
 		}
 		l.send(c)
 	}
-	events := make([]unix.EpollEvent, 256)
 	p.elapsed = time.Since(p.start)
 	for heard, shown := p.elapsed, p.elapsed; l.busy > 0 && ctx.Err() == nil; {
-		n, err := unix.EpollWait(l.ep, events, 100)
+		n, err := l.poll.wait(l.lines, 100*time.Millisecond, l.serve)
 		if err != nil && !errors.Is(err, unix.EINTR) {
-			return nil, fmt.Errorf("epoll: %w", err)
-		}
-		for _, e := range events[:max(n, 0)] {
-			c := l.lines[e.Fd]
-			if e.Events&unix.EPOLLOUT != 0 && c.fd >= 0 {
-				l.flush(c)
-			}
-			if e.Events&^unix.EPOLLOUT != 0 && c.fd >= 0 {
-				l.receive(c)
-			}
+			return nil, fmt.Errorf("cannot poll: %w", err)
 		}
 		if p.elapsed = time.Since(p.start); n > 0 {
 			heard = p.elapsed
@@ -178,6 +168,16 @@ func (l *loop) play(ctx context.Context, d, timeout time.Duration, progress func
 		}
 	}
 	return p, ctx.Err()
+}
+
+// serve does what a line is ready for.
+func (l *loop) serve(c *line, write, read bool) {
+	if write && c.fd >= 0 {
+		l.flush(c)
+	}
+	if read && c.fd >= 0 {
+		l.receive(c)
+	}
 }
 
 // send starts the script's next request, if it has one.
@@ -218,11 +218,7 @@ func (l *loop) watch(c *line, out bool) {
 		return
 	}
 	c.blocked = out
-	ev := unix.EpollEvent{Events: unix.EPOLLIN, Fd: c.i}
-	if out {
-		ev.Events |= unix.EPOLLOUT
-	}
-	if err := unix.EpollCtl(l.ep, unix.EPOLL_CTL_MOD, c.fd, &ev); err != nil {
+	if err := l.poll.update(c); err != nil {
 		l.fail(c, err)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 )
@@ -37,7 +36,7 @@ func startLoad(tb testing.TB, args ...string) *loadClient {
 	c := &loadClient{tb: tb, cmd: exec.Command(binary, append([]string{"load", "--output", "json", "--debug"}, args...)...)}
 	c.cmd.Dir = tb.TempDir() // no state of another run is near
 	c.cmd.Stdout = &c.out
-	c.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	c.cmd.SysProcAttr = diesWithTests()
 	pipe, err := c.cmd.StderrPipe()
 	if err != nil {
 		tb.Fatal(err)
@@ -155,7 +154,7 @@ func TestLoadCommandOverARestart(t *testing.T) {
 	c.cmd = exec.Command(binary, "load", "--output", "json", "--debug", "--url", fmt.Sprintf("127.0.0.1:%d", a.feHTTP), "--db", "bulk", "--table", "t",
 		"--max_byte_per_task", "100000", "--auto_retry_interval", "1", "--auto_retry_times", "60", "-H", "format: json", "-")
 	c.cmd.Stdin, c.cmd.Stdout = in, &c.out
-	c.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	c.cmd.SysProcAttr = diesWithTests()
 	pipe, err := c.cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -33,6 +33,8 @@ type process struct {
 	// exe is the binary, and env what it gets beside the test's environment.
 	exe string
 	env []string
+	// workDir is where it runs, if not where the test does.
+	workDir string
 	// log is the file with the standard error of all runs.
 	log string
 
@@ -88,10 +90,9 @@ func (p *process) launch() {
 	fmt.Fprintf(log, "---- start: %s\n", strings.Join(p.args, " "))
 	p.out = &readyLine{seen: make(chan struct{})}
 	p.cmd = exec.Command(p.exe, p.args...)
-	p.cmd.Env = append(os.Environ(), p.env...)
+	p.cmd.Dir, p.cmd.Env = p.workDir, append(os.Environ(), p.env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.out, log
-	// A test binary that dies leaves nothing behind.
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	p.cmd.SysProcAttr = diesWithTests()
 	if err := startForGood(p.cmd); err != nil {
 		p.tb.Fatalf("%s does not start: %s", p.name, err)
 	}

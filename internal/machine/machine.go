@@ -8,8 +8,6 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sys/unix"
 )
 
 // processors is taken before anybody raises GOMAXPROCS.
@@ -22,10 +20,9 @@ func Processors() int { return processors }
 // Memory is the memory in bytes that this process may count on: the machine's, or less
 // in a container.
 func Memory() int64 {
-	total := int64(4 << 30)
-	var info unix.Sysinfo_t
-	if err := unix.Sysinfo(&info); err == nil {
-		total = int64(info.Totalram) * int64(info.Unit)
+	total, err := physicalMemory()
+	if err != nil {
+		total = 4 << 30
 	}
 	if limit := groupMemory(os.DirFS("/")); limit > 0 {
 		total = min(total, limit)
