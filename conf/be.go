@@ -91,7 +91,7 @@ type BE struct {
 	SpillBytes    Int  `key:"query_spill_limit" default:"107374182400" range:"1048576..1099511627776000" doc:"disk space for what queries cannot keep in memory, in bytes; no more than is free at the start"`
 	ResultBytes   Int  `key:"query_spool_limit" default:"10737418240" range:"0..1099511627776000" mutable:"true" doc:"disk space for results that clients have not read yet, in bytes; above it slow clients slow down their queries"`
 	SpillPath     Text `key:"spill_storage_root_path" default:"" doc:"directory for what does not fit into memory; empty is the first storage directory with .spill appended"`
-	UserFiles     Text `key:"user_files_secure_path" default:"" doc:"the only directory that local() reads and INTO OUTFILE writes, absolute; empty allows no local files"`
+	UserFiles     Text `key:"user_files_secure_path" default:"" doc:"the only directory for local(), INTO OUTFILE and backups, absolute; empty allows no local files. A standalone has files in its data directory"`
 
 	_ struct{} `section:"Logs"`
 

@@ -184,7 +184,7 @@ func TestSecrets(t *testing.T) {
 
 func TestMistypedKeysOfAFile(t *testing.T) {
 	c := DefaultFE()
-	warnings, errs := c.loadFile("fe.conf", "meta_dirr = /x\nquerry_port = 1\nenable_bdbje_debug_mode = true\nJAVA_HOME = /x\n", nil)
+	warnings, errs := c.loadFile("fe.conf", "meta_dirr = /x\nquerry_port = 1\nenable_bdbje_debug_mode = true\nJAVA_HOME = /x\n", nil, nil)
 	if text := errors.Join(errs...).Error(); len(errs) != 2 || !strings.Contains(text, `fe.conf:1: unknown key "meta_dirr" of the FE: did you mean "meta_dir"?`) ||
 		!strings.Contains(text, `fe.conf:2: unknown key "querry_port" of the FE: did you mean "query_port"?`) {
 		t.Error(text)
@@ -311,7 +311,7 @@ func FuzzLoadFile(f *testing.F) {
 	f.Add("query_port = 1\n# x\n\nmeta_dir=${A}b${\nx")
 	f.Fuzz(func(t *testing.T, text string) {
 		c := DefaultFE()
-		c.loadFile("f", text, map[string]string{"A": "${A}"})
+		c.loadFile("f", text, map[string]string{"A": "${A}"}, nil)
 		for _, e := range c.Entries() {
 			if err := c.byKey[e.Key].set(e.Value); err != nil {
 				t.Errorf("%s: its own value %q is refused: %v", e.Key, e.Value, err)

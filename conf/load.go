@@ -25,6 +25,8 @@ type Source struct {
 	// Shared says that Sets are meant for several roles: keys that this role
 	// does not have are left to the caller (see Keys.Has).
 	Shared bool
+	// Other are the keys of a second role that reads the same File. They are left to it.
+	Other *Keys
 }
 
 // Load reads all of src over the present values. warnings are texts for the
@@ -38,7 +40,7 @@ func (k *Keys) Load(src Source) (warnings []string, err error) {
 		switch {
 		case err == nil:
 			var fileErrs []error
-			warnings, fileErrs = k.loadFile(src.File, string(text), env)
+			warnings, fileErrs = k.loadFile(src.File, string(text), env, src.Other)
 			errs = append(errs, fileErrs...)
 		case src.FileOptional && errors.Is(err, fs.ErrNotExist):
 		default:
@@ -97,7 +99,7 @@ func firstWord(s string) string {
 	return s
 }
 
-func (k *Keys) loadFile(path, text string, env map[string]string) (warnings []string, errs []error) {
+func (k *Keys) loadFile(path, text string, env map[string]string, other *Keys) (warnings []string, errs []error) {
 	seen := make(map[string]int)
 	n := 0
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
@@ -116,6 +118,9 @@ func (k *Keys) loadFile(path, text string, env map[string]string) (warnings []st
 			continue
 		}
 		f := k.byKey[key]
+		if f == nil && other != nil && other.Has(key) {
+			continue
+		}
 		if f == nil && k.mistyped(key) {
 			errs = append(errs, fmt.Errorf("%s:%d: %w", path, n, k.unknown(key)))
 			continue

@@ -3,55 +3,65 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"dorisgo/internal/version"
 )
 
-// TestFirstExamples: what the README and --hints have newcomers paste works, and
-// its sync INSERT does not wait for the default interval of 10 s.
-func TestFirstExamples(t *testing.T) {
+// TestFirstMinutes: a standalone without a data directory says little, shows its version, and what
+// --hints has newcomers paste works, the backup too. packaging/test runs the README's first job.
+func TestFirstMinutes(t *testing.T) {
 	t.Parallel()
-	readme, err := os.ReadFile(filepath.Join("..", "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	a := newAlone(t)
-	a.args = append(a.args, "--hints")
+	home := t.TempDir()
+	a := newAloneAt(t, "standalone", t.TempDir(), filepath.Join(home, "dorisgo-data"))
+	a.workDir, a.args = home, append(slices.Delete(a.args, 1, 3), "--hints")
 	a.start()
-	const last = "SELECT * FROM dt;"
-	eventually(t, readyTime, "the hints", func() (bool, string) { return strings.Contains(a.out.text(), last), a.out.text() })
-	for name, text := range map[string]string{"README": string(readme), "hints": a.out.text()} {
-		_, text, _ = strings.Cut(text, "CREATE DATABASE db;")
-		text, _, ok := strings.Cut(text, last)
-		if !ok {
-			t.Fatalf("%s has no example", name)
+	eventually(t, readyTime, "the hints", func() (bool, string) { return strings.Contains(a.out.text(), "TO vault;"), a.out.text() })
+	if log := read(t, a.log); strings.Count(log, "level=") > 2 || strings.Contains(log, "raft") {
+		t.Errorf("the start is not calm:\n%s", log)
+	}
+	run := func(args ...string) string {
+		t.Helper()
+		code, out, told := tool(t, "", args...)
+		if code != 0 || told != "" {
+			t.Fatalf("dorisgo %s: exit code %d\n%s", args, code, told)
 		}
-		s := connect(t, a.address(""))
-		s.run("CREATE DATABASE db")
-		for stmt := range strings.SplitSeq(text, ";") {
-			if stmt = strings.TrimSpace(stmt); stmt != "" {
-				s.run(stmt)
-			}
+		return out
+	}
+	run("health", "--data-dir", a.dir)
+	var script string
+	for paragraph := range strings.SplitSeq(a.out.text(), "\n\n") {
+		if strings.HasPrefix(paragraph, "    CREATE") {
+			script += paragraph + "\n"
 		}
-		if rows := s.run(strings.TrimSuffix(last, ";")); len(rows) != 2 {
-			t.Errorf("%s: rows %v after the INSERT", name, rows)
+	}
+	if out := run("sql", "-h", "127.0.0.1", "-P", strconv.Itoa(a.mysql), "-e", script); !strings.Contains(out, "Alice") {
+		t.Errorf("the hints print\n%s", out)
+	}
+
+	s := connect(t, a.address("db"))
+	if def := s.column("SHOW CREATE TABLE dt", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "auto"`) {
+		t.Errorf("the INSERT waits long: %s", def)
+	}
+	eventually(t, readyTime, "the backup", func() (bool, string) {
+		state := s.column("SHOW BACKUP", "State")
+		return state == "FINISHED", state
+	})
+	for _, show := range []string{"SHOW FRONTENDS", "SHOW BACKENDS"} {
+		if got := s.column(show, "Version"); got != version.Version {
+			t.Errorf("%s has version %s", show, got)
 		}
-		if def := s.column("SHOW CREATE TABLE dt", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "auto"`) {
-			t.Errorf("%s: the INSERT waits long: %s", name, def)
-		}
-		if name == "README" {
-			_, text, _ = strings.Cut(string(readme), "## Change rows")
-			_, text, _ = strings.Cut(text, "```sql")
-			text, _, _ = strings.Cut(text, "```")
-			parts := strings.Split(text, ";")
-			n := len(parts) - 2 // the SELECT, whose answer follows as a comment
-			for _, stmt := range parts[:n] {
-				s.run(stmt)
-			}
-			if got := s.column(parts[n], "n"); "-- "+got != strings.TrimSpace(parts[n+1]) {
-				t.Errorf("README: the read by key gives %s", got)
-			}
-		}
-		s.run("DROP DATABASE db FORCE")
+	}
+	must(t, os.WriteFile(filepath.Join(a.dir, "files", "f.csv"), []byte("17\n"), 0o644))
+	if got := s.value(`SELECT * FROM local("file_path" = "f.csv", "format" = "csv")`); got != "17" {
+		t.Errorf("local() on the only backend reads %s", got)
+	}
+	s.refused(`SELECT 1 INTO OUTFILE "file://`+a.dir+`/files/out"`, 1105, "enable_outfile_to_local")
+	a.stop()
+	if log := read(t, a.log); !strings.Contains(log, "msg=stopped") {
+		t.Errorf("the log has no end:\n%s", log)
 	}
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Every documented example of Group Commit with stock clients, each checked:
 # CREATE TABLE, async, sync and off INSERTs, Stream Load, table properties.
+# It works in a new database, and drops only that.
 #
 #   examples/walkthrough.sh            against a dorisgo on the default ports
 #   MYSQL_PORT=… HTTP_PORT=… HOST=… examples/walkthrough.sh
@@ -11,7 +12,7 @@ client=$(command -v mariadb || command -v mysql) || { echo "needs the mariadb or
 command -v curl >/dev/null || { echo "needs curl (Debian: apt-get install curl)" >&2; exit 1; }
 
 sql() { "$client" -h "$host" -P "$mysql_port" -u root "$@"; }
-rows() { sql -N -B db -e "$1"; }
+rows() { sql -N -B "$db" -e "$1"; }
 fail() { echo "FAILED: $1" >&2; [ $# -lt 2 ] || printf '%s\n' "$2" >&2; exit 1; }
 step() { printf '\n== %s\n' "$1"; }
 want() { # text pattern what
@@ -31,9 +32,10 @@ $3"
 }
 
 step "the table"
-sql -e "CREATE DATABASE IF NOT EXISTS db"
-sql db -e "DROP TABLE IF EXISTS dt"
-sql db -e "CREATE TABLE \`dt\` (
+db=walkthrough_$$_$RANDOM
+sql -e "CREATE DATABASE $db"
+trap 'sql -e "DROP DATABASE $db FORCE"' EXIT
+sql "$db" -e "CREATE TABLE \`dt\` (
     \`id\` int(11) NOT NULL,
     \`name\` varchar(50) NULL,
     \`score\` int(11) NULL
@@ -45,7 +47,7 @@ PROPERTIES (
 );"
 
 step "async_mode: two INSERTs share a group; the rows come with the interval of 10 s"
-out=$(sql db -vvv -e "set group_commit = async_mode;
+out=$(sql "$db" -vvv -e "set group_commit = async_mode;
 insert into dt values(1, 'Bob', 90), (2, 'Alice', 99);
 insert into dt(id, name) values(3, 'John');
 select count(*) as rows_at_once from dt;")
@@ -60,10 +62,10 @@ eventually 20 "select * from dt order by id" "1	Bob	90
 3	John	NULL"
 
 step "the interval becomes 2 s"
-sql db -e 'ALTER TABLE dt SET ("group_commit_interval_ms" = "2000");'
+sql "$db" -e 'ALTER TABLE dt SET ("group_commit_interval_ms" = "2000");'
 
 step "sync_mode: the rows are there when the INSERT returns"
-out=$(sql db -vvv -e "set group_commit = sync_mode;
+out=$(sql "$db" -vvv -e "set group_commit = sync_mode;
 insert into dt values(4, 'Bob', 90), (5, 'Alice', 99);
 select * from dt;")
 echo "$out"
@@ -71,7 +73,7 @@ want "$out" "'label':'group_commit_[0-9a-f]+_[0-9a-f]+', 'status':'PREPARE', 'tx
 want "$out" "\| *5 *\| Alice *\| *99 *\|" "the row of this INSERT"
 
 step "off_mode: a transaction of its own"
-out=$(sql db -vvv -e "set group_commit = off_mode;
+out=$(sql "$db" -vvv -e "set group_commit = off_mode;
 insert into dt values(8, 'Eve', 70);
 select * from dt where id = 8;")
 echo "$out"
@@ -79,7 +81,7 @@ want "$out" "'label':'label_[0-9a-f]+_[0-9a-f]+', 'status':'VISIBLE', 'txnId':'[
 want "$out" "\| *8 *\| Eve *\| *70 *\|" "the row"
 
 step "Stream Load, async_mode"
-load() { curl -sS --location-trusted -u root: -T "$here/data.csv" "$@" -H "column_separator:," "http://$host:$http_port/api/db/dt/_stream_load"; }
+load() { curl -sS --location-trusted -u root: -T "$here/data.csv" "$@" -H "column_separator:," "http://$host:$http_port/api/$db/dt/_stream_load"; }
 out=$(load -H "group_commit:async_mode")
 echo "$out"
 want "$out" '"Label": "group_commit_[0-9a-f]{16}_[0-9a-f]{16}"' "the label"
@@ -105,26 +107,26 @@ out=$(load -H "label:$label")
 want "$out" '"Status": "Label Already Exists"' "the same label again"
 
 step "table properties"
-sql db -e 'ALTER TABLE dt SET ("group_commit_data_bytes" = "134217728");'
-sql db -e 'ALTER TABLE dt SET ("group_commit_mode" = "async_mode");'
-out=$(sql db -N -B --raw -e "SHOW CREATE TABLE dt")
+sql "$db" -e 'ALTER TABLE dt SET ("group_commit_data_bytes" = "134217728");'
+sql "$db" -e 'ALTER TABLE dt SET ("group_commit_mode" = "async_mode");'
+out=$(sql "$db" -N -B --raw -e "SHOW CREATE TABLE dt")
 echo "$out"
 want "$out" '"group_commit_interval_ms" = "2000"' "SHOW CREATE TABLE"
 want "$out" '"group_commit_data_bytes" = "134217728"' "SHOW CREATE TABLE"
 want "$out" '"group_commit_mode" = "async_mode"' "SHOW CREATE TABLE"
 out=$(load)
 want "$out" '"GroupCommit": true' "a load without a header follows the table"
-out=$(sql db -vvv -e "insert into dt values(9, 'Joe', 1)")
+out=$(sql "$db" -vvv -e "insert into dt values(9, 'Joe', 1)")
 want "$out" "'label':'group_commit_" "an INSERT follows the table"
-sql db -e 'ALTER TABLE dt SET ("group_commit_mode" = "off_mode");'
-out=$(sql db -N -B --raw -e "SHOW CREATE TABLE dt")
+sql "$db" -e 'ALTER TABLE dt SET ("group_commit_mode" = "off_mode");'
+out=$(sql "$db" -N -B --raw -e "SHOW CREATE TABLE dt")
 grep -q group_commit_mode <<<"$out" && fail "off_mode is not shown" "$out"
 eventually 15 "select count(*) from dt" 15
 
 step "errors"
 bad() { # sql pattern
   local out
-  if out=$(sql db -e "$1" 2>&1); then fail "should have failed: $1" "$out"; fi
+  if out=$(sql "$db" -e "$1" 2>&1); then fail "should have failed: $1" "$out"; fi
   echo "$out"
   want "$out" "$2" "the error of: $1"
 }

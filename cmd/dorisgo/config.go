@@ -94,9 +94,11 @@ this environment, and with the files of secrets and certificates that it names. 
 code is 2 if the node would not start.`,
 		Example: "  dorisgo config check /etc/dorisgo/fe.conf",
 	}
-	c.Flags().StringVar(&role, "role", "", "fe or be; needed if the name of the file does not begin with either")
+	c.Flags().StringVar(&role, "role", "", "fe, be or standalone; needed if the name of the file begins with none of them")
 	return output.Result(c, func(_ *cobra.Command, args []string) (any, error) {
-		if role == "" {
+		if role == "" && strings.HasPrefix(filepath.Base(args[0]), "standalone") {
+			role = "standalone"
+		} else if role == "" {
 			role = filepath.Base(args[0])[:min(2, len(filepath.Base(args[0])))]
 		}
 		_, warnings, err := loadRole(role, conf.Source{File: args[0], Env: os.Environ()})
@@ -130,12 +132,23 @@ func loadRole(role string, src conf.Source) (entries []conf.Entry, warnings []st
 		entries, warnings, peers = c.Entries(), warned, peersOfBE(c)
 		certs = []trust.Files{{Cert: c.Cert.Get(), Key: c.CertKey.Get()}}
 		host, advertise, networks = &c.ListenHost, &c.AdvertiseHost, &c.Priority
+	case "standalone":
+		dir, err := filepath.Abs(defaultDataDir)
+		if err != nil {
+			return nil, nil, err
+		}
+		f, b, warned, err := standaloneConf(dir, src)
+		if err != nil {
+			return nil, nil, err
+		}
+		entries, warnings, peers = append(f.Entries(), b.Entries()...), warned, peersOfFE(f)
+		certs = []trust.Files{{Cert: f.Cert.Get(), Key: f.CertKey.Get()}, {Cert: f.MySQLCert.Get(), CertPassword: f.MySQLCertPass.Get()}}
 	default:
 		return nil, nil, usageError{errors.New("say whether it is a frontend's or a backend's: fe or be")}
 	}
 	log := slog.New(told{slog.DiscardHandler, &warnings})
 	keys, err := peers.open(log)
-	if err == nil {
+	if err == nil && host != nil {
 		_, _, err = nodeHosts(host.Get(), advertise.Get(), networks.Get(), keys.Tokens.All()[0], log)
 	}
 	for _, f := range certs {

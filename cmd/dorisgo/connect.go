@@ -28,7 +28,7 @@ type login struct {
 
 func (l *login) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringSliceVarP(&l.frontends, "host", "H", []string{"127.0.0.1"}, "frontends, as host or host:port; the first that answers is asked")
+	f.StringSliceVarP(&l.frontends, "host", "H", []string{"127.0.0.1"}, "frontends, as host or host:port; the first that answers is asked. -h HOST is the same")
 	f.IntVarP(&l.port, "port", "P", 9030, "MySQL port of the frontends")
 	f.StringVarP(&l.user, "user", "u", "root", "user")
 	f.StringVarP(&l.secret.password, "password", "p", "", "password; better in the environment variable DORISGO_PASSWORD")

@@ -27,25 +27,31 @@ const healthTime, healthPause = 5 * time.Second, 250 * time.Millisecond
 func healthCommand() *cobra.Command {
 	var wait time.Duration
 	var started bool
+	var dir string
 	c := &cobra.Command{
 		Use: "health [fe|be]", Short: "Ask the node on this machine whether it is ready for clients",
 		Example: "  dorisgo health be --conf /etc/dorisgo/be.conf",
 		Long: `Ask the node on this machine whether it is ready for clients: exit code 0, or 1 and the reason.
 
 Give it the --conf and --set of the node's start. Without fe or be it asks every node that
-listens on this machine, as in a container or for a standalone, whose ports are
---set http_port=8030 and --set webserver_port=8040.`,
+listens on this machine, as in a container or for a standalone. If a standalone has
+ports of its own, give its --data-dir.`,
 		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"fe", "be"},
 	}
 	src := sourceFlags(c)
 	output.Result(c, func(cmd *cobra.Command, args []string) (any, error) {
-		nodes, err := nodesHere(first(args), *src)
-		if err != nil {
-			return nil, usageError{err}
-		}
 		end := time.Now().Add(wait)
 		for {
-			found, err := askHealth(cmd.Context(), nodes, len(args) == 0, started)
+			// A standalone writes its ports down when it is ready.
+			node, err := withPorts(*src, dir)
+			var found readinesses
+			if err == nil {
+				var nodes []here
+				if nodes, err = nodesHere(first(args), node); err != nil {
+					return nil, usageError{err}
+				}
+				found, err = askHealth(cmd.Context(), nodes, len(args) == 0, started)
+			}
 			if err == nil || time.Until(end) <= 0 || cmd.Context().Err() != nil {
 				return found, err
 			}
@@ -55,9 +61,21 @@ listens on this machine, as in a container or for a standalone, whose ports are
 			}
 		}
 	})
+	c.Flags().StringVar(&dir, "data-dir", "", "data directory of a standalone, which knows its ports")
 	c.Flags().DurationVar(&wait, "wait", 0, "time to wait until it is ready, such as 2m")
 	c.Flags().BoolVar(&started, "started", false, "ask only whether it has opened its port: from then on SIGTERM stops it in order")
 	return c
+}
+
+// withPorts adds the ports of the standalone in dir, if there is a dir.
+func withPorts(src conf.Source, dir string) (conf.Source, error) {
+	if dir == "" {
+		return src, nil
+	}
+	p, err := readPorts(dir)
+	src.Shared = true
+	src.Sets = append([]string{"http_port=" + strconv.Itoa(p.FEHTTP), "webserver_port=" + strconv.Itoa(p.BEHTTP)}, src.Sets...)
+	return src, err
 }
 
 // here is a node as its machine reaches it.
@@ -96,13 +114,7 @@ func nodesHere(role string, src conf.Source) (nodes []here, err error) {
 }
 
 func newHere(name, scheme, host string, port int) here {
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
-		host = "127.0.0.1"
-		if ip != nil && ip.To4() == nil {
-			host = "::1"
-		}
-	}
-	addr := net.JoinHostPort(host, strconv.Itoa(port))
+	addr := net.JoinHostPort(reachable(host), strconv.Itoa(port))
 	return here{name, addr, scheme + "://" + addr + "/api/health/ready"}
 }
 

@@ -15,7 +15,7 @@ import (
 // obeys, since both are made by fe.New and be.New, or refuses it.
 func TestEveryKeyIsRead(t *testing.T) {
 	var shared []byte
-	for _, path := range []string{"logs.go", "../../standalone/standalone.go", "../../be/memory.go"} {
+	for _, path := range []string{"logs.go", "standalone.go", "../../standalone/standalone.go", "../../be/memory.go"} {
 		source, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -41,8 +41,8 @@ func TestEveryKeyIsRead(t *testing.T) {
 				continue
 			}
 			// What ADMIN SET shares through the log is read by its name.
-			read := regexp.MustCompile(`\b(c|cfg\.FE)\.` + f.Name + `\b`)
-			if !read.Match(source) && !read.Match(shared) && !slices.Contains(meta.ConfigKeys, key) && key != "advertise_host" {
+			read := regexp.MustCompile(`\b(c|fc|bc|cfg\.FE)\.` + f.Name + `\b`)
+			if !read.Match(source) && !read.Match(shared) && !slices.Contains(meta.ConfigKeys, key) {
 				t.Errorf("%s reads %s nowhere", role.where, key)
 			}
 		}

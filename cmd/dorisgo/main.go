@@ -7,7 +7,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,26 +14,35 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"dorisgo/client"
 	"dorisgo/cmd/dorisgo/output"
+	"dorisgo/cmd/dorisgo/shell"
 	"dorisgo/internal/version"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	err := root().ExecuteContext(ctx)
+	err := execute(ctx, root(), os.Args[1:])
 	if err == nil {
 		return
 	}
-	fmt.Fprintln(os.Stderr, "error:", err)
+	text := err.Error()
+	if onTerminal(os.Stderr) {
+		text = shell.Plain(err)
+	}
+	fmt.Fprintln(os.Stderr, "error:", text)
 	stop()
 	os.Exit(exitCode(err)) //nolint:gocritic // stop was called
+}
+
+func execute(ctx context.Context, c *cobra.Command, args []string) error {
+	c.SetArgs(spellOutHost(c, args))
+	return c.ExecuteContext(ctx)
 }
 
 // usageError is a mistake in flags or configuration.
@@ -75,57 +83,27 @@ func exitCode(err error) int {
 
 func root() *cobra.Command {
 	c := &cobra.Command{
-		Use:           "dorisgo",
-		Short:         "An ingestion database for many small writes, with Apache Doris' interfaces",
+		Use:   "dorisgo",
+		Short: "An ingestion database for many small writes, with Apache Doris' interfaces",
+		Example: `  dorisgo standalone
+  dorisgo sql
+  dorisgo load --db shop --create orders.csv`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
-	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		if c.HasSubCommands() { // whose flags are unknown if the command's name is
-			err = cmp.Or(knownCommand(c, c.Flags().Args()), err)
-		}
-		return usageError{err}
-	})
+	c.SetFlagErrorFunc(flagError)
 	c.AddCommand(versionCommand(), standaloneCommand(), feCommand(), beCommand(), clusterCommand(), tableCommand(), tabletCommand(), txnCommand(),
-		sqlCommand(), loadCommand(), backupCommand(), walCommand(), orphansCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand())
+		sqlCommand(), loadCommand(), backupCommand(), walCommand(), orphansCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand(), manCommand())
 	checkUsage(c)
+	// cobra's own flag needs a template for this text, which keeps the linker from dropping unused methods.
+	asked := c.Flags().Bool("version", false, "print the version")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if *asked {
+			return release{version.Version}.WriteText(c.OutOrStdout())
+		}
+		return c.Help()
+	}
 	return c
-}
-
-// checkUsage has c and the commands below it refuse a wrong command line as a usageError. By
-// itself, cobra prints help for the name of no command, as if all were well.
-func checkUsage(c *cobra.Command) {
-	for _, sub := range c.Commands() {
-		checkUsage(sub)
-	}
-	check := c.Args
-	if c.HasSubCommands() {
-		check = knownCommand
-		c.DisableFlagsInUseLine = true
-		c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
-	}
-	c.Args = func(c *cobra.Command, args []string) error {
-		var err error
-		if check != nil {
-			err = check(c, args)
-		}
-		if err = cmp.Or(err, c.ValidateRequiredFlags(), c.ValidateFlagGroups()); err != nil {
-			return usageError{fmt.Errorf("%w (see %s --help)", err, c.CommandPath())}
-		}
-		return nil
-	}
-}
-
-// knownCommand refuses what is left after c's name, as no command below c has that name.
-func knownCommand(c *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	c.SuggestionsMinimumDistance = 2
-	if near := c.SuggestionsFor(args[0]); len(near) > 0 {
-		return fmt.Errorf("there is no command %s %s: did you mean %s?", c.CommandPath(), args[0], strings.Join(near, " or "))
-	}
-	return fmt.Errorf("there is no command %s %s", c.CommandPath(), args[0])
 }
 
 func versionCommand() *cobra.Command {

@@ -51,12 +51,8 @@ func (s *Session) backupStatement(ctx context.Context, stmt ddl.Statement, w *my
 
 func (s *Session) prepareRepository(ctx context.Context, r *meta.Repository) error {
 	l, err := files.ParseRepository(r.Location, r.Properties)
-	switch {
-	case err != nil:
-	case l.S3 != nil:
+	if err == nil && l.S3 != nil {
 		err = s.mayCall(l.S3.Endpoint)
-	case !r.ReadOnly && !s.srv.Limits().OutfileToLocal:
-		err = doriserr.New(doriserr.Analysis, "backups to a directory are not allowed: set enable_outfile_to_local in fe.conf and user_files_secure_path in be.conf")
 	}
 	if err != nil {
 		return err

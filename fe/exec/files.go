@@ -44,7 +44,7 @@ func (s *Session) outfile(ctx context.Context, into *translate.Outfile, tr *tran
 	case target.S3 != nil:
 		err = cmp.Or(s.mayCall(target.S3.Endpoint), s.avoidRepositories(target.Avoid))
 	case !s.srv.Limits().OutfileToLocal:
-		err = doriserr.New(doriserr.Analysis, "Exporting results to local disk is not allowed: set enable_outfile_to_local in fe.conf and user_files_secure_path in be.conf")
+		err = doriserr.New(doriserr.Analysis, "Exporting results to local disk is not allowed: set enable_outfile_to_local in fe.conf and user_files_secure_path in be.conf, or start a standalone with --set enable_outfile_to_local=true")
 	}
 	if err != nil {
 		return nil, err
@@ -111,6 +111,9 @@ func (s *Session) bindFiles(ctx context.Context, call *translate.FileCall) error
 		}
 	default:
 		err = s.allowed("READ LOCAL FILES", meta.Scope{})
+		if err == nil && source.Backend == 0 && !source.Shared && len(s.srv.present().byID) > 1 {
+			err = doriserr.New(doriserr.Analysis, "'backend_id' is required when 'shared_storage' is false: see SHOW BACKENDS")
+		}
 	}
 	if err != nil {
 		return err

@@ -24,6 +24,7 @@ func TestWhoMayUseFiles(t *testing.T) {
 		user, stmt, refusal string
 	}{
 		{Limits{}, "root", local, ""},
+		{Limits{}, "root", `SELECT * FROM local("file_path" = "f", "format" = "csv")`, "'backend_id' is required"},
 		{Limits{OutfileToLocal: true}, "loader", local, "(ADMIN)"},
 		{Limits{}, "root", `SELECT 1 INTO OUTFILE "file:///f"`, "enable_outfile_to_local"},
 		{Limits{OutfileToLocal: true}, "nobody", `SELECT 1 INTO OUTFILE "file:///f"`, ""},

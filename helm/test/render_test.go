@@ -137,7 +137,7 @@ func TestRules(t *testing.T) {
 // A tag may be a number, as --set image.tag=2 makes it one.
 func TestTags(t *testing.T) {
 	c := loadChart(t)
-	for tag, want := range map[string]string{"v1": ":v1", "2": ":2", "20261217": ":20261217", `"1.10"`: ":1.10", `""`: ":" + c.Metadata.AppVersion} {
+	for tag, want := range map[string]string{"v1": ":v1", "2": ":2", "20261217": ":20261217", `"1.10"`: ":1.10", `""`: ":latest"} {
 		o := db.objects(t, c, `{image: {tag: `+tag+`}}`)
 		if got := o.sets[0].Spec.Template.Spec.Containers[0].Image; got != "dorisgo"+want {
 			t.Errorf("tag %s makes %s", tag, got)

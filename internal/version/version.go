@@ -1,5 +1,6 @@
-// Package version holds the version that the linker writes into the binary.
+// Package version holds the number of this release.
 package version
 
-// Version is the build's version, set with -ldflags -X.
-var Version = "dev"
+// Version is the one place of the number. The Makefile reads it from here for the image and the
+// packages, and go test ./internal/version -update writes it into the chart.
+var Version = "0.3.0"

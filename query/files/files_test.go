@@ -278,7 +278,6 @@ func TestRefusals(t *testing.T) {
 		{"s3://evil.org#/", "s3.endpoint=good", "no valid bucket"},
 		{"s3://lake/", "s3.endpoint=a endpoint=b", "twice"},
 		{"s3://lake/", "s3.endpoint=a s3.access_key=k", "or neither"},
-		{"local", "format=csv file_path=x", "'backend_id' is required"},
 		{"local", "format=orc file_path=x shared_storage=true", `"orc" is not supported`},
 		{"local", "format=csv file_path=x backend_id=1 csv_schema=a:blob", "invalid csv_schema"},
 		{"local", "format=csv backend_id=1 file_path=" + s.Directory + "/x", "file_path is relative to user_files_secure_path"},

@@ -29,8 +29,9 @@ type Location struct {
 // Source is what a table function reads.
 type Source struct {
 	Location
-	// Backend has the files; 0 if every backend can read them.
+	// Backend has the files; 0 if none is named. Shared says that every backend has them.
 	Backend int64
+	Shared  bool
 
 	format, compression string
 	csv                 csv.Options
@@ -66,10 +67,7 @@ func ParseSource(function string, given map[string]string) (*Source, error) {
 	} else {
 		// As in Doris, even a path with a leading slash starts at the secure path.
 		s.path = path.Clean(strings.TrimLeft(p.localPath(p.required("file_path")), "/"))
-		s.Backend = p.number("backend_id")
-		if shared := p.flag("shared_storage"); s.Backend == 0 && !shared {
-			p.fail("'backend_id' is required when 'shared_storage' is false: see SHOW BACKENDS")
-		}
+		s.Backend, s.Shared = p.number("backend_id"), p.flag("shared_storage")
 	}
 	switch {
 	case isCSV(s.format):

@@ -132,8 +132,13 @@ func (s *Shell) command(ctx context.Context, line string) (leave, done bool) {
 
 func (s *Shell) tell(err error) {
 	if err != nil {
-		fmt.Fprintf(s.Err, "%v\n\n", err)
+		fmt.Fprintf(s.Err, "%s\n\n", Plain(err))
 	}
+}
+
+// Plain is the text of an error for a person: without what Doris' clients expect before a message.
+func Plain(err error) string {
+	return strings.Replace(err.Error(), "errCode = 2, detailMessage = ", "", 1)
 }
 
 // connect sees to a connection, and says hello to a new one.

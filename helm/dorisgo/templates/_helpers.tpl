@@ -14,11 +14,12 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- define "dorisgo.labels" -}}
 {{ include "dorisgo.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 helm.sh/chart: dorisgo-{{ .Chart.Version }}
 {{- end }}
 
 {{- define "dorisgo.image" -}}
-{{- $tag := default .Chart.AppVersion .Values.image.tag }}
+{{- $tag := default "latest" .Values.image.tag }}
 {{- .Values.image.repository }}:{{ if kindIs "float64" $tag }}{{ int64 $tag }}{{ else }}{{ $tag }}{{ end }}
 {{- end }}
 
