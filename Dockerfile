@@ -7,7 +7,7 @@ LABEL org.opencontainers.image.title="dorisgo" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION"
-# The binary, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data and /tmp, where every user may write.
+# The binary, /licenses.txt, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data and /tmp, where every user may write.
 COPY bin/image/ /
 USER 65532:65532
 WORKDIR /data

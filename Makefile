@@ -1,10 +1,14 @@
-# One GOFLAGS for build, test and lint: differing flags compile everything again.
-export GOFLAGS = -trimpath -tags=netgo,osusergo,duckdb_arrow,grpcnotrace
+# Plain go commands need none of these flags, which make the binary static and smaller. They are
+# the same for build, test and lint, since differing flags compile everything again.
+export GOFLAGS = -trimpath -tags=netgo,osusergo,grpcnotrace
 export CGO_ENABLED = 1
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-LDFLAGS = -s -w -linkmode external -extldflags -static -X dorisgo/internal/version.Version=$(VERSION)
+VERSION := $(shell sed -n 's/^var Version = "\(.*\)"$$/\1/p' internal/version/version.go)
+# macOS has no static binaries.
+STATIC := $(if $(filter Linux,$(shell uname -s)),-linkmode external -extldflags -static)
+LDFLAGS = -s -w $(STATIC) -X dorisgo/internal/version.Version=$(VERSION)
 DATA_DIR ?= data
+PREFIX ?= /usr/local
 
 .PHONY: run build test race clients bench lint proto compiler clean
 
@@ -12,9 +16,43 @@ DATA_DIR ?= data
 run: build
 	@./bin/dorisgo standalone --data-dir $(DATA_DIR) --hints
 
-## build: the static binary bin/dorisgo.
+## build: the static binary bin/dorisgo, and the licences of what is in it.
 build: compiler
 	go build -o bin/dorisgo -ldflags '$(LDFLAGS)' ./cmd/dorisgo
+	@./packaging/licenses >bin/licenses.txt
+
+.PHONY: install uninstall
+## install: the binary, man pages, completions and units below DESTDIR/PREFIX (docs/install.md).
+## Under sudo it takes what make build has left: root may have no Go.
+install: $(if $(and $(SUDO_USER),$(wildcard bin/licenses.txt)),,build)
+	./packaging/install '$(DESTDIR)' '$(PREFIX)'
+
+uninstall:
+	cd '$(DESTDIR)$(PREFIX)' && rm -rf bin/dorisgo lib/systemd/system/dorisgo.service lib/systemd/system/dorisgo@.service \
+	  share/doc/dorisgo share/man/man1/dorisgo.1.gz share/man/man1/dorisgo-*.1.gz share/bash-completion/completions/dorisgo \
+	  share/zsh/site-functions/_dorisgo share/fish/vendor_completions.d/dorisgo.fish
+
+.PHONY: dist nfpm cross-amd64 cross-arm64 install-test
+## dist: tarballs, .deb, .rpm, the chart and checksums in dist/. ARCHS is this machine's processor, and
+## the other one if Debian's cross compiler is there: g++-aarch64-linux-gnu or g++-x86-64-linux-gnu.
+ARCH := $(shell go env GOHOSTARCH 2>/dev/null)
+GNU_amd64 = x86_64-linux-gnu
+GNU_arm64 = aarch64-linux-gnu
+ARCHS := $(sort $(ARCH) $(foreach a,amd64 arm64,$(if $(shell command -v $(GNU_$(a))-g++),$(a))))
+dist: build nfpm $(addprefix cross-,$(filter-out $(ARCH),$(ARCHS)))
+	./packaging/dist $(VERSION) $(ARCHS)
+
+nfpm:
+	cd tools/package && GOFLAGS=-trimpath go build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
+
+cross-amd64 cross-arm64: cross-%:
+	export GOARCH=$* CC=$(GNU_$*)-gcc CXX=$(GNU_$*)-g++ && \
+	  go build -o bin/$*/dorisgo -ldflags '$(LDFLAGS)' ./cmd/dorisgo && ./packaging/licenses >bin/$*/licenses.txt
+
+## install-test: installs the .deb, the tarball and a clone, and each runs the README's first job; needs root.
+install-test:
+	$(MAKE) dist ARCHS=$(ARCH)
+	./packaging/test
 
 ## compiler: DuckDB needs a C++ compiler; on Debian it is installed when missing.
 compiler:
@@ -33,6 +71,7 @@ image: build
 	@grep -qs 'BEGIN CERTIFICATE' '$(CA_BUNDLE)' || { echo "the image needs root certificates: install the package ca-certificates, or name a PEM file with CA_BUNDLE=" >&2; exit 1; }
 	rm -rf bin/image && mkdir -p bin/image/data bin/image/tmp && chmod 1777 bin/image/* && ln $(BINARY) bin/image/dorisgo
 	umask 022 && mkdir -p bin/image/etc/ssl/certs && cat '$(CA_BUNDLE)' >bin/image/etc/ssl/certs/ca-certificates.crt
+	install -m 644 bin/licenses.txt bin/image
 	docker build -q -t $(IMAGE) --build-arg VERSION=$(VERSION) --build-arg REVISION=$$(git rev-parse HEAD) .
 
 ## test: everything that needs nothing but Go and a C++ compiler.
@@ -88,7 +127,7 @@ lint:
 
 .PHONY: smalldisk
 ## smalldisk: fills a real file system to the last block; needs root and a loop device.
-smalldisk: export GOFLAGS = -trimpath -tags=netgo,osusergo,duckdb_arrow,grpcnotrace,smalldisk
+smalldisk: export GOFLAGS = -trimpath -tags=netgo,osusergo,grpcnotrace,smalldisk
 smalldisk:
 	go vet ./storage
 	go test -count=1 -run TestSmallDisk ./storage
@@ -107,7 +146,7 @@ check-proto:
 	./tools/release check-proto
 
 clean:
-	rm -rf bin
+	rm -rf bin dist
 
 .PHONY: crash
 ## crash: 100 rounds of kill -9 under load for a standalone, a backend and a frontend.

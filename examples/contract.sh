@@ -12,7 +12,7 @@ bin=$PWD/bin/dorisgo
 dir=$(mktemp -d)
 declare -A pid
 trap 'kill -9 "${pid[@]}" 2>/dev/null || true; wait 2>/dev/null; rm -rf "$dir"' EXIT
-GOFLAGS=${GOFLAGS:--trimpath -tags=netgo,osusergo,duckdb_arrow,grpcnotrace} go build -o "$dir/clients" ./examples/contract
+GOFLAGS=${GOFLAGS:--trimpath -tags=netgo,osusergo,grpcnotrace} go build -o "$dir/clients" ./examples/contract
 
 mapfile -t p < <(free_ports 27)
 common=(--set listen_host=127.0.0.1 --set advertise_host=127.0.0.1 --set cluster_token=an-example-token

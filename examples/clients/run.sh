@@ -42,7 +42,7 @@ port() { sed -n "s/.*\"$2\": *\([0-9]*\).*/\1/p" "$1"; }
 
 mkdir -p "$dir/classes"
 javac -d "$dir/classes" $here/jdbc/*.java
-export GOFLAGS="${GOFLAGS:--trimpath -tags=netgo,osusergo,duckdb_arrow,grpcnotrace}"
+export GOFLAGS="${GOFLAGS:--trimpath -tags=netgo,osusergo,grpcnotrace}"
 go build -o "$dir/golang" ./$here/golang
 (cd $here/gorm && go build -o "$dir/gorm" .)
 # The flags are several words.
