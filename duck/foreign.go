@@ -42,7 +42,7 @@ func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, 
 		err = f.readSchema(ctx)
 	}
 	if err != nil {
-		return nil, err
+		return nil, f.blameSchema(err)
 	}
 	return f, nil
 }
@@ -66,8 +66,6 @@ func (f *ForeignFile) wrong(err error) error {
 	switch doriserr.KindOf(err) {
 	case doriserr.Analysis, doriserr.Internal, doriserr.Unsupported:
 		text := strings.ReplaceAll(err.Error(), f.path, f.what)
-		// The engine stops at this type before it names any column.
-		text = strings.ReplaceAll(text, "IO: Unsupported converted type (20)", "a column has the type BSON, which is not supported: write it as JSON, or leave it out")
 		return doriserr.New(doriserr.DataQuality, "cannot read %s as Parquet: %s", f.what, text)
 	}
 	return err
@@ -106,9 +104,9 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 	}
 	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM " + f.scan(options)})
 	if err != nil {
-		return nil, f.wrong(err)
+		return nil, f.blameValues(ctx, columns, options, f.wrong(err))
 	}
-	out.rows = rows
+	out.rows, out.columns, out.options = rows, columns, options
 	return out, nil
 }
 
@@ -144,6 +142,9 @@ type ForeignRows struct {
 	file *ForeignFile
 	rows *Rows
 	hex  []bool
+	// columns and options are what is read, and how.
+	columns []int
+	options string
 }
 
 // Next returns the next rows, whose texts may not be UTF-8, and
@@ -154,7 +155,8 @@ func (r *ForeignRows) Next(ctx context.Context) (*block.Block, error) {
 		return nil, err
 	}
 	if err != nil {
-		return nil, r.file.wrong(err)
+		_ = r.rows.Close() // for its slot
+		return nil, r.file.blameValues(ctx, r.columns, r.options, r.file.wrong(err))
 	}
 	for i, isHex := range r.hex {
 		if isHex {

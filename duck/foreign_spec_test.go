@@ -1,6 +1,8 @@
 package duck
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"math"
@@ -246,13 +248,38 @@ func TestForeignSpecification(t *testing.T) {
 	}
 }
 
-func TestForeignOldBSON(t *testing.T) {
+// TestForeignErrorsNameColumn: what the engine itself refuses, it refuses without a name.
+func TestForeignErrorsNameColumn(t *testing.T) {
 	d, dir := open(t)
 	path := filepath.Join(dir, "f")
-	if err := os.WriteFile(path, specFile(leaf{pqBytes, 20, nil, "\x05\x00\x00\x00\x00"}, ""), 0o600); err != nil {
-		t.Fatal(err)
+	for want, l := range map[string]leaf{
+		"BSON":           {pqBytes, 20, thrift{13: thrift{}}, "\x05\x00\x00\x00\x00"},
+		"converted type": {pqInt64, 6, nil, le64(1)},
+		"UTF8":           {pqBytes, 0, nil, "\xff"},
+		"Parquet":        {pqInt64, -1, nil, "cut"},
+	} {
+		for _, shape := range []string{"", "list", "struct", "map"} {
+			if err := os.WriteFile(path, specFile(l, shape), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			f, err := d.OpenForeign(t.Context(), path, "the body")
+			if err == nil {
+				_, err = readForeign(t, f, 0, 1)
+			}
+			if !doriserr.Is(err, doriserr.DataQuality) || !strings.Contains(err.Error(), "column x") || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s %s: %v", shape, want, err)
+			}
+		}
 	}
-	if _, err := d.OpenForeign(t.Context(), path, "the body"); !doriserr.Is(err, doriserr.DataQuality) || !strings.Contains(err.Error(), "BSON") {
-		t.Errorf("error %v", err)
+}
+
+// TestDamagedFooterBlamesNoColumn cuts a footer at each byte before the refused type.
+func TestDamagedFooterBlamesNoColumn(t *testing.T) {
+	file := specFile(leaf{pqBytes, 20, nil, ""}, "")
+	footer := file[len(file)-8-int(binary.LittleEndian.Uint32(file[len(file)-8:])):]
+	for n := range bytes.IndexByte(footer, 'x') + 4 {
+		if column, _ := refusedColumn(&compactReader{r: bufio.NewReader(bytes.NewReader(footer[:n]))}); column != "" {
+			t.Errorf("%d bytes: column %q", n, column)
+		}
 	}
 }

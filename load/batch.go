@@ -196,7 +196,13 @@ func (r *Rows) convertBatch(b *block.Block, batch *Batch) bool {
 func (r *Rows) appendField(b *block.Block, cs *block.Cells, t target, n int) bool {
 	c := b.Col(t.col)
 	for i := 0; ; i++ {
-		if i = c.AppendCells(cs, t.field, i, n, &r.opts); i == n {
+		from := i
+		if i = c.AppendCells(cs, t.field, i, n, &r.opts); c.Type().IsNested() {
+			for ; from < i; from++ {
+				r.doubtMembers(b.Rows()+from, t.col, cs.Field(cs.At[from*cs.Stride+t.field]))
+			}
+		}
+		if i == n {
 			return true
 		}
 		cell := cs.At[i*cs.Stride+t.field]

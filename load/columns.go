@@ -10,6 +10,8 @@ import (
 // columns header.
 type Derived struct {
 	Column, Expr string
+	// Condition makes the column 1 where the expression is true, and 0 where it is false or NULL.
+	Condition bool
 }
 
 // ParseColumns reads the columns header: source names in file order, plain or
@@ -28,7 +30,7 @@ func ParseColumns(header string) (names []string, derived []Derived, err error) 
 		in := seen
 		if isExpr {
 			in = given
-			derived = append(derived, Derived{name, expr})
+			derived = append(derived, Derived{Column: name, Expr: expr})
 		} else {
 			names = append(names, name)
 		}

@@ -8,8 +8,8 @@ import (
 
 // computed is a column whose expression needs the engine.
 type computed struct {
-	col  int
-	expr string
+	col int
+	Derived
 }
 
 // step is one evaluation of expressions over the rows of a batch.
@@ -23,9 +23,7 @@ type step struct {
 
 type derivedColumn struct {
 	col, output int
-	// converts are the program's inputs that the expression uses, if it does nothing but
-	// convert them; see Mapping.converts.
-	converts []int
+	condition   bool
 }
 
 // shown is the part of an expression that an error quotes: a header may have a
@@ -52,10 +50,10 @@ func (m *Mapping) derive(o *MappingOptions, given []bool) ([]computed, error) {
 		}
 		given[col] = true
 		kind, text := m.simple(d.Expr, o)
-		switch kind {
-		case notSimple:
-			out = append(out, computed{col, d.Expr})
-		case sourceName:
+		switch {
+		case kind == notSimple, d.Condition:
+			out = append(out, computed{col, d})
+		case kind == sourceName:
 			m.target(m.FieldOf(text), col)
 		default:
 			if err := m.constant(col, kind, text); err != nil {
@@ -131,11 +129,11 @@ func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string)
 	s := &step{filter: -1, where: -1}
 	for _, c := range list {
 		name := m.table.Columns[c.col].Name
-		s.derived = append(s.derived, derivedColumn{col: c.col, output: len(spec.Outputs)})
+		s.derived = append(s.derived, derivedColumn{col: c.col, output: len(spec.Outputs), condition: c.Condition})
 		spec.Outputs = append(spec.Outputs, ProgramOutput{
-			Text: c.expr, Want: m.types[c.col],
+			Text: c.Expr, Condition: c.Condition, Want: m.types[c.col],
 			Wrap: func(err error) error {
-				return doriserr.Wrap(doriserr.KindOf(err), err, "%s: %s=%s", o.Origin, name, shown(c.expr))
+				return doriserr.Wrap(doriserr.KindOf(err), err, "%s: %s=%s", o.Origin, name, shown(c.Expr))
 			},
 			Unknown: func(ref string) error {
 				return doriserr.New(doriserr.Analysis, "unknown reference column, column=%s, reference=%s", name, ref)
@@ -151,13 +149,8 @@ func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string)
 		spec.Outputs = append(spec.Outputs, condition(where, "Header `where`", true))
 	}
 	var err error
-	if s.prog, err = o.Compile(spec); err != nil {
-		return nil, err
-	}
-	for i, c := range list {
-		s.derived[i].converts = m.converts(c.expr, s.prog.Sources)
-	}
-	return s, nil
+	s.prog, err = o.Compile(spec)
+	return s, err
 }
 
 func condition(text, origin string, overColumns bool) ProgramOutput {

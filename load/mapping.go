@@ -31,6 +31,8 @@ type Mapping struct {
 	opts      block.ConvertOptions
 	// These are the options of the same names.
 	strict, lossless, jsonStrings bool
+	// doubters has an entry for each nested column.
+	doubters map[int]*doubter
 	// steps are the expressions, nil for a load without any.
 	steps []*step
 	// omitted are the columns that rows keep in a partial update.
@@ -116,6 +118,14 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	m.templates, m.renewable = block.New(m.types), len(o.Derived) == 0 && o.Filter == "" && o.Where == ""
 	if err := m.evaluate(o.Now); err != nil {
 		return nil, err
+	}
+	for col, typ := range m.types {
+		if typ.IsNested() {
+			if m.doubters == nil {
+				m.doubters = map[int]*doubter{}
+			}
+			m.doubters[col] = newDoubter("", typ)
+		}
 	}
 	given := make([]bool, len(m.types))
 	if o.Flexible {

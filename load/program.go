@@ -53,6 +53,33 @@ type Program struct {
 	// Eval computes the results, in the order of the outputs, for each row. A row
 	// for which an expression fails has NULL. It may be called concurrently.
 	Eval func(ctx context.Context, in *block.Block) (*block.Block, error)
+	// Prober takes the same input and has a STRING result for each of Probes: the text that
+	// the probe finds in a row, or NULL. It is nil if no expression converts anything.
+	Prober *Program
+	Probes []Probe
+}
+
+// Misread is a way in which an expression may take a text for what it is not.
+type Misread uint8
+
+const (
+	// Unreadable values become NULL, in the result or on the way to it.
+	Unreadable Misread = iota
+	// ShortYear and Fraction are the doubts of block.Column.Doubtful.
+	ShortYear
+	Fraction
+)
+
+// Probe looks for one kind of misread value in one expression. An expression's probes are in the
+// order of their kinds.
+type Probe struct {
+	Output int
+	Finds  Misread
+	// Inputs are the columns of the program's input that the expression uses.
+	Inputs []int
+	// Hidden says that a result need not be NULL for an Unreadable value, Nested that a
+	// member of it may be instead.
+	Hidden, Nested bool
 }
 
 // MaxBatch is how many rows of a load are evaluated at a time.

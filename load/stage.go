@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/block"
+	"dorisgo/meta"
 	"dorisgo/value"
 )
 
@@ -150,20 +151,34 @@ const unselected = "\x00unselected"
 // evaluate runs the steps and marks the rows that are not to be loaded.
 func (r *Rows) evaluate() error {
 	for n, step := range r.m.steps {
-		out, err := r.o.Evaluate(step.prog, r.programInput(n, step))
+		in := r.programInput(n, step)
+		out, err := r.o.Evaluate(step.prog, in)
 		if err != nil {
 			return err
 		}
+		found, err := r.probe(step.prog, in, out)
+		if err != nil {
+			return err
+		}
+		choose := func(i, output int) {
+			row, f := &r.stage.rows[i], found[result{i, output}]
+			if !isTrue(out.Col(output), i) {
+				row.reason = unselected
+			}
+			if f.text != nil {
+				r.note(i, inCondition, f.how.flaw(), f.text)
+			}
+		}
 		for i := range r.stage.rows {
 			row := &r.stage.rows[i]
-			if step.filter >= 0 && !row.damaged && !isTrue(out.Col(step.filter), i) {
-				row.reason = unselected
+			if step.filter >= 0 && !row.damaged {
+				choose(i, step.filter)
 			}
 			for _, d := range step.derived {
-				r.appendDerived(row, d, out.Col(d.output), i)
+				r.appendDerived(row, d, out.Col(d.output), i, found[result{i, d.output}])
 			}
-			if row.reason == "" && step.where >= 0 && !isTrue(out.Col(step.where), i) {
-				row.reason = unselected
+			if row.reason == "" && step.where >= 0 {
+				choose(i, step.where)
 			}
 		}
 	}
@@ -198,10 +213,16 @@ func (r *Rows) programInput(n int, step *step) *block.Block {
 
 // appendDerived converts a result to its column. Strict mode does not
 // apply: a computed value is not malformed input.
-func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column, i int) {
+func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column, i int, found misreading) {
 	c := r.stage.cols.Col(d.col)
+	if row.reason == "" && found.text != nil {
+		row.reason = r.misread(i, d.col, found, from.IsNull(i))
+	}
 	switch {
 	case row.reason != "":
+	case d.condition:
+		appendSign(c, isTrue(from, i))
+		return
 	case !from.IsNull(i) && from.Type() == c.Type() && c.Type().Kind != value.String:
 		c.AppendFrom(from, i)
 		return
@@ -211,34 +232,30 @@ func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column
 		}
 	case !r.m.table.Columns[d.col].TakesNull():
 		row.reason = r.nullReason(d.col)
-	default:
-		if text := r.stage.lost(d, i); text != nil {
-			row.reason = r.lose(i, d.col, failedExpression, text, "its expression gave NULL")
-		}
 	}
 	c.AppendNull()
 }
 
-// lost is what a row gave an expression whose result is NULL, or nil if that NULL may be meant.
-func (s *stage) lost(d derivedColumn, row int) (text []byte) {
-	for i, in := range d.converts {
-		c := s.in.Col(in)
-		if c.IsNull(row) || saysNull(c.Raw(row)) {
-			return nil
-		}
-		if i > 0 {
-			text = append(text, "', '"...)
-		}
-		text = append(text, c.Raw(row)...)
+// misread decides about a value that a column's expression has misread. null says that the
+// result is NULL.
+func (r *Rows) misread(row, col int, found misreading, null bool) (reason string) {
+	switch c := &r.m.table.Columns[col]; {
+	case found.how == Unreadable && c.Name == meta.DeleteSignColumn:
+		return fmt.Sprintf("cannot tell whether the row is a delete: the condition cannot read the value '%s'; compare a text with a text in quotes",
+			value.TruncateUTF8(found.text, maxFlawText))
+	case !null:
+		r.note(row, col, found.how.flaw(), found.text)
+	case found.how == Unreadable && c.TakesNull():
+		return r.lose(row, col, failedExpression, found.text, "its expression gave NULL")
 	}
-	return text
+	return ""
 }
 
 // matters reports whether a flaw is in a row that is loaded, or in a column for whose
 // sake the row may have been left out.
 func (r *Rows) matters(f flaw) bool {
 	reason := r.stage.rows[f.row].reason
-	return reason == "" || reason == unselected && slices.Contains(r.m.steps[len(r.m.steps)-1].prog.Columns, f.col)
+	return reason == "" || reason == unselected && (f.col == inCondition || slices.Contains(r.m.steps[len(r.m.steps)-1].prog.Columns, f.col))
 }
 
 // settle counts the rows and appends those without a reason to the block.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"dorisgo/block"
+	"dorisgo/meta"
 	"dorisgo/value"
 )
 
@@ -31,9 +32,15 @@ const (
 	failedExpression
 	// blank says NULL in another way than \N, where NULL does harm.
 	blank
-	// doubtful has a value; see block.Column.Doubtful.
-	doubtful
+	// hiddenByExpression became NULL on the way to a result that has a value.
+	hiddenByExpression
+	// These have a value; see block.Column.Doubtful.
+	shortYear
+	fraction
 )
+
+// inCondition stands for the column of a flaw in a condition that chooses rows.
+const inCondition = -1
 
 // tally counts a column's flaws of one kind, and keeps the first.
 type tally struct {
@@ -51,9 +58,18 @@ func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (r
 	err := c.AppendText(text, &r.opts)
 	if err == nil {
 		if c.Doubtful(text) {
-			r.note(c.Len()-1, col, doubtful, text)
+			r.note(c.Len()-1, col, doubtOf(c.Type()).flaw(), text)
+		} else if c.Type().IsNested() {
+			r.doubtMembers(c.Len()-1, col, text)
 		}
 		return ""
+	}
+	// The delete sign is a TINYINT, as in Doris, but change streams write it as a boolean.
+	if r.m.table.Columns[col].Name == meta.DeleteSignColumn {
+		if deleted, err := value.ParseBool(text); err == nil {
+			appendSign(c, deleted)
+			return ""
+		}
 	}
 	// A JSON string that makes no attempt to be an object or array is a JSON value itself.
 	if start := bytes.TrimSpace(text); r.m.jsonStrings && c.Type().Kind == value.JSON && (len(start) == 0 || start[0] != '{' && start[0] != '[') {
@@ -65,6 +81,14 @@ func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (r
 		c.AppendNull()
 	}
 	return reason
+}
+
+func appendSign(c *block.Column, on bool) {
+	if on {
+		c.AppendInt64(1)
+	} else {
+		c.AppendInt64(0)
+	}
 }
 
 // refused decides about a text that its column refused. Without a reason to filter the row,
@@ -150,7 +174,7 @@ func (r *Rows) count(placeOf func(row int) place) {
 			t = &tally{flaw: f, at: placeOf(f.row)}
 			r.tallies[f.flawKey] = t
 		}
-		if t.n++; f.kind != doubtful {
+		if t.n++; f.kind < shortYear {
 			r.counts.Unconverted++
 		}
 	}
@@ -159,27 +183,40 @@ func (r *Rows) count(placeOf func(row int) place) {
 
 // describe words a tally as a warning.
 func (r *Rows) describe(t *tally) string {
-	c := &r.m.table.Columns[t.col]
-	isDate := c.Type.Kind == value.Date || c.Type.Kind == value.DateTime
-	what, cure := "could not be converted to "+r.m.typeName(t.col)+" and became NULL", spelling(c.Type)
+	subject := "The condition that chooses rows"
+	if t.col != inCondition {
+		subject = "Column " + r.m.table.Columns[t.col].Name
+	}
+	what, cure := r.explain(t.flawKey)
+	if t.n == 1 {
+		return fmt.Sprintf("%s: the value '%s' in %s %s. %s.", subject, t.text, t.at, what, cure)
+	}
+	return fmt.Sprintf("%s: %d values %s, the first of them '%s' in %s. %s.", subject, t.n, what, t.text, t.at, cure)
+}
+
+// explain says what happened to the values with a flaw, and what to do about it.
+func (r *Rows) explain(f flawKey) (what, cure string) {
+	switch f.kind {
+	case shortYear:
+		return "had the first two digits read as the year", "Write the year with four digits, or compute the column with str_to_date"
+	case fraction:
+		return "lost the digits behind the point", "Write whole numbers without thousands separators, or make the column a DECIMAL"
+	case failedExpression:
+		return "could not be converted by its expression and became NULL", "Correct the value or the expression"
+	case hiddenByExpression:
+		return "could not be converted and counted as NULL in its expression", "Correct the value, or test the conversion with IS NULL if that is meant"
+	}
+	typ := r.m.table.Columns[f.col].Type
+	what, cure = "could not be converted to "+r.m.typeName(f.col)+" and became NULL", spelling(typ)
 	switch {
-	case t.kind == doubtful && isDate:
-		what, cure = "had the first two digits read as the year", "Write the year with four digits, or compute the column with str_to_date"
-	case t.kind == doubtful:
-		what, cure = "lost the digits behind the point", "Write whole numbers without thousands separators, or make the column a DECIMAL"
-	case t.kind == blank:
-		cure = `Write \N, or null in JSON, if NULL is meant: ` + r.m.table.NullHarm(t.col, r.m.partial)
-	case t.kind == failedExpression:
-		what, cure = "could not be converted by its expression and became NULL", "Correct the value or the expression"
-	case t.kind == outOfRange && (isDate || c.Type.Kind == value.Time):
+	case f.kind == blank:
+		cure = `Write \N, or null in JSON, if NULL is meant: ` + r.m.table.NullHarm(f.col, r.m.partial)
+	case f.kind == outOfRange && (typ.Kind == value.Date || typ.Kind == value.DateTime || typ.Kind == value.Time):
 		cure = "There is no such day or time: correct the value"
-	case t.kind == outOfRange:
+	case f.kind == outOfRange:
 		cure = "It is out of range: give the column a wider type"
 	}
-	if t.n == 1 {
-		return fmt.Sprintf("Column %s: the value '%s' in %s %s. %s.", c.Name, t.text, t.at, what, cure)
-	}
-	return fmt.Sprintf("Column %s: %d values %s, the first of them '%s' in %s. %s.", c.Name, t.n, what, t.text, t.at, cure)
+	return what, cure
 }
 
 // spelling says how to write a value of a type.

@@ -195,7 +195,7 @@ func (h *head) computed(t *meta.Table) []load.Derived {
 	case "DELETE":
 		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: "1"})
 	case "MERGE":
-		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: "if((" + h.deleteOn + "), 1, 0)"})
+		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: h.deleteOn, Condition: true})
 	}
 	if h.sequenceCol != "" && t.Sequence() == meta.SequenceColumn {
 		expr := string(token.AppendName(nil, h.sequenceCol))

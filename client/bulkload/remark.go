@@ -86,7 +86,7 @@ func cure(reply *streamload.Reply) string {
 		return "give the user with --user, and the password in DORISGO_PASSWORD or --password-file"
 	case reply.Code == http.StatusUnauthorized:
 		return "the user needs LOAD_PRIV on the table, which GRANT gives"
-	case reply.Verdict() != streamload.BadData:
+	case reply.Verdict() != streamload.BadData, first == "" && reply.FilteredRows == 0: // no row is to blame
 		return ""
 	case strings.Contains(first, "Unterminated enclosed field"):
 		return "a quote is not closed: mend the row, or read quotes as data with -H 'enclose:'"

@@ -46,6 +46,13 @@ func Table(t testing.TB, columns string) *meta.Table {
 
 func parseType(t testing.TB, s string) value.Type {
 	t.Helper()
+	if strings.HasSuffix(s, ">") {
+		typ, err := value.ParseNestedType(s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return typ
+	}
 	name, params, _ := strings.Cut(strings.TrimSuffix(s, ")"), "(")
 	var numbers []int
 	for p := range strings.SplitSeq(params, ",") {

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -55,7 +56,7 @@ func (e *Expressions) Close() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for el := e.recent.Front(); el != nil; el = el.Next() {
-		el.Value.(*program).prepared.Close()
+		el.Value.(*program).close()
 	}
 	if e.db == nil {
 		return nil
@@ -100,7 +101,7 @@ func (e *Expressions) Compile(ctx context.Context, s *load.ProgramSpec) (*load.P
 		return nil, err
 	}
 	if err := p.prepared.Check(ctx); err != nil {
-		p.prepared.Close()
+		p.close()
 		return nil, s.Outputs[0].Wrap(err)
 	}
 	if timed {
@@ -179,6 +180,7 @@ func (e *Expressions) translate(ctx context.Context, db *duck.DB, s *load.Progra
 	usedSources, usedColumns := make([]bool, len(sources)), make([]bool, len(columns))
 	p = &program{e: e}
 	var exprs []string
+	var scalars []*translate.Scalar
 	for _, o := range s.Outputs {
 		inputs, used := sources, usedSources
 		if o.OverColumns {
@@ -188,7 +190,7 @@ func (e *Expressions) translate(ctx context.Context, db *duck.DB, s *load.Progra
 		if err != nil {
 			return nil, false, o.Wrap(err)
 		}
-		exprs = append(exprs, x.SQL)
+		exprs, scalars = append(exprs, x.SQL), append(scalars, x)
 		p.Types = append(p.Types, x.Type)
 		timed = timed || x.Timed
 		for _, i := range x.Uses {
@@ -207,7 +209,32 @@ func (e *Expressions) translate(ctx context.Context, db *duck.DB, s *load.Progra
 		cols = append(cols, value.Column{Name: columns[i].SQL, Type: columns[i].Type})
 	}
 	p.prepared, p.Eval = db.Prepare(cols, exprs, p.Types), p.eval
+	if probes := p.listProbes(s, scalars); probes != nil {
+		p.prober = &program{e: e}
+		p.prober.prepared = db.Prepare(cols, probes, slices.Repeat([]value.Type{{Kind: value.String}}, len(probes)))
+		p.prober.Eval, p.Prober = p.prober.eval, &p.prober.Program
+	}
 	return p, timed, nil
+}
+
+// listProbes fills in the program's probes, and returns their SQL.
+func (p *program) listProbes(s *load.ProgramSpec, scalars []*translate.Scalar) (exprs []string) {
+	for n, x := range scalars {
+		probe := load.Probe{Output: n, Hidden: x.Hidden, Nested: s.Outputs[n].Want.IsNested()}
+		for _, i := range x.Uses {
+			if s.Outputs[n].OverColumns {
+				probe.Inputs = append(probe.Inputs, len(p.Sources)+slices.Index(p.Columns, i))
+			} else {
+				probe.Inputs = append(probe.Inputs, slices.Index(p.Sources, i))
+			}
+		}
+		for finds, sql := range []string{load.Unreadable: x.Unreadable, load.ShortYear: x.ShortYear, load.Fraction: x.Fraction} {
+			if probe.Finds = load.Misread(finds); sql != "" {
+				p.Probes, exprs = append(p.Probes, probe), append(exprs, sql)
+			}
+		}
+	}
+	return exprs
 }
 
 func indexes(used []bool) (out []int) {
@@ -226,6 +253,8 @@ type program struct {
 	e        *Expressions
 	key      string
 	prepared *duck.Prepared
+	// prober is nil without probes. It takes a connection only when a row gives cause.
+	prober *program
 
 	mu      sync.Mutex
 	waiting []*evaluation
@@ -252,6 +281,16 @@ func (p *program) retire() {
 	p.mu.Unlock()
 	if idle {
 		p.prepared.Release()
+	}
+	if p.prober != nil {
+		p.prober.retire()
+	}
+}
+
+func (p *program) close() {
+	p.prepared.Close()
+	if p.prober != nil {
+		p.prober.close()
 	}
 }
 

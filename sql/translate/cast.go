@@ -85,6 +85,7 @@ func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 	if x.null {
 		return nullOf(typ), nil
 	}
+	t.operation.reads(x, typ)
 	switch target := (expr{typ: typ}).class(); {
 	case typ.Kind == value.JSON:
 		return asJSON(x), nil

@@ -110,6 +110,7 @@ func (t *translator) moment(x expr) (expr, error) {
 		}
 		return e, nil
 	case c == text:
+		t.operation.reads(x, datetimeType)
 		return t.momentOf(unquoted(x).sql), nil
 	case c.numeric():
 		return t.momentOf(asText(x)), nil

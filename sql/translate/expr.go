@@ -17,7 +17,7 @@ func (t *translator) expr(e sqlparser.Expr, sc *scope) (expr, error) {
 	}
 	defer t.leave()
 	volatile := t.volatile
-	out, err := t.node(e, sc)
+	out, err := t.traced(e, sc)
 	if err != nil {
 		return expr{}, err
 	}

@@ -31,6 +31,7 @@ type Scalar struct {
 	Uses []int
 	// Timed says that SQL holds Env.Now: it is good for one request only.
 	Timed bool
+	Probes
 }
 
 // ScalarOptions say what an expression is for.
@@ -60,6 +61,8 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 	}
 	sc := &scope{sources: []*source{src}}
 	out := &Scalar{Type: boolType}
+	root := &operation{inputs: map[string]bool{}}
+	t.operation = root
 	var sql string
 	if o.Condition {
 		sql, err = t.condition(e, sc)
@@ -69,6 +72,11 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 	if err != nil {
 		return nil, err
 	}
+	root.x, t.operation = expr{sql: sql, typ: out.Type}, nil
+	if o.Want.IsNested() && root.args[0].x.class() == nested {
+		root.x.typ = o.Want
+	}
+	out.Probes = t.probes(root)
 	out.SQL, out.Timed = "TRY("+unmark.Replace(sql)+")", t.timed
 	for i := range ref.used {
 		out.Uses = append(out.Uses, i)
@@ -84,7 +92,7 @@ func (t *translator) scalarAs(e sqlparser.Expr, sc *scope, want value.Type) (str
 		return "", want, err
 	}
 	if x.class() == nested && want.IsNested() {
-		x, err = t.castNested(x, want)
+		x, err = t.castTo(x, want)
 		return x.sql, stringType, err
 	}
 	if c := x.class(); want.Kind == value.JSON && c != text {

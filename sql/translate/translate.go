@@ -253,6 +253,8 @@ type translator struct {
 	sleep time.Duration
 	// oneRow says that this is an expression of a load.
 	oneRow bool
+	// operation is the node of such an expression that is being translated.
+	operation *operation
 	// unknown words the error about an unknown column; nil for MySQL's.
 	unknown func(name string) error
 	// sqls are the translations of expressions, for the check of GROUP BY;

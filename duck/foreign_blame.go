@@ -1,0 +1,219 @@
+package duck
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"io"
+	"os"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+)
+
+// The engine's errors about a Parquet file name no column. These functions find it afterwards.
+
+// blameValues adds to an error the first of some columns that cannot be read by itself. The
+// caller holds no slot.
+func (f *ForeignFile) blameValues(ctx context.Context, columns []int, options string, err error) error {
+	if !doriserr.Is(err, doriserr.DataQuality) {
+		return err
+	}
+	for _, c := range columns {
+		name := f.cols[c].name
+		alone := f.each(ctx, "SELECT max(hash("+quoteIdent(name)+")) IS NULL FROM "+f.scan(options), func(*block.Block, int) {})
+		if doriserr.Is(alone, doriserr.DataQuality) {
+			return doriserr.Wrap(doriserr.DataQuality, alone, "column %s", name)
+		}
+		if alone != nil {
+			break
+		}
+	}
+	return err
+}
+
+// Numbers of parquet.thrift.
+const (
+	physicalInt32, physicalInt64, physicalBytes, physicalFixed = 1, 2, 6, 7
+
+	convertedBSON = 20
+)
+
+// annotates reports whether the engine takes a converted type on a physical one.
+func annotates(converted, physical int64) bool {
+	switch converted {
+	case 0, 4: // UTF8, ENUM
+		return physical == physicalBytes || physical == physicalFixed
+	case 5, 19, 21: // DECIMAL, JSON, INTERVAL
+		return true
+	case 6, 7, 11, 12, 13, 15, 16, 17: // DATE, TIME_MILLIS, integers of up to 32 bits
+		return physical == physicalInt32
+	case 8, 9, 10, 14, 18: // TIME_MICROS, timestamps, integers of 64 bits
+		return physical == physicalInt64
+	}
+	return false
+}
+
+// blameSchema adds to an error the column for whose type the engine refuses the whole file.
+func (f *ForeignFile) blameSchema(err error) error {
+	if !doriserr.Is(err, doriserr.DataQuality) {
+		return err
+	}
+	file, openErr := os.Open(f.path)
+	if openErr != nil {
+		return err
+	}
+	defer file.Close()
+	switch column, converted := refusedColumn(footerOf(file)); {
+	case column == "":
+		return err
+	case converted == convertedBSON:
+		return doriserr.New(doriserr.DataQuality, "cannot read column %s of %s: BSON is not supported: write it as JSON, or leave it out of the file", column, f.what)
+	default:
+		return doriserr.Wrap(doriserr.DataQuality, err, "column %s", column)
+	}
+}
+
+// footerOf reads the FileMetaData of a Parquet file; it has failed if there is none.
+func footerOf(file *os.File) *compactReader {
+	var tail [8]byte
+	end, err := file.Seek(-int64(len(tail)), io.SeekEnd)
+	if err == nil {
+		_, err = io.ReadFull(file, tail[:])
+	}
+	size := int64(binary.LittleEndian.Uint32(tail[:]))
+	return &compactReader{r: bufio.NewReader(io.NewSectionReader(file, end-size, size)), failed: err != nil || size > end || string(tail[4:]) != "PAR1"}
+}
+
+// refusedColumn is the first column with a value whose converted type the engine refuses.
+func refusedColumn(r *compactReader) (column string, converted int64) {
+	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
+		if id != 2 || kind != compactList { // the schema
+			r.skip(kind, 0)
+			continue
+		}
+		// Elements come depth first, after the root; missing is how many the present column still has.
+		n, _ := r.list()
+		for i, missing := uint64(0), int64(0); i < n && !r.failed; i++ {
+			name, numbers := r.element()
+			if i == 0 {
+				continue
+			}
+			if missing == 0 {
+				column, missing = name, 1
+			}
+			physical, children := numbers[1], numbers[5]
+			if converted = numbers[6]; children <= 0 && converted >= 0 && !annotates(converted, physical) && !r.failed {
+				return column, converted
+			}
+			missing += max(children, 0) - 1
+		}
+		break
+	}
+	return "", 0
+}
+
+// compactReader reads Thrift's compact protocol. Once it has failed it gives zeros.
+type compactReader struct {
+	r      *bufio.Reader
+	failed bool
+}
+
+const (
+	compactStop = iota
+	compactTrue
+	compactFalse
+	compactByte
+	compactInt16
+	compactInt32
+	compactInt64
+	compactBinary = 8
+	compactList   = 9
+	compactStruct = 12
+
+	// Bounds for a damaged footer.
+	maxCompactText, maxCompactDepth = 1 << 16, 8
+)
+
+func (r *compactReader) byte() byte {
+	b, err := r.r.ReadByte()
+	if r.failed = r.failed || err != nil; r.failed {
+		return 0
+	}
+	return b
+}
+
+func (r *compactReader) unsigned() uint64 {
+	n, err := binary.ReadUvarint(r.r)
+	if r.failed = r.failed || err != nil; r.failed {
+		return 0
+	}
+	return n
+}
+
+func (r *compactReader) signed() int64 {
+	n := r.unsigned()
+	return int64(n>>1) ^ -int64(n&1)
+}
+
+func (r *compactReader) text() string {
+	n := r.unsigned()
+	b := make([]byte, min(n, maxCompactText))
+	_, err := io.ReadFull(r.r, b)
+	r.failed = r.failed || err != nil || n > maxCompactText
+	return string(b)
+}
+
+// field reads the head of the field that follows the one with the id last.
+func (r *compactReader) field(last int64) (id int64, kind byte) {
+	b := r.byte()
+	if b != compactStop && b>>4 == 0 {
+		return r.signed(), b
+	}
+	return last + int64(b>>4), b & 15
+}
+
+func (r *compactReader) list() (n uint64, kind byte) {
+	b := r.byte()
+	if n = uint64(b >> 4); n == 15 {
+		n = r.unsigned()
+	}
+	return n, b & 15
+}
+
+// element reads a SchemaElement: its name, and its first numbers by field id, -1 where it has none.
+func (r *compactReader) element() (name string, numbers [7]int64) {
+	for i := range numbers {
+		numbers[i] = -1
+	}
+	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
+		switch {
+		case id == 4 && kind == compactBinary:
+			name = r.text()
+		case id > 0 && id < int64(len(numbers)) && kind == compactInt32:
+			numbers[id] = r.signed()
+		default:
+			r.skip(kind, 0)
+		}
+	}
+	return name, numbers
+}
+
+// skip passes a field of one of the kinds that a schema has.
+func (r *compactReader) skip(kind byte, depth int) {
+	switch {
+	case kind == compactTrue, kind == compactFalse:
+	case kind == compactByte:
+		r.byte()
+	case kind >= compactInt16 && kind <= compactInt64:
+		r.unsigned()
+	case kind == compactBinary:
+		r.text()
+	case kind == compactStruct && depth < maxCompactDepth:
+		for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
+			r.skip(kind, depth+1)
+		}
+	default:
+		r.failed = true
+	}
+}

@@ -1,0 +1,161 @@
+package load
+
+import (
+	"bytes"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+// misreading is what a probe has found in a row.
+type misreading struct {
+	how  Misread
+	text []byte
+}
+
+// result is a place in what a program has computed.
+type result struct{ row, output int }
+
+// probe finds what a program has misread in the staged rows, the worst for each result. It runs
+// the program's probes only over rows that give cause, which a clean load seldom has.
+func (r *Rows) probe(prog *Program, in, out *block.Block) (map[result]misreading, error) {
+	if prog.Prober == nil {
+		return nil, nil
+	}
+	var suspects []int32
+	for i := range r.stage.rows {
+		if r.stage.rows[i].reason == "" && slices.ContainsFunc(prog.Probes, func(p Probe) bool { return p.suspects(in, out.Col(p.Output), i) }) {
+			suspects = append(suspects, int32(i))
+		}
+	}
+	if suspects == nil {
+		return nil, nil
+	}
+	texts, err := r.o.Evaluate(prog.Prober, in.Gather(suspects))
+	if err != nil {
+		return nil, err
+	}
+	found := map[result]misreading{}
+	for n, p := range slices.Backward(prog.Probes) {
+		for i, row := range suspects {
+			if c := texts.Col(n); !c.IsNull(i) {
+				found[result{int(row), p.Output}] = misreading{p.Finds, c.Raw(i)}
+			}
+		}
+	}
+	return found, nil
+}
+
+// suspects reports whether the probe may find something in a row.
+func (p *Probe) suspects(in *block.Block, out *block.Column, row int) bool {
+	if p.Finds == Unreadable && !p.Hidden && !out.IsNull(row) && !(p.Nested && bytes.Contains(out.Raw(row), []byte("null"))) {
+		return false
+	}
+	return slices.ContainsFunc(p.Inputs, func(i int) bool {
+		switch c := in.Col(i); {
+		case c.IsNull(row):
+			return false
+		case !c.Type().IsVar():
+			return p.Finds == Unreadable
+		default:
+			return p.Finds.possibleIn(c.Raw(row))
+		}
+	})
+}
+
+// possibleIn is a quick look at a text that may hold several values.
+func (m Misread) possibleIn(text []byte) bool {
+	switch m {
+	case Fraction:
+		return bytes.IndexByte(text, '.') >= 0
+	case ShortYear:
+		for i := 2; i < len(text); i++ {
+			if (text[i] == '/' || text[i] == '-') && isDigit(text[i-1]) && isDigit(text[i-2]) &&
+				(i == 2 || !isDigit(text[i-3]) && text[i-3] != '/' && text[i-3] != '-' && text[i-3] != ':') {
+				return true
+			}
+		}
+		return false
+	}
+	return !saysNull(text)
+}
+
+func isDigit(c byte) bool { return c-'0' <= 9 }
+
+// flaw is the kind of flaw that a misread value is in a row that is loaded.
+func (m Misread) flaw() flawKind {
+	return [...]flawKind{Unreadable: hiddenByExpression, ShortYear: shortYear, Fraction: fraction}[m]
+}
+
+// doubtOf is how a column misreads the texts that it finds Doubtful.
+func doubtOf(t value.Type) Misread {
+	if t.Kind == value.Date || t.Kind == value.DateTime {
+		return ShortYear
+	}
+	return Fraction
+}
+
+// doubter finds doubtful members in the text of a nested value.
+type doubter struct {
+	typ value.Type
+	// name is that of a field. scalar is an empty column that judges a member which is not nested.
+	name    string
+	scalar  *block.Column
+	members []*doubter
+	// doubts are those that can arise at or below it.
+	doubts []Misread
+}
+
+func newDoubter(name string, t value.Type) *doubter {
+	d := &doubter{typ: t, name: name}
+	if t.Kind >= value.TinyInt && t.Kind <= value.LargeInt || doubtOf(t) == ShortYear {
+		d.scalar, d.doubts = block.New([]value.Type{t}).Col(0), []Misread{doubtOf(t)}
+	}
+	for _, m := range t.Members() {
+		member := newDoubter(m.Name, m.Type)
+		d.members, d.doubts = append(d.members, member), append(d.doubts, member.doubts...)
+	}
+	slices.Sort(d.doubts)
+	d.doubts = slices.Compact(d.doubts)
+	return d
+}
+
+// find is the first doubtful member of a value that its column has taken; its text is nil if
+// there is none.
+func (d *doubter) find(text []byte) misreading {
+	if d.scalar != nil && d.scalar.Doubtful(text) {
+		return misreading{doubtOf(d.typ), text}
+	}
+	if d.members == nil || !d.suspects(text) {
+		return misreading{}
+	}
+	for i, e := 0, value.NewEntries(d.typ.Kind, text); e.Next(); i++ {
+		var found misreading
+		at := min(i, len(d.members)-1)
+		switch {
+		case d.typ.Kind == value.Map:
+			found, at = d.members[0].find(value.Unquote(e.Key)), 1
+		case e.Key != nil:
+			at = slices.IndexFunc(d.members, func(m *doubter) bool { return bytes.EqualFold(value.Unquote(e.Key), []byte(m.name)) })
+		}
+		if found.text == nil && at >= 0 {
+			found = d.members[at].find(value.Unquote(e.Value))
+		}
+		if found.text != nil {
+			return found
+		}
+	}
+	return misreading{}
+}
+
+func (d *doubter) suspects(text []byte) bool {
+	return slices.ContainsFunc(d.doubts, func(m Misread) bool { return m.possibleIn(text) })
+}
+
+// doubtMembers notes a doubtful member in the text that a nested column has taken for a row.
+func (r *Rows) doubtMembers(row, col int, text []byte) {
+	if found := r.m.doubters[col].find(text); found.text != nil {
+		r.note(row, col, found.how.flaw(), found.text)
+	}
+}
