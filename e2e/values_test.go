@@ -54,3 +54,53 @@ func TestValuesArriveOrAreReported(t *testing.T) {
 	s.run("INSERT INTO a (x) VALUES (2)")
 	want("SELECT id > 0, x, tags FROM a ORDER BY x", "[[1 1 [1, null, 3]] [1 2 ")
 }
+
+// TestUnreadableValuesDestroyNothing sends one row to a table that holds the row 1, 7.
+func TestUnreadableValuesDestroyNothing(t *testing.T) {
+	t.Parallel()
+	a := startAlone(t)
+	s := connect(t, a.address(""))
+	s.run("CREATE DATABASE db")
+	s.run("CREATE TABLE db.u (id INT, v INT) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
+	const (
+		kept, stored, deleted = "[[1 7]]", "[[1 8]]", "[]"
+		merge                 = "columns:id,v,g|merge_type:MERGE|delete:"
+		undecided             = "cannot tell whether the row is a delete"
+	)
+	for _, tt := range []struct{ headers, body, want, refusal string }{
+		{merge + "g=true", "1\t8\ttrue", deleted, ""},
+		{merge + "g=true", "1\t8\tfalse", stored, ""},
+		{merge + "g=true", "1\t8\t\\N", stored, ""},
+		{merge + "g=true", "1\t8\t", stored, ""},
+		{merge + "g=true", "1\t8\tY", kept, undecided},
+		{merge + "g=1", "1\t8\ttrue", kept, undecided},
+		{merge + "g=1|format:json", `{"id":1,"v":8,"g":true}`, deleted, ""},
+		{merge + "g=1 or g='D'", "1\t8\tD", deleted, ""},
+		{merge + "g", "1\t8\tyes", deleted, ""},
+		{merge + "g", "1\t8\tD", kept, undecided},
+		{"columns:id,v,g,__DORIS_DELETE_SIGN__=if(g,1,0)", "1\t8\tY", kept, undecided},
+		{"columns:id,v,g,__DORIS_DELETE_SIGN__=if(g='Y',1,0)", "1\t8\tY", deleted, ""},
+		{"columns:id,v,__DORIS_DELETE_SIGN__", "1\t8\ttrue", deleted, ""},
+		{"columns:id,v,__DORIS_DELETE_SIGN__|strict_mode:true", "1\t8\tFALSE", stored, ""},
+		{"columns:id,v,__DORIS_DELETE_SIGN__", "1\t8\tD", kept, "cannot convert 'D'"},
+		{"hidden_columns:__DORIS_DELETE_SIGN__|format:json", `{"id":1,"__DORIS_DELETE_SIGN__":"true"}`, deleted, ""},
+		{"columns:id,v,__deleted,__DORIS_DELETE_SIGN__=__deleted|format:json", `{"id":1,"__deleted":"true"}`, deleted, ""},
+		{"columns:id,k,v=cast(nullif(k,'') as int)|partial_columns:true", "1\t1,200", kept, "erases the stored value"},
+		{"columns:id,k,v=cast(nullif(k,'-') as int)|partial_columns:true", "1\t-", "[[1 <NULL>]]", ""},
+		{"columns:k,v,id=if(k='',null,cast(k as int))", "3000000001\t8", kept, "NULL in their keys merge"},
+	} {
+		s.run("INSERT INTO db.u VALUES (1, 7)")
+		var headers []string
+		for h := range strings.SplitSeq(tt.headers, "|") {
+			headers = append(headers, strings.SplitN(h, ":", 2)...)
+		}
+		r, err := streamLoad(t.Context(), a.beHTTP, "db", "u", strings.NewReader(tt.body), headers...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprint(s.run("SELECT * FROM db.u"))
+		if got != tt.want || (r.Status == "Success") != (tt.refusal == "") || !strings.Contains(r.FirstErrorMg, tt.refusal) {
+			t.Errorf("%s of %q: %s, %s %s, want %s %q", tt.headers, tt.body, got, r.Message, r.FirstErrorMg, tt.want, tt.refusal)
+		}
+	}
+}
