@@ -112,8 +112,10 @@ func (b *ballot) doubt(set uint) (w witness, first, second int) {
 // settle decides how each field is spelled.
 func (p *plan) settle(o *Options) error {
 	for _, x := range p.fields {
-		if x.blank.line != 0 && x.column != "" && !p.described {
-			p.warn("column %s has texts with spaces around them or no-break spaces, which are kept: %s", x.column, x.blank)
+		for i, w := range x.odd {
+			if w.line != 0 && x.column != "" && !p.described {
+				p.warn("column %s has %s, which are kept: %s", x.column, oddities[i].what, w)
+			}
 		}
 		if w := x.serial; x.kind == moment && w.line != 0 && x.serials == x.values {
 			err := fmt.Errorf("column %s has numbers such as %s, which look like a spreadsheet's serial numbers of days: give the cells a date format and save the file again", x.column, w)
@@ -164,6 +166,9 @@ func (p *plan) choose(s *spelling, given string) error {
 		}
 		if i := bits.TrailingZeros(set); b.changed[i] || given != "" && given != "." {
 			x.respell, x.choice = s, s.choices[i]
+			if w := x.shortYear[i]; s == dates && w.line != 0 {
+				p.warn("column %s has years of two digits, which are read as 1970 to 2069: %s is in %s", x.column, w, x.year[i])
+			}
 			if words := s.words[i]; bits.OnesCount(set) == 1 && !slices.Contains(p.found, words) {
 				p.found = append(p.found, words)
 			}

@@ -1,10 +1,9 @@
 package sniff
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -22,6 +21,18 @@ type shape struct {
 	// digits and scale are the most before and after the decimal mark, under each choice of it.
 	digits, scale [maxChoices]int
 	exponent      bool
+	// inexact says that a DOUBLE would change some number that has no exponent.
+	inexact [maxChoices]bool
+	// code is the first number that may as well be a code, such as 12- or 1E5; amount says that
+	// another shows the field to have amounts.
+	code   witness
+	amount bool
+	// list is the first that is a number only with a decimal comma, and may as well be a list or
+	// a code, such as 1,2. comma says that another proves the mark, and cents counts those
+	// with two digits after it.
+	list  witness
+	comma bool
+	cents int
 	// clock says that a date has a time, and seconds is the most digits of their fractions.
 	clock   bool
 	seconds int
@@ -43,7 +54,12 @@ func (s *shape) add(v item, number, date [maxChoices]string) {
 	for i, n := range number {
 		whole, part, _ := strings.Cut(strings.TrimPrefix(n, "-"), ".")
 		s.digits[i], s.scale[i] = max(s.digits[i], len(whole)), max(s.scale[i], len(part))
-		s.exponent = s.exponent || strings.ContainsAny(n, "eE")
+		if strings.ContainsAny(n, "eE") {
+			s.exponent = true
+		} else if len(n) > doubleDigits && !s.inexact[i] {
+			f, err := strconv.ParseFloat(n, 64)
+			s.inexact[i] = err != nil || strconv.FormatFloat(f, 'f', len(part), 64) != n && strconv.FormatFloat(f, 'f', -1, 64) != strings.TrimRight(n, "0")
+		}
 	}
 	if d := slices.Max(date[:]); d != "" {
 		_, err := value.ParseDateTime([]byte(d), value.MaxDateTimeScale, time.UTC)
@@ -54,31 +70,73 @@ func (s *shape) add(v item, number, date [maxChoices]string) {
 	}
 }
 
-// mayBeAmount tells numbers from codes that look like them, and would lose something as
-// numbers: 007, +49 30, 555 123 456, 192.168.100.200.
-func mayBeAmount(text string) bool {
+// signs are what may stand around the digits of a number.
+const signs = "+-−–() "
+
+// weigh notes whether a number is spelled as only amounts are, or as codes are too.
+func (s *shape) weigh(line int, text string, readings [maxChoices]string) {
 	text = strings.TrimSpace(text)
-	bare, _ := cutCurrency(text)
-	return !strings.HasPrefix(text, "+") && (len(text) < 2 || text[0] != '0' || !isDigits(text[1:2])) &&
+	if isDigits(text) {
+		return
+	}
+	bare, currency := cutCurrency(text)
+	core := strings.Trim(bare, signs)
+	mantissa, exponent, _ := strings.Cut(strings.ToLower(core), "e")
+	mark := strings.LastIndexAny(mantissa, ".,")
+	whole, part := mantissa[:max(mark, 0)], mantissa[mark+1:]
+	plus := text[0] == '+'
+	// +49.301234 is a telephone number.
+	s.amount = s.amount || currency != 0 || mark >= 0 && part != "" && (!plus || len(part) <= 4) || exponent != "" && !isDigits(exponent)
+	if plus || !strings.HasSuffix(bare, core) || part == "" || isDigits(exponent) {
+		s.code.note(line, text)
+	}
+	if readings[0] != "" || mark < 0 {
+		return
+	}
+	if mantissa[mark] == ',' && (text != mantissa || !isDigits(whole) || whole == "0" || strings.HasPrefix(part, "0")) || currency != 0 {
+		s.comma = true
+	} else if s.list.note(line, text); len(part) == 2 {
+		s.cents++
+	}
+}
+
+// mayBeAmount tells numbers from codes that look like them, and would lose something as
+// numbers: 007, 555 123 456, 192.168.100.200.
+func mayBeAmount(text string) bool {
+	bare, _ := cutCurrency(strings.TrimSpace(text))
+	core := strings.Trim(bare, signs)
+	return (len(core) < 2 || core[0] != '0' || !isDigits(core[1:2])) &&
 		(strings.Contains(text, ",") || !strings.Contains(bare, " ") && strings.Count(text, ".") != 3)
 }
 
-// mayBeDate tells dates from versions and codes: 1.2.10, 10-11-12.
+// mayBeDate tells dates from versions and codes: 1.2.10, 10-11-12, 2024-01-31-07.
 func mayBeDate(text string) bool {
+	if n := len(time.DateOnly); isISO(text) && len(text) > n {
+		return text[n] == ' ' || text[n] == 'T'
+	}
 	return len(text) > len("10.11.12") || strings.Contains(text, "/")
 }
 
 // decide gives a field the kind that all of its values have.
-func (x *field) decide() {
-	switch n := x.values; {
-	case n > 0 && x.booleans == n:
+func (p *plan) decide(x *field, o *Options) {
+	n := x.values
+	// readable reports whether one choice reads all values: the one that is given, if any is.
+	readable := func(b *ballot, s *spelling, given string) bool {
+		return b.values == n && b.possible(s) != 0 && (given == "" || b.refuted[slices.Index(s.choices, given)] == 0)
+	}
+	x.kind = anyText
+	switch numeric := readable(&x.number, numbers, o.Decimal); {
+	case n == 0:
+	case x.booleans == n:
 		x.kind = boolean
-	case n > 0 && (x.plainNumbers == n || x.number.values == n && x.number.possible(numbers) != 0):
+	case numeric && x.code.line != 0 && !x.amount:
+		p.warn("column %s is made a STRING, since %s may be a code. If it is a number, make the table by the statement of --dry-run with another type", x.column, x.code)
+	case numeric && x.list.line != 0 && !x.comma && x.cents < n && !p.commaLand && o.Decimal == "":
+		p.warn("column %s is made a STRING, since %s may be a list or a code. If it is a number, give --decimal ,", x.column, x.list)
+	case numeric, x.plainNumbers == n:
 		x.kind = fraction
-	case n > 0 && x.date.values == n && !x.noDate && x.date.possible(dates) != 0:
+	case !x.noDate && readable(&x.date, dates, o.DateOrder):
 		x.kind = moment
-	default:
-		x.kind = anyText
 	}
 }
 
@@ -86,6 +144,7 @@ func (x *field) decide() {
 // result of a division.
 const (
 	bigintDigits = 18
+	doubleDigits = 15
 	exactScale   = 9
 )
 
@@ -105,9 +164,9 @@ func (x *field) typeName() string {
 		return "JSON"
 	case x.kind == anyText:
 		return "STRING"
-	case x.exponent, scale > exactScale && digits+scale <= 24:
+	case (x.exponent || scale > exactScale) && !x.inexact[mark]:
 		return "DOUBLE"
-	case digits+scale > value.MaxDecimalPrecision:
+	case x.exponent, digits+scale > value.MaxDecimalPrecision:
 		return "STRING"
 	case scale == 0 && digits <= bigintDigits:
 		return "BIGINT"
@@ -118,55 +177,6 @@ func (x *field) typeName() string {
 	default:
 		return fmt.Sprintf("DECIMAL(%d,%d)", value.MaxDecimalPrecision, scale)
 	}
-}
-
-// Columns are those of a table that holds some files, by all of their values; of a stream, by
-// those of its sample.
-func Columns(ctx context.Context, files []*File) ([]streamload.Column, error) {
-	all := &plan{}
-	for _, f := range files {
-		switch {
-		case f.format() == "parquet":
-			return f.parquetColumns(ctx)
-		case !f.isText():
-			return nil, fmt.Errorf("a table cannot be made from format %s: write its CREATE TABLE", f.format())
-		}
-		t, err := f.lay(ctx, &table{fresh: true})
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.source.Name, err)
-		}
-		rows := t.plan()
-		for _, x := range rows.fields {
-			if i := all.index(x.name); i >= 0 {
-				x.evidence = all.fields[i].evidence
-			}
-		}
-		if err := f.survey(ctx, t, true); err != nil {
-			return nil, fmt.Errorf("%s: %w", f.source.Name, err)
-		}
-		for _, x := range rows.fields {
-			if i := all.index(x.name); i >= 0 {
-				all.fields[i] = x
-			} else if x.column != "" {
-				all.fields = append(all.fields, x)
-			}
-		}
-		all.commaLand = all.commaLand || rows.commaLand
-	}
-	if len(all.fields) == 0 {
-		return nil, errors.New("there are no columns to make a table of: the file is empty")
-	}
-	for _, x := range all.fields {
-		x.decide()
-	}
-	if err := all.settle(&files[0].o); err != nil {
-		return nil, err
-	}
-	columns := make([]streamload.Column, len(all.fields))
-	for i, x := range all.fields {
-		columns[i] = streamload.Column{Name: x.column, Type: x.typeName()}
-	}
-	return columns, nil
 }
 
 func (p *plan) index(name string) int {

@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/client/streamload"
 	"dorisgo/duck"
+	"dorisgo/value"
 )
 
 // withEngine calls use with a DuckDB that can read the file at a path, which it is given in
@@ -86,25 +87,6 @@ func sniffSeparator(ctx context.Context, sample []byte) string {
 	return *rows[0][0]
 }
 
-// parquetTypes are the types for those of DuckDB that have another name here.
-var parquetTypes = map[string]string{
-	"INTEGER": "INT", "UTINYINT": "SMALLINT", "USMALLINT": "INT", "UINTEGER": "BIGINT", "UBIGINT": "LARGEINT", "HUGEINT": "LARGEINT", "TIME": "TIME(6)",
-}
-
-func parquetType(typ string) string {
-	switch {
-	case strings.HasSuffix(typ, "]"), strings.HasPrefix(typ, "STRUCT"), strings.HasPrefix(typ, "MAP"), typ == "JSON":
-		return "JSON"
-	case parquetTypes[typ] != "":
-		return parquetTypes[typ]
-	case strings.HasPrefix(typ, "TIMESTAMP"):
-		return "DATETIME(6)"
-	case kindOf(typ) != anyText:
-		return typ
-	}
-	return "STRING"
-}
-
 // onDisk reports whether DuckDB can read the file where it lies.
 func (f *File) onDisk() bool { return !f.source.Once() && f.source.Unpack == "" }
 
@@ -112,27 +94,39 @@ func (f *File) parquetColumns(ctx context.Context) (columns []streamload.Column,
 	if !f.onDisk() {
 		return nil, errors.New("a table is made from Parquet only if that is a plain file: save or unpack it first")
 	}
-	rows, err := askAbout(ctx, f.source.Name, "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM read_parquet(%s))")
-	if err != nil {
-		return nil, fmt.Errorf("cannot read %s as Parquet: %w", f.source.Name, err)
-	}
-	for _, row := range rows {
-		columns = append(columns, streamload.Column{Name: *row[0], Type: parquetType(*row[1])})
-	}
-	return columns, nil
+	err := f.readParquet(ctx, func(file *duck.ForeignFile, _ *duck.ForeignRows) error {
+		for _, c := range file.Schema() {
+			typ := strings.ToUpper(c.Type.String())
+			if c.Type.Kind == value.String {
+				typ = "STRING"
+			}
+			columns = append(columns, streamload.Column{Name: c.Name, Type: typ})
+		}
+		return nil
+	})
+	return columns, err
 }
 
 func (f *File) parquetRows(ctx context.Context, n int) (names []string, rows [][]*string, err error) {
 	if !f.onDisk() {
 		return nil, nil, nil
 	}
-	err = withEngine(f.source.Name, func(db *duck.DB, path string) error {
+	err = f.readParquet(ctx, func(file *duck.ForeignFile, result *duck.ForeignRows) (err error) {
+		names = file.Columns()
+		rows, err = texts(ctx, n, result.Next)
+		return err
+	})
+	return names, rows, err
+}
+
+// readParquet starts to read all columns as the server does, and so refuses those that it would.
+func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duck.ForeignRows) error) error {
+	return withEngine(f.source.Name, func(db *duck.DB, path string) error {
 		file, err := db.OpenForeign(ctx, path, f.source.Name)
 		if err != nil {
 			return err
 		}
-		names = file.Columns()
-		all := make([]int, len(names))
+		all := make([]int, len(file.Columns()))
 		for i := range all {
 			all[i] = i
 		}
@@ -141,8 +135,6 @@ func (f *File) parquetRows(ctx context.Context, n int) (names []string, rows [][
 			return err
 		}
 		defer result.Close()
-		rows, err = texts(ctx, n, result.Next)
-		return err
+		return use(file, result)
 	})
-	return names, rows, err
 }

@@ -1,6 +1,9 @@
 package sniff
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // field is a column of a CSV, or a key of JSON objects.
 type field struct {
@@ -25,14 +28,43 @@ type evidence struct {
 	// serials counts what may be a spreadsheet's count of days; serial is the first.
 	serials int
 	serial  witness
-	// blank is the first text with blanks that people do not see.
-	blank witness
+	// shortYear is the date with the latest year of two digits, under each order.
+	shortYear [maxChoices]witness
+	year      [maxChoices]string
+	// odd is the first text with each of the oddities.
+	odd [maxOddities]witness
 	shape
 }
 
+// escapes matches a text whose backslashes may all be escapes of PostgreSQL or MySQL.
+var escapes = regexp.MustCompile(`^[^\\]*(\\[\\tnr][^\\]*)+$`)
+
+const maxOddities = 4
+
+// oddities are what a text keeps, though its writer may have meant something else by it.
+var oddities = [maxOddities]struct {
+	what string
+	in   func(v item) bool
+}{
+	{"texts with spaces around them or no-break spaces", func(v item) bool {
+		return strings.Trim(v.text, " ") != v.text || strings.Contains(v.text, "\u00a0")
+	}},
+	{"words that may stand for NULL (which is \\N here)", func(v item) bool {
+		return !v.quoted && !v.enclosed && (v.text == "NA" || v.text == "NULL")
+	}},
+	{"backslashes that may be escapes (LOAD DATA reads those)", func(v item) bool {
+		return !v.quoted && !v.enclosed && strings.Contains(v.text, `\`) && escapes.MatchString(v.text)
+	}},
+	{"a spreadsheet's formulas", func(v item) bool { return strings.HasPrefix(v.text, `="`) }},
+}
+
 func (x *field) see(line int, v item) {
-	if x.kind == anyText && !v.json && (strings.Trim(v.text, " ") != v.text || strings.Contains(v.text, "\u00a0")) {
-		x.blank.note(line, v.text)
+	if x.kind == anyText && !v.json {
+		for i := range oddities {
+			if x.odd[i].line == 0 && oddities[i].in(v) {
+				x.odd[i].note(line, v.text)
+			}
+		}
 	}
 	if x.kind == anyText || x.kind == boolean || v.null || !v.json && isNull(v.text) {
 		return
@@ -43,7 +75,7 @@ func (x *field) see(line int, v item) {
 	case v.json:
 	case x.kind == integer && isDigits(v.text):
 	case x.kind == moment:
-		x.date.cast(dates, line, v.text)
+		x.seeDate(line, v.text)
 		if days, _, _ := strings.Cut(strings.Replace(v.text, ",", ".", 1), "."); len(days) == 5 && isDigits(days) {
 			x.serials++
 			x.serial.note(line, v.text)
@@ -53,15 +85,27 @@ func (x *field) see(line int, v item) {
 	default:
 		// Once a value is neither, the field is a text, whatever follows.
 		if x.number.values == x.values-1 && !v.quoted && mayBeAmount(v.text) {
-			number = x.seeNumber(line, v.text)
+			if number = x.seeNumber(line, v.text); x.number.values == x.values {
+				x.weigh(line, v.text, number)
+			}
 		}
 		if x.date.values == x.values-1 && mayBeDate(v.text) {
-			date, _ = x.date.cast(dates, line, v.text)
+			date = x.seeDate(line, v.text)
 		}
 	}
 	if x.kind == undecided {
 		x.shape.add(v, number, date)
 	}
+}
+
+func (x *field) seeDate(line int, text string) [maxChoices]string {
+	readings, _ := x.date.cast(dates, line, text)
+	for i, d := range readings {
+		if d != "" && d[:4] > x.year[i] && !strings.Contains(text, d[:4]) {
+			x.shortYear[i], x.year[i] = witness{line, strings.Clone(text)}, d[:4]
+		}
+	}
+	return readings
 }
 
 func (x *field) seeNumber(line int, text string) (readings [maxChoices]string) {

@@ -31,6 +31,9 @@ type Options struct {
 	AnyBytes bool
 	// StreamBytes is how much of a stream to wait for, if less than SampleBytes.
 	StreamBytes int64
+	// NewTable says that the table is made for the file, so that no script relies on rows with
+	// tabs being left as they are. A Draft sets it in the files that it is shown.
+	NewTable bool
 }
 
 // Check reports an option that has no meaning.
@@ -125,6 +128,8 @@ type item struct {
 	json, null bool
 	// quoted says that JSON has it as a string, so that its writer meant no number.
 	quoted bool
+	// enclosed says that a CSV has it in quotes.
+	enclosed bool
 }
 
 // plan is what is known of a text's rows.
@@ -140,12 +145,15 @@ type plan struct {
 	described, bare bool
 	// commaLand says that the separator is that of countries with a decimal comma.
 	commaLand bool
+	// flaw is the first row that the server will refuse, and doubt what is unsure of a new
+	// table's header; "" for none.
+	flaw, doubt string
 }
 
 // lay finds the format of the text, and its fields in a table.
 func (f *File) lay(ctx context.Context, t *table) (text, error) {
 	if format := f.format(); format == "json" || format == "" && f.looksLikeJSON(t) {
-		return f.layJSON(t), nil
+		return f.layJSON(ctx, t)
 	}
 	return f.layCSV(ctx, t)
 }
@@ -249,16 +257,28 @@ func (f *File) survey(ctx context.Context, t text, all bool) error {
 		}
 		return ctx.Err() == nil
 	}
-	rows, again := t.plan(), !f.whole && !f.source.Once()
+	rows, again := t.plan(), f.rereadable()
+	walk := func(r io.Reader) error { return t.walk(r, see) }
 	if !all || !again {
-		// The sample may end within a value; the server tells of other damage.
-		_ = t.walk(bytes.NewReader(f.lines()), see)
-		if !again || !slices.ContainsFunc(rows.fields, (*field).doubtful) {
-			return ctx.Err()
+		if err := f.scan(ctx, false, walk); err != nil || !again || !slices.ContainsFunc(rows.fields, (*field).doubtful) {
+			return err
 		}
 		for _, x := range rows.fields {
 			x.evidence = evidence{}
 		}
+	}
+	return f.scan(ctx, true, walk)
+}
+
+// rereadable reports whether there is more than the sample, and that can be read before the load.
+func (f *File) rereadable() bool { return !f.whole && !f.source.Once() }
+
+// scan has the text read: all of it, or the sample.
+func (f *File) scan(ctx context.Context, all bool, read func(io.Reader) error) error {
+	if !all {
+		// The sample may end within a value; the server tells of other damage.
+		_ = read(bytes.NewReader(f.lines()))
+		return ctx.Err()
 	}
 	source, err := f.source.Open(ctx)
 	if err != nil {
@@ -270,7 +290,7 @@ func (f *File) survey(ctx context.Context, t text, all bool) error {
 		return err
 	}
 	defer done()
-	return errors.Join(t.walk(f.decoded(r), see), ctx.Err())
+	return errors.Join(read(f.decoded(r)), ctx.Err())
 }
 
 // lines is the sample without a last line that may be cut short.
@@ -282,6 +302,7 @@ func (f *File) lines() []byte {
 }
 
 // Rows are the first n rows as they are sent, under the names of their columns. NULL is nil.
+// What the server would say of the sample is added to the warnings.
 func (p *Plan) Rows(ctx context.Context, n int) (names []string, rows [][]*string, _ error) {
 	if p.file.format() == "parquet" {
 		return p.file.parquetRows(ctx, n)
@@ -289,24 +310,38 @@ func (p *Plan) Rows(ctx context.Context, n int) (names []string, rows [][]*strin
 	if p.text == nil {
 		return nil, nil, nil
 	}
-	var shown []*field
-	for _, x := range p.text.plan().fields {
+	plan := p.text.plan()
+	places := map[*field]int{}
+	for _, x := range plan.fields {
 		if x.column != "" {
-			names, shown = append(names, x.column), append(shown, x)
+			places[x], names = len(names), append(names, x.column)
 		}
 	}
-	// What is wrong after the rows that it finds, the load will tell.
-	_ = p.text.walk(bytes.NewReader(p.file.lines()), func(_ int, values []item) bool {
-		row := make([]*string, len(shown))
-		for _, v := range values {
-			if i := slices.Index(shown, v.field); i >= 0 && !v.null {
-				if row[i] = new(v.text); !v.json {
-					*row[i] = v.field.spelled(v.text)
+	if plan.flaw != "" {
+		p.Warnings = append(p.Warnings, plan.flaw+": the server will refuse such rows")
+	}
+	told := map[*field]bool{}
+	err := p.file.scan(ctx, false, func(r io.Reader) error {
+		return p.text.walk(r, func(line int, values []item) bool {
+			row := make([]*string, len(names))
+			for _, v := range values {
+				i, shown := places[v.field]
+				if !shown || v.null {
+					continue
+				}
+				if row[i] = new(v.text); v.json {
+					continue
+				}
+				if *row[i] = v.field.spelled(v.text); !told[v.field] && !v.field.kind.takes(*row[i]) {
+					told[v.field] = true
+					p.Warnings = append(p.Warnings, fmt.Sprintf("column %s cannot hold %s, which will be NULL or make a bad row", v.field.column, witness{line, v.text}))
 				}
 			}
-		}
-		rows = append(rows, row)
-		return len(rows) < n
+			if len(rows) < n {
+				rows = append(rows, row)
+			}
+			return true
+		})
 	})
-	return names, rows, nil
+	return names, rows, err
 }

@@ -3,6 +3,7 @@ package sniff
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,8 +24,12 @@ type objects struct {
 	table *table
 	// array says that the rows are the elements of one.
 	array bool
-	// keys are the fields by their names in lower case. Only walk adds to them.
+	// keys are the fields by their names in lower case. Only field adds to them.
 	keys map[string]*field
+	// spellings are the same by their names as they are written, to spare the time of that.
+	spellings map[string]*field
+	// heads counts the lines of a title.
+	heads int
 }
 
 func (o *objects) plan() *plan { return &o.rows }
@@ -32,68 +37,71 @@ func (o *objects) plan() *plan { return &o.rows }
 // isRemark reports whether a line is a comment or a code fence.
 func isRemark(line []byte) bool {
 	line = bytes.TrimSpace(line)
-	return bytes.HasPrefix(line, []byte("//")) || bytes.HasPrefix(line, []byte("```"))
+	return bytes.HasPrefix(line, []byte("//")) || bytes.HasPrefix(line, []byte("```")) || bytes.HasPrefix(line, []byte("#"))
 }
 
-// firstValue is the sample from its first line that is neither blank nor a remark.
-func (f *File) firstValue() []byte {
-	b := bytes.TrimSpace(f.sample)
-	for isRemark(b) {
-		_, b, _ = bytes.Cut(b, []byte("\n"))
-		b = bytes.TrimSpace(b)
+// firstValue is the sample from its first line that is neither blank, nor a remark, nor of a
+// title above JSON. title counts the lines up to the end of that.
+func (f *File) firstValue() (_ []byte, title int) {
+	var start []byte
+	rest := f.sample
+	for n := 1; n <= topRows && len(rest) > 0; n++ {
+		line, below, _ := bytes.Cut(rest, []byte("\n"))
+		switch line = bytes.TrimSpace(line); {
+		case len(line) == 0 || isRemark(line):
+		case start == nil && line[0] == '{':
+			return bytes.TrimSpace(rest), 0
+		case beginsWithObject(rest):
+			return bytes.TrimSpace(rest), title
+		default:
+			if title = n; start == nil {
+				start = bytes.TrimSpace(rest)
+			}
+			if bytes.ContainsAny(line, "{}\t") || bytes.Contains(line, []byte(`":`)) { // a row of some kind
+				return start, 0
+			}
+		}
+		rest = below
 	}
-	return b
+	return start, 0
+}
+
+// beginsWithObject reports whether a text, or the array in it, begins with a whole object.
+func beginsWithObject(b []byte) bool {
+	b = bytes.TrimSpace(bytes.TrimPrefix(bytes.TrimSpace(b), []byte("[")))
+	return bytes.HasPrefix(b, []byte("{")) && json.NewDecoder(bytes.NewReader(b)).Decode(new(json.RawMessage)) == nil
 }
 
 // looksLikeJSON reports whether a text is objects, and no CSV whose first field has them.
 func (f *File) looksLikeJSON(t *table) bool {
-	b := f.firstValue()
+	b, title := f.firstValue()
 	line, _, _ := bytes.Cut(b, []byte("\n"))
 	object := bytes.TrimSpace(bytes.TrimPrefix(b, []byte("[")))
 	rest, ok := bytes.CutPrefix(object, []byte("{"))
 	if !ok || !bytes.HasPrefix(bytes.TrimSpace(rest), []byte(`"`)) || f.o.Headers["column_separator"] != "" || bytes.Contains(line, []byte("}\t")) || bytes.Contains(line, []byte("]\t")) {
 		return false
 	}
-	if len(t.sources) != 1 {
+	if len(t.sources) != 1 && (title == 0 || t.sources == nil) {
 		return true
 	}
-	return slices.ContainsFunc(members(object), func(m member) bool { return strings.EqualFold(m.key, t.sources[0].name) })
-}
-
-// member is a key of an object with its value.
-type member struct {
-	key   string
-	value json.RawMessage
-	// end is where the value ends in the object.
-	end int
-}
-
-// members are those of the object at the start of b, as far as it is valid.
-func members(b []byte) (all []member) {
-	d := json.NewDecoder(bytes.NewReader(b))
-	if t, err := d.Token(); err != nil || t != json.Delim('{') {
-		return nil
-	}
-	for d.More() {
-		var m member
-		t, err := d.Token()
-		if m.key, _ = t.(string); err != nil || d.Decode(&m.value) != nil {
-			break
+	// The table has to have a key, or else the objects are the values of a column.
+	for m := range members(object) {
+		if slices.ContainsFunc(t.sources, func(c column) bool { return strings.EqualFold(string(m.key), c.name) }) {
+			return true
 		}
-		m.end = int(d.InputOffset())
-		all = append(all, m)
 	}
-	return all
+	return false
 }
 
-func (f *File) layJSON(t *table) text {
+func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 	given := f.o.Headers
-	o := &objects{table: t, keys: map[string]*field{}, rows: plan{headers: map[string]string{"format": "json"}, described: f.format() == "json"}}
-	p, start := &o.rows, f.firstValue()
+	o := &objects{table: t, keys: map[string]*field{}, spellings: map[string]*field{}, rows: plan{headers: map[string]string{"format": "json"}, described: f.format() == "json"}}
+	p := &o.rows
+	start, title := f.firstValue()
 	maps.Copy(p.headers, given)
 	if p.headers["format"] = "json"; given["jsonpaths"] != "" || given["json_root"] != "" {
 		p.bare = true // keys are not the columns' names
-		return o
+		return o, nil
 	}
 	line, _, _ := bytes.Cut(start, []byte("\n"))
 	line = bytes.TrimSpace(line)
@@ -112,15 +120,21 @@ func (f *File) layJSON(t *table) text {
 	default:
 		p.find("JSON Lines")
 	}
-	if !p.uncut && slices.ContainsFunc(bytes.Split(f.lines(), []byte("\n")), isRemark) {
+	if o.heads = title; title > 0 {
 		p.tidy = true
-		p.warn("lines with a comment or a code fence are left out")
+		p.warn("the text above the JSON, up to line %d, is left out", title)
 	}
-	if t.sources == nil {
-		return o
+	if p.uncut && slices.ContainsFunc(bytes.Split(f.lines(), []byte("\n")), isRemark) {
+		o.dropRemarks()
 	}
-	// The sample may end within a value; the server tells of other damage.
-	_ = o.walk(bytes.NewReader(f.lines()), func(int, []item) bool { return true })
+	// A script that names the format gets its load without a pass over the file.
+	all := f.rereadable() && (t.fresh || !p.described)
+	if err := f.scan(ctx, all, func(r io.Reader) error { return o.findKeys(ctx, r, all || f.whole) }); err != nil {
+		return nil, err
+	}
+	if t.fresh || t.sources == nil {
+		return o, nil
+	}
 	var extra []string
 	for _, x := range p.fields {
 		if x.column == "" && !mentions(given["columns"]+" "+given["delete"], x.name) {
@@ -134,7 +148,40 @@ func (f *File) layJSON(t *table) text {
 		p.lacking(t)
 	}
 	p.nameHidden(t)
-	return o
+	return o, nil
+}
+
+func (o *objects) dropRemarks() {
+	const text = "lines with a comment or a code fence are left out"
+	if o.rows.tidy = true; !slices.Contains(o.rows.warnings, text) {
+		o.rows.warn(text)
+	}
+}
+
+// findKeys gives each key of a text its field, and notes the lines that are no objects. whole
+// says that the text is not cut short.
+func (o *objects) findKeys(ctx context.Context, r io.Reader, whole bool) error {
+	p := &o.rows
+	err := o.each(r, true, func(n int, row []byte) bool {
+		row, marked := bytes.CutPrefix(row, []byte(byteOrderMark))
+		p.tidy = p.tidy || marked
+		if isRemark(row) {
+			o.dropRemarks()
+			return true
+		}
+		for m := range members(row) {
+			o.field(m.key)
+		}
+		// This takes longer than all else, and the server does it again.
+		if check := o.table.fresh || n <= topRows; check && p.flaw == "" && !p.uncut && len(bytes.TrimSpace(row)) > 0 && !json.Valid(row) {
+			p.flaw = fmt.Sprintf("line %d is not JSON (%v)", n, json.Unmarshal(row, new(json.RawMessage)))
+		}
+		return ctx.Err() == nil
+	})
+	if _, syntax := errors.AsType[*json.SyntaxError](err); whole && (syntax || errors.Is(err, io.ErrUnexpectedEOF)) {
+		p.flaw, err = err.Error(), nil
+	}
+	return err
 }
 
 // nameHidden has the keys of hidden columns loaded. Stream Load passes over them unless a
@@ -156,33 +203,52 @@ func (p *plan) nameHidden(t *table) {
 }
 
 // field is that of a key, nil if there are too many.
-func (o *objects) field(key string) *field {
+func (o *objects) field(written []byte) *field {
+	if x := o.spellings[string(written)]; x != nil {
+		return x
+	}
+	key := string(written)
 	x := o.keys[strings.ToLower(key)]
+	if x != nil && len(o.spellings) < maxKeys {
+		o.spellings[key] = x
+	}
 	if x != nil || len(o.keys) == maxKeys {
 		return x
 	}
 	x = &field{name: key}
 	if i := slices.IndexFunc(o.table.known, func(c column) bool { return strings.EqualFold(c.name, key) }); i >= 0 {
 		x.column, x.kind = o.table.known[i].name, o.table.known[i].kind
-	} else if o.table.fresh && key != "" {
+	} else if o.table.fresh && !o.table.named && key != "" {
 		x.column, x.kind = key, undecided
 	}
 	o.keys[strings.ToLower(key)], o.rows.fields = x, append(o.rows.fields, x)
 	return x
 }
 
-// each calls visit for each line, or for each value of a text that is not by line.
-func (o *objects) each(r io.Reader, visit func(n int, row []byte) bool) error {
+// each calls visit for each line, or for each value of a text that is not by line. first says
+// that the text is the file's start, and so has its title, whose lines come as empty ones.
+func (o *objects) each(r io.Reader, first bool, visit func(n int, row []byte) bool) error {
+	heads := 0
+	if first {
+		heads = o.heads
+	}
 	if !o.rows.uncut {
 		s := newScanner(r)
 		for n := 1; s.Scan(); n++ {
-			if !visit(n, s.Bytes()) {
+			row := s.Bytes()
+			if n <= heads {
+				row = nil
+			}
+			if !visit(n, row) {
 				return nil
 			}
 		}
 		return scanError(s)
 	}
-	d := json.NewDecoder(withoutMark(r))
+	if r = withoutMark(r); o.rows.tidy {
+		r = &unremarked{r: bufio.NewReader(r), heads: heads}
+	}
+	d := json.NewDecoder(r)
 	var row bytes.Buffer
 	for n := 1; ; {
 		if o.array {
@@ -209,6 +275,33 @@ func (o *objects) each(r io.Reader, visit func(n int, row []byte) bool) error {
 	}
 }
 
+// unremarked reads JSON without its title and its remarks. No string of JSON has a line end.
+type unremarked struct {
+	r     *bufio.Reader
+	heads int
+	// rest is what is left of the last piece of a line; within says that the line has more.
+	rest         []byte
+	within, drop bool
+}
+
+func (u *unremarked) Read(b []byte) (int, error) {
+	for len(u.rest) == 0 {
+		piece, err := u.r.ReadSlice('\n')
+		if len(piece) == 0 {
+			return 0, err
+		}
+		if !u.within {
+			u.drop, u.heads = u.heads > 0 || isRemark(piece), u.heads-1
+		}
+		if u.within = errors.Is(err, bufio.ErrBufferFull); !u.drop {
+			u.rest = piece
+		}
+	}
+	n := copy(b, u.rest)
+	u.rest = u.rest[n:]
+	return n, nil
+}
+
 func endOfJSON(err error, row int) error {
 	if errors.Is(err, io.EOF) {
 		return nil
@@ -218,13 +311,11 @@ func endOfJSON(err error, row int) error {
 
 func (o *objects) walk(r io.Reader, visit func(line int, values []item) bool) error {
 	var values []item
-	return o.each(r, func(n int, row []byte) bool {
+	return o.each(r, true, func(n int, row []byte) bool {
 		values = values[:0]
-		for _, m := range members(row) {
+		for m := range members(bytes.TrimPrefix(row, []byte(byteOrderMark))) {
 			v := item{field: o.field(m.key), null: string(m.value) == "null", quoted: m.value[0] == '"'}
-			if v.json = json.Unmarshal(m.value, &v.text) != nil; v.json {
-				v.text = string(m.value)
-			}
+			v.text, v.json = string(unquoted(m.value)), !v.quoted
 			if v.field != nil {
 				values = append(values, v)
 			}
@@ -233,20 +324,19 @@ func (o *objects) walk(r io.Reader, visit func(line int, values []item) bool) er
 	})
 }
 
-func (o *objects) convert(to io.Writer, from io.Reader, _ bool) error {
+func (o *objects) convert(to io.Writer, from io.Reader, first bool) error {
 	w := bufio.NewWriterSize(to, 64<<10)
 	var out []byte
 	var failed error
-	err := o.each(from, func(_ int, row []byte) bool {
-		if isRemark(row) {
+	err := o.each(from, first, func(_ int, row []byte) bool {
+		if row = bytes.TrimPrefix(row, []byte(byteOrderMark)); isRemark(row) {
 			row = nil
 		}
 		out = out[:0]
 		done := 0
-		for _, m := range members(row) {
-			var text string
-			if x := o.keys[strings.ToLower(m.key)]; x != nil && x.respell != nil && json.Unmarshal(m.value, &text) == nil {
-				if spelled, err := json.Marshal(x.spelled(text)); err == nil && m.value[0] == '"' {
+		for m := range members(row) {
+			if x := o.keys[strings.ToLower(string(m.key))]; x != nil && x.respell != nil && m.value[0] == '"' {
+				if spelled, err := json.Marshal(x.spelled(string(unquoted(m.value)))); err == nil {
 					out, done = append(append(out, row[done:m.end-len(m.value)]...), spelled...), m.end
 				}
 			}

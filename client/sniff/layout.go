@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,22 +21,24 @@ const topRows = 100
 type sheet struct {
 	rows plan
 	dialect
-	// heads counts the lines before the first row; names are the header's, nil without one.
-	heads int
-	names []string
+	// heads counts the lines before the first row; header is nil if none of them has names.
+	heads  int
+	header *record
+	// width is the number of cells of a row.
+	width int
+	// wary says that the rows of a stream are checked as they are sent.
+	wary bool
 	// total is a last row of sums, as it is written.
 	total string
 }
 
 func (s *sheet) plan() *plan { return &s.rows }
 
-// records are the first n of a text that are not blank, after skip lines.
+// records are the first n of a text that are neither blank nor a rule, after skip lines.
 func (d dialect) records(text []byte, skip, n int) (all []record) {
 	_ = d.read(bytes.NewReader(text), skip, func(r *record) bool { // a sample is less than maxRecord
-		if r.line > skip && strings.Trim(r.raw, " ") != "" {
-			c := *r
-			c.cells = slices.Clone(r.cells)
-			all = append(all, c)
+		if r.line > skip && strings.Trim(r.raw, " ") != "" && !isRule(r.raw) {
+			all = append(all, r.clone())
 		}
 		return len(all) < n
 	})
@@ -62,6 +65,25 @@ func width(records []record) (cells, count int) {
 	}
 	return cells, count
 }
+
+// body is the records without a title of narrower lines that outnumber the rows.
+func body(records []record) []record {
+	n, _ := width(records)
+	for i := 1; i+1 < len(records); i++ {
+		r, next := &records[i], &records[i+1]
+		if len(r.cells) <= n || len(next.cells) != len(r.cells) {
+			continue
+		}
+		begins := r.line > records[i-1].last+1 || next.hasValue() && !r.hasValue()
+		if cells, count := width(records[i:]); begins && cells == len(r.cells) && count+maxFooter >= len(records)-i {
+			return records[i:]
+		}
+	}
+	return records
+}
+
+// maxFooter is how many lines of another width may follow the rows of a short file.
+const maxFooter = 2
 
 // layCSV finds dialect, header and fields.
 func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
@@ -91,8 +113,12 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 		header, s.dialect = nil, pick(ctx, sample, skip, candidates, t)
 	}
 	s.rows.described = given["column_separator"] != "" || s.separator == "\t"
-	if header == nil && given["skip_lines"] != "0" {
-		if header, err = s.guessHeader(sample, skip, named, t); err != nil {
+	switch {
+	case header != nil || given["skip_lines"] == "0":
+	case t.fresh && !t.named && !named:
+		header = s.guessHeader(sample, skip)
+	default:
+		if header, err = s.otherHeader(sample, skip, named, t); err != nil {
 			return nil, err
 		}
 	}
@@ -102,18 +128,32 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 		}
 	}
 	s.rows.described = s.rows.described && s.heads == skip
-	s.rows.bare = s.separator == "\t" && s.heads == 0 && !t.fresh
-	s.rows.commaLand = s.separator == ";"
-	s.settleQuotes(sample, given)
+	s.rows.bare = s.separator == "\t" && s.heads == 0 && !f.o.NewTable
+	s.rows.commaLand = s.separator == ";" || s.separator == "\t" && isDecimalColumn(s.records(sample, s.heads, topRows))
+	s.findPadding(sample)
+	// Where the headers leave nothing open, a script gets its load without a pass over the file.
+	_, enclose := given["enclose"]
+	open := !s.rows.bare && !(s.rows.described && enclose)
+	all := open && f.rereadable()
+	c, err := s.settleQuotes(ctx, f, all)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.bind(sample, header, skip > 0, t); err != nil {
 		return nil, err
 	}
-	if err := s.inspect(f); err != nil {
+	if err := s.inspect(f, c, all || f.whole); err != nil {
 		return nil, err
+	}
+	if open && !all && !f.whole && !s.rows.described {
+		s.wary, s.rows.tidy = !enclose && c.malformed.n == 0, true
 	}
 	s.describe(skip, named)
 	return s, nil
 }
+
+// quotedWords is the header of R's write.table, the only sign that blanks separate fields.
+var quotedWords = regexp.MustCompile(`^"[^"\n]*"( "[^"\n]*")+\r?\n`)
 
 // dialects are those that the headers allow, tabs first.
 func (f *File) dialects() (all []dialect, err error) {
@@ -132,6 +172,9 @@ func (f *File) dialects() (all []dialect, err error) {
 	}
 	d.escape = (given["escape"] + "\x00")[0]
 	separators := []string{"\t", ",", ";", "|", "\x01"}
+	if quotedWords.Match(f.sample) {
+		separators = append(separators, " ")
+	}
 	if text := given["column_separator"]; text != "" {
 		sep, err := csv.Separator(text)
 		if err != nil {
@@ -145,181 +188,92 @@ func (f *File) dialects() (all []dialect, err error) {
 	return all, nil
 }
 
-// findNames takes the dialect in which a record has the most names of the table, and returns
-// that record if they are most of its cells or of the columns.
-func (s *sheet) findNames(sample []byte, candidates []dialect, t *table) (header *record) {
-	best := 0
-	for _, d := range candidates {
-		records := d.records(sample, 0, topRows)
-		for i := range records {
-			r := &records[i]
-			_, found := t.match(r.names())
-			// A title or a value may be one name by chance.
-			lone := found == 1 && (i > 0 || len(r.cells) == 1 && len(t.sources) > 1)
-			if found > best && 2*found > min(r.filled(), len(t.sources)) && !lone {
-				best, header, s.dialect = found, r, d
-			}
-		}
-	}
-	return header
-}
-
-// pick chooses the dialect of a file without the table's names: the first that gives rows as
-// wide as the table, or else the most regular one, with DuckDB's choice first.
+// pick chooses the dialect of a file without the table's names: the one whose rows are as wide
+// as the table and fit it best, or else the most regular one. DuckDB breaks a tie.
 func pick(ctx context.Context, sample []byte, skip int, candidates []dialect, t *table) dialect {
+	best, least := candidates[0], -1
 	for _, d := range candidates {
+		plain, bad := d, 0
 		if d.separator == "\t" {
-			d.quote = 0
+			plain.quote = 0
 		}
-		records := d.records(sample, skip, topRows)
-		if n, _ := width(records); n == len(t.sources) || d.separator == "\t" && n > 1 && !t.fresh {
-			d.quote = candidates[0].quote
+		records := plain.records(sample, skip, topRows)
+		n, _ := width(records)
+		if d.separator == "\t" && (n == len(t.sources) || n > 1 && !t.fresh) {
 			return d
 		}
+		for i := range records {
+			misfit, _ := misfits(&records[i], t.sources)
+			bad += misfit
+		}
+		if n == len(t.sources) && (least < 0 || bad < least) {
+			best, least = d, bad
+		}
 	}
-	if len(candidates) == 1 {
-		return candidates[0]
+	if least >= 0 || len(candidates) == 1 {
+		return best
 	}
-	best, most := candidates[0], 0
-	sniffed := best
-	sniffed.separator = cmp.Or(sniffSeparator(ctx, sample), best.separator)
-	for _, d := range append([]dialect{sniffed}, candidates...) {
-		records := d.records(sample, skip, topRows)
-		if n, count := width(records); n > 1 && count > most && 2*count >= len(records) {
-			best, most = d, count
+	if records := best.records(sample, skip, topRows); len(records) > 1 && !records[0].hasValue() &&
+		!strings.Contains(records[0].raw, ",") && isDecimalColumn(records[1:]) {
+		return best
+	}
+	tied := mostRegular(sample, skip, candidates)
+	if len(tied) > 1 {
+		separator := sniffSeparator(ctx, sample)
+		return tied[max(0, slices.IndexFunc(tied, func(d dialect) bool { return d.separator == separator }))]
+	}
+	return append(tied, best)[0]
+}
+
+// mostRegular are the dialects that give the most records of one width, and among those the most
+// values: the commas of 1;2,5 are as regular as its semicolons, but leave fewer numbers.
+func mostRegular(sample []byte, skip int, candidates []dialect) (best []dialect) {
+	most := []int{0, 0}
+	for _, d := range candidates {
+		records := body(d.records(sample, skip, topRows))
+		n, count := width(records)
+		if n < 2 || 2*count < len(records) {
+			continue
+		}
+		score := []int{count, 0}
+		for _, r := range records {
+			for _, c := range r.cells {
+				if kindOfText(c.text) != anyText {
+					score[1]++
+				}
+			}
+		}
+		switch slices.Compare(score, most) {
+		case 1:
+			best, most = []dialect{d}, score
+		case 0:
+			best = append(best, d)
 		}
 	}
 	return best
 }
 
-// misfits counts the cells of a record that their columns cannot hold, and those that they can.
-func misfits(r *record, columns []column) (bad, good int) {
-	for i, c := range r.cells[:min(len(r.cells), len(columns))] {
-		switch k := columns[i].kind; {
-		case k == anyText, isNull(c.text):
-		case k.fits(c.text):
-			good++
-		default:
-			bad++
-		}
-	}
-	return bad, good
+// isDecimalColumn reports whether records are one number each, some with a comma. That would be
+// in quotes if commas were the writer's separator.
+func isDecimalColumn(records []record) bool {
+	return slices.ContainsFunc(records, func(r record) bool { return strings.Contains(r.raw, ",") }) &&
+		!slices.ContainsFunc(records, func(r record) bool { return !isNull(r.raw) && !numbers.reads(r.raw) })
 }
 
-func (r *record) hasValue() bool {
-	return slices.ContainsFunc(r.cells, func(c cell) bool { return numbers.reads(c.text) || dates.reads(c.text) })
-}
-
-// guessHeader finds a header that has few or none of the table's names.
-func (s *sheet) guessHeader(sample []byte, skip int, named bool, t *table) (*record, error) {
-	records := s.records(sample, 0, topRows)
-	if len(records) == 0 {
-		return nil, nil
-	}
-	if t.fresh {
-		n, _ := width(s.records(sample, skip, topRows))
-		for i := range records {
-			switch r := &records[i]; {
-			case len(r.cells) < n || r.filled() == 0:
-			case r.hasValue() && r.line > skip && (r.filled() > 2 || r.filled() == n):
-				return nil, nil
-			case r.filled() >= max(n-1, min(n, 2)):
-				return r, nil
-			}
-		}
-		return nil, nil
-	}
-	first := &records[0]
-	if named {
-		return first, nil
-	}
-	if bad, good := misfits(first, t.sources); skip > 0 || bad == 0 || good > 0 || first.hasValue() || len(records) < 2 {
-		return nil, nil
-	}
-	if bad, _ := misfits(&records[1], t.sources); bad > 0 {
-		return nil, nil
-	}
-	err := fmt.Errorf("line %d looks like a header, but has other names than the table: %s. -H 'format: csv_with_names' skips it and takes the fields in the table's order, -H 'columns: …' in another",
-		first.line, listOf("field", first.names()))
-	if s.rows.described {
-		s.rows.warn("%s", err)
-		return nil, nil
-	}
-	return nil, err
-}
-
-// takeHeader leaves out a header and what is above it, unless that looks like rows.
-func (s *sheet) takeHeader(sample []byte, header *record, skip int, t *table) (*record, error) {
-	found, _ := t.match(header.names())
-	columns := make([]column, len(found))
-	for i, c := range found {
-		if c != nil {
-			columns[i] = *c
-		}
-	}
-	for _, r := range s.records(sample, skip, topRows) {
-		if r.line >= header.line {
-			break
-		}
-		if bad, good := misfits(&r, columns); len(r.cells) == len(columns) && bad == 0 && (good > 0 || r.filled() == len(columns)) {
-			err := fmt.Errorf("line %d has the names of the columns, but line %d above it looks like a row: -H 'skip_lines: %d' skips both, -H 'skip_lines: 0' loads both", header.line, r.line, header.last)
-			if !s.rows.described {
-				return nil, err
-			}
-			s.rows.warn("%s", err)
-			return nil, nil
-		}
-	}
-	s.heads, s.names = max(skip, header.last), header.names()
-	s.rows.tidy = header.last > header.line // whose lines a server may count as one
-	return header, nil
-}
-
-// settleQuotes keeps quotes only where the rows bear them out, and finds an escape and blanks
-// after separators.
-func (s *sheet) settleQuotes(sample []byte, given map[string]string) {
-	if !s.rows.described && s.separator != "\t" {
-		records := s.records(sample, max(0, s.heads-1), topRows)
-		// A writer may leave the blank out before a quote or an empty value.
-		plain := func(r record) bool {
-			return len(r.cells) > 1 && r.cells[1].raw != "" && r.cells[1].raw[0] != ' ' && !r.cells[1].quoted
-		}
-		padded := func(r record) bool { return strings.Contains(r.raw, s.separator+" ") }
-		s.padded = len(records) > 1 && padded(records[0]) && padded(records[1]) && !slices.ContainsFunc(records, plain)
-		s.rows.tidy = s.rows.tidy || s.padded
-	}
-	if _, ok := given["enclose"]; ok {
+// findPadding looks for blanks after separators, or around them in a table that is drawn.
+func (s *sheet) findPadding(sample []byte) {
+	if s.rows.described || s.separator == "\t" {
 		return
 	}
-	malformed := func(d dialect) (bad, quoted int) {
-		records := d.records(sample, s.heads, len(sample))
-		for i, r := range records {
-			if r.malformed && (i < len(records)-1 || len(sample) < SampleBytes/2) { // a sample may end within quotes
-				bad++
-			} else if slices.ContainsFunc(r.cells, func(c cell) bool { return c.quoted }) {
-				quoted++
-			}
-		}
-		return bad, quoted
+	records := s.records(sample, max(0, s.heads-1), topRows)
+	// A writer may leave the blank out before a quote or an empty value.
+	plain := func(r record) bool {
+		return len(r.cells) > 1 && r.cells[1].raw != "" && r.cells[1].raw[0] != ' ' && !r.cells[1].quoted
 	}
-	if s.rows.bare || strings.EqualFold(given["trim_double_quotes"], "true") {
-		s.quote = 0
-		return
-	}
-	bad, quoted := malformed(s.dialect)
-	escaped := s.dialect
-	escaped.escape = '\\'
-	if _, ok := given["escape"]; bad > 0 && !ok {
-		if bad, _ := malformed(escaped); bad == 0 {
-			s.dialect = escaped
-			return
-		}
-	}
-	if bad > quoted || s.separator == "\t" && (bad > 0 || quoted == 0 && s.rows.described) {
-		if s.quote = 0; bad > 0 {
-			s.rows.warn("quotes are read as data, since %d rows have some that enclose no field; -H 'enclose: \"' reads them as quotes", bad)
-		}
-	}
+	padded := func(r record) bool { return strings.Contains(r.raw, s.separator+" ") }
+	s.padded = len(records) > 1 && padded(records[0]) && padded(records[1]) && !slices.ContainsFunc(records, plain)
+	s.aligned = s.padded && s.separator == "|" && strings.Contains(records[0].raw, " |")
+	s.rows.tidy = s.rows.tidy || s.padded
 }
 
 // bind gives each field its column. told says that a header of the load skips the names.
@@ -329,9 +283,11 @@ func (s *sheet) bind(sample []byte, header *record, told bool, t *table) error {
 		return !slices.ContainsFunc(records, func(r record) bool { return i < len(r.cells) && !r.cells[i].empty() })
 	}
 	n, _ := width(records)
-	names := s.names
-	for header != nil && len(records) > 0 && len(names) > n && header.cells[len(names)-1].empty() {
-		names = names[:len(names)-1]
+	var names []string
+	if header != nil {
+		for names = header.names(); len(records) > 0 && len(names) > n && header.cells[len(names)-1].empty(); {
+			names = names[:len(names)-1]
+		}
 	}
 	found, count := t.match(names)
 	inPlace := len(names) == len(t.sources)
@@ -339,7 +295,7 @@ func (s *sheet) bind(sample []byte, header *record, told bool, t *table) error {
 		inPlace = inPlace && (c == nil || c.name == t.sources[i].name)
 	}
 	switch {
-	case t.fresh:
+	case t.fresh && !t.named:
 		for i := range max(len(names), n) {
 			x := &field{name: "c" + strconv.Itoa(i+1), kind: undecided}
 			if i < len(names) {
@@ -377,6 +333,9 @@ func (s *sheet) bind(sample []byte, header *record, told bool, t *table) error {
 		}
 		p.lacking(t)
 	}
+	if header != nil && header.twice() != "" && !t.named {
+		p.warn("the header has %s more than once: the later ones are named with _2, _3 and so on", header.twice())
+	}
 	for i := len(p.fields); i < n && !p.bare && !t.named && unused(i); i++ { // a separator ends each row
 		p.fields = append(p.fields, &field{name: "__unused_" + strconv.Itoa(i)})
 	}
@@ -403,7 +362,8 @@ func (s *sheet) describe(skip int, named bool) {
 		p.find("CSV, separator %q", s.separator)
 	}
 	if p.headers["column_separator"] == "" && s.separator != "\t" {
-		p.headers["column_separator"] = s.separator
+		// A header's value loses the blanks around it.
+		p.headers["column_separator"] = strings.ReplaceAll(s.separator, " ", `\x20`)
 	}
 	if p.headers["line_delimiter"] == "" && s.eol != "\n" {
 		p.headers["line_delimiter"] = `\r`
@@ -426,9 +386,9 @@ func (s *sheet) describe(skip int, named bool) {
 		}
 	}
 	switch {
-	case s.names != nil && s.heads == 1:
+	case s.header != nil && s.heads == 1:
 		p.find("header on line 1")
-	case s.names != nil:
+	case s.header != nil:
 		p.find("header and title on lines 1 to %d", s.heads)
 	case !p.bare && s.heads == 0:
 		p.find("no header")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -19,6 +20,8 @@ type dialect struct {
 	quote, escape byte
 	// padded says that blanks follow each separator, which are no part of a value.
 	padded bool
+	// aligned says the same of those before it.
+	aligned bool
 }
 
 // record is a row of a CSV.
@@ -30,6 +33,14 @@ type record struct {
 	cells    []cell
 	// malformed says that a quote is not closed, or that text follows it.
 	malformed bool
+	// marked says that a byte order mark stood before raw, as it does where files were joined.
+	marked bool
+}
+
+func (r *record) clone() record {
+	c := *r
+	c.cells = slices.Clone(r.cells)
+	return c
 }
 
 // cell is a field of a record: raw as it is written, text without quotes.
@@ -144,10 +155,12 @@ func (d *dialect) read(r io.Reader, skip int, visit func(*record) bool) error {
 		if rec.last < skip {
 			with = &unquoted
 		}
-		if spans, n, rec.malformed = with.cut(b, eof, spans[:0]); n == 0 {
+		row, marked := bytes.CutPrefix(b, []byte(byteOrderMark))
+		if spans, n, rec.malformed = with.cut(row, eof, spans[:0]); n == 0 && !(eof && marked) {
 			return 0, nil, nil
 		}
-		return n, b[:n], nil
+		rec.marked = marked
+		return len(b) - len(row) + n, row[:n], nil
 	})
 	for s.Scan() {
 		all := s.Text()
@@ -159,6 +172,9 @@ func (d *dialect) read(r io.Reader, skip int, visit func(*record) bool) error {
 			c := cell{raw: all[at.from:at.to], quoted: at.quoted}
 			if c.text = c.raw; c.quoted {
 				c.text = d.unquote(c.raw)
+			} else if d.aligned {
+				c.raw = strings.Trim(c.raw, " ")
+				c.text = c.raw
 			}
 			rec.cells = append(rec.cells, c)
 		}
@@ -171,9 +187,21 @@ func (d *dialect) read(r io.Reader, skip int, visit func(*record) bool) error {
 
 // newScanner reads a text without its byte order mark.
 func newScanner(r io.Reader) *bufio.Scanner {
-	s := bufio.NewScanner(withoutMark(r))
+	s := bufio.NewScanner(filling{withoutMark(r)})
 	s.Buffer(make([]byte, 64<<10), maxRecord)
 	return s
+}
+
+// filling reads whole buffers, since a scanner looks at a long row anew after each read.
+type filling struct{ r io.Reader }
+
+func (f filling) Read(b []byte) (n int, err error) {
+	for n < len(b) && err == nil {
+		var more int
+		more, err = f.r.Read(b[n:])
+		n += more
+	}
+	return n, err
 }
 
 func withoutMark(r io.Reader) *bufio.Reader {

@@ -2,7 +2,6 @@ package sniff
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -11,51 +10,61 @@ import (
 	"strings"
 )
 
-var totalWord = regexp.MustCompile(`(?i)^\s*((grand |sub)?totals?|sum|summe|gesamt)\b`)
+var (
+	totalWord = regexp.MustCompile(`(?i)^\s*((grand |sub)?totals?|sum|summe|gesamt)\b`)
+	// rowCount is the last line of psql and sqlcmd.
+	rowCount = regexp.MustCompile(`^\(\d+ rows?( affected)?\)$`)
+)
 
-// inspect looks among the rows of the sample for what is none.
-func (s *sheet) inspect(f *File) error {
+// total is the place of a record's first value if that is a word for a sum, or else -1.
+func (r *record) total() int {
+	if i := slices.IndexFunc(r.cells, func(c cell) bool { return !c.empty() }); i >= 0 && totalWord.MatchString(r.cells[i].text) {
+		return i
+	}
+	return -1
+}
+
+// inspect tells of the records that are no rows. all says that the census is of the whole file.
+func (s *sheet) inspect(f *File, c *census, all bool) error {
 	p := &s.rows
-	if p.bare || len(p.fields) < 2 {
+	const flaw = "line %d has the wrong number of fields: %d, not %d"
+	if n := len(p.fields); len(c.top) > 0 && len(c.top[0].cells) != n {
+		p.flaw = fmt.Sprintf(flaw, c.top[0].line, len(c.top[0].cells), n)
+	} else if c.uneven.n > 0 {
+		p.flaw = fmt.Sprintf(flaw, c.uneven.line, c.cells, n)
+	}
+	if p.bare {
+		return nil
+	}
+	if c.shuffled.n > 0 {
+		return fmt.Errorf("line %d is a header with the names in another order: load the parts as files of their own", c.shuffled.line)
+	}
+	p.tidy = p.tidy || c.marked || c.clutter != nil
+	for _, w := range c.clutter {
+		p.warn("line %d is %s: such lines are left out", w.line, w.text)
+	}
+	if len(c.top) < 2 || s.header == nil || len(p.fields) < 2 {
 		return nil
 	}
 	columns := make([]column, len(p.fields))
+	copy(columns, newProfile(s.records(f.lines(), s.heads, topRows)).columns)
 	for i, x := range p.fields {
 		if x.kind != undecided {
 			columns[i].kind = x.kind
 		}
 	}
-	var rows []record
-	seen := map[string]bool{}
-	_ = s.read(bytes.NewReader(f.lines()), s.heads, func(r *record) bool { // a sample is less than maxRecord
-		what := s.clutter(r)
-		switch {
-		case r.line <= s.heads || r.raw == "":
-		case what == "":
-			c := *r
-			c.cells = slices.Clone(r.cells)
-			rows = append(rows[:min(2, len(rows))], c) // the first two and the last
-		case !seen[what]:
-			seen[what], p.tidy = true, true
-			p.warn("line %d is %s: such lines are left out", r.line, what)
-		}
-		return true
-	})
-	if len(rows) < 2 || s.names == nil {
-		return nil
-	}
-	bad, good := misfits(&rows[0], columns)
-	if next, _ := misfits(&rows[1], columns); bad > 0 && good == 0 && next == 0 && !rows[0].hasValue() && !p.described {
+	first := &c.top[0]
+	bad, good := misfits(first, columns)
+	if next, _ := misfits(&c.top[1], columns); bad > 0 && good == 0 && next == 0 && !first.hasValue() && !p.described {
 		return fmt.Errorf("line %d, below the header, has no values but units or more names: -H 'skip_lines: %d' skips it, and -H 'format: csv_with_names' -H 'column_separator: %s' loads it",
-			rows[0].line, rows[0].last, strings.ReplaceAll(s.separator, "\t", `\t`))
+			first.line, first.last, strings.ReplaceAll(s.separator, "\t", `\t`))
 	}
-	last := &rows[len(rows)-1]
-	if i := slices.IndexFunc(last.cells, func(c cell) bool { return !c.empty() }); f.whole && i >= 0 && totalWord.MatchString(last.cells[i].text) {
-		if i < len(columns) && !columns[i].kind.fits(last.cells[i].text) && !p.described {
-			s.total, p.tidy = last.raw, true
-			p.warn("line %d is a row of totals: left out", last.line)
+	if i := c.bottom.total(); all && i >= 0 {
+		if i < len(columns) && !columns[i].kind.fits(c.bottom.cells[i].text) && !p.described {
+			s.total, p.tidy = c.bottom.raw, true
+			p.warn("line %d is a row of totals: left out", c.bottom.line)
 		} else {
-			p.warn("line %d looks like a row of totals, and is loaded as a row: -H 'where: …' can leave it out", last.line)
+			p.warn("line %d looks like a row of totals, and is loaded as a row: -H 'where: …' can leave it out", c.bottom.line)
 		}
 	}
 	return nil
@@ -63,21 +72,48 @@ func (s *sheet) inspect(f *File) error {
 
 // clutter says what a record is that is no row, "" for a row.
 func (s *sheet) clutter(r *record) string {
-	isName := func(c cell, name string) bool { return strings.EqualFold(strings.TrimSpace(c.text), name) }
+	written := func(c cell) bool { return c.quoted || !c.empty() }
 	switch {
-	case s.rows.bare || len(s.rows.fields) < 2:
-	case len(r.cells) == 1 && r.filled() == 0:
+	case s.rows.bare:
+	case s.header != nil && (s.width > 1 || r.marked) && slices.EqualFunc(r.cells, s.header.cells, sameName):
+		return "the header again"
+	case s.width < 2:
+	case len(r.cells) == 1 && strings.Trim(r.raw, " \t\r\x1a") == "":
 		return "blank"
 	case len(r.cells) == 1 && strings.HasPrefix(r.raw, "```"):
 		return "a code fence"
-	case !s.rows.described && r.filled() == 0 && !slices.ContainsFunc(r.cells, func(c cell) bool { return c.quoted }):
+	case len(r.cells) == 1 && rowCount.MatchString(r.raw):
+		return "a count of the rows"
+	case (len(r.cells) == 1 || s.header != nil && !s.rows.described) && isRule(r.raw):
+		return "a rule"
+	case !s.rows.described && !slices.ContainsFunc(r.cells, written):
 		return "an empty row, of separators alone"
-	case s.names != nil && slices.EqualFunc(r.cells, s.names, isName):
-		return "the header again"
 	case s.total != "" && r.raw == s.total:
 		return "a row of totals"
 	}
 	return ""
+}
+
+// isRule reports whether a line is one of those that SQL clients and Markdown draw in a table.
+func isRule(line string) bool {
+	return strings.Trim(line, "-+|:,; \t") == "" && strings.Contains(line, "--")
+}
+
+func sameName(a, b cell) bool {
+	return strings.EqualFold(strings.TrimSpace(a.text), strings.TrimSpace(b.text))
+}
+
+// isShuffledHeader reports whether a record that is not the header has all of its names.
+func (s *sheet) isShuffledHeader(r *record) bool {
+	if s.header == nil || len(r.cells) != len(s.header.cells) || len(r.cells) < 2 {
+		return false
+	}
+	for _, name := range s.header.cells {
+		if !slices.ContainsFunc(r.cells, func(c cell) bool { return sameName(c, name) }) {
+			return false
+		}
+	}
+	return !r.hasValue()
 }
 
 func (s *sheet) walk(r io.Reader, visit func(line int, values []item) bool) error {
@@ -88,7 +124,7 @@ func (s *sheet) walk(r io.Reader, visit func(line int, values []item) bool) erro
 		}
 		values = values[:0]
 		for i, c := range r.cells {
-			values = append(values, item{field: s.rows.fields[i], text: c.text, null: c.raw == `\N`})
+			values = append(values, item{field: s.rows.fields[i], text: c.text, enclosed: c.quoted, null: c.raw == `\N`})
 		}
 		return visit(r.line, values)
 	})
@@ -104,8 +140,14 @@ func (s *sheet) convert(to io.Writer, from io.Reader, first bool) error {
 	var failed error
 	err := s.read(from, heads, func(r *record) bool {
 		out = out[:0]
+		skipped := r.line <= heads || s.clutter(r) != ""
+		if s.wary && !skipped {
+			if failed = s.surprise(r); failed != nil {
+				return false
+			}
+		}
 		switch {
-		case r.line <= heads || s.clutter(r) != "":
+		case skipped:
 			out = append(out, strings.Repeat(s.eol, r.last-r.line)...)
 		case len(r.cells) != len(s.rows.fields): // for the server to tell of
 			out = append(out, r.raw...)

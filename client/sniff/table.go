@@ -2,7 +2,9 @@ package sniff
 
 import (
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
@@ -58,6 +60,35 @@ func (k kind) fits(text string) bool {
 		return err == nil
 	}
 	return true
+}
+
+// takes reports whether the server reads a text as a value of the kind, or as none.
+func (k kind) takes(text string) bool {
+	var err error
+	switch text = strings.TrimSpace(text); {
+	case text == "":
+	case k == integer, k == fraction:
+		_, err = strconv.ParseFloat(text, 64)
+	case k == moment:
+		_, err = value.ParseDateTime([]byte(text), value.MaxDateTimeScale, time.UTC)
+	case k == boolean:
+		_, err = value.ParseBool([]byte(text))
+	}
+	return err == nil
+}
+
+// kindOfText is that of a column of such texts: fraction for any number.
+func kindOfText(text string) kind {
+	switch text = strings.TrimSpace(text); {
+	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"):
+		return boolean
+	case !strings.ContainsAny(text, "0123456789"):
+	case numbers.reads(text):
+		return fraction
+	case dates.reads(text):
+		return moment
+	}
+	return anyText
 }
 
 // isNull reports whether people write a text for "no value".

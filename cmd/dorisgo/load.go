@@ -145,7 +145,7 @@ func runLoad(cmd *cobra.Command, f *loadFlags, args []string) (any, error) {
 	}
 	defer client.Close()
 	o.Server = client
-	files := &loadFiles{target: target, server: client, options: o, sources: sources, opened: map[*bulkload.Source]*sniff.File{}}
+	files := &loadFiles{target: target, server: client, options: o, sources: sources}
 	if f.dryRun {
 		files.options.Retries = 0
 		return files.dryRun(cmd.Context())

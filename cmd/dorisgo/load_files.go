@@ -24,8 +24,8 @@ type loadFiles struct {
 	server  *streamload.Client
 	options bulkload.Options
 	sources []*bulkload.Source
-	// opened are the files that were looked at for a new table; a stream allows that once.
-	opened map[*bulkload.Source]*sniff.File
+	// first is the plan of the first source, if that was needed for the table.
+	first *sniff.Plan
 
 	asked bool
 	// columns are the table's, nil if they cannot be read; fresh says that it did not exist.
@@ -34,11 +34,9 @@ type loadFiles struct {
 }
 
 func (l *loadFiles) open(ctx context.Context, s *bulkload.Source) (*sniff.File, error) {
-	if f := l.opened[s]; f != nil {
-		return f, nil
-	}
 	o := l.target.sniff
 	o.Headers, o.AnyBytes, o.StreamBytes = l.options.Headers, !l.options.CheckUTF8, l.options.ChunkBytes
+	o.NewTable = l.fresh
 	return sniff.Open(ctx, s, o)
 }
 
@@ -55,43 +53,72 @@ func (l *loadFiles) findColumns(ctx context.Context) error {
 		return nil
 	case !refused:
 		return &bulkload.StopError{Err: fmt.Errorf("%w. Name frontends that run with --url or --host", err), Passing: true}
+	case t.dryRun && refusal.Code == http.StatusUnauthorized:
+		return fmt.Errorf("%w. Give the user with --user, and the password in DORISGO_PASSWORD or --password-file", err)
 	case refusal.Route || refusal.Code != http.StatusNotFound:
 		return nil // the load tells of a wrong login, and needs no columns
 	case !t.create && !t.dryRun:
 		return &bulkload.StopError{Err: fmt.Errorf("%w. --create makes table %s.%s from the file, and --dry-run shows its CREATE TABLE", err, t.db, t.table)}
 	}
-	var files []*sniff.File
-	for i, s := range l.sources {
-		if i > 0 && s.Once() { // its writer may wait for those before it to be read
-			continue
-		}
-		if l.opened[s], err = l.open(ctx, s); err != nil {
-			return &bulkload.StopError{Err: fmt.Errorf("%s: %w", s.Name, err)}
-		}
-		files = append(files, l.opened[s])
-	}
-	if l.columns, err = sniff.Columns(ctx, files); err == nil && !t.dryRun {
+	l.fresh = true
+	if err = l.draft(ctx); err == nil && !t.dryRun {
 		err = t.createTable(ctx, l.columns)
 	}
-	if l.fresh = true; err != nil {
+	if err != nil {
 		return &bulkload.StopError{Err: err}
 	}
 	return nil
 }
 
-func (l *loadFiles) plan(ctx context.Context, s *bulkload.Source) (*sniff.Plan, error) {
+// draft finds the columns of a new table. Whatever refuses the first source does so here,
+// before there is a table that the next attempt would have to fit.
+func (l *loadFiles) draft(ctx context.Context) error {
+	var d sniff.Draft
+	var first *sniff.File
+	for i, s := range l.sources {
+		if i > 0 && s.Once() { // its writer may wait for those before it to be read
+			continue
+		}
+		f, err := l.open(ctx, s)
+		if err == nil {
+			err = d.Add(ctx, f)
+		}
+		switch {
+		case err != nil && i > 0:
+			return fmt.Errorf("%s: %w", s.Name, err)
+		case err != nil:
+			return err
+		case i == 0:
+			first = f
+		}
+	}
+	var err error
+	if l.columns, err = d.Columns(); err == nil {
+		l.first, err = first.Into(ctx, l.columns)
+	}
+	return err
+}
+
+// into is the plan of a source, without what the command adds to it.
+func (l *loadFiles) into(ctx context.Context, s *bulkload.Source) (*sniff.Plan, error) {
 	if !l.asked {
 		l.asked = true
 		if err := l.findColumns(ctx); err != nil {
 			return nil, err
+		}
+		if l.first != nil {
+			return l.first, nil
 		}
 	}
 	f, err := l.open(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	delete(l.opened, s)
-	p, err := f.Into(ctx, l.columns)
+	return f.Into(ctx, l.columns)
+}
+
+func (l *loadFiles) plan(ctx context.Context, s *bulkload.Source) (*sniff.Plan, error) {
+	p, err := l.into(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -166,9 +193,12 @@ func (l *loadFiles) dryRun(ctx context.Context) (any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Name, err)
 		}
-		f := dryFile{File: s.Name, Found: p.Found, Warnings: p.Warnings, Headers: p.Headers}
+		f := dryFile{File: s.Name, Found: p.Found, Headers: p.Headers}
 		if f.Columns, f.Rows, err = p.Rows(ctx, previewRows); err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Name, err)
+		}
+		if f.Warnings = p.Warnings; l.fresh && !l.target.create && len(d.Files) == 0 {
+			f.Warnings = append(f.Warnings, "the table does not exist: --create makes it")
 		}
 		d.Files = append(d.Files, f)
 	}
@@ -178,29 +208,44 @@ func (l *loadFiles) dryRun(ctx context.Context) (any, error) {
 	return d, nil
 }
 
+// previewRunes is how much of a value the text of --dry-run shows.
+const previewRunes = 60
+
+// previewCell is a value as a cell of a table on a terminal, in quotes if it could be mistaken.
+func previewCell(text string) string {
+	if runes := []rune(text); len(runes) > previewRunes {
+		text = string(runes[:previewRunes]) + "…"
+	}
+	if text == "NULL" || text != strings.TrimSpace(text) || strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strconv.Quote(text)
+	}
+	return text
+}
+
 // WriteText implements output.Texter.
 func (d dryRun) WriteText(to io.Writer) error {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	if d.Statement != "" {
 		fmt.Fprintf(w, "%s;\n\n", d.Statement)
 	}
-	shown := func(text string) string {
-		if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
-			return strconv.Quote(text)
-		}
-		return text
-	}
 	for _, f := range d.Files {
 		fmt.Fprintf(w, "found: %s: %s\n", f.File, f.Found)
 		for _, text := range f.Warnings {
 			fmt.Fprintf(w, "warning: %s: %s\n", f.File, text)
 		}
-		fmt.Fprintln(w, strings.Join(f.Columns, "\t"))
+		for _, name := range slices.Sorted(maps.Keys(f.Headers)) {
+			fmt.Fprintf(w, "header: %s: %s\n", name, strings.ReplaceAll(f.Headers[name], "\t", `\t`))
+		}
+		names := make([]string, len(f.Columns))
+		for i, name := range f.Columns {
+			names[i] = previewCell(name)
+		}
+		fmt.Fprintln(w, strings.Join(names, "\t"))
 		for _, row := range f.Rows {
 			cells := slices.Repeat([]string{"NULL"}, len(row))
 			for i, v := range row {
 				if v != nil {
-					cells[i] = shown(*v)
+					cells[i] = previewCell(*v)
 				}
 			}
 			fmt.Fprintln(w, strings.Join(cells, "\t"))
