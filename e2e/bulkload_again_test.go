@@ -62,6 +62,7 @@ func TestLoadCommandMakesTheTable(t *testing.T) {
 		want string
 	}{
 		{load, 1, "--create makes table db.people"},
+		{append(load, "--create", "-H", "skip_lines: 0"), 1, "so no table is made"},
 		{append(load, "--dry-run"), 0, "`price` DECIMAL(18,2)"},
 		{append(load, "--create"), 0, "'n/a' in line 5 "},
 		{[]string{"load", "-P", fmt.Sprint(a.mysql), "--max_byte_per_task", "1", "-H", "encolse:'", file}, 0, "did you mean enclose?"},

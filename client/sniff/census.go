@@ -2,6 +2,7 @@ package sniff
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -123,6 +124,10 @@ func (s *sheet) settleQuotes(ctx context.Context, f *File, all bool) (*census, e
 		s.quote, fixed = 0, true
 	}
 	c, err := s.count(ctx, f, s.dialect, all)
+	if errors.Is(err, errLongRow) && !fixed {
+		c.malformed.add(&record{line: c.bottom.last + 1})
+		c.runaway, err = c.malformed, nil
+	}
 	if err != nil || fixed {
 		return c, err
 	}
@@ -142,12 +147,12 @@ func (s *sheet) settleQuotes(ctx context.Context, f *File, all bool) (*census, e
 		stray = c.merged
 	}
 	switch {
-	case stray.n > c.quoted.n || tabs && stray.n > 0:
+	case stray.n > c.quoted.n || tabs && stray.n > 0 || s.rows.described && c.runaway.n > 0:
 		s.quote = 0
 		s.rows.warn("quotes are read as data, since line %d has one that encloses no field; -H 'enclose: \"' reads them as quotes", stray.line)
 		return s.count(ctx, f, s.dialect, all)
 	case c.runaway.n > 0:
-		return nil, fmt.Errorf("a quote on line %d is not closed, and would make one row of lines %d to %d: mend the line, or read all quotes as data with -H 'enclose:'", c.runaway.line, c.runaway.line, c.runaway.last)
+		return nil, fmt.Errorf("a quote on line %d is not closed, and would make one row of several lines: mend the line, or read all quotes as data with -H 'enclose:'", c.runaway.line)
 	case stray.n > 0:
 		s.rows.warn("line %d has a quote within a quoted field that is not doubled: it is read as data", stray.line)
 	case c.merged.last > c.merged.line:

@@ -3,6 +3,7 @@ package sniff
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -154,6 +155,9 @@ type plan struct {
 func (f *File) lay(ctx context.Context, t *table) (text, error) {
 	if format := f.format(); format == "json" || format == "" && f.looksLikeJSON(t) {
 		return f.layJSON(ctx, t)
+	}
+	if start := bytes.TrimSpace(f.sample); t.fresh && bytes.HasPrefix(start, []byte("[")) && (json.Valid(start) || !f.whole && bytes.HasPrefix(start, []byte("[["))) {
+		return nil, errors.New("this is a JSON array without objects, whose keys would name the columns: write each row as an object, or as a line of CSV")
 	}
 	return f.layCSV(ctx, t)
 }

@@ -32,21 +32,21 @@ func (s *sheet) findNames(sample []byte, candidates []dialect, t *table) (header
 }
 
 // withRowNames is a record as a header. R's write.table has no cell in it for the first field
-// of the rows, which numbers or names them.
+// of the rows, which numbers or names them. Rows with a field too many must not pass for that,
+// so its quotes are needed, around numbers too, or its blanks between fields.
 func withRowNames(records []record, i int) *record {
 	r, below := records[i], records[i+1:]
-	if len(below) == 0 || !r.cells[0].quoted && below[0].cells[0].text != "1" {
+	if len(below) == 0 || slices.ContainsFunc(r.cells, func(c cell) bool { return !c.quoted }) {
 		return &r
 	}
-	ended := true // by a separator, which also makes a row wider
+	blanks, bare := quotedWords.MatchString(r.raw+"\n"), false
 	for k, row := range below {
-		if len(row.cells) != len(r.cells)+1 || !(r.cells[0].quoted && row.cells[0].quoted) && (len(r.cells) == 1 || atoi(row.cells[0].text) != k+1) {
+		if len(row.cells) != len(r.cells)+1 || !row.cells[0].quoted || !blanks && atoi(row.cells[0].text) != k+1 {
 			return &r
 		}
-		ended = ended && row.cells[len(r.cells)].empty()
+		bare = bare || slices.ContainsFunc(row.cells, func(c cell) bool { return !c.quoted && !c.empty() })
 	}
-	// A title is one cell narrower too, but a header follows it.
-	if !ended && (isDigits(below[0].cells[0].text) || below[0].hasValue()) {
+	if bare || blanks {
 		r.cells = append([]cell{{}}, r.cells...)
 	}
 	return &r
@@ -166,6 +166,10 @@ func newProfile(records []record) *profile {
 	records = body(records)
 	n, _ := width(records)
 	p := &profile{columns: make([]column, n), rows: ofWidth(records, n)}
+	if len(p.rows) > 0 && !p.rows[0].hasValue() { // a header comes again where files were joined
+		top := p.rows[0].raw
+		p.rows = p.rows[:1+len(slices.DeleteFunc(p.rows[1:], func(r record) bool { return r.raw == top }))]
+	}
 	if last := len(p.rows) - 1; last > 1 && p.rows[last].total() >= 0 {
 		p.rows = p.rows[:last]
 	}

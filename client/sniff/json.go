@@ -30,6 +30,9 @@ type objects struct {
 	spellings map[string]*field
 	// heads counts the lines of a title.
 	heads int
+	// seen counts the rows that findKeys saw. wrapper is a key of the first with an array of objects.
+	seen    int
+	wrapper string
 }
 
 func (o *objects) plan() *plan { return &o.rows }
@@ -132,6 +135,9 @@ func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 	if err := f.scan(ctx, all, func(r io.Reader) error { return o.findKeys(ctx, r, all || f.whole) }); err != nil {
 		return nil, err
 	}
+	if t.fresh && o.seen == 1 && o.wrapper != "" {
+		p.doubt = fmt.Sprintf("the file is one object, and so one row. If the rows are in %s, write the CREATE TABLE and give %s", o.wrapper, unwrap(o.wrapper))
+	}
 	if t.fresh || t.sources == nil {
 		return o, nil
 	}
@@ -141,6 +147,13 @@ func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 			extra = append(extra, x.name)
 		}
 	}
+	if len(extra) == len(p.fields) && extra != nil && !p.described {
+		cure := "-H 'jsonpaths: …' maps keys to columns"
+		if o.wrapper != "" {
+			cure = unwrap(o.wrapper) + " loads the rows in " + o.wrapper
+		}
+		return nil, fmt.Errorf("the table has no column for any key (%s), so that all rows would be empty: %s", listOf("key", extra), cure)
+	}
 	if extra != nil {
 		p.warn("the table has no %s: left out", listOf("column", extra))
 	}
@@ -149,6 +162,11 @@ func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 	}
 	p.nameHidden(t)
 	return o, nil
+}
+
+// unwrap are the flags for rows that are an array under a key, as an API returns them.
+func unwrap(key string) string {
+	return "-H 'format: json' -H 'json_root: $." + key + "' -H 'strip_outer_array: true'"
 }
 
 func (o *objects) dropRemarks() {
@@ -169,16 +187,22 @@ func (o *objects) findKeys(ctx context.Context, r io.Reader, whole bool) error {
 			o.dropRemarks()
 			return true
 		}
+		if len(bytes.TrimSpace(row)) == 0 {
+			return true
+		}
+		o.seen++
 		for m := range members(row) {
-			o.field(m.key)
+			if o.field(m.key); o.seen == 1 && o.wrapper == "" && m.value[0] == '[' && beginsWithObject(m.value) {
+				o.wrapper = string(m.key)
+			}
 		}
 		// This takes longer than all else, and the server does it again.
-		if check := o.table.fresh || n <= topRows; check && p.flaw == "" && !p.uncut && len(bytes.TrimSpace(row)) > 0 && !json.Valid(row) {
+		if check := o.table.fresh || n <= topRows; check && p.flaw == "" && !p.uncut && !json.Valid(row) {
 			p.flaw = fmt.Sprintf("line %d is not JSON (%v)", n, json.Unmarshal(row, new(json.RawMessage)))
 		}
 		return ctx.Err() == nil
 	})
-	if _, syntax := errors.AsType[*json.SyntaxError](err); whole && (syntax || errors.Is(err, io.ErrUnexpectedEOF)) {
+	if _, syntax := errors.AsType[*json.SyntaxError](err); whole && (syntax || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF)) {
 		p.flaw, err = err.Error(), nil
 	}
 	return err

@@ -222,9 +222,11 @@ type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
+var errLongRow = fmt.Errorf("a row has more than %d MB: is a quote not closed? -H 'enclose:' reads quotes as data", maxRecord>>20)
+
 func scanError(s *bufio.Scanner) error {
 	if errors.Is(s.Err(), bufio.ErrTooLong) {
-		return fmt.Errorf("a row has more than %d MB: is a quote not closed? -H 'enclose:' reads quotes as data", maxRecord>>20)
+		return errLongRow
 	}
 	return s.Err()
 }

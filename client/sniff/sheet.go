@@ -108,6 +108,9 @@ func (s *sheet) isShuffledHeader(r *record) bool {
 	if s.header == nil || len(r.cells) != len(s.header.cells) || len(r.cells) < 2 {
 		return false
 	}
+	if d := len(r.raw) - len(s.header.raw); max(d, -d) > 2*len(r.cells) { // more than quotes explain
+		return false
+	}
 	for _, name := range s.header.cells {
 		if !slices.ContainsFunc(r.cells, func(c cell) bool { return sameName(c, name) }) {
 			return false

@@ -107,7 +107,9 @@ func TestInto(t *testing.T) {
 		{"a line end among tabs", "id\tname\tborn\tprice\n1\t\"a\nb\"\t\t\n", Options{}, "1|a\nb||| enclose:\" skip_lines:1 []"},
 		{"two stray quotes among commas", head + "1,\"a,,\n2,b\",,\n", Options{}, "quotes make one row of lines 2 to 3"},
 		{"a quote that is not closed", head + "1,\"a\",,\n2,\"b,,\n3,\"c\",,\n", Options{}, "a quote on line 3 is not closed"},
-		{"a backslash", head + `1,"a\",b",,` + "\n", Options{}, `1|a",b||| column_separator:, enclose:" escape:\ `},
+		{"in a script's load", head + "1,\"a\",,\n2,\"b,,\n3,\"c\",,\n", Options{Headers: map[string]string{"column_separator": ",", "skip_lines": "1"}}, `1|"a"|||2|"b|||3|"c"|||`},
+		{"a field too many is no row's name", head + "1,Lee, Ann,,5\n2,Ray, Bob,,6\n", Options{}, "line 2 has the wrong number of fields: 5, not 4"},
+		{"a backslash", head + `1,"a\",b",,5` + "\n", Options{}, `1|a",b||5| column_separator:, enclose:" escape:\ `},
 		{"a backslash that is none", head + `1,"C:\",,` + "\n", Options{}, `1|C:\||| column_separator:, enclose:" skip_lines:1 []`},
 		{"joined files", "\ufeff" + head + "1,a,,\n\ufeff\"id\",name,born,price\n\ufeff2,b,,\n", Options{}, "the header again: such lines are left out] sent:\n1,a,,\n\n2,b,,\n"},
 		{"in two orders", head + "1,a,,\nname,id,born,price\nb,2,,\n", Options{}, "line 3 is a header with the names in another order"},
@@ -123,6 +125,7 @@ func TestInto(t *testing.T) {
 		{"R", `"id" "name" "born" "price"` + "\n" + `"7" 1 "Zoë" 1990-05-17 1234.5` + "\n", Options{}, row + ` column_separator:\x20 columns:` + "`c1`,`id`"},
 		{"a bank", "Account:;12345;;\nBalance;1.000,00;;\n\nid;name;born;price\n1;Zoë;17.05.1990;+1.234,5\n", Options{}, row},
 		{"a preview of bad rows", head + "1,a,soon,\n2,b\n3,c,,\n", Options{}, `line 3 has the wrong number of fields: 2, not 4: the server will refuse such rows column born cannot hold "soon" on line 2`},
+		{"rows under a key", `{"data":[{"id":1}]}`, Options{}, "-H 'json_root: $.data'"},
 		{"a workbook", "PK\x03\x04", Options{}, "save the sheet as CSV"},
 	} {
 		if got := outcome(t, tt.text, tt.o, people); !strings.Contains(got, tt.want) {
@@ -192,6 +195,10 @@ func TestHeaderOfANewTable(t *testing.T) {
 		{"Report\n1,x\n2,y\n", "", "line 1 has the wrong number of fields: 1, not 2, so no table is made", ""},
 		{"a,b\nx,1\ny\nz,3\n", "", "line 3 has the wrong number of fields: 1, not 2, so no table is made", ""},
 		{"{\"a\":1}\n{\"a\":NaN}\n", "", "line 2 is not JSON (invalid character 'N'", ""},
+		{`[{"a":1},{"a":2}`, "", "the JSON array has no end", ""},
+		{`[[1,2],[3,4]]`, "", "this is a JSON array without objects", ""},
+		{`{"data":[{"a":1}]}`, "", "[{data JSON}]", "If the rows are in data"},
+		{"a,b\nx,1\n\ufeffa,b\ny,2\n", "", ab, "[line 3 is the header again"},
 		{"id,qty\n1,2\n2,3\nTotal,5\n", "", "[{id BIGINT} {qty BIGINT}]1|2|2|3| ", "a row of totals: left out"},
 		{"Report\n{\"a\":\"x\",\"b\":1}\n{\"a\":\"y\",\"b\":2}\n", "", ab, "the text above the JSON"},
 	} {
