@@ -33,7 +33,7 @@ type FE struct {
 	PeerCA       Text `key:"peer_tls_ca" default:"" doc:"PEM file with the authorities that other nodes' certificates have to come from; empty verifies none"`
 	Heartbeat    Int  `key:"heartbeat_interval_second" default:"1" range:"1..3600" doc:"pause between heartbeats to a backend, in seconds"`
 	HeartbeatTry Int  `key:"max_backend_heartbeat_failure_tolerance_count" default:"3" range:"1..1000" doc:"missed heartbeats after which a backend counts as dead"`
-	Election     Int  `key:"election_timeout_ms" default:"500" range:"500..5000" doc:"how long the frontends may not hear from the leading one before they elect another, in milliseconds and alike on each of them: replacing one that fails takes up to three times as long, and the lead stays where machines or networks stall for less"`
+	Election     Int  `key:"election_timeout_ms" default:"500" range:"500..5000" doc:"how long the frontends may not hear from the leader before they elect another, in milliseconds and alike on each of them: replacing one that fails takes up to three times as long, and the leader stays where machines or networks stall for less"`
 	Snapshot     Int  `key:"edit_log_roll_num" default:"50000" range:"100..100000000" doc:"raft log entries between two snapshots of the catalog"`
 	HoldLevel    Bool `key:"hold_feature_level" default:"false" mutable:"cluster" doc:"do not let the cluster use what only its newer builds know; until it does, nodes can go back to an older build"`
 	LevelAfter   Int  `key:"feature_level_delay_second" default:"600" range:"1..31536000" doc:"how long all nodes must know what a newer build brings before the cluster uses it, in seconds"`
@@ -68,7 +68,7 @@ type FE struct {
 	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it"`
 	DataBytes    Int  `key:"group_commit_data_bytes_default_value" default:"67108864" range:"1..2147483647" mutable:"true" doc:"group_commit_data_bytes of new tables that do not set it"`
 	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"have the backend behind a public or private endpoint pass group commit Stream Loads on to the one that takes those of their table; needs the key of the same name on backends"`
-	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers answer group commit Stream Loads in turn, whichever frontend they reach: sign-in, checks and the choice of the backend"`
+	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers answer group commit Stream Loads in turn, whichever frontend they reach: login, checks and the choice of the backend"`
 	WaitInternal Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"make every group commit load wait until its group is visible"`
 	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token"`
 	MaxTokens    Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"tokens that the frontends remember, in about 45 bytes each; beyond it new loads with a token are refused"`

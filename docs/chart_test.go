@@ -59,3 +59,23 @@ func chart(t *testing.T) string {
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" `+
 		`font-family="system-ui, sans-serif" font-size="13" fill="#79828d">`+"\n%s</svg>\n", width, y, b.String())
 }
+
+// A measured figure has its home, with its method, in benchmarks.md. The README only quotes some.
+func TestReadmeQuotesTheBenchmarks(t *testing.T) {
+	_, section, _ := strings.Cut(read(t, "../README.md"), "\n## Speed\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	number := regexp.MustCompile(`\d+([,.]\d+)+`)
+	measured := map[string]bool{}
+	for _, figure := range number.FindAllString(read(t, "benchmarks.md"), -1) {
+		measured[figure] = true
+	}
+	quoted := number.FindAllString(section, -1)
+	if len(quoted) == 0 {
+		t.Error("the README has no section Speed with figures")
+	}
+	for _, figure := range quoted {
+		if !measured[figure] {
+			t.Errorf("the README quotes %s, which docs/benchmarks.md does not have", figure)
+		}
+	}
+}

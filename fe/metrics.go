@@ -17,7 +17,7 @@ import (
 var MetricList metric.List
 
 var (
-	isLeader    = MetricList.Gauge("dorisgo_fe_is_leader", "0 or 1", "1 on the frontend that leads. The sum over all frontends is 1; 0 for more than a moment means that nothing can be committed.")
+	isLeader    = MetricList.Gauge("dorisgo_fe_is_leader", "0 or 1", "1 on the leader. The sum over all frontends is 1; 0 for more than a moment means that nothing can be committed.")
 	appliedAt   = MetricList.Gauge("dorisgo_fe_applied_index", "commands", "How far this frontend has followed the metadata. All frontends have nearly the same number; one that stays behind does not catch up.")
 	level       = MetricList.Gauge("dorisgo_fe_feature_level", "level", "What all nodes of the cluster know. It grows after an upgrade; builds that do not know it are refused from then on.")
 	snapshots   = MetricList.Counter("dorisgo_fe_snapshots_sent_total", "snapshots", "Snapshots of the metadata sent to another frontend, which was too far behind for the log. One that needs several in a row does not catch up.", "frontend")
@@ -33,10 +33,10 @@ var (
 	reusedTokens = MetricList.Gauge("dorisgo_fe_reused_tokens", "tokens", "Those of them under which different rows were stored. Above 0, a client reuses tokens.")
 	committed    = MetricList.Gauge("dorisgo_fe_committed_txns", "transactions", "Transactions that are committed and not visible yet. If it stays above 0, backends do not publish.")
 	lostGroups   = MetricList.Gauge("dorisgo_fe_lost_groups", "groups", "Groups of which acknowledged rows are lost, until CLEAN LABEL acknowledges the loss.")
-	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `wal_set_aside`, `damaged_tablet` (no sound replica), `unsettled`, `erased` and `orphans` (after `fe recover`). Only the frontend that leads has it.", "kind")
-	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the frontend that leads: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
+	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `wal_set_aside`, `damaged_tablet` (no sound replica), `unsettled`, `erased` and `orphans` (after `fe recover`). Only the leader has it.", "kind")
+	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the leader: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
 
-	unhealthy  = MetricList.Gauge("dorisgo_fe_unhealthy_tablets", "tablets", "Tablets that have fewer complete replicas than they should. Only the frontend that leads has it.")
+	unhealthy  = MetricList.Gauge("dorisgo_fe_unhealthy_tablets", "tablets", "Tablets that have fewer complete replicas than they should. Only the leader has it.")
 	cloning    = MetricList.Gauge("dorisgo_fe_running_clones", "replicas", "Replicas that are being copied from others.")
 	clones     = MetricList.Counter("dorisgo_fe_clones_total", "replicas", "Copies of replicas that ended, by result: success or failure.", "result")
 	cloneBytes = MetricList.Counter("dorisgo_fe_clone_bytes_total", "bytes", "Bytes copied for them.")

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	nodeInfo   = MetricList.Gauge("node_info", "nodes", "On the frontend that leads, by type: is_master (1), fe_node_num and be_node_num (state total, alive or decommissioned).", "type", "state")
+	nodeInfo   = MetricList.Gauge("node_info", "nodes", "On the leader, by type: is_master (1), fe_node_num and be_node_num (state total, alive or decommissioned).", "type", "state")
 	requests   = MetricList.Counter("doris_fe_request_total", "commands", "Commands of MySQL clients.")
 	queries    = MetricList.Counter("doris_fe_query_total", "queries", "Queries that ended.")
 	queryErrs  = MetricList.Counter("doris_fe_query_err", "queries", "Those that failed.")
@@ -24,8 +24,8 @@ var (
 	imagesSent = MetricList.Counter("doris_fe_image_push", "snapshots", "The sum of `dorisgo_fe_snapshots_sent_total`, as type success.", "type")
 	scheduled  = MetricList.Gauge("doris_fe_scheduled_tablet_num", "replicas", "`dorisgo_fe_running_clones` by Doris' name.")
 	txnStatus  = MetricList.Gauge("doris_fe_txn_status", "transactions", "Unfinished transactions by type: prepare, precommitted or committed.", "type")
-	tabletNum  = MetricList.Gauge("doris_fe_tablet_num", "replicas", "Replicas of each backend, on the frontend that leads.", "backend")
-	scores     = MetricList.Gauge("doris_fe_tablet_max_compaction_score", "rowsets", "Rowsets of a backend's replica that has most, on the frontend that leads.", "backend")
+	tabletNum  = MetricList.Gauge("doris_fe_tablet_num", "replicas", "Replicas of each backend, on the leader.", "backend")
+	scores     = MetricList.Gauge("doris_fe_tablet_max_compaction_score", "rowsets", "Rowsets of a backend's replica that has most, on the leader.", "backend")
 	topScore   = MetricList.Gauge("doris_fe_max_tablet_compaction_score", "rowsets", "The greatest of these.")
 )
 

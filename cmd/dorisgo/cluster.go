@@ -19,7 +19,7 @@ func clusterCommand() *cobra.Command {
 		Example: "  dorisgo cluster status -H db1,db2,db3",
 	}, func(ctx context.Context, s *client.Conn, _ []string) (any, error) { return found(admin.Look(ctx, s)) }),
 		askCluster(&cobra.Command{
-			Use: "health", Short: "Exit with 0 if the cluster is whole, otherwise with 1 and the reasons", Args: cobra.NoArgs,
+			Use: "health", Short: "Exit with 0 if the cluster is healthy, otherwise with 1 and the reasons", Args: cobra.NoArgs,
 			Example: "  until dorisgo cluster health -H db1,db2,db3; do sleep 5; done",
 		}, func(ctx context.Context, s *client.Conn, _ []string) (any, error) {
 			status, err := admin.Look(ctx, s)

@@ -19,7 +19,7 @@ func tableCommand() *cobra.Command {
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.Tables(ctx, s, first(args)))
 	}, databaseNames), askCluster(&cobra.Command{
-		Use: "show DATABASE.TABLE", Short: "Show a table: its size, where its replicas are, and which are not whole", Args: cobra.ExactArgs(1),
+		Use: "show DATABASE.TABLE", Short: "Show a table: its size, where its replicas are, and which are unhealthy", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo table show shop.orders -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		t, err := admin.ParseTable(args[0])
@@ -52,7 +52,7 @@ func tabletCommand() *cobra.Command {
 		}
 		return found(admin.Replicas(ctx, s, t, unhealthy))
 	})
-	list.Flags().BoolVar(&unhealthy, "unhealthy", false, "only those that are not whole")
+	list.Flags().BoolVar(&unhealthy, "unhealthy", false, "only those that are missing or incomplete")
 	c.AddCommand(list, askCluster(&cobra.Command{
 		Use: "show TABLET_ID", Short: "Show where a tablet belongs, and its replicas", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo tablet show 10007 -H db1",

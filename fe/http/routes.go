@@ -98,7 +98,7 @@ var paths = []path{
 	}, (*Server).setConfig, false},
 	{route.Doc{
 		Pattern: "GET /api/bootstrap",
-		Does:    "Whether this frontend is ready. Its ports, version and position in the metadata are there for who sends the right `cluster_id` and `token`; `queryPort` also for who signs in.",
+		Does:    "Whether this frontend is ready. Its ports, version and position in the metadata are shown to whoever sends the right `cluster_id` and `token`; `queryPort` also after a login.",
 		Example: "/api/bootstrap",
 		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},
