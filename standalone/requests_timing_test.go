@@ -1,14 +1,9 @@
 package standalone
 
 import (
-	"bufio"
 	"bytes"
-	"context"
 	"encoding/binary"
 	"fmt"
-	"io"
-	"log/slog"
-	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,7 +13,6 @@ import (
 	"time"
 
 	"dorisgo/bench"
-	"dorisgo/conf"
 )
 
 // These benchmarks measure whole requests, from the socket to the answer. Their clients
@@ -115,34 +109,6 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func must(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
-}
-
-// serve starts a server with the table d.t, whose key is its first column. Its groups are
-// sealed by size, so that a slow machine makes the same ones.
-func serve(b *testing.B, columns int, keys, properties string) (*Standalone, *bench.Table) {
-	cfg := Config{DataDir: b.TempDir(), FE: conf.DefaultFE(), BE: conf.DefaultBE(), Host: "127.0.0.1", Logger: slog.New(slog.DiscardHandler)}
-	for _, load := range []func(conf.Source) ([]string, error){cfg.FE.Load, cfg.BE.Load} {
-		_, err := load(conf.Source{Sets: Dirs(cfg.DataDir), Shared: true})
-		must(b, err)
-	}
-	s, err := Start(b.Context(), cfg)
-	must(b, err)
-	b.Cleanup(func() { must(b, s.Stop(context.Background())) })
-	table, err := bench.TableByColumns(columns)
-	must(b, err)
-	key, _, _ := strings.Cut(table.Definitions(), " ")
-	c := dialMySQL(b, s)
-	c.query("CREATE DATABASE d")
-	c.query(fmt.Sprintf(`CREATE TABLE d.t (%s) %s KEY(%s) DISTRIBUTED BY HASH(%[3]s) BUCKETS 1 `+
-		`PROPERTIES ("replication_num" = "1", "group_commit_data_bytes" = "8388608"%s)`, table.Definitions(), keys, key, properties))
-	return s, table
-}
-
 // Types of parameters in the binary protocol.
 const (
 	typeLong    = 0x03
@@ -173,88 +139,4 @@ func parameters(b *testing.B, table *bench.Table, csv string) (types, values []b
 		}
 	}
 	return types, values
-}
-
-// client is a connection that speaks just enough of MySQL's protocol, or of HTTP.
-type client struct {
-	b *testing.B
-	w io.Writer
-	r *bufio.Reader
-}
-
-func dial(b *testing.B, port int) *client {
-	nc, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-	must(b, err)
-	b.Cleanup(func() { nc.Close() })
-	must(b, nc.SetDeadline(time.Now().Add(10*time.Minute)))
-	return &client{b, nc, bufio.NewReader(nc)}
-}
-
-// load sends a Stream Load and reads its answer, which ends with a line of a brace.
-func (c *client) load(request []byte) error {
-	_, err := c.w.Write(request)
-	for line := []byte(nil); err == nil && string(line) != "}\n"; line, err = c.r.ReadSlice('\n') {
-		if bytes.Contains(line, []byte(`"Message"`)) && !bytes.Contains(line, []byte(`"OK"`)) {
-			return fmt.Errorf("the load failed: %s", line)
-		}
-	}
-	return err
-}
-
-func dialMySQL(b *testing.B, s *Standalone) *client {
-	const protocol41, secureConnection, utf8mb4 = 0x200, 0x8000, 45
-	c := dial(b, s.Ports.MySQL)
-	_, err := c.read()
-	must(b, err)
-	login := binary.LittleEndian.AppendUint32(nil, protocol41|secureConnection)
-	login = append(append(append(login, 0, 0, 0, 1, utf8mb4), make([]byte, 23)...), "root\x00\x00"...)
-	must(b, c.exchange(packet(1, login), 0))
-	return c
-}
-
-func packet(sequence int, payload []byte) []byte {
-	return append(binary.LittleEndian.AppendUint32(nil, uint32(sequence<<24|len(payload))), payload...)
-}
-
-// read returns the next payload, which is valid until the one after it.
-func (c *client) read() ([]byte, error) {
-	p, err := c.r.Peek(4)
-	if err == nil {
-		p, err = c.r.Peek(4 + int(binary.LittleEndian.Uint32(p)&(1<<24-1)))
-	}
-	if err != nil {
-		return nil, err
-	}
-	if p[4] == 0xff {
-		return nil, fmt.Errorf("the server refused: %s", p[7:])
-	}
-	_, err = c.r.Discard(len(p))
-	return p[4:], err
-}
-
-// exchange sends a packet, and reads one of the answer, or as many as have some EOF packets.
-func (c *client) exchange(packet []byte, eofs int) error {
-	if _, err := c.w.Write(packet); err != nil {
-		return err
-	}
-	for {
-		p, err := c.read()
-		if err == nil && p[0] == 0xfe {
-			eofs--
-		}
-		if err != nil || eofs == 0 {
-			return err
-		}
-	}
-}
-
-func (c *client) query(sql string) { must(c.b, c.exchange(packet(0, []byte("\x03"+sql)), 0)) }
-
-// prepare prepares the connection's first statement and executes it once, with its types. It
-// returns the packet of later executions. eofs is 2 for a statement with a result, or else 0.
-func (c *client) prepare(sql string, types, values []byte, eofs int) []byte {
-	must(c.b, c.exchange(packet(0, []byte("\x16"+sql)), max(eofs, 1)))
-	head := append([]byte{0x17, 1, 0, 0, 0, 0, 1, 0, 0, 0}, make([]byte, (len(types)/2+7)/8)...)
-	must(c.b, c.exchange(packet(0, bytes.Join([][]byte{head, {1}, types, values}, nil)), eofs))
-	return packet(0, bytes.Join([][]byte{head, {0}, values}, nil))
 }
