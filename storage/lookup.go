@@ -26,6 +26,8 @@ type Lookup struct {
 	Columns []value.Column
 	// MaxBytes bounds the answer, which is ExceededLimit beyond it; 0 for 512 MiB.
 	MaxBytes int
+	// Spare, if it is set, is a block whose memory the answer may take.
+	Spare *block.Block
 }
 
 // RowsByKey returns the rows of full keys (pk.AppendKey) in the order of the keys, and for
@@ -94,7 +96,7 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 			err = cerr
 		}
 	}()
-	a := newAnswer(s, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes))
+	a := newAnswer(s, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes), l.Spare)
 	if len(s.rowsets) == 0 {
 		return a.rows, nil
 	}
@@ -141,7 +143,7 @@ func (e *Engine) lookupStored(ctx context.Context, l Lookup, search func(*pk.Vie
 	if err != nil {
 		return nil, err
 	}
-	a := newAnswer(nil, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes))
+	a := newAnswer(nil, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes), l.Spare)
 	if err := errors.Join(search(v, a), v.Close(), ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -175,8 +177,13 @@ type answer struct {
 	missing map[*tablet.Rowset][]missingRow
 }
 
-func newAnswer(s *Snapshot, cols []value.Column, most int) *answer {
-	return &answer{s: s, decoder: pk.RowDecoder{Columns: cols}, rows: block.New(value.Types(cols)), most: most}
+// newAnswer collects its rows in the memory of a block, unless that is nil.
+func newAnswer(s *Snapshot, cols []value.Column, most int, rows *block.Block) *answer {
+	if rows == nil {
+		rows = new(block.Block)
+	}
+	rows.Reuse(value.Types(cols))
+	return &answer{s: s, decoder: pk.RowDecoder{Columns: cols}, rows: rows, most: most}
 }
 
 type missingRow struct {

@@ -249,7 +249,7 @@ func (m *completer) complete(ctx context.Context) (*block.Block, error) {
 	if tight {
 		limit = *m.allowed
 	}
-	old := newAnswer(&m.before, m.cols, limit)
+	old := newAnswer(&m.before, m.cols, limit, nil)
 	whole, err := m.p.Complete(m.cols, m.rows.Slice(m.from, to), old.add, func() (*block.Block, error) { return old.finish(ctx) })
 	if tight && doriserr.Is(err, doriserr.ExceededLimit) {
 		return nil, errOutgrown

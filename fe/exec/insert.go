@@ -511,7 +511,7 @@ func (s *Session) answer(ctx context.Context, c *cachedTarget, st *statement, re
 	}
 	if reply.Group || st.prepared != nil {
 		b = append(b, ", 'query_id':'"...)
-		b = append(b, queryID(st.id)...)
+		b = appendQueryID(b, st.id)
 		b = append(b, '\'')
 	}
 	if st.token.Key != 0 {

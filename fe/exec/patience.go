@@ -12,6 +12,8 @@ import (
 // and the next one is made when less than insert_timeout is left. A statement
 // waits for insert_timeout at least and for a tenth more at most.
 //
+// Prepared reads by key have one too, for query_timeout.
+//
 // What is started under it must end by itself and not with the statement. It
 // belongs to the session's goroutine.
 type patience struct {

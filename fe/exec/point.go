@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dorisgo/block"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/query/point"
@@ -20,6 +21,8 @@ const (
 	maxAhead = 127
 	// aheadBytes bounds the rows of each of them.
 	aheadBytes = 64 << 10
+	// keptRowBytes bounds the memory for rows that a session keeps between statements.
+	keptRowBytes = 32 << 10
 )
 
 // points is a session's state for SELECTs that package point answers.
@@ -34,11 +37,19 @@ type points struct {
 	ahead []pointQuery
 	// alone is how many statements do not look ahead, because as many were read in vain.
 	alone int
+	// answered is the plan of the last statement that was answered by key.
+	answered *pointPlan
+	// read and result are the memory of the present statement's rows.
+	read, result block.Block
 }
 
 type pointPlan struct {
 	*point.Plan
 	columns []mysql.Column
+	// current is the index of a catalog in which the table was the planned one, allowed that of one
+	// in which user could read it.
+	current, allowed uint64
+	user             string
 }
 
 type pointQuery struct {
@@ -65,6 +76,14 @@ func (s *Session) shortCircuit(ctx context.Context, sql []byte, lock bool, w *my
 			return 0, err != nil, err
 		}
 	}
+	rows, err = s.sendPoints(q, w)
+	return rows, true, err
+}
+
+// sendPoints answers a query whose rows were read.
+func (s *Session) sendPoints(q pointQuery, w *mysql.ResultWriter) (rows int64, err error) {
+	defer s.points.trim()
+	q.Spare, s.points.answered = &s.points.result, q.plan
 	result := q.Result()
 	s.srv.shortCircuits.Add(1)
 	w.SetWriteTimeout(time.Duration(s.vars.Int("net_write_timeout")) * time.Second)
@@ -74,7 +93,14 @@ func (s *Session) shortCircuit(ctx context.Context, sql []byte, lock bool, w *my
 	if err == nil {
 		err = w.End(uint64(len(s.warnings)))
 	}
-	return int64(result.Rows()), true, err
+	return int64(result.Rows()), err
+}
+
+// trim lets go of the memory of a large answer.
+func (p *points) trim() {
+	if p.read.MemSize()+p.result.MemSize() > keptRowBytes {
+		p.read, p.result = block.Block{}, block.Block{}
+	}
 }
 
 // ShortCircuits is how many SELECTs were answered by key.
@@ -119,6 +145,7 @@ func (s *Session) readPoints(ctx context.Context, q pointQuery, following []poin
 		return false, err
 	}
 	following = before(before(following, s.barred), s.mayWait)
+	q.Read.Spare = &s.points.read
 	reads := []*point.Read{&q.Read}
 	for _, f := range following {
 		reads = append(reads, &f.Read)
@@ -129,6 +156,7 @@ func (s *Session) readPoints(ctx context.Context, q pointQuery, following []poin
 		return s.readPoints(ctx, q, nil) // the failure may be another statement's
 	}
 	if err != nil || q.Read.TooLarge {
+		s.points.trim()
 		return false, err
 	}
 	// What is read again sees a later moment, and nothing behind it may see an earlier one.
@@ -146,17 +174,34 @@ func before(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
 
 // barred reports whether the table has changed since q was planned, or may not be read.
 func (s *Session) barred(q pointQuery) bool {
-	return s.outdated(q.plan) || s.allowed("SELECT", meta.Scope{DB: q.plan.DB, Table: q.plan.Table.Name}) != nil
+	p, at := q.plan, s.srv.present().index
+	if p.allowed == at && p.user == s.vars.User {
+		return false
+	}
+	if s.outdated(p) || s.allowed("SELECT", meta.Scope{DB: p.DB, Table: p.Table.Name}) != nil {
+		return true
+	}
+	p.allowed, p.user = at, s.vars.User
+	return false
 }
 
 func (s *Session) outdated(p *pointPlan) bool {
-	t, _ := unrestricted{s.srv}.Table(p.DB, p.Table.Name)
-	return t != p.Table
+	if at := s.srv.present().index; p.current != at {
+		if t, _ := (unrestricted{s.srv}).Table(p.DB, p.Table.Name); t != p.Table {
+			return true
+		}
+		p.current = at
+	}
+	return false
+}
+
+func (s *Session) mayShortCircuit() bool {
+	return s.vars.Bool("enable_short_circuit_query") && !s.vars.Bool("enable_profile") && !s.vars.Bool("show_hidden_columns")
 }
 
 // pointQuery recognizes a SELECT by key, by metadata that may be behind.
 func (s *Session) pointQuery(ctx context.Context, sql []byte) (q pointQuery, ok bool) {
-	if !s.vars.Bool("enable_short_circuit_query") || s.vars.Bool("enable_profile") || s.vars.Bool("show_hidden_columns") {
+	if !s.mayShortCircuit() {
 		return q, false
 	}
 	st := point.Statement{Shape: s.points.shape}

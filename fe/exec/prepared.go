@@ -69,9 +69,13 @@ type preparedInsert struct {
 	session *Session
 	*insert.Prepared
 	params insert.Params
-	types  []insert.ParamType
-	target cachedTarget
-	ran    bool
+	// types are sent in package insert's terms.
+	sent  []mysql.ParamType
+	types []insert.ParamType
+	// running is the present execution.
+	running statement
+	target  cachedTarget
+	ran     bool
 	// token is the key of the one in its comment, or 0.
 	token uint64
 }
@@ -88,7 +92,8 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, w
 	s, start := p.session, time.Now()
 	p.bind(args)
 	s.earlier, s.warnings = s.warnings, nil
-	st := &statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params, token: txn.Token{Key: s.tokenKey(p.token)}}
+	st := &p.running
+	*st = statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params, token: txn.Token{Key: s.tokenKey(p.token)}}
 	s.target, p.target = p.target, s.target
 	st.reused = p.ran && s.target.target != nil
 	rows, err := s.load(ctx, p.Header, st, w)
@@ -98,10 +103,15 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, w
 	return err
 }
 
+// ChecksValues implements mysql.CheckingStatement: no row is stored before all were decoded.
+func (p *preparedInsert) ChecksValues() {}
+
 func (p *preparedInsert) bind(args *mysql.ExecuteArgs) {
-	p.types = p.types[:0]
-	for _, t := range args.Types {
-		p.types = append(p.types, insert.ParamType{Type: t.Type, Unsigned: t.Unsigned})
+	if len(args.Types) > 0 && (p.sent == nil || &p.sent[0] != &args.Types[0]) {
+		p.sent, p.types = args.Types, p.types[:0]
+		for _, t := range args.Types {
+			p.types = append(p.types, insert.ParamType{Type: t.Type, Unsigned: t.Unsigned})
+		}
 	}
 	var long [][]byte
 	if len(args.LongData) > 0 {
@@ -120,12 +130,13 @@ func (p *preparedInsert) bind(args *mysql.ExecuteArgs) {
 func (p *preparedInsert) Close() {}
 
 // preparedText is any other statement: the parameters are written into its
-// text.
+// text, unless it is a read of one key.
 type preparedText struct {
 	session *Session
 	sql     []byte
 	params  int
 	columns []mysql.Column
+	keyed   keyedRead
 }
 
 // Params implements mysql.Statement.
@@ -136,11 +147,18 @@ func (p *preparedText) Columns() []mysql.Column { return p.columns }
 
 // Execute implements mysql.Statement.
 func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
+	if q, ok := p.bind(args, w); ok {
+		return p.read(ctx, q, args, w)
+	}
 	text, err := p.Text(args)
 	if err != nil {
 		return err
 	}
-	return p.session.Query(ctx, text, w)
+	s := p.session
+	s.points.answered = nil
+	err = s.Query(ctx, text, w)
+	p.learn(s.points.answered)
+	return err
 }
 
 // Text implements mysql.TextStatement.

@@ -23,6 +23,17 @@ import (
 	"dorisgo/value"
 )
 
+// replanningQuery is query, again if a table changed on the way. That refusal comes before any
+// part of a result.
+func (s *Session) replanningQuery(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (rows int64, err error) {
+	for range planTries {
+		if rows, err = s.query(ctx, id, s.withEscapes(sql), w); !doriserr.Is(err, doriserr.SchemaChanged) {
+			break
+		}
+	}
+	return rows, err
+}
+
 // query runs a SELECT. It returns the rows sent.
 func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *mysql.ResultWriter) (_ int64, err error) {
 	sql, lock := dml.CutLock(sql)
@@ -80,10 +91,16 @@ func (s *Session) queryContext(ctx context.Context) (_ context.Context, finish f
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	return ctx, func(err *error) {
 		cancel()
-		if kind := doriserr.KindOf(*err); *err != nil && kind != doriserr.Unknown && !time.Now().Before(deadline) {
-			*err = doriserr.New(doriserr.Timeout, "query timeout after %s: see query_timeout", s.vars.QueryTimeout())
-		}
+		*err = s.timedOut(*err, deadline)
 	}
+}
+
+// timedOut names query_timeout in place of an error that came after its deadline.
+func (s *Session) timedOut(err error, deadline time.Time) error {
+	if err != nil && doriserr.KindOf(err) != doriserr.Unknown && !time.Now().Before(deadline) {
+		return doriserr.New(doriserr.Timeout, "query timeout after %s: see query_timeout", s.vars.QueryTimeout())
+	}
+	return err
 }
 
 // withReading prepares a query for backends, once the writes that it must see are visible.

@@ -44,8 +44,8 @@ type Session struct {
 	foundRows int64
 	// rowCount is how many the last statement affected.
 	rowCount int64
-	// patience bounds INSERTs into groups.
-	patience patience
+	// patience bounds INSERTs into groups, readPatience prepared reads by key.
+	patience, readPatience patience
 	// warnings are those of the present statement, earlier those of the one before.
 	warnings, earlier []string
 }
@@ -75,12 +75,10 @@ func (s *Session) newID() (id [16]byte) {
 }
 
 // queryID is an id as Doris prints it.
-func queryID(id [16]byte) string {
-	var b [33]byte
-	hex.Encode(b[:16], id[:8])
-	b[16] = '-'
-	hex.Encode(b[17:], id[8:])
-	return string(b[:])
+func queryID(id [16]byte) string { return string(appendQueryID(make([]byte, 0, 33), id)) }
+
+func appendQueryID(dst []byte, id [16]byte) []byte {
+	return hex.AppendEncode(append(hex.AppendEncode(dst, id[:8]), '-'), id[8:])
 }
 
 // SetUser implements mysql.Session.
@@ -139,6 +137,7 @@ func (s *Session) WaitTimeout() time.Duration { return s.vars.WaitTimeout() }
 func (s *Session) Close() {
 	s.endTransaction()
 	s.patience.drop()
+	s.readPatience.drop()
 }
 
 // Query implements mysql.Session.
@@ -155,11 +154,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, w *mysql.ResultWriter) 
 	case token.Insert:
 		rows, err = s.insert(ctx, id, sql, w)
 	case token.Query:
-		for range planTries { // this refusal comes before any part of a result
-			if rows, err = s.query(ctx, id, s.withEscapes(sql), w); !doriserr.Is(err, doriserr.SchemaChanged) {
-				break
-			}
-		}
+		rows, err = s.replanningQuery(ctx, id, sql, w)
 		s.foundRows = rows
 	case token.Update, token.Delete:
 		if err = s.refuseToken(sql); err == nil {

@@ -21,7 +21,7 @@ func (s *Session) tokenKey(comment uint64) uint64 {
 
 // checkToken takes the first look at a statement's token (docs/protocol.md, rule 19). It
 // returns the answer to a repeat whose rows are visible, and otherwise nil.
-func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMode) (_ *bepb.LoadReply, err error) {
+func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMode) (*bepb.LoadReply, error) {
 	if st.token.Key == 0 {
 		return nil, nil
 	}
@@ -33,6 +33,7 @@ func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMod
 	}
 	st.token.Sum = insert.Sum(st.text, c.header, st.params, s.vars.NoBackslashEscapes())
 	var stored *txn.Holder
+	var err error
 	s.srv.Node.View(func(state *meta.State) { stored, st.beginBy, err = state.CheckToken(c.table.ID, st.token) })
 	if stored == nil {
 		return nil, err

@@ -104,6 +104,13 @@ type Statement interface {
 	Close()
 }
 
+// CheckingStatement is a Statement whose ExecuteArgs come unchecked, since it walks over all
+// values anyway. If one is cut short or of an unknown type, it must fail without any effect.
+type CheckingStatement interface {
+	Statement
+	ChecksValues()
+}
+
 // Column describes a result column.
 type Column struct {
 	Name string
@@ -127,7 +134,7 @@ type ParamType struct {
 // value for each parameter that is neither NULL nor long data.
 type ExecuteArgs struct {
 	// Types has an entry for each parameter: those of this packet, or the
-	// last ones if it brought none.
+	// last ones if it brought none. The slice never changes.
 	Types []ParamType
 	// NullBitmap has bit i set if parameter i is NULL.
 	NullBitmap []byte

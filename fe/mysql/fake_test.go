@@ -92,6 +92,9 @@ func (s *fakeSession) Prepare(_ context.Context, sql []byte) (Statement, error) 
 	if bytes.HasPrefix(sql, []byte("BAD")) {
 		return nil, doriserr.New(doriserr.Analysis, "bad statement")
 	}
+	if bytes.HasPrefix(sql, []byte("CHECKING")) {
+		return checkingStatement{noopStatement{placeholders(sql, false)}}, nil
+	}
 	st := &fakeStatement{session: s, sql: string(sql), params: placeholders(sql, false)}
 	if strings.HasPrefix(st.sql, "SELECT") {
 		st.cols = allTypes

@@ -17,6 +17,11 @@ type Position struct {
 // Position is that of the present statement.
 func (w *ResultWriter) Position() Position { return Position{w.c.count.Load(), len(w.c.rest)} }
 
+// Followed reports whether anything has arrived behind the present statement.
+func (w *ResultWriter) Followed() bool {
+	return w.c.rest != nil || w.c.w.br != nil && w.c.w.br.Buffered() > 0
+}
+
 // Following yields the statements that have arrived behind the present one, in order and
 // each with its Position, so that a session can work on them together. It never waits, and
 // ends before the first command that is not a statement, or whose text it cannot tell. A text
@@ -66,7 +71,7 @@ func (c *conn) textOf(payload []byte) []byte {
 	}
 	st, ok := p.Statement.(TextStatement)
 	trial := prepared{params: p.params, types: p.types}
-	if !ok || p.long != nil || trial.bind(cur.b) != nil {
+	if !ok || p.long != nil || trial.bind(cur.b) != nil || trial.args.check() != nil {
 		return nil
 	}
 	sql, err := st.Text(&trial.args)

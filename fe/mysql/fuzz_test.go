@@ -34,7 +34,7 @@ func FuzzExecute(f *testing.F) {
 			return
 		}
 		p := &prepared{params: n}
-		if p.bind(b) != nil {
+		if p.bind(b) != nil || p.args.check() != nil {
 			return
 		}
 		sql := []byte("x")

@@ -147,12 +147,8 @@ func (c *conn) commandExecute(ctx context.Context, payload []byte) error {
 	}
 	p.closeCursor(c)
 	c.rw.reset(true, false)
-	switch {
-	case err != nil:
-	case c.asksForCursor(flags):
-		err = c.executeForCursor(ctx, p)
-	default:
-		err = p.Execute(ctx, &p.args, &c.rw)
+	if err == nil {
+		err = c.execute(ctx, p, flags)
 	}
 	p.clearLong(c)
 	p.args = ExecuteArgs{}
@@ -162,8 +158,31 @@ func (c *conn) commandExecute(ctx context.Context, payload []byte) error {
 	return c.rw.finish()
 }
 
-// bind makes args from the rest of the payload, and keeps its types only if
-// all of it is sound.
+// execute runs a statement with its args, and keeps their types only if they are sound.
+func (c *conn) execute(ctx context.Context, p *prepared, flags byte) (err error) {
+	_, checks := p.Statement.(CheckingStatement)
+	if !checks {
+		if err := p.args.check(); err != nil {
+			return err
+		}
+	}
+	before := p.types
+	p.types = p.args.Types
+	if c.asksForCursor(flags) {
+		err = c.executeForCursor(ctx, p)
+	} else {
+		err = p.Execute(ctx, &p.args, &c.rw)
+	}
+	if err != nil && checks {
+		if unsound := p.args.check(); unsound != nil {
+			p.types = before
+			return unsound
+		}
+	}
+	return err
+}
+
+// bind makes args from the rest of the payload, without a look at the values.
 func (p *prepared) bind(b []byte) error {
 	p.args = ExecuteArgs{LongData: p.long}
 	if p.params == 0 {
@@ -195,10 +214,6 @@ func (p *prepared) bind(b []byte) error {
 		return malformed("new-params-bound flag is neither 0 nor 1")
 	}
 	p.args.Types, p.args.NullBitmap, p.args.Values = types, nulls, cur.b
-	if err := p.args.check(); err != nil {
-		return err
-	}
-	p.types = types
 	return nil
 }
 

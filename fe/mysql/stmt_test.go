@@ -2,7 +2,9 @@ package mysql
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
+	"errors"
 	"strings"
 	"testing"
 
@@ -221,5 +223,31 @@ func TestParameterCount(t *testing.T) {
 	c.prepare("b")
 	if a := c.command(proto.COM_STMT_PREPARE, []byte("a; b")...); code(a) != 1105 {
 		t.Errorf("two statements: %q", a)
+	}
+}
+
+// checkingStatement finds an unsound value as it reads them, and has an error of its own for it.
+type checkingStatement struct{ noopStatement }
+
+func (checkingStatement) ChecksValues() {}
+
+func (checkingStatement) Execute(_ context.Context, args *ExecuteArgs, w *ResultWriter) error {
+	text, err := args.Substitute(nil, []byte("=?="), false)
+	if err != nil {
+		return errors.New("cannot read the values")
+	}
+	return w.OKBytes(1, 0, text)
+}
+
+func TestACheckingStatementKeepsOnlySoundTypes(t *testing.T) {
+	_, p := serve(t, newFake(), Options{})
+	c := signIn(t, p.dial(t), 0)
+	id, _ := c.prepare("CHECKING ?")
+	c.execute(id, []byte("\x00\x01\x01\x00\x07"))
+	if answer := c.execute(id, []byte("\x00\x01\x08\x00\x07")); code(answer) != 1835 {
+		t.Errorf("a cut value: %q", answer)
+	}
+	if answer := c.execute(id, []byte("\x00\x00\x09")); !bytes.Contains(answer, []byte("=9=")) {
+		t.Errorf("with the types before it: %q", answer)
 	}
 }

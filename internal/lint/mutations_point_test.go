@@ -8,6 +8,7 @@ func init() {
 		{"point: NULL is in no range", "query/point/selection.go", `slices.Concat(prefix, afterNull)`, `prefix`, "query/point", "TestWhere"},
 		{"point: held versions are read", "query/point/read.go", `cmp.Or(at[p.ID], v.Visible)`, `v.Visible`, "internal/testcluster", "TestShortCircuit"},
 		{"point: a kept plan is checked", "fe/exec/point.go", `err != nil || s.barred(q)`, `err != nil`, "internal/testcluster", "TestShortCircuit"},
+		{"point: a prepared read stays in its database", "fe/exec/prepared_point.go", `k.db != s.vars.DB || `, ``, "internal/testcluster", "TestPreparedReadByKey"},
 		{"queries obey NO_BACKSLASH_ESCAPES", "fe/exec/escapes.go", `!s.vars.NoBackslashEscapes()`, `true`, "internal/testcluster", "TestShortCircuit"},
 	}...)
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
+	"sync"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -27,12 +29,23 @@ func (e *Executor) Lookup(ctx context.Context, r *bepb.LookupRequest) (reply *be
 	return reply, nil
 }
 
+// lookupBlocks hold the rows of a tablet until they are encoded, up to keptLookupBytes each.
+var lookupBlocks = sync.Pool{New: func() any { return new(block.Block) }}
+
+const keptLookupBytes = 64 << 10
+
 func (e *Executor) lookupTable(ctx context.Context, r *bepb.TableLookup, room int) (*bepb.LookupRows, error) {
 	var blocks []byte
 	cols, left := schema.FromPB(r.Columns), r.MostRows
+	spare := lookupBlocks.Get().(*block.Block)
+	defer func() {
+		if spare.MemSize() <= keptLookupBytes {
+			lookupBlocks.Put(spare)
+		}
+	}()
 	for _, t := range r.Tablets {
 		at := t.Tablet
-		l := storage.Lookup{PartitionID: at.PartitionId, TabletID: at.TabletId, Version: at.Version, Columns: cols, MaxBytes: max(1, room-len(blocks))}
+		l := storage.Lookup{PartitionID: at.PartitionId, TabletID: at.TabletId, Version: at.Version, Columns: cols, MaxBytes: max(1, room-len(blocks)), Spare: spare}
 		rows, err := e.lookupTablet(ctx, l, r, t.Keys, left)
 		if isNotYet(err) {
 			if err = e.wait(ctx, at); err == nil {
@@ -45,6 +58,7 @@ func (e *Executor) lookupTable(ctx context.Context, r *bepb.TableLookup, room in
 		case err != nil:
 			return nil, e.failed(at.TabletId, err)
 		case rows.Rows() > 0:
+			blocks = slices.Grow(blocks, rows.Bytes()+2*len(cols))
 			blocks, left = block.AppendEncoded(blocks, rows), left-int64(rows.Rows())
 		}
 	}

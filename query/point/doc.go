@@ -2,7 +2,8 @@
 //
 // Where finds the keys or the key range in a condition, and Route turns reads of them
 // into one call for each backend. Split and Compile recognize the SELECTs that need no
-// more than that, and Query.Result computes their answers.
+// more than that, and Query.Result computes their answers. Keyed binds the parameters of a
+// prepared one.
 //
 // Invariants:
 //   - What is in doubt is declined, never refused: errors, and the names and types of

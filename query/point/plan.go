@@ -21,6 +21,8 @@ type Plan struct {
 	keys   int // how many of cols are the key's
 	stored []value.Column
 	wire   []*bepb.ColumnDesc
+	// storedTypes are the types of stored.
+	storedTypes []value.Type
 
 	items               []item
 	types               []value.Type
@@ -75,7 +77,7 @@ func Compile(st *Statement, from From, c *Condition) *Plan {
 		}
 		p.stored = append(p.stored, all[col])
 	}
-	p.wire = schema.ToPB(p.stored)
+	p.wire, p.storedTypes = schema.ToPB(p.stored), value.Types(p.stored)
 	return p
 }
 

@@ -21,6 +21,8 @@ const (
 // Query is one run of a plan: fill Read, then take Result.
 type Query struct {
 	Read Read
+	// Spare, if it is set, is the block that becomes the Result.
+	Spare *block.Block
 
 	plan          *Plan
 	where         *Condition
@@ -44,7 +46,7 @@ func (p *Plan) Bind(st *Statement, c *Condition, selectLimit int64) *Query {
 	} else if selectLimit >= 0 {
 		q.limit = int(min(selectLimit, math.MaxInt32))
 	}
-	q.Read = Read{Table: p.Table, Columns: p.stored, wire: p.wire, Selection: c.Selection, Most: shortRows, MostBytes: shortBytes}
+	q.Read = Read{Table: p.Table, Columns: p.stored, wire: p.wire, types: p.storedTypes, Selection: c.Selection, Most: shortRows, MostBytes: shortBytes}
 	if c.Keys != nil {
 		return q
 	}
@@ -82,7 +84,7 @@ func (q *Query) Result() *block.Block {
 			rows = append(rows, int32(row))
 		}
 	}
-	out := block.New(p.types)
+	out := reused(q.Spare, p.types)
 	if p.aggregate {
 		if q.limit > 0 && q.offset == 0 {
 			for i, it := range p.items {

@@ -35,7 +35,12 @@ type Read struct {
 	Rows     *block.Block
 	TooLarge bool
 
-	wire   []*bepb.ColumnDesc // Columns, if they were converted before
+	// Spare, if it is set, is the block that becomes Rows.
+	Spare *block.Block
+
+	// wire and types are those of Columns, if they were converted before.
+	wire   []*bepb.ColumnDesc
+	types  []value.Type
 	shares []share
 }
 
@@ -71,7 +76,10 @@ type Call struct {
 // added to at unless it is nil. q says which replicas to avoid.
 func Route(view func(func(*meta.State)), q *plan.Query, at Versions, reads []*Read) ([]*Call, error) {
 	for _, r := range reads {
-		r.Rows, r.TooLarge, r.shares = block.New(value.Types(r.Columns)), false, r.byTablet(r.Table)
+		if r.types == nil {
+			r.types = value.Types(r.Columns)
+		}
+		r.Rows, r.TooLarge, r.shares = reused(r.Spare, r.types), false, r.byTablet(r.Table)
 	}
 	var rt router
 	view(func(st *meta.State) {
@@ -80,6 +88,15 @@ func Route(view func(func(*meta.State)), q *plan.Query, at Versions, reads []*Re
 		}
 	})
 	return rt.calls, rt.err
+}
+
+// reused is an empty block in the memory of spare, which may be nil.
+func reused(spare *block.Block, types []value.Type) *block.Block {
+	if spare == nil {
+		return block.New(types)
+	}
+	spare.Reuse(types)
+	return spare
 }
 
 type router struct {

@@ -1,6 +1,7 @@
 package insert
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"strconv"
@@ -9,14 +10,14 @@ import (
 	"dorisgo/value"
 )
 
-// param appends the next parameter. Integers go straight to integer columns
-// and floating numbers to floating columns; everything else takes the way of
+// param appends the next parameter. Integers go straight to integer columns,
+// floating numbers to floating columns, and dates to those that hold them exactly. Everything else takes the way of
 // its text, so that text and binary agree on every rule.
 func (d *Decoder) param(c *block.Column) error {
 	p := d.params
 	t, b, ok := p.next()
 	if !ok {
-		return malformed("the statement has more parameters than the packet")
+		return cmp.Or(p.checkRest(), malformed("the statement has more parameters than the packet"))
 	}
 	switch {
 	case t.Type == typeNull:
@@ -32,6 +33,10 @@ func (d *Decoder) param(c *block.Column) error {
 		}
 	case t.Type == typeDouble, t.Type == typeFloat:
 		if v := floatParam(t.Type, b); d.appendFloat(c, v) {
+			return nil
+		}
+	case t.Type == typeDate, t.Type == typeDateTime, t.Type == typeTimestamp:
+		if appendMoment(c, b) {
 			return nil
 		}
 	}
@@ -50,6 +55,27 @@ func (d *Decoder) appendFloat(c *block.Column, v float64) bool {
 		return true
 	}
 	return false
+}
+
+// appendMoment appends a date of 0, 4, 7 or 11 bytes to a column of which it is exactly a value.
+func appendMoment(c *block.Column, b []byte) bool {
+	var f [11]byte
+	copy(f[:], b)
+	year, month, day := int(binary.LittleEndian.Uint16(f[:])), int(f[2]), int(f[3])
+	seconds, fraction := int64(f[4])*3600+int64(f[5])*60+int64(f[6]), int64(binary.LittleEndian.Uint32(f[7:]))
+	if !value.ValidDate(year, month, day) || f[4] > 23 || f[5] > 59 || f[6] > 59 || fraction >= 1e6 {
+		return false
+	}
+	days := int64(value.DaysFromCivil(year, month, day))
+	switch t := c.Type(); {
+	case t.Kind == value.Date && seconds == 0 && fraction == 0:
+		c.AppendInt64(days)
+	case t.Kind == value.DateTime && (fraction == 0 || value.RoundDateTime(fraction, t.Scale) == fraction):
+		c.AppendInt64((days*24*3600+seconds)*1e6 + fraction)
+	default:
+		return false
+	}
+	return true
 }
 
 func isIntegerType(t byte) bool {

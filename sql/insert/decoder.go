@@ -103,6 +103,9 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 	base := b.Rows()
 	d.src, d.params, d.target = sql, p, t
 	err := d.rows(pos, b)
+	if p != nil && err == nil {
+		err = p.checkRest()
+	}
 	if err == nil && d.deferred != nil {
 		b.Truncate(base)
 		if d.computed, err = d.Compute(d.deferred, t.now); err == nil {

@@ -22,8 +22,11 @@ const (
 	typeTime      = 0x0b
 	typeDateTime  = 0x0c
 	typeYear      = 0x0d
+	typeNewDate   = 0x0e
 	typeVarChar   = 0x0f
 	typeBit       = 0x10
+	// typeBool is the C library's, of one byte.
+	typeBool = 0xf4
 	// typeJSON is the first of the types that are all sent as strings:
 	// JSON, NEWDECIMAL, ENUM, SET, the BLOBs, VAR_STRING, STRING, GEOMETRY.
 	typeJSON = 0xf5
@@ -132,7 +135,7 @@ func checkValues(b []byte, types []ParamType, nulls []byte, long [][]byte) error
 		}
 		head, n, ok := extent(t.Type, b)
 		if !ok {
-			return malformed("value of parameter %d (type 0x%02x) is cut or of an unknown type", i+1, t.Type)
+			return errValue(i, t.Type)
 		}
 		b = b[head+n:]
 	}
@@ -140,6 +143,10 @@ func checkValues(b []byte, types []ParamType, nulls []byte, long [][]byte) error
 		return malformed("%d bytes follow the last parameter", len(b))
 	}
 	return nil
+}
+
+func errValue(i int, t byte) error {
+	return malformed("value of parameter %d (type 0x%02x) is cut or of an unknown type", i+1, t)
 }
 
 // inPlace reports whether parameter i has no bytes among the values.
@@ -153,7 +160,7 @@ func extent(t byte, b []byte) (head, n int, ok bool) {
 	switch t {
 	case typeNull:
 		return 0, 0, true
-	case typeTiny:
+	case typeTiny, typeBool:
 		n = 1
 	case typeShort, typeYear:
 		n = 2
@@ -161,7 +168,7 @@ func extent(t byte, b []byte) (head, n int, ok bool) {
 		n = 4
 	case typeLongLong, typeDouble:
 		n = 8
-	case typeDate, typeDateTime, typeTimestamp, typeTime:
+	case typeDate, typeNewDate, typeDateTime, typeTimestamp, typeTime:
 		if len(b) == 0 {
 			return 0, 0, false
 		}
@@ -226,22 +233,31 @@ func lengthPrefix(b []byte) (head, n int, ok bool) {
 func (p *Params) rewind() { p.at, p.off = 0, 0 }
 
 // next is the next parameter: its type and bytes. A NULL has type typeNull,
-// long data that of a string. ok is false after the last one.
+// long data that of a string. ok is false after the last one, and from one on that is unsound.
 func (p *Params) next() (t ParamType, b []byte, ok bool) {
 	if p.at >= p.count {
 		return ParamType{}, nil, false
 	}
-	i := p.at
+	switch i := p.at; {
+	case i < len(p.long) && p.long[i] != nil:
+		t, b = ParamType{Type: typeVarChar}, p.long[i]
+	case p.nulls[i>>3]&(1<<(i&7)) != 0:
+		t = ParamType{Type: typeNull}
+	default:
+		t = p.types[i]
+		head, n, ok := extent(t.Type, p.values[p.off:])
+		if !ok {
+			return t, nil, false
+		}
+		b = p.values[p.off+head : p.off+head+n]
+		p.off += head + n
+	}
 	p.at++
-	if i < len(p.long) && p.long[i] != nil {
-		return ParamType{Type: typeVarChar}, p.long[i], true
+	switch t.Type {
+	case typeBool:
+		t.Type = typeTiny
+	case typeNewDate:
+		t.Type = typeDate
 	}
-	if p.nulls[i>>3]&(1<<(i&7)) != 0 {
-		return ParamType{Type: typeNull}, nil, true
-	}
-	t = p.types[i]
-	head, n, _ := extent(t.Type, p.values[p.off:])
-	b = p.values[p.off+head : p.off+head+n]
-	p.off += head + n
 	return t, b, true
 }
