@@ -18,38 +18,45 @@ type misreading struct {
 type result struct{ row, output int }
 
 // probe finds what a program has misread in the staged rows, the worst for each result. It runs
-// the program's probes only over rows that give cause, which a clean load seldom has.
-func (r *Rows) probe(prog *Program, in, out *block.Block) (map[result]misreading, error) {
-	if prog.Prober == nil {
-		return nil, nil
-	}
+// the Prober only over rows that give cause, which a clean load seldom has.
+func (r *Rows) probe(prog *Program, in, out *block.Block) (found map[result]misreading, err error) {
 	var suspects []int32
-	for i := range r.stage.rows {
+	for i := 0; prog.Prober != nil && i < len(r.stage.rows); i++ {
 		if r.stage.rows[i].reason == "" && slices.ContainsFunc(prog.Probes, func(p Probe) bool { return p.suspects(in, out.Col(p.Output), i) }) {
 			suspects = append(suspects, int32(i))
 		}
 	}
-	if suspects == nil {
-		return nil, nil
+	var probed *block.Block
+	if suspects != nil {
+		if probed, err = r.o.Evaluate(prog.Prober, in.Gather(suspects)); err != nil {
+			return nil, err
+		}
 	}
-	texts, err := r.o.Evaluate(prog.Prober, in.Gather(suspects))
-	if err != nil {
-		return nil, err
-	}
-	found := map[result]misreading{}
-	for n, p := range slices.Backward(prog.Probes) {
-		for i, row := range suspects {
-			if c := texts.Col(n); !c.IsNull(i) {
-				found[result{int(row), p.Output}] = misreading{p.Finds, c.Raw(i)}
+	for _, p := range slices.Backward(prog.Probes) {
+		take := func(from *block.Block, i, row int) {
+			if c := from.Col(p.Result); !c.IsNull(i) {
+				if found == nil {
+					found = map[result]misreading{}
+				}
+				found[result{row, p.Output}] = misreading{p.Finds, c.Raw(i)}
 			}
+		}
+		if p.Hidden {
+			for row := range out.Rows() {
+				take(out, row, row)
+			}
+			continue
+		}
+		for i, row := range suspects {
+			take(probed, i, int(row))
 		}
 	}
 	return found, nil
 }
 
-// suspects reports whether the probe may find something in a row.
+// suspects reports whether the Prober may find something for the probe in a row.
 func (p *Probe) suspects(in *block.Block, out *block.Column, row int) bool {
-	if p.Finds == Unreadable && !p.Hidden && !out.IsNull(row) && !(p.Nested && bytes.Contains(out.Raw(row), []byte("null"))) {
+	if p.Hidden || p.Finds == Unreadable && !out.IsNull(row) && !(p.Nested && bytes.Contains(out.Raw(row), []byte("null"))) {
 		return false
 	}
 	return slices.ContainsFunc(p.Inputs, func(i int) bool {

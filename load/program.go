@@ -53,10 +53,11 @@ type Program struct {
 	// Eval computes the results, in the order of the outputs, for each row. A row
 	// for which an expression fails has NULL. It may be called concurrently.
 	Eval func(ctx context.Context, in *block.Block) (*block.Block, error)
-	// Prober takes the same input and has a STRING result for each of Probes: the text that
-	// the probe finds in a row, or NULL. It is nil if no expression converts anything.
-	Prober *Program
+	// Probes are STRING results too: the text that a probe finds in a row, or NULL. The Hidden
+	// ones come from Eval, after the outputs. The others come from Prober, which takes the same
+	// input, and is nil if there are none.
 	Probes []Probe
+	Prober *Program
 }
 
 // Misread is a way in which an expression may take a text for what it is not.
@@ -70,15 +71,16 @@ const (
 	Fraction
 )
 
-// Probe looks for one kind of misread value in one expression. An expression's probes are in the
-// order of their kinds.
+// Probe looks for one kind of misread value in one expression. An expression's probes are
+// in the order of their kinds.
 type Probe struct {
-	Output int
-	Finds  Misread
+	// Output is the expression, Result the probe's place among its program's results.
+	Output, Result int
+	Finds          Misread
 	// Inputs are the columns of the program's input that the expression uses.
 	Inputs []int
-	// Hidden says that a result need not be NULL for an Unreadable value, Nested that a
-	// member of it may be instead.
+	// Hidden says that nothing in the expression's result shows an Unreadable value, Nested that
+	// a null member may show it.
 	Hidden, Nested bool
 }
 

@@ -172,6 +172,9 @@ func (d *Decoder) beginsPlainly() bool {
 	if i <= 0 || i+1 == len(w) || w[i+1] == ' ' || w[0] <= ' ' || w[0] == d.o.Enclose || w[0] == d.eol[0] || d.isName(w[:i]) {
 		return false
 	}
+	if d.o.Enclose != 0 && w[i+1] == d.o.Enclose {
+		return !bytes.Contains(w, []byte{d.o.Enclose, d.sep[0], ' '})
+	}
 	return d.o.Enclose != 0 || d.o.TrimDoubleQuotes || bytes.IndexByte(w, '"') < 0
 }
 
@@ -255,9 +258,15 @@ func (d *Decoder) skipping(line []byte) string {
 // checkFirst looks for what all texts of the first row have in common.
 func (d *Decoder) checkFirst(line []byte) {
 	r := d.watch.r
-	texts, quoted, spaced := 0, 0, 0
+	// Writers put no blank before an enclosed field, where it would make data of the quotes.
+	texts, quoted, spaced, enclosed := 0, 0, 0, 0
+	if d.o.Enclose != 0 {
+		opening := append(slices.Clip(d.sep), d.o.Enclose)
+		enclosed = bytes.Count(line, opening)
+		spaced = -bytes.Count(line, append(opening, ' ')) // those blanks are meant
+	}
 	for i, f := range d.fields[:min(len(d.fields), r.Mapping().Fields())] {
-		if i > 0 && len(f) > 1 && f[0] == ' ' && f[1] != ' ' {
+		if i > 0 && len(f) > 0 && f[0] == ' ' && (len(f) == 1 || f[1] != ' ') {
 			spaced++
 		}
 		if t, _ := r.Mapping().FieldType(i); t.Kind < value.Char || t.Kind > value.String || len(f) == 0 {
@@ -273,6 +282,8 @@ func (d *Decoder) checkFirst(line []byte) {
 		r.Warn(line, "has its texts in quotes, which were read as part of them: use %s.", r.Setting("enclose", `"`))
 	case spaced > 0 && spaced == d.want-1:
 		r.Warn(line, "has a blank after each separator, which was read as part of the texts: use %s.", r.Setting("column_separator", hex(d.o.Separator+" ")))
+	case spaced > 0 && spaced+enclosed >= d.want-1:
+		r.Warn(line, "has a blank before each field without quotes, which was read as part of the texts: remove the blanks, or compute the columns with trim.")
 	case d.want == 1 && d.crlf && bytes.HasSuffix(line, []byte{'\r'}) && d.watch.once(otherLineEnds):
 		r.Warn(line, "has other line ends in it, and was read as one row: use %s.", r.Setting("line_delimiter", `\r`))
 	}

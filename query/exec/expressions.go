@@ -208,19 +208,21 @@ func (e *Expressions) translate(ctx context.Context, db *duck.DB, s *load.Progra
 	for _, i := range p.Columns {
 		cols = append(cols, value.Column{Name: columns[i].SQL, Type: columns[i].Type})
 	}
-	p.prepared, p.Eval = db.Prepare(cols, exprs, p.Types), p.eval
-	if probes := p.listProbes(s, scalars); probes != nil {
-		p.prober = &program{e: e}
-		p.prober.prepared = db.Prepare(cols, probes, slices.Repeat([]value.Type{{Kind: value.String}}, len(probes)))
+	exprs, later := p.listProbes(s, scalars, exprs)
+	texts := func(n int) []value.Type { return slices.Repeat([]value.Type{{Kind: value.String}}, n) }
+	p.prepared, p.Eval = db.Prepare(cols, exprs, slices.Concat(p.Types, texts(len(exprs)-len(p.Types)))), p.eval
+	if later != nil {
+		p.prober = &program{e: e, prepared: db.Prepare(cols, later, texts(len(later)))}
 		p.prober.Eval, p.Prober = p.prober.eval, &p.prober.Program
 	}
 	return p, timed, nil
 }
 
-// listProbes fills in the program's probes, and returns their SQL.
-func (p *program) listProbes(s *load.ProgramSpec, scalars []*translate.Scalar) (exprs []string) {
+// listProbes fills in the program's probes. It adds the SQL of the hidden ones to exprs, and
+// returns that of the others as later.
+func (p *program) listProbes(s *load.ProgramSpec, scalars []*translate.Scalar, exprs []string) (all, later []string) {
 	for n, x := range scalars {
-		probe := load.Probe{Output: n, Hidden: x.Hidden, Nested: s.Outputs[n].Want.IsNested()}
+		probe := load.Probe{Output: n, Nested: s.Outputs[n].Want.IsNested()}
 		for _, i := range x.Uses {
 			if s.Outputs[n].OverColumns {
 				probe.Inputs = append(probe.Inputs, len(p.Sources)+slices.Index(p.Columns, i))
@@ -229,12 +231,19 @@ func (p *program) listProbes(s *load.ProgramSpec, scalars []*translate.Scalar) (
 			}
 		}
 		for finds, sql := range []string{load.Unreadable: x.Unreadable, load.ShortYear: x.ShortYear, load.Fraction: x.Fraction} {
-			if probe.Finds = load.Misread(finds); sql != "" {
-				p.Probes, exprs = append(p.Probes, probe), append(exprs, sql)
+			if sql == "" {
+				continue
 			}
+			probe.Finds = load.Misread(finds)
+			into := &later
+			if probe.Hidden = x.Hidden && probe.Finds == load.Unreadable; probe.Hidden {
+				into = &exprs
+			}
+			probe.Result = len(*into)
+			p.Probes, *into = append(p.Probes, probe), append(*into, sql)
 		}
 	}
-	return exprs
+	return exprs, later
 }
 
 func indexes(used []bool) (out []int) {
@@ -253,7 +262,7 @@ type program struct {
 	e        *Expressions
 	key      string
 	prepared *duck.Prepared
-	// prober is nil without probes. It takes a connection only when a row gives cause.
+	// prober is the Prober, or nil. It takes a connection only when a row gives cause.
 	prober *program
 
 	mu      sync.Mutex

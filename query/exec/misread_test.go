@@ -80,6 +80,7 @@ func TestMisreadValues(t *testing.T) {
 		{"INT", "year(k)", "03-09-24", "", "2003", year},
 		{"DATE", "date(concat('20',k))", "24-03-09", "", "2024-03-09", ""},
 		{"DATE", "if(k like '%/%',str_to_date(k,'%m/%d/%y'),date(k))", "03/09/24", "", "2024-03-09", ""},
+		{"INT", "coalesce(cast(k as int),0)", "1.200", "", "1", fraction},
 		{"INT", "cast(k as int)", "1.200", "", "1", fraction},
 		{"INT", "cast(k as int)", "1.00", "", "1", ""},
 		{"INT", "floor(k)", "1.9", "", "1", ""},

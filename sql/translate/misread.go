@@ -301,7 +301,7 @@ func (p *prober) chain(last *operation) string {
 	}
 	visit(last)
 	if fallible {
-		found = append(found, when(strings.Join(append(unique(given), givesNull(last.x)), " AND "), strings.Join(unique(texts), ` || ''', ''' || `)))
+		found = append(found, when(strings.Join(append([]string{givesNull(last.x)}, unique(given)...), " AND "), strings.Join(unique(texts), ` || ''', ''' || `)))
 	}
 	return firstOf(found...)
 }
@@ -334,7 +334,7 @@ func (p *prober) document(op *operation) string {
 		return ""
 	}
 	x := op.args[0].x
-	return when(hasValue(x)+" AND "+givesNull(op.x)+" AND "+givesNull(asJSON(x)), x.sql)
+	return when(givesNull(op.x)+" AND "+hasValue(x)+" AND "+givesNull(asJSON(x)), x.sql)
 }
 
 // retried reports whether some operations are attempts at the same inputs, such as two formats of
