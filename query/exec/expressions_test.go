@@ -156,6 +156,20 @@ func TestMappedLoads(t *testing.T) {
 	}
 }
 
+// TestVolatileExpressions: each row has its own value, in a small batch and in a large one.
+func TestVolatileExpressions(t *testing.T) {
+	e := newExpressions(t)
+	for _, expr := range []string{"uuid()", "concat(rand(), k)", "concat(uuid(), random(1, 9))"} {
+		for _, rows := range []int{3, 1000} {
+			res := throughExpression(t, e, "STRING", strings.Repeat("a\tb\n", rows), load.MappingOptions{Derived: []load.Derived{{Column: "v", Expr: expr}}})
+			slices.Sort(res.Rows)
+			if different := len(slices.Compact(res.Rows)); different != rows || res.Err != nil {
+				t.Errorf("%s: %d values in %d rows, %v", expr, different, rows, res.Err)
+			}
+		}
+	}
+}
+
 // TestMappedRefused: errors of expressions come before the body.
 func TestMappedRefused(t *testing.T) {
 	e := newExpressions(t)
@@ -167,6 +181,7 @@ func TestMappedRefused(t *testing.T) {
 		{"id) from t where (1", "", "Header `columns`: s=id) from t where (1: "},
 		{"id), (id", "", "expected one expression"},
 		{"(select 1)", "", "a subquery in an expression of a load is not supported"},
+		{"rand(7)", "", "rand with a seed"},
 		{"exists(select 1)", "", "a subquery"},
 		{"sum(id)", "", "aggregate function"},
 		{"ndv(id)", "", "aggregate function"},

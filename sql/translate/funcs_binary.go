@@ -32,10 +32,10 @@ var binaryFuncs = map[string]function{
 	"is_ipv6_string": {1, 1, isAddress("32")},
 	"inet_aton":      {1, 1, addressNumber("NULL")}, "ipv4_string_to_num_or_null": {1, 1, addressNumber("NULL")},
 	"ipv4_string_to_num_or_default": {1, 1, addressNumber("0")},
-	"ipv4_string_to_num":            {1, 1, addressNumber("error('Invalid IPv4 value')")},
+	"ipv4_string_to_num":            {1, 1, orFailure(addressNumber, "'Invalid IPv4 value'")},
 	"inet_ntoa":                     {1, 1, numberAddress}, "ipv4_num_to_string": {1, 1, numberAddress},
 	"inet6_aton": {1, 1, addressBytes("NULL")}, "ipv6_string_to_num_or_null": {1, 1, addressBytes("NULL")},
-	"ipv6_string_to_num": {1, 1, addressBytes("error('Invalid IPv6 value')")},
+	"ipv6_string_to_num": {1, 1, orFailure(addressBytes, "'Invalid IPv6 value'")},
 	"inet6_ntoa":         {1, 1, bytesAddress}, "ipv6_num_to_string": {1, 1, bytesAddress},
 	"is_ipv4_mapped": {1, 1, func(t *translator, a []expr) (expr, error) {
 		return result(boolType, "starts_with(", hexDigits(t, a[0]), ", '", mappedAddress, "')")
@@ -81,6 +81,11 @@ func addressNumber(other string) func(*translator, []expr) (expr, error) {
 		s := t.text(a[0])
 		return result(bigType, "(CASE WHEN length(ip_hex(", s, ")) = 8 THEN CAST('0x' || ip_hex(", s, ") AS BIGINT) WHEN ", s, " IS NOT NULL THEN ", other, " END)")
 	}
+}
+
+// orFailure makes a reader of addresses fail with a message for a text that is none.
+func orFailure(reader func(other string) func(*translator, []expr) (expr, error), message string) func(*translator, []expr) (expr, error) {
+	return func(t *translator, a []expr) (expr, error) { return reader(t.failure(message))(t, a) }
 }
 
 func numberAddress(t *translator, a []expr) (expr, error) {

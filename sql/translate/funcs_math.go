@@ -89,16 +89,19 @@ var mathFuncs = map[string]function{
 func random(t *translator, a []expr) (expr, error) {
 	t.volatile++
 	if len(a) == 0 {
-		return result(doubleType, "random()")
+		return result(doubleType, t.draw("random()"))
 	}
 	if len(a) == 2 {
-		return formula(bigType, "CASE WHEN $1 <= $2 THEN least($1 + CAST(floor(random() * (CAST($2 AS HUGEINT) - $1 + 1)) AS HUGEINT), $2) END", theBits, theBits).build(t, a)
+		return formula(bigType, "CASE WHEN $1 <= $2 THEN least($1 + CAST(floor("+t.draw("random()")+" * (CAST($2 AS HUGEINT) - $1 + 1)) AS HUGEINT), $2) END", theBits, theBits).build(t, a)
 	}
 	if a[0].null {
 		a[0] = integerLiteral("0")
 	}
 	if a[0].lit == nil {
 		return expr{}, unsupported("rand with a computed seed")
+	}
+	if t.oneRow { // each batch of rows would start the sequence anew
+		return expr{}, unsupported("rand with a seed in an expression of a load")
 	}
 	return result(doubleType, "seeded_random(", t.bits(a[0]), ")")
 }

@@ -39,7 +39,7 @@ var stringFuncs = map[string]function{
 	"concat_ws": {2, many, concatWith},
 	"uuid": {0, 0, func(t *translator, _ []expr) (expr, error) {
 		t.volatile++
-		return result(stringType, "CAST(uuid() AS VARCHAR)")
+		return result(stringType, t.draw("CAST(uuid() AS VARCHAR)"))
 	}},
 	"format":       {2, many, patterned},
 	"format_round": {2, 2, formatted},

@@ -100,7 +100,8 @@ var (
 	textEdits = strings.Fields(`concat replace regexp_replace trim ltrim rtrim lower upper lcase ucase
 		left right substr substring mid lpad rpad length char_length`)
 	// readers give NULL for an argument that they cannot read, as do the functions of readerGroups.
-	readers      = strings.Fields(`not format format_round money_format json_parse unhex from_base64 inet_aton inet6_aton`)
+	readers = strings.Fields(`not format format_round money_format json_parse unhex from_base64 inet_aton inet6_aton
+		ipv4_string_to_num ipv6_string_to_num`)
 	readerGroups = []map[string]function{dateFuncs, timeFuncs, mathFuncs, roundFuncs, unitFuncs(), periodFuncs()}
 )
 
@@ -154,7 +155,7 @@ const (
 func (t *translator) probes(root *operation) Probes {
 	write := func(p *prober) string {
 		if sql := p.of(root); sql != "" {
-			return "TRY(" + unmark.Replace(sql) + ")"
+			return t.tried(sql)
 		}
 		return ""
 	}

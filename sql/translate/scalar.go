@@ -2,6 +2,7 @@ package translate
 
 import (
 	"slices"
+	"strings"
 
 	"vitess.io/vitess/go/vt/sqlparser"
 
@@ -77,12 +78,30 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 		root.x.typ = o.Want
 	}
 	out.Probes = t.probes(root)
-	out.SQL, out.Timed = "TRY("+unmark.Replace(sql)+")", t.timed
+	out.SQL, out.Timed = t.tried(sql), t.timed
 	for i := range ref.used {
 		out.Uses = append(out.Uses, i)
 	}
 	slices.Sort(out.Uses)
 	return out, nil
+}
+
+// draw is a call of a volatile function. The engine allows none within TRY, so in an expression
+// of a load a name stands for it.
+func (t *translator) draw(call string) string {
+	if !t.oneRow {
+		return call
+	}
+	t.draws = append(t.draws, call)
+	return "__drawn[" + itoa(len(t.draws)) + "]"
+}
+
+// tried is the final SQL of an expression, which is NULL where it fails.
+func (t *translator) tried(sql string) string {
+	if sql = "TRY(" + sql + ")"; t.draws != nil {
+		sql = "list_transform([row(" + strings.Join(t.draws, ", ") + ")], lambda __drawn: " + sql + ")[1]"
+	}
+	return unmark.Replace(sql)
 }
 
 // scalarAs translates an expression whose value is to become a value of a type.

@@ -95,7 +95,7 @@ func FuzzScalar(f *testing.F) {
 				}
 				continue
 			}
-			if !strings.HasPrefix(s.SQL, "TRY(") || strings.Contains(s.SQL, "__t") && !strings.Contains(text, "__t") {
+			if !strings.Contains(s.SQL, "TRY(") || strings.Contains(s.SQL, "__t") && !strings.Contains(text, "__t") {
 				t.Errorf("%q: %s", text, fmt.Sprint(s.SQL))
 			}
 		}

@@ -255,6 +255,8 @@ type translator struct {
 	oneRow bool
 	// operation is the node of such an expression that is being translated.
 	operation *operation
+	// draws are its calls of volatile functions.
+	draws []string
 	// unknown words the error about an unknown column; nil for MySQL's.
 	unknown func(name string) error
 	// sqls are the translations of expressions, for the check of GROUP BY;
