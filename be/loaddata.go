@@ -27,10 +27,14 @@ func (n *Node) loadData(stream bepb.Backend_LoadDataServer) error {
 	}
 	// The statement often follows a TRUNCATE. If the copy stays behind, the load reports it.
 	_ = n.loads.catchUp(ctx)
-	counts, warnings, err := server.Relayed(ctx, &behttp.RelayedLoad{
+	load := &behttp.RelayedLoad{
 		DB: head.GetDb(), Table: head.GetTable(), User: head.GetUser(), ClientAddr: head.GetClient(),
-		Header: header, Body: &relayedBody{stream: stream},
-	})
+		Header: header, Body: &relayedBody{stream: stream, streamLoad: head.GetStreamLoad()},
+	}
+	if head.GetStreamLoad() {
+		return stream.Send(&bepb.LoadDataReply{Answer: server.RelayedStreamLoad(ctx, load)})
+	}
+	counts, warnings, err := server.Relayed(ctx, load)
 	if err != nil {
 		return err
 	}
@@ -41,6 +45,7 @@ func (n *Node) loadData(stream bepb.Backend_LoadDataServer) error {
 // that is refused earlier costs no upload.
 type relayedBody struct {
 	stream       bepb.Backend_LoadDataServer
+	streamLoad   bool
 	asked, ended bool
 	data         []byte
 }
@@ -48,7 +53,7 @@ type relayedBody struct {
 func (b *relayedBody) Read(p []byte) (int, error) {
 	if !b.asked {
 		b.asked = true
-		if err := b.stream.Send(&bepb.LoadDataReply{}); err != nil {
+		if err := b.stream.Send(&bepb.LoadDataReply{StreamLoad: b.streamLoad}); err != nil {
 			return 0, err
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"dorisgo/load"
 )
 
-// RelayedLoad is a LOAD DATA, which a frontend passes on as a Stream Load for a user it has authenticated.
+// RelayedLoad is a load that a frontend passes on for a user it has authenticated: a LOAD
+// DATA, or a file from the web page.
 type RelayedLoad struct {
 	DB, Table        string
 	User, ClientAddr string
@@ -20,21 +21,24 @@ type RelayedLoad struct {
 	Body io.Reader
 }
 
-// Relayed runs a load that did not come over HTTP, with the limits, metrics and
-// records of one that did.
-func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Counts, warnings []string, err error) {
+// relay runs a load that did not come over HTTP, with the limits, metrics and
+// records of one that did. mysql says that it is a LOAD DATA.
+func (s *Server) relay(ctx context.Context, r *RelayedLoad, mysql bool) *outcome {
 	req := &http.Request{Pattern: streamLoadPattern, RemoteAddr: r.ClientAddr, Body: io.NopCloser(r.Body)}
 	l := &request{
 		s: s, r: req.WithContext(ctx), limits: s.o.Limits(), length: -1,
 		login: login{user: r.User, ok: true}, admitted: true, out: outcome{status: statusSuccess, message: "OK"},
-		setting: clauseOf, setup: &setup{},
+		setup: &setup{},
 		parse: func(_ *http.Request, limits Limits) (*head, string, string, error) {
 			h, err := parseHead(r.Header, limits)
-			if h.csv.MySQL = true; r.Header.Values("escape") == nil {
+			if h.csv.MySQL = mysql; mysql && r.Header.Values("escape") == nil {
 				h.csv.Escape = '\\'
 			}
 			return h, r.DB, r.Table, err
 		},
+	}
+	if mysql {
+		l.setting = clauseOf
 	}
 	l.counted(func() {
 		if err := l.checkHead(); err != nil {
@@ -46,7 +50,17 @@ func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Count
 		deadline, _ := ctx.Deadline()
 		l.loadBy(ctx, deadline)
 	})
-	o := &l.out
+	return &l.out
+}
+
+// RelayedStreamLoad runs a Stream Load, and returns the JSON of its answer.
+func (s *Server) RelayedStreamLoad(ctx context.Context, r *RelayedLoad) []byte {
+	return s.relay(ctx, r, false).appendJSON(nil)
+}
+
+// Relayed runs a LOAD DATA.
+func (s *Server) Relayed(ctx context.Context, r *RelayedLoad) (counts load.Counts, warnings []string, err error) {
+	o := s.relay(ctx, r, true)
 	if o.firstError != "" {
 		text := "first_error_msg: " + strings.ToValidUTF8(o.firstError, "?")
 		if o.errorURL != "" {

@@ -869,7 +869,9 @@ type LoadDataHead struct {
 	User   string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	Client string `protobuf:"bytes,4,opt,name=client,proto3" json:"client,omitempty"`
 	// Headers of a Stream Load.
-	Headers       map[string][]byte `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Headers map[string][]byte `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// stream_load asks for a Stream Load in every respect, without the manners of LOAD DATA.
+	StreamLoad    bool `protobuf:"varint,6,opt,name=stream_load,json=streamLoad,proto3" json:"stream_load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -939,12 +941,23 @@ func (x *LoadDataHead) GetHeaders() map[string][]byte {
 	return nil
 }
 
+func (x *LoadDataHead) GetStreamLoad() bool {
+	if x != nil {
+		return x.StreamLoad
+	}
+	return false
+}
+
 type LoadDataReply struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Loaded   int64                  `protobuf:"varint,1,opt,name=loaded,proto3" json:"loaded,omitempty"`
 	Filtered int64                  `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	// What the client should know about filtered rows or a late publish.
-	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// stream_load repeats the head's when the body is asked for. A BE of 0.2.0 does not know it.
+	StreamLoad bool `protobuf:"varint,4,opt,name=stream_load,json=streamLoad,proto3" json:"stream_load,omitempty"`
+	// With stream_load, the last reply is this alone: the JSON that a Stream Load answers.
+	Answer        []byte `protobuf:"bytes,5,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -996,6 +1009,20 @@ func (x *LoadDataReply) GetFiltered() int64 {
 func (x *LoadDataReply) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *LoadDataReply) GetStreamLoad() bool {
+	if x != nil {
+		return x.StreamLoad
+	}
+	return false
+}
+
+func (x *LoadDataReply) GetAnswer() []byte {
+	if x != nil {
+		return x.Answer
 	}
 	return nil
 }
@@ -5218,20 +5245,25 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0fLoadDataRequest\x12.\n" +
 	"\x04head\x18\x01 \x01(\v2\x1a.dorisgo.bepb.LoadDataHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
-	"\x03end\x18\x03 \x01(\bR\x03end\"\xdf\x01\n" +
+	"\x03end\x18\x03 \x01(\bR\x03end\"\x80\x02\n" +
 	"\fLoadDataHead\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x04 \x01(\tR\x06client\x12A\n" +
-	"\aheaders\x18\x05 \x03(\v2'.dorisgo.bepb.LoadDataHead.HeadersEntryR\aheaders\x1a:\n" +
+	"\aheaders\x18\x05 \x03(\v2'.dorisgo.bepb.LoadDataHead.HeadersEntryR\aheaders\x12\x1f\n" +
+	"\vstream_load\x18\x06 \x01(\bR\n" +
+	"streamLoad\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"_\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x98\x01\n" +
 	"\rLoadDataReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x93\x03\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x1f\n" +
+	"\vstream_load\x18\x04 \x01(\bR\n" +
+	"streamLoad\x12\x16\n" +
+	"\x06answer\x18\x05 \x01(\fR\x06answer\"\x93\x03\n" +
 	"\n" +
 	"ColumnDesc\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
