@@ -9,6 +9,9 @@ import (
 	"strconv"
 )
 
+// DefaultPrefix starts labels unless the user gives another.
+const DefaultPrefix = "dorisgo_load"
+
 // maxPrefix leaves room in a label's 128 characters for the rest of ours.
 const maxPrefix = 64
 

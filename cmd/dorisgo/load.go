@@ -97,7 +97,7 @@ func loadCommand() *cobra.Command {
 	p.StringVar(&f.ca, "ssl_ca", "", "PEM file of the authorities to verify https addresses by, in place of the machine's")
 	p.StringArrayVar(&f.header, "header", nil, "Stream Load headers as name:value?name:value; may be repeated; label is taken for --label")
 	p.StringArrayVarP(&f.curlHeaders, "request_header", "H", nil, "one Stream Load header as name: value, in which ? is nothing special; may be repeated")
-	p.StringVar(&f.label, "label", "dorisgo_load", "prefix of all labels")
+	p.StringVar(&f.label, "label", bulkload.DefaultPrefix, "prefix of all labels")
 	p.BoolVar(&f.compress, "compress", false, "send bodies as LZ4")
 	p.IntVar(&f.timeout, "timeout", 36000, "bound of one request, and of the wait for an earlier one under the same label, in seconds")
 	p.Int64Var(&f.maxBytes, "max_byte_per_task", bulkload.DefaultChunkBytes, "a chunk ends at the first row that ends at so many bytes or more")

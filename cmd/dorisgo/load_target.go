@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
@@ -135,8 +133,7 @@ func (t *loadTarget) name(ctx context.Context, sources []*bulkload.Source) error
 		if len(sources) > 1 || sources[0].Once() {
 			return usageError{errors.New("--table is needed: only a single file lends the table its name")}
 		}
-		stem, _, _ := strings.Cut(filepath.Base(sources[0].Name), ".")
-		t.table = strings.Join(strings.FieldsFunc(stem, func(r rune) bool { return strings.ContainsRune(" ()-", r) }), "_")
+		t.table = sniff.TableName(sources[0].Name)
 	}
 	if t.db != "" {
 		return nil
