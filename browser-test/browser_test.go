@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
@@ -22,8 +25,7 @@ type browser struct {
 // open shows a page. An exception, a breach of the security policy or a request to
 // another host fails the test.
 func open(t *testing.T, url string) *browser {
-	check(t, os.RemoveAll("screenshots"))
-	check(t, os.Mkdir("screenshots", 0o755))
+	check(t, os.MkdirAll("screenshots", 0o755))
 	ctx, cancel := dp.NewExecAllocator(context.Background(), append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU, dp.StartTimeout(patience))...)
 	t.Cleanup(cancel)
 	ctx, cancel = dp.NewContext(ctx, dp.WithListener(func(event any) {
@@ -102,12 +104,49 @@ func (b *browser) view(name string) {
 
 func (b *browser) query(sql string) {
 	b.t.Helper()
-	run(b, dp.Evaluate[string](fmt.Sprintf("document.getElementById('editor').value = %q", sql)))
+	run(b, dp.Evaluate[string](fmt.Sprintf("editor.value = %q, editor.dispatchEvent(new Event('input')), ''", sql)))
 	b.keys("#editor", "\r", dp.KeyModifiers(dp.ModifierCtrl))
 }
 
+// drop drags a new file onto the window, and returns its path.
+func (b *browser) drop(name, content string) string {
+	b.t.Helper()
+	path := filepath.Join(b.t.TempDir(), name)
+	check(b.t, os.WriteFile(path, []byte(content), 0o600))
+	data := &input.DragData{Items: []*input.DragDataItem{}, Files: []string{path}, DragOperationsMask: 1}
+	for _, step := range []input.DispatchDragEventType{"dragEnter", "dragOver", "drop"} {
+		_, err := dp.Call(b.ctx, input.DispatchDragEvent, input.DispatchDragEventParams{Type: step, X: 200, Y: 200, Data: data})
+		check(b.t, err)
+	}
+	return path
+}
+
+// choose presses the visible button with a text.
+func (b *browser) choose(text string) {
+	b.t.Helper()
+	b.until(`(e => (e?.focus(), e === document.activeElement))([...document.querySelectorAll('button')].find(e => e.textContent === %q && e.checkVisibility()))`, text)
+	run(b, dp.KeyEvent("\r"))
+}
+
+// download presses a button, and returns the file that the browser saves.
+func (b *browser) download(button, name string) string {
+	b.t.Helper()
+	dir := b.t.TempDir()
+	_, err := dp.CallBrowser(b.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
+	check(b.t, err)
+	b.choose(button)
+	var text []byte
+	eventually(b.t, func() (err error) {
+		if text, err = os.ReadFile(filepath.Join(dir, name)); err == nil && len(text) == 0 {
+			err = fmt.Errorf("%s is empty", name)
+		}
+		return err
+	})
+	return string(text)
+}
+
 // flaws finds what is wider than its place, and values that the script did not expect.
-const flaws = `[...document.querySelectorAll('html, .card, .list th, .list td, .reading, nav')]
+const flaws = `[...document.querySelectorAll('html, .card, .list th, .list td, .reading, .chart, nav')]
 	.filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.tagName + ' overflows: ' + e.innerText.slice(0, 60))
 	.concat(document.body.innerText.match(/\b(NaN|undefined)\b|\[object/g) ?? []).join('\n')`
 

@@ -58,7 +58,7 @@ func startCluster(t *testing.T) *cluster {
 	c, p := &cluster{t: t}, freePorts(t, 22)
 	start := func(role string, ports []any, keys string) node {
 		keys += fmt.Sprintf("listen_host=127.0.0.1\nadvertise_host=127.0.0.1\ncluster_token=the-token-of-the-browser-test\nfrontends=127.0.0.1:%d\n", p[2])
-		return node{c.start(role, fmt.Sprintf(keys, ports...)), fmt.Sprint("http://127.0.0.1:", ports[0])}
+		return node{c.start(fmt.Sprintf(keys, ports...), role, "start", "--conf", "node.conf"), fmt.Sprint("http://127.0.0.1:", ports[0])}
 	}
 	const fe = "http_port=%d\nquery_port=%d\nrpc_port=%d\nedit_log_port=%d\nfe_gossip_port=%d\nmeta_dir=meta\n"
 	const be = "webserver_port=%d\nbe_port=%d\nbe_gossip_port=%d\nheartbeat_service_port=%d\nstorage_root_path=storage\nstorage_ballast_bytes=-1\n"
@@ -66,17 +66,32 @@ func startCluster(t *testing.T) *cluster {
 	for i := range 3 {
 		c.backends = append(c.backends, start("be", p[10+4*i:][:4], be))
 	}
-	for _, n := range append([]node{c.leader, c.follower}, c.backends...) {
+	c.connect(p[1], append([]node{c.leader, c.follower}, c.backends...)...)
+	return c
+}
+
+// startStandalone is a cluster of one process, which is its leader.
+func startStandalone(t *testing.T) *cluster {
+	c, p := &cluster{t: t}, freePorts(t, 3)
+	args := strings.Fields(fmt.Sprintf("standalone --data-dir data --fe-http-port %d --mysql-port %d --be-http-port %d --set storage_ballast_bytes=-1", p...))
+	c.leader = node{c.start("", args...), fmt.Sprint("http://127.0.0.1:", p[0])}
+	c.connect(p[1], c.leader)
+	return c
+}
+
+// connect waits for nodes, and opens the MySQL port of the leader.
+func (c *cluster) connect(port any, nodes ...node) {
+	t := c.t
+	for _, n := range nodes {
 		eventually(t, func() error {
 			_, err := ask(t.Context(), "GET", n.url+"/api/health/ready", "")
 			return err
 		})
 	}
 	var err error
-	c.db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(127.0.0.1:%d)/?multiStatements=true", p[1]))
+	c.db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(127.0.0.1:%d)/?multiStatements=true", port))
 	check(t, err)
 	t.Cleanup(func() { c.db.Close() })
-	return c
 }
 
 // freePorts lie below those that the kernel hands out: an outgoing connection could take one
@@ -94,18 +109,18 @@ func freePorts(t *testing.T, n int) (ports []any) {
 	return nil
 }
 
-func (c *cluster) start(role, keys string) *exec.Cmd {
+func (c *cluster) start(keys string, args ...string) *exec.Cmd {
 	path, err := filepath.Abs(*binary)
 	check(c.t, err)
 	var log strings.Builder
-	cmd := exec.CommandContext(c.t.Context(), path, role, "start", "--conf", "node.conf")
+	cmd := exec.CommandContext(c.t.Context(), path, args...)
 	cmd.Dir, cmd.Stderr = c.t.TempDir(), &log
 	check(c.t, os.WriteFile(filepath.Join(cmd.Dir, "node.conf"), []byte(keys), 0o600))
 	check(c.t, cmd.Start())
 	c.t.Cleanup(func() {
 		cmd.Wait()
 		if c.t.Failed() {
-			c.t.Logf("the end of the log of a %s:\n%s", role, log.String()[max(0, log.Len()-600):])
+			c.t.Logf("the end of the log of a %s:\n%s", args[0], log.String()[max(0, log.Len()-600):])
 		}
 	})
 	return cmd

@@ -37,6 +37,7 @@ func TestPage(t *testing.T) {
 	runQueries(c, b)
 	killStatement(c, b)
 	errorURL := readErrorRows(c, b)
+	importThroughObserver(b)
 
 	b.view("overview")
 	b.see(`Loads per second [1-9].* Rows per second [1-9].* Load latency [\d.]+ m?s`)
@@ -100,8 +101,8 @@ func watchQueues(b *browser) {
 
 func runQueries(c *cluster, b *browser) {
 	c.exec("INSERT INTO shop.refunds VALUES (1, 'Oslo', 12.5), (2, 'Oslo', 30), (3, 'Lima', 8), (4, NULL, 5.25)")
-	b.query("USE shop; SELECT '" + markup + "' AS x; SELECT * FROM clicks, refunds LIMIT 1001")
-	b.see("x " + markup + " 1,000 rows, the rest is cut off")
+	b.query("USE shop; SELECT '" + markup + "' AS x; SELECT a.id FROM clicks a, refunds b, refunds c, refunds d, refunds e LIMIT 10001")
+	b.see("x " + markup + " 10,000 rows, the rest is cut off.* These are the first 1,000")
 	b.query("SELECT city, COUNT(*) AS refunds,\n       SUM(amount) AS total\nFROM refunds\nGROUP BY city ORDER BY total DESC")
 	b.see("city refunds total Oslo 2 42.50 Lima 1 8.00 NULL 1 5.25")
 	b.shoot("query")
@@ -149,16 +150,29 @@ func readErrorRows(c *cluster, b *browser) (url string) {
 	return run(b, dp.Evaluate[string]("document.querySelector('[data-url*=refunds]').dataset.url"))
 }
 
+func importThroughObserver(b *browser) {
+	b.drop("visits.jsonl", `{"page": "/", "seconds": 3}`+"\n"+`{"page": "/shop", "seconds": 41}`+"\n")
+	b.see("2 columns")
+	b.choose("Create table and load")
+	b.see("Loaded into the new table shop.visits .*Rows loaded 2")
+	b.choose("Draw a chart")
+	b.see("avg_seconds by page /shop 41 / 3")
+	b.shoot("bars")
+}
+
 // seeLess signs in a user who has one table, until the password changes.
 func seeLess(c *cluster, b *browser, errorURL string) {
 	b.keys("#user", "ann\tsecret\r")
 	b.see("To see the nodes you need")
 	run(b, dp.Reload())
-	for _, view := range []string{"overview", "tables", "activity", "errors", "sql"} {
+	for _, view := range []string{"overview", "tables", "activity", "errors", "import", "sql"} {
 		b.view(view)
 		b.neverSee("refunds")
 		b.neverSee("orders")
 	}
+	b.drop("stock.csv", "id,name\n1,Amy\n")
+	b.see("denied to user 'ann'")
+	b.view("sql")
 	b.query("SHOW LOAD WARNINGS ON '" + errorURL + "'")
 	b.see("into a table that you may load")
 	c.exec("SET PASSWORD FOR ann = PASSWORD('other')")

@@ -112,6 +112,9 @@ var paths = []path{
 	{route.Doc{Pattern: "POST /ui/sign-in"}, (*Server).page, true},
 	{route.Doc{Pattern: "GET /ui/events"}, (*Server).page, true},
 	{route.Doc{Pattern: "POST /ui/sql"}, (*Server).page, true},
+	{route.Doc{Pattern: "GET /ui/columns"}, (*Server).page, true},
+	{route.Doc{Pattern: "POST /ui/preview"}, (*Server).page, true},
+	{route.Doc{Pattern: "POST /ui/import"}, (*Server).page, true},
 	{route.Doc{Pattern: "GET /debug/pprof/", Does: "Profiles of the process, for `go tool pprof`."}, (*Server).profiles, false},
 	{route.Doc{
 		Pattern: "GET /api/show_proc",

@@ -11,6 +11,7 @@ import (
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
 	"dorisgo/doriserr"
+	"dorisgo/value"
 )
 
 // Script is statements of a user who has signed in elsewhere.
@@ -27,6 +28,8 @@ type Outcome struct {
 	Error string `json:"error,omitempty"`
 
 	Columns []string `json:"columns,omitempty"`
+	// Kinds has "number", "date" or "text" for each column.
+	Kinds []string `json:"kinds,omitempty"`
 	// Rows have nil for NULL. Cut says that there were more.
 	Rows [][]*string `json:"rows,omitempty"`
 	Cut  bool        `json:"cut,omitempty"`
@@ -41,7 +44,7 @@ type Outcome struct {
 // A result is cut at scriptRows or scriptBytes. No statement begins after scriptStatements,
 // or once the results so far have scriptBytes.
 const (
-	scriptRows       = 1000
+	scriptRows       = 10000
 	scriptBytes      = 1 << 20
 	scriptStatements = 1000
 )
@@ -128,6 +131,9 @@ func (c *conn) runScript(script Script, out *transcript) (outcomes []Outcome) {
 		start := time.Now()
 		err := errors.Join(c.run(ctx, stmt, false), c.w.flush())
 		o := out.outcome()
+		if o.Columns != nil {
+			o.Kinds = kindsOf(c.rw.cols)
+		}
 		if err != nil && !errors.Is(err, errResultCut) {
 			o = failure(err)
 		}
@@ -141,6 +147,22 @@ func (c *conn) runScript(script Script, out *transcript) (outcomes []Outcome) {
 		sql = rest
 	}
 	return append(outcomes, failure(errScriptCut))
+}
+
+// kindsOf goes by the columns' own types, since the protocol announces LARGEINT as a text.
+func kindsOf(cols []Column) []string {
+	kinds := make([]string, len(cols))
+	for i := range cols {
+		switch cols[i].Type.Kind {
+		case value.TinyInt, value.SmallInt, value.Int, value.BigInt, value.LargeInt, value.Float, value.Double, value.Decimal:
+			kinds[i] = "number"
+		case value.Date, value.DateTime:
+			kinds[i] = "date"
+		default:
+			kinds[i] = "text"
+		}
+	}
+	return kinds
 }
 
 func failure(err error) Outcome {

@@ -37,7 +37,7 @@ func TestScripts(t *testing.T) {
 		outcomes int
 		want     string
 	}{
-		{Script{SQL: "FEW;"}, 1, `"columns":["a","b"],"rows":[["",null],["x","y"]],"affected"`},
+		{Script{SQL: "FEW;"}, 1, `"columns":["a","b"],"kinds":["text","text"],"rows":[["",null],["x","y"]],"affected"`},
 		{Script{SQL: "ONE"}, 1, `"affected":1,"info":"{'length':'3'}"`},
 		{Script{SQL: "ONE;BAD;ONE"}, 2, "bad statement"},
 		{Script{SQL: "BAD;BAD", Explain: true}, 2, "'11'"},

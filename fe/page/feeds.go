@@ -27,6 +27,7 @@ var feeds = map[string]feed{
 	"errors":       {2 * time.Second, lookAtErrors},
 	"cluster":      {5 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.Look(ctx, v) }},
 	"tables":       {5 * time.Second, lookAtTables},
+	"relations":    {5 * time.Second, lookAtRelations},
 	"databases":    {5 * time.Second, lookAtDatabases},
 }
 
@@ -46,6 +47,12 @@ const mostNames = 5000
 
 func lookAtDatabases(ctx context.Context, v viewer) (any, error) {
 	all, err := admin.Databases(ctx, v)
+	return first(mostNames, all), err
+}
+
+// lookAtRelations lists tables and views.
+func lookAtRelations(ctx context.Context, v viewer) (any, error) {
+	all, err := admin.Tables(ctx, v, "")
 	return first(mostNames, all), err
 }
 

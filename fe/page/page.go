@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/exec"
+	fehttp "dorisgo/fe/http"
 	"dorisgo/fe/mysql"
 )
 
@@ -36,6 +37,8 @@ const (
 type Config struct {
 	Exec  *exec.Server
 	MySQL *mysql.Server
+	// API answers what a loader asks about tables and labels.
+	API *fehttp.Server
 	// Open says why this frontend may not serve clients now.
 	Open func() error
 	// Sign authenticates a message in a way that only the cluster's nodes can.
@@ -45,16 +48,21 @@ type Config struct {
 
 // Page is an http.Handler.
 type Page struct {
-	cfg              Config
-	handler          http.Handler
-	streams, scripts quota
-	ended            context.Context
-	end              context.CancelFunc
+	cfg                       Config
+	handler                   http.Handler
+	streams, scripts, uploads quota
+	// readers has a place for each upload that is being read or loaded.
+	readers chan struct{}
+	ended   context.Context
+	end     context.CancelFunc
 }
 
 // New returns a Page.
 func New(cfg Config) *Page {
-	p := &Page{cfg: cfg, streams: quota{of: "open pages"}, scripts: quota{of: "running statements"}}
+	p := &Page{cfg: cfg, readers: make(chan struct{}, uploadReaders)}
+	p.streams = quota{of: "open pages", ofUser: 16, ofAll: 64}
+	p.scripts = quota{of: "running statements", ofUser: 16, ofAll: 64}
+	p.uploads = quota{of: "uploads", ofUser: 4, ofAll: 8}
 	p.ended, p.end = context.WithCancel(context.Background())
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "ui/index.html") })
@@ -62,11 +70,15 @@ func New(cfg Config) *Page {
 	mux.Handle("POST /ui/sign-in", handler(p.signIn))
 	mux.Handle("GET /ui/events", p.signedIn(&p.streams, p.events))
 	mux.Handle("POST /ui/sql", p.signedIn(&p.scripts, p.sql))
+	mux.Handle("GET /ui/columns", p.signedIn(&p.scripts, p.columns))
+	mux.Handle("POST /ui/preview", p.signedIn(&p.uploads, p.withUpload((*upload).preview)))
+	mux.Handle("POST /ui/import", p.signedIn(&p.uploads, p.withUpload((*upload).load)))
 	p.handler = http.NewCrossOriginProtection().Handler(mux)
 	return p
 }
 
-// EndStreams ends the streams of events, for which a stopping server would wait in vain.
+// EndStreams ends the streams of events and the uploads, for which a stopping server would
+// wait too long.
 func (p *Page) EndStreams() { p.end() }
 
 func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -154,13 +166,10 @@ func remote(r *http.Request) net.Addr {
 }
 
 // A quota has places for so many requests of a user, and of all.
-const (
-	placesOfUser = 16
-	placesOfAll  = 64
-)
-
 type quota struct {
-	of    string
+	of            string
+	ofUser, ofAll int
+
 	mu    sync.Mutex
 	all   int
 	users map[string]int
@@ -169,8 +178,8 @@ type quota struct {
 func (q *quota) take(user string) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.users[user] == placesOfUser || q.all == placesOfAll {
-		return doriserr.New(doriserr.ExceededLimit, "Too many %s: a frontend allows %d for each user and %d in all", q.of, placesOfUser, placesOfAll)
+	if q.users[user] == q.ofUser || q.all == q.ofAll {
+		return doriserr.New(doriserr.ExceededLimit, "Too many %s: a frontend allows %d for each user and %d in all", q.of, q.ofUser, q.ofAll)
 	}
 	if q.users == nil {
 		q.users = map[string]int{}

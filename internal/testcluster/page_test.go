@@ -108,7 +108,7 @@ func TestPage(t *testing.T) {
 	root, bob, ann := nobody.as("root", ""), nobody.as("bob", ""), visit(2).as("ann", "secret")
 	ann.url = nobody.url // a ticket is good at every frontend
 
-	for _, feed := range []string{"activity", "tables", "transactions", "errors"} {
+	for _, feed := range []string{"activity", "tables", "relations", "transactions", "errors"} {
 		root.await(feed, "hidden")
 		if event := ann.await(feed, "hers"); strings.Contains(event, "hidden") {
 			t.Errorf("ann sees %s", event)
@@ -132,6 +132,10 @@ func TestPage(t *testing.T) {
 	}{
 		{root, "/ui/sql", query, "", "200 OK.*BUCKETS"},
 		{ann, "/ui/sql", query, "", "200 OK.*denied to user 'ann'@'127.0.0.1'"},
+		{ann, "/ui/columns?db=d&table=hers", "", "", `200 OK.*[{"name":"id","type":"int"}]`},
+		{ann, "/ui/columns?db=d&table=hidden", "", "", "400.*denied to user 'ann'"},
+		{ann, "/ui/columns?db=d&table=none", "", "", "400.*denied to user 'ann'"},
+		{root, "/ui/columns?db=d&file=new+(1).csv", "", "", `200 OK.*{"columns":null,"table":"new_1"}`},
 		{nobody, "/ui/sql", query, "", "401"},
 		{nobody, "/ui/events?feed=tables", "", "", "401"},
 		{nobody, "/ui/sql", query, rootUntil(c, time.Hour), "200"},

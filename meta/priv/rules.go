@@ -186,6 +186,9 @@ var rules = []Rule{
 	{"FE POST /ui/sign-in", open, nil},
 	{"FE GET /ui/events", login, nil}, // and what the statements need that show the same
 	{"FE POST /ui/sql", login, nil},
+	{"FE GET /ui/columns", login, nil}, // and what SHOW COLUMNS needs
+	{"FE POST /ui/preview", table, []Privilege{Load}},
+	{"FE POST /ui/import", table, []Privilege{Load}}, // and what CREATE needs, for a new table
 	{"FE /", open, nil},
 
 	{"BE PUT /api/{db}/{table}/_stream_load", table, []Privilege{Load}},

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The ticket lives as long as the tab. The password is kept nowhere.
 
 export const session = () => JSON.parse(sessionStorage.getItem('session'));
@@ -13,7 +14,7 @@ export function signOut(why = '') {
   location.reload();
 }
 
-async function call(path, body, signal) {
+export async function call(path, body, signal) {
   const ticket = session()?.ticket;
   const reply = await fetch(`ui/${path}`, {
     method: body ? 'POST' : 'GET', body: body && JSON.stringify(body), signal,

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Values are one a second, newest first, and null where there is none. Pictures are 100 by
 // 100 and stretched; their labels are HTML, so that they stay readable at any width.
 

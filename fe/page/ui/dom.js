@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Elements are built from values, never parsed from text: no name or row can become markup.
 
 export const $ = id => document.getElementById(id);
@@ -6,6 +7,7 @@ const svgTags = new Set(['svg', 'path', 'rect']);
 const present = children => children.flat(Infinity).filter(c => c != null && c !== false && c !== '');
 
 // h('td.number', {title: 'x'}, children…) makes an element. Attributes are optional.
+/** @returns {HTMLElement} */
 export function h(selector, ...children) {
   const [tag, ...classes] = selector.split('.');
   const el = svgTags.has(tag) ? document.createElementNS('http://www.w3.org/2000/svg', tag) : document.createElement(tag);

@@ -1,3 +1,4 @@
+// @ts-nocheck
 const unknown = '–';
 const whole = new Intl.NumberFormat('en');
 const rough = new Intl.NumberFormat('en', {maximumSignificantDigits: 3});

@@ -1,6 +1,11 @@
+// @ts-nocheck
 import * as api from './api.js';
 import {$, h, patch, scroll} from './dom.js';
 import {sqlText} from './format.js';
+import {forget} from './history.js';
+import * as files from './import.js';
+import {failure} from './result.js';
+import * as sidebar from './sidebar.js';
 import * as sql from './sql.js';
 import {views} from './views.js';
 
@@ -21,7 +26,21 @@ function navigate() {
   $('dialog').close();
   draw();
   connect();
+  if (name === 'import') files.refresh();
+  if (name === 'sql') sidebar.draw();
 }
+
+// offers pass feeds on to the views that keep their own state.
+const offers = {
+  databases(event) {
+    sql.offerDatabases(event.value?.items);
+    files.offerDatabases(event.value?.items ?? []);
+  },
+  relations(event) {
+    sidebar.offer(event);
+    files.offerTables(event.value?.items ?? []);
+  },
+};
 
 // connect follows the view's feeds, but only while somebody can see them.
 function connect() {
@@ -31,7 +50,7 @@ function connect() {
   api.follow(view.feeds, stream.signal, (name, event) => {
     feeds[name] = event;
     showLink('ok', 'Live');
-    if (name === 'databases') sql.offerDatabases(event.value?.items);
+    offers[name]?.(event);
     queueMicrotask(draw); // a mistake in drawing is not a lost connection
   }, why => showLink('bad', 'Offline', `${why}\nWhat you see may be out of date. Trying again…`));
 }
@@ -55,17 +74,31 @@ const actions = {
   run: sql.run,
   explain: sql.explain,
   stop: sql.stop,
-  signOut: () => api.signOut(),
+  signOut() {
+    forget();
+    api.signOut();
+  },
   close: () => $('dialog').close(),
   pause() {
     paused = !paused;
     connect();
   },
   browse(data) {
-    const editor = $('editor');
-    if (editor.value.trim()) editor.value = editor.value.replace(/;?\s*$/, ';\n');
-    editor.setRangeText(data.sql, editor.value.length, editor.value.length, 'select');
-    sql.run();
+    location.hash = 'sql';
+    sql.browse(data.sql);
+  },
+  chart(data) {
+    location.hash = 'sql';
+    sql.chart(data.db, data.table);
+  },
+  insert: data => sql.insert(data.text),
+  recall: data => sql.offer(data.sql, data.db),
+  showList: data => sidebar.show(data.list),
+  toggleTable: data => sidebar.toggle(data.db, data.table),
+  forget() {
+    forget();
+    sidebar.draw();
+    $('tab-history').focus();
   },
   askKill: data => dialog('Kill this statement?', `Connection ${data.id}`, scroll('Statement', h('pre', data.sql)),
     h('button.danger', {'data-do': 'kill', 'data-id': data.id, 'data-sql': data.sql}, 'Kill')),
@@ -76,11 +109,11 @@ const actions = {
     let [o] = (await api.run({sql: `SHOW PROCESSLIST WHERE Id = ${id}`})).outcomes;
     if (o.rows?.[0][o.columns.indexOf('Info')] === data.sql) [o] = (await api.run({sql: `KILL QUERY ${id}`})).outcomes;
     else o.error ??= 'The statement is no longer listed.';
-    if (o.error) dialog('Nothing was killed', '', sql.failure(o));
+    if (o.error) dialog('Nothing was killed', '', failure(o));
   },
   async errorRows(data) {
     const [o] = (await api.run({sql: `SHOW LOAD WARNINGS ON ${sqlText(data.url)}`})).outcomes;
-    if (o.error) return dialog('Error rows', '', sql.failure(o));
+    if (o.error) return dialog('Error rows', '', failure(o));
     dialog('First error rows', o.rows[0][1], scroll('Error rows', h('ul', o.rows.map(([, , text]) => {
       const [, reason, row] = text.match(/^Reason: (.*?)\. src line \[(.*)\];$/s) ?? [, '', text];
       return h('li.lines', h('code', row), h('small', reason));
@@ -112,6 +145,13 @@ function enter() {
   };
   document.onvisibilitychange = connect;
   window.onhashchange = navigate;
+  sql.runs.addEventListener('ran', ({detail: changed}) => {
+    sidebar.draw();
+    if (!changed) return;
+    sidebar.refresh();
+    connect(); // a new stream has the new tables at once
+  });
+  files.listen();
   sql.offerDatabases();
   showLink('', 'Connecting');
   navigate();

@@ -1,20 +1,38 @@
 // The SQL box.
 
 import * as api from './api.js';
-import {$, card, h, patch, scroll} from './dom.js';
-import {counted, duration} from './format.js';
+import {h, patch} from './dom.js';
+import {highlight} from './highlight.js';
+import {remember} from './history.js';
+import {part, plain} from './parts.js';
+import {failure, outcome} from './result.js';
+import {chartQuery} from './suggest.js';
 
+const editor = part('editor', HTMLTextAreaElement);
+const chooser = part('db', HTMLSelectElement);
+const results = part('results', HTMLElement);
+
+/** @type {AbortController | null} */
 let running = null;
+/** @type {string[]} */
 let databases = [];
 
-export function offerDatabases(names = databases, chosen = $('db').value) {
+/** Tells of each run, by an event 'ran' whose detail says whether it may have changed a table. */
+export const runs = new EventTarget();
+
+export function offerDatabases(names = databases, chosen = chooser.value) {
   databases = names;
-  patch($('db'), [...new Set(['', ...names, chosen])].map(name => h('option', {value: name}, name || 'No database')));
-  $('db').value = chosen;
+  patch(chooser, [...new Set(['', ...names, chosen])].map(name => h('option', {value: name}, name || 'No database')));
+  chooser.value = chosen;
 }
 
+// The last line needs a height even when it is empty.
+const paint = () => part('colors', HTMLElement).replaceChildren(...highlight(editor.value), '\n');
+editor.oninput = paint;
+paint(); // some browsers keep the text over a reload
+
 function typed() {
-  const {value, selectionStart, selectionEnd} = $('editor');
+  const {value, selectionStart, selectionEnd} = editor;
   return (value.slice(selectionStart, selectionEnd) || value).trim();
 }
 
@@ -22,33 +40,78 @@ export const run = () => send({sql: typed()});
 export const explain = () => send({sql: typed(), explain: true});
 export const stop = () => running?.abort();
 
-async function send(script) {
+/**
+ * offer selects statements in the editor, below what the user wrote unless they are there
+ * already. So Run runs them alone.
+ * @param {string} sql
+ * @param {string} [db]
+ */
+export function offer(sql, db) {
+  if (!`\n${editor.value};`.includes(`\n${sql};`)) editor.value = editor.value.trim() ? `${editor.value.replace(/;?\s*$/, ';')}\n${sql}` : sql;
+  const start = `\n${editor.value};`.indexOf(`\n${sql};`);
+  editor.setSelectionRange(editor.value === sql ? sql.length : start, start + sql.length);
+  paint();
+  const sheet = part('sheet', HTMLElement);
+  sheet.scrollTop = sheet.scrollHeight * start / editor.value.length;
+  if (db != null) offerDatabases(databases, db);
+  editor.focus();
+}
+
+/**
+ * insert types a name at the cursor.
+ * @param {string} text
+ */
+export function insert(text) {
+  const {value, selectionStart, selectionEnd} = editor;
+  const before = value.slice(0, selectionStart);
+  editor.setRangeText((before.endsWith('`') ? ', ' : /[^\s(.]$/.test(before) ? ' ' : '') + text, selectionStart, selectionEnd, 'end');
+  paint();
+  editor.focus();
+}
+
+/** @param {string} sql */
+export function browse(sql) {
+  offer(sql);
+  return run();
+}
+
+/** @type {(db: string, table: string) => Promise<void>} */
+export async function chart(db, table) {
+  if (running) return;
+  showRunning();
+  try {
+    const sql = await chartQuery(db, table);
+    offer(sql, chooser.value || db);
+    await send({sql}, true);
+  } catch (err) {
+    results.replaceChildren(failure({error: plain(err)}));
+  }
+}
+
+const showRunning = () => results.replaceChildren(h('p.muted', {role: 'status'}, 'Running…'));
+
+/**
+ * @param {{sql: string, explain?: boolean}} script
+ * @param {boolean} drawn
+ */
+async function send(script, drawn = false) {
   if (running || !script.sql) return;
-  setRunning(new AbortController());
-  $('results').replaceChildren(h('p.muted', {role: 'status'}, 'Running…'));
-  const {outcomes, db} = await api.run({...script, db: $('db').value}, running.signal);
-  if (running.signal.aborted) outcomes[0] = {error: 'Stopped. A change may have been made all the same.'};
+  const controller = new AbortController(), before = chooser.value;
+  setRunning(controller);
+  showRunning();
+  /** @type {{outcomes: import('./requests.js').Outcome[], db: string}} */
+  const {outcomes, db} = await api.run({...script, db: before}, controller.signal);
+  if (controller.signal.aborted) outcomes[0] = {error: 'Stopped. A change may have been made all the same.'};
   setRunning(null);
   offerDatabases(databases, db);
-  $('results').replaceChildren(...outcomes.map(outcome));
+  results.replaceChildren(...outcomes.map(o => outcome(o, drawn)));
+  remember({sql: script.sql, db: before, at: Date.now(), failed: outcomes.some(o => o.error)});
+  runs.dispatchEvent(new CustomEvent('ran', {detail: outcomes.some(o => !o.columns && !o.error)}));
 }
 
+/** @param {AbortController | null} controller */
 function setRunning(controller) {
   running = controller;
-  $('run').ariaDisabled = $('explain').ariaDisabled = String(!!running);
-  $('stop').hidden = !running;
-}
-
-export const failure = o => h('p.notice.bad', {role: 'alert'}, o.code && h('b', `Error ${o.code}\n`), o.error.replace('errCode = 2, detailMessage = ', ''));
-
-function outcome(o) {
-  if (o.error) return failure(o);
-  const note = [o.info, o.warnings && counted(o.warnings, 'warning'), duration(o.ms)].filter(Boolean).join(' · ');
-  if (!o.columns) return card(`OK, ${counted(o.affected, 'row')} affected`, note);
-  const rows = o.rows ?? [];
-  if (o.columns[0].startsWith('Explain String') && !o.cut) return card('Plan', note, scroll('Plan', h('pre', rows.map(([line]) => h('div', line || ' ')))));
-  const kinds = o.columns.map((_, i) => rows.every(row => /^-?[\d.]*$/.test(row[i] ?? '')) ? 'number' : '');
-  return card(counted(rows.length, 'row') + (o.cut ? ', the rest is cut off' : ''), note, scroll('Result', h('table',
-    h('thead', h('tr', o.columns.map((name, i) => h(`th.${kinds[i]}`, {scope: 'col'}, name)))),
-    h('tbody', rows.map(row => h('tr', row.map((cell, i) => h(`td.${kinds[i]}`, cell ?? h('i.muted', 'NULL')))))))));
+  for (const id of ['run', 'explain']) part(id, HTMLElement).ariaDisabled = String(!!running);
+  part('stop', HTMLElement).hidden = !running;
 }

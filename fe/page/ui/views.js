@@ -1,9 +1,11 @@
+// @ts-nocheck
 // A view names the feeds that it needs (feeds.go) and turns their last events into elements.
 // Numbers that come straight from a backend are missing when they are 0.
 
 import {chart, linear, logarithmic, meter, spark} from './charts.js';
 import {card, empty, h, lines, list, notice, tag} from './dom.js';
-import {bytes, clock, count, counted, duration, short, sqlName, sum} from './format.js';
+import {bytes, clock, count, counted, duration, short, sum} from './format.js';
+import {rowsQuery} from './suggest.js';
 
 export const views = {
   overview: {
@@ -36,7 +38,8 @@ export const views = {
     title: 'Errors', feeds: ['errors'],
     draw: f => card('Loads that failed or filtered rows', 'Stream Load and LOAD DATA, newest first', shown(f.errors, errors)),
   },
-  sql: {title: 'SQL', feeds: ['databases'], draw: () => []},
+  import: {title: 'Import a file', feeds: ['databases', 'relations'], draw: () => []},
+  sql: {title: 'SQL', feeds: ['databases', 'relations'], draw: () => []},
 };
 
 // shown draws a feed's value, or says why there is none, and what is missing from it.
@@ -71,7 +74,8 @@ function figures(c, activity) {
 
 function curves(all, pointer) {
   const oldest = all.findLastIndex(s => s.loads || s.failed);
-  if (oldest < 0) return card('Loads', '', empty(`No loads in the last ${duration(1e3 * all.length)}. Curves appear with the next INSERT or Stream Load.`));
+  if (oldest < 0) return card('Loads', '', h('p.empty',
+    `No loads in the last ${duration(1e3 * all.length)}. Curves appear with the next INSERT or Stream Load, or when you `, h('a', {href: '#import'}, 'import a file'), '.'));
   const seconds = all.slice(0, [10, 30, 60].find(n => oldest < n));
   const of = key => seconds.map(s => s[key]);
   const ms = key => of(key).map(us => us ? us / 1e3 : null);
@@ -123,7 +127,7 @@ const mostTables = 200;
 function tables({items}, loads, filter) {
   const name = t => `${t.database}.${t.table}`;
   const found = items.filter(t => matches(name(t), filter));
-  const browse = t => ({href: '#sql', 'data-do': 'browse', 'data-sql': `SELECT * FROM ${sqlName(t.database)}.${sqlName(t.table)} LIMIT 100`});
+  const browse = t => ({href: '#sql', 'data-do': 'browse', 'data-sql': rowsQuery(t.database, t.table)});
   return [list(found.slice(0, mostTables), filter ? 'No table matches.' : 'There is no table that you may see.', [
     ['Table', 'wide', t => h('a', browse(t), name(t))],
     ['Rows', 'number', t => count(t.rows)],
