@@ -119,11 +119,12 @@ bench-small: build
 bench-queries: compiler
 	go test ./internal/testcluster -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 0 -scale $(or $(SCALE),1)
 
-## lint: golangci-lint at the version pinned in tools/lint, and shellcheck.
+## lint: golangci-lint at the version pinned in tools/lint, shellcheck, and tsc and eslint for the web page.
 lint:
 	cd tools/lint && GOFLAGS=-trimpath go build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 	./bin/golangci-lint run
 	./tools/lint/new.sh
+	./tools/lint/js/check.sh
 
 .PHONY: smalldisk
 ## smalldisk: fills a real file system to the last block; needs root and a loop device.
