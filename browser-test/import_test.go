@@ -76,12 +76,13 @@ func TestFilesWithFlaws(t *testing.T) {
 	c, b := enter(t)
 	c.exec("CREATE DATABASE shop; CREATE TABLE shop.stock (id INT NOT NULL, city VARCHAR(20), amount DECIMAL(9, 2)) DISTRIBUTED BY HASH(id) BUCKETS 1")
 
-	b.drop("delivery.csv", "city,id,amount\nOslo,1,2.50\nLima,two,3\nRome,3,lots\n")
+	const delivery = "city,id,amount\nOslo,1,2.50\nLima,two,3\nRome,3,lots\n"
+	b.drop("delivery.csv", delivery)
 	b.see("3 columns")
 	b.keys("#into-table", "stock")
 	b.see(`exists: rows are added.* city VARCHAR\(20\) id INT amount DECIMAL\(9,2\)`)
 	b.keys("#into-db", "shop\r")
-	b.see("Nothing was loaded.*two")
+	b.see("Nothing was loaded.*two.* Show bad rows")
 	b.shoot("import-failed")
 	b.choose("Load the good rows")
 	b.see("Loaded into shop.stock .*Rows loaded 2 Rows filtered out 1 Unreadable values, now NULL 1 .*lots")
@@ -89,6 +90,19 @@ func TestFilesWithFlaws(t *testing.T) {
 	b.choose("Show bad rows")
 	b.see("First error rows.*Lima")
 	b.choose("Close")
+
+	c.exec("DELETE FROM shop.stock WHERE id > 0")
+	b.drop("stock.csv", delivery)
+	b.see("Column amount cannot hold")
+	b.choose("Load into this table")
+	b.see("Nothing was loaded.* the table is empty now Add its rows again")
+
+	b.drop("ragged.csv", "id,n\n1,2\n2,3,4\n3,4\n4,5\n")
+	b.see("no table is made.* option Leave out bad rows")
+	b.keys("#skip", " ")
+	b.see("2 columns")
+	b.choose("Create table and load")
+	b.see("Rows loaded 3 Rows filtered out 1")
 
 	b.drop("days.csv", "day,n\n01/02/2025,1\n03/04/2025,2\n")
 	b.see("Decimal mark.* option Date order")

@@ -42,8 +42,11 @@ func (u *upload) read(ctx context.Context, c *loader) (*reading, error) {
 	r := &reading{source: source}
 	columns, err := c.Columns(ctx)
 	if refusal, ok := errors.AsType[*streamload.Refusal](err); ok && refusal.Code == http.StatusNotFound {
-		columns, err = sniff.Columns(ctx, []*sniff.File{file})
-		r.fresh = columns
+		var draft sniff.Draft
+		if err = draft.Add(ctx, file); err == nil {
+			r.fresh, err = draft.Columns()
+		}
+		columns = r.fresh
 	}
 	if err != nil {
 		return nil, err
@@ -74,9 +77,6 @@ func (u *upload) preview(ctx context.Context) (any, error) {
 		return nil, err
 	}
 	p := &preview{Found: r.plan.Found}
-	for _, text := range r.plan.Warnings {
-		p.Warnings = append(p.Warnings, u.named(text))
-	}
 	if r.fresh != nil {
 		p.Statement = u.creation(r.fresh)
 	}
@@ -85,6 +85,9 @@ func (u *upload) preview(ctx context.Context) (any, error) {
 	}
 	if p.Names, p.Rows, err = r.plan.Rows(ctx, previewRows); err != nil {
 		return nil, err
+	}
+	for _, text := range r.plan.Warnings { // Rows has added to them
+		p.Warnings = append(p.Warnings, u.named(text))
 	}
 	for _, row := range p.Rows {
 		for i, cell := range row {

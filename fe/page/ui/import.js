@@ -80,6 +80,7 @@ function options() {
     'decimal': part('decimal', HTMLSelectElement).value,
     'date-order': part('date-order', HTMLSelectElement).value,
   });
+  if (skip.checked) query.append('header', 'max_filter_ratio: 1');
   for (const line of part('headers', HTMLTextAreaElement).value.split('\n')) {
     if (line.trim()) query.append('header', line);
   }
@@ -173,7 +174,7 @@ async function load(again) {
   setLoading(true);
   answer.replaceChildren();
   try {
-    const r = await send('import', file, [...exists ? [] : [['create', '']], ...again ? [['again', '']] : [], ...skip.checked ? [['header', 'max_filter_ratio: 1']] : []]);
+    const r = await send('import', file, [...exists ? [] : [['create', '']], ...again ? [['again', '']] : []]);
     exists = true;
     answer.replaceChildren(receipt(r, names, {
       again: () => load(true),

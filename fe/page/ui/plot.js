@@ -71,7 +71,7 @@ function lines({over, title, series: all}) {
       ...visible.map(({points, tone}) => h(`path.curve.${tone}`, {d: points.map((p, i) => {
         if (p.value == null) return '';
         const to = `${x(p.at).toFixed(2)} ${y(p.value).toFixed(2)}`;
-        return points[i - 1]?.value == null ? `M${to}h.1` : `L${to}`;
+        return points[i - 1]?.value == null ? `M${to}h0` : `L${to}`;
       }).join('')})),
       cursor);
   }

@@ -6,14 +6,18 @@ import {button, grid, isNumeric, plain} from './parts.js';
 import {rowsQuery} from './suggest.js';
 
 /** @type {Record<string, string>} */
-const optionNames = {'--encoding': 'Encoding', '--decimal': 'Decimal mark', '--date-order': 'Date order'};
+const optionNames = {'--encoding': 'Encoding', '--decimal': 'Decimal mark', '--date-order': 'Date order', '--skip': 'Leave out bad rows'};
 
 /**
  * worded names the options of this view where a text names those of `dorisgo load`.
  * @param {string} text
  */
-const worded = text => plain(text).replace(/^\[[A-Z_]+\]/, '').replace(/^(?!dorisgo)[a-z]+ /gm, word => word[0].toUpperCase() + word.slice(1))
-  .split(/(-H '[^']*'|--(?:encoding|decimal|date-order)\b)/)
+const worded = text => plain(text)
+  .replace(/^\[[A-Z_]+\]|: give another --label.*|; --check_utf8[^)]*/g, '')
+  .replace('the statement of --dry-run', '“Edit CREATE TABLE”')
+  .replace(/-H 'max_filter_ratio: 0.1' loads the good rows if at most a tenth are bad/, '--skip loads the good rows')
+  .replace(/^(?!dorisgo)[a-z]+ /gm, word => word[0].toUpperCase() + word.slice(1))
+  .split(/(-H '[^']*'|--(?:encoding|decimal|date-order|skip)\b)/)
   .map((piece, i) => i % 2 === 0 ? piece : piece.startsWith('-H') ? ['header ', h('code', piece.slice(4, -1))] : ['option ', h('i', optionNames[piece])]);
 
 /** @param {string} text */
@@ -47,19 +51,20 @@ export function preview(p, existing, edit) {
  */
 export function receipt(r, {db, table}, retry) {
   const name = `${db}.${table}`;
+  const again = button('', 'Add its rows again', retry.again);
   const badRows = r.error_url && h('button', {'data-do': 'errorRows', 'data-url': r.error_url}, 'Show bad rows');
   /** @type {(tone: string, title: string, note: unknown, ...body: unknown[]) => Element} */
   const card = (tone, title, note, ...body) => h('section.card.receipt', {role: 'status'}, h('header', h(`h2.dot.${tone}`, title), h('small', note)), body);
   if (r.status !== 'Success') {
     const title = r.unknown ? 'The rows may be loaded: loading the file again adds none twice' : r.loaded ? `Only ${counted(r.loaded, 'row')} loaded` : 'Nothing was loaded';
-    return card('bad', title, r.created && `Table ${name} was created`, trouble(r.failure ?? ''), warnings(r.warnings),
-      badRows && h('div.tools', badRows, button('', 'Load the good rows', retry.skip)));
+    const cures = badRows ? [badRows, button('', 'Load the good rows', retry.skip)] : r.failure?.includes('--label') && again;
+    return card('bad', title, r.created && `Table ${name} was created`, trouble(r.failure ?? ''), warnings(r.warnings), cures && h('div.tools', cures));
   }
   const next = [
     h('button.primary', {'data-do': 'chart', 'data-db': db, 'data-table': table}, 'Draw a chart'),
     h('button', {'data-do': 'browse', 'data-sql': rowsQuery(db, table)}, 'Show rows'),
   ];
-  if (r.already) return card('warn', `This file was loaded into ${name} before`, 'No row was added', h('div.tools', next, button('', 'Add its rows again', retry.again)));
+  if (r.already) return card('warn', `This file was loaded into ${name} before`, 'No row was added', h('div.tools', next, again));
   /** @type {(label: string, n: number, tone?: string) => Element} */
   const figure = (label, n, tone = 'warn') => h('div', h('dt', label), h(`dd.${n ? tone : ''}`, count(n)));
   return card(r.filtered || r.unconverted || !r.loaded ? 'warn' : 'ok', `Loaded into ${r.created ? 'the new table ' : ''}${name}`, duration(r.ms),

@@ -3,7 +3,7 @@
 import * as api from './api.js';
 import {h, patch} from './dom.js';
 import {highlight} from './highlight.js';
-import {remember} from './history.js';
+import {entries, remember} from './history.js';
 import {part, plain} from './parts.js';
 import {failure, outcome} from './result.js';
 import {chartQuery} from './suggest.js';
@@ -41,18 +41,19 @@ export const explain = () => send({sql: typed(), explain: true});
 export const stop = () => running?.abort();
 
 /**
- * offer selects statements in the editor, below what the user wrote unless they are there
- * already. So Run runs them alone.
+ * offer puts statements into the editor. They replace a text that the history has. Any other
+ * stays above them, and they are selected, so that Run runs them alone.
  * @param {string} sql
  * @param {string} [db]
  */
 export function offer(sql, db) {
-  if (!`\n${editor.value};`.includes(`\n${sql};`)) editor.value = editor.value.trim() ? `${editor.value.replace(/;?\s*$/, ';')}\n${sql}` : sql;
-  const start = `\n${editor.value};`.indexOf(`\n${sql};`);
-  editor.setSelectionRange(editor.value === sql ? sql.length : start, start + sql.length);
+  const draft = editor.value.trim();
+  editor.value = !draft || draft === sql || entries().some(e => e.sql === draft) ? '' : `${draft}${draft.endsWith(';') ? '' : ';'}\n`;
+  const start = editor.value.length;
+  editor.setRangeText(sql, start, start, start ? 'select' : 'end');
   paint();
   const sheet = part('sheet', HTMLElement);
-  sheet.scrollTop = sheet.scrollHeight * start / editor.value.length;
+  sheet.scrollTop = start && sheet.scrollHeight;
   if (db != null) offerDatabases(databases, db);
   editor.focus();
 }
@@ -72,7 +73,7 @@ export function insert(text) {
 /** @param {string} sql */
 export function browse(sql) {
   offer(sql);
-  return run();
+  return send({sql});
 }
 
 /** @type {(db: string, table: string) => Promise<void>} */
