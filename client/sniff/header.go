@@ -316,7 +316,7 @@ func (s *sheet) guessHeader(sample []byte, skip int) *record {
 		p = newProfile(records)
 	}
 	var best, skipped *verdict
-	rows, first := 0, 0
+	rows, first, title := 0, 0, 0
 	for i := 0; i < len(records) && rows < 3; i++ {
 		r := withRowNames(records, i)
 		if !spans(r, p.rows) {
@@ -325,6 +325,9 @@ func (s *sheet) guessHeader(sample []byte, skip int) *record {
 		v := p.judge(r)
 		switch {
 		case 2*v.cells <= p.used || v.cells == 0:
+			if first == 0 && r.line > skip && v.misfits > 0 && v.values == 0 {
+				title = r.line
+			}
 		case r.line <= skip:
 			if skipped == nil || v.words > skipped.words || v.words == skipped.words && v.filled() >= skipped.filled() {
 				skipped = &v
@@ -345,6 +348,8 @@ func (s *sheet) guessHeader(sample []byte, skip int) *record {
 	switch {
 	case best == nil && skipped != nil:
 		return skipped.record
+	case best == nil && title > 0:
+		s.rows.flaw = fmt.Sprintf("line %d looks like a title, but no header follows it", title)
 	case best == nil && first > 0:
 		s.rows.doubt = fmt.Sprintf("no line looks like a header, so the columns are named c1, c2 and so on. If line %d is one, give -H 'skip_lines: %d'", first, first)
 	case best != nil && !best.sure:

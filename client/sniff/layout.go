@@ -112,7 +112,7 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 	if header == nil || given["skip_lines"] == "0" {
 		header, s.dialect = nil, pick(ctx, sample, skip, candidates, t)
 	}
-	s.rows.described = given["column_separator"] != "" || s.separator == "\t"
+	s.rows.described = given["column_separator"] != "" || s.separator == "\t" && !f.o.NewTable
 	switch {
 	case header != nil || given["skip_lines"] == "0":
 	case t.fresh && !t.named && !named:
