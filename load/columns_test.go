@@ -48,7 +48,7 @@ func TestParseColumns(t *testing.T) {
 			continue
 		}
 		if err != nil || !slices.Equal(names, tt.names) || !slices.Equal(derived, tt.derived) {
-			t.Errorf("%q = %q, %q, %v, want %q, %q", tt.header, names, derived, err, tt.names, tt.derived)
+			t.Errorf("%q = %q, %+v, %v, want %q, %+v", tt.header, names, derived, err, tt.names, tt.derived)
 		}
 	}
 }
