@@ -28,7 +28,7 @@ install: $(if $(and $(SUDO_USER),$(wildcard bin/licenses.txt)),,build)
 	./packaging/install '$(DESTDIR)' '$(PREFIX)'
 
 uninstall:
-	cd '$(DESTDIR)$(PREFIX)' && rm -rf bin/dorisgo lib/systemd/system/dorisgo.service lib/systemd/system/dorisgo@.service \
+	cd '$(DESTDIR)$(PREFIX)/' && rm -rf bin/dorisgo lib/systemd/system/dorisgo.service lib/systemd/system/dorisgo@.service \
 	  share/doc/dorisgo share/man/man1/dorisgo.1.gz share/man/man1/dorisgo-*.1.gz share/bash-completion/completions/dorisgo \
 	  share/zsh/site-functions/_dorisgo share/fish/vendor_completions.d/dorisgo.fish
 

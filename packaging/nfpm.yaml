@@ -18,18 +18,18 @@ contents:
   - {src: usr/bin/dorisgo, dst: /usr/bin/dorisgo}
   - {src: usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}
   - {src: usr/share/doc/dorisgo/conf/*, dst: /etc/dorisgo/, type: config|noreplace}
+  - {src: usr/share/doc/dorisgo/CHANGELOG.md.gz, dst: /usr/share/doc/dorisgo/}
   - {src: usr/share/man/man1/*, dst: /usr/share/man/man1/}
   - {src: usr/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
   - {src: usr/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}
   - {src: usr/share/zsh/site-functions/*, dst: /usr/share/zsh/vendor-completions/, packager: deb}
   - {src: usr/share/doc/dorisgo/licenses.txt, dst: /usr/share/doc/dorisgo/copyright, packager: deb}
-  - {src: usr/share/doc/dorisgo/changelog.gz, dst: /usr/share/doc/dorisgo/changelog.gz, packager: deb}
+  - {src: changelog.gz, dst: /usr/share/doc/dorisgo/changelog.gz, packager: deb}
   - {src: packaging/lintian-overrides, dst: /usr/share/lintian/overrides/dorisgo, packager: deb}
   - {src: usr/share/zsh/site-functions/*, dst: /usr/share/zsh/site-functions/, packager: rpm}
   - {dst: /etc/dorisgo, type: dir, packager: rpm}
   - {dst: /usr/share/doc/dorisgo, type: dir, packager: rpm}
   - {src: usr/share/doc/dorisgo/licenses.txt, dst: /usr/share/doc/dorisgo/licenses.txt, type: license, packager: rpm}
-  - {src: usr/share/doc/dorisgo/changelog.gz, dst: /usr/share/doc/dorisgo/changelog.gz, type: doc, packager: rpm}
 scripts:
   postinstall: packaging/scripts/postinstall.sh
   preremove: packaging/scripts/preremove.sh
