@@ -1,6 +1,7 @@
 package duck
 
 // void dorisgo_moment(void *, void *, void *);
+// void dorisgo_formatted_moment(void *, void *, void *);
 import "C"
 
 import (
@@ -14,39 +15,60 @@ import (
 	"dorisgo/value"
 )
 
-// momentFunction is moment(text, zone): the TIMESTAMP that a text means by
-// the rules of package value, NULL for one that means none. DuckDB's own casts
-// know other spellings and no zones. The zone, to which texts with a zone of their
-// own are converted, is the same in all rows: a name, or seconds east of UTC.
-func momentFunction() function {
-	return function{
-		name: "moment", call: C.dorisgo_moment,
-		args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
-		result: mapping.CreateLogicalType(mapping.TypeTimestamp),
-		// NULL comes of texts as well.
-		options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
+// momentFunctions make a TIMESTAMP of a text and of a second one that all rows share.
+func momentFunctions() (out []function) {
+	for name, call := range map[string]unsafe.Pointer{"moment": C.dorisgo_moment, "formatted_moment": C.dorisgo_formatted_moment} {
+		out = append(out, function{
+			name: name, call: call,
+			args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
+			result: mapping.CreateLogicalType(mapping.TypeTimestamp),
+			// NULL comes of texts as well.
+			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
+		})
 	}
+	return out
 }
 
+// moment(text, zone) is the TIMESTAMP that a text means by the rules of package value, NULL for
+// one that means none. DuckDB's own casts know other spellings and no zones. The zone, to which
+// texts with a zone of their own are converted, is a name, or seconds east of UTC.
+//
 //export dorisgo_moment
 func dorisgo_moment(info, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	n := int(mapping.DataChunkGetSize(chunk))
-	if n == 0 {
+	zone, ok := sharedArgument(input)
+	if !ok {
 		return
 	}
-	loc, err := location(string(bytesAt(mapping.VectorGetData(mapping.DataChunkGetVector(chunk, 1)), 0)))
+	loc, err := location(zone)
 	if err != nil {
 		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, err.Error())
 		return
 	}
+	eachMoment(input, output, func(text []byte) (int64, bool) {
+		v, err := value.ParseDateTime(text, value.MaxDateTimeScale, loc)
+		return v, err == nil
+	})
+}
+
+// sharedArgument is the second argument of the first row, if there is a row.
+func sharedArgument(input unsafe.Pointer) (string, bool) {
+	chunk := mapping.DataChunk{Ptr: input}
+	if mapping.DataChunkGetSize(chunk) == 0 {
+		return "", false
+	}
+	return string(bytesAt(mapping.VectorGetData(mapping.DataChunkGetVector(chunk, 1)), 0)), true
+}
+
+// eachMoment calls read for the first arguments that are not NULL.
+func eachMoment(input, output unsafe.Pointer, read func(text []byte) (micros int64, ok bool)) {
+	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
 	texts := mapping.DataChunkGetVector(chunk, 0)
 	data, valid := mapping.VectorGetData(texts), mapping.VectorGetValidity(texts)
 	mapping.VectorEnsureValidityWritable(out)
 	result, resultValid := mapping.VectorGetData(out), mapping.VectorGetValidity(out)
-	for i := range n {
+	for i := range int(mapping.DataChunkGetSize(chunk)) {
 		if valid == nil || *at[uint64](valid, i/64)&(1<<(i%64)) != 0 {
-			if v, err := value.ParseDateTime(bytesAt(data, i), value.MaxDateTimeScale, loc); err == nil {
+			if v, ok := read(bytesAt(data, i)); ok {
 				*at[int64](result, i) = v
 				continue
 			}

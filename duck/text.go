@@ -20,6 +20,7 @@ void dorisgo_json_edit(void *, void *, void *);
 void dorisgo_nested_tokens(void *, void *, void *);
 void dorisgo_nested_plain(void *, void *, void *);
 void dorisgo_nested_token(void *, void *, void *);
+void dorisgo_number_key(void *, void *, void *);
 void dorisgo_time_micros(void *, void *, void *);
 */
 import "C"
@@ -44,7 +45,7 @@ import (
 // conv(number, from, to) is MySQL's; and convert_zone(timestamp, from, to) gives the time
 // in another zone. digest(algorithm, text, seed) is a hash; compress_hex and uncompress_hex
 // take and give hexadecimal digits; form_decode, initcap and json_includes are Doris'
-// url_decode, initcap and json_contains. nested.go and text_json_edit.go describe the rest.
+// url_decode, initcap and json_contains. The rest are described where they are defined.
 func textFunctions() []function {
 	var out []function
 	for _, f := range []struct {
@@ -57,6 +58,7 @@ func textFunctions() []function {
 		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
 		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
 		{"time_micros", 2, C.dorisgo_time_micros}, {"json_compact", 1, C.dorisgo_json_compact}, {"json_edit", 4, C.dorisgo_json_edit},
+		{"number_key", 1, C.dorisgo_number_key},
 	} {
 		fn := function{
 			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),

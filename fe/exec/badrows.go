@@ -3,6 +3,7 @@ package exec
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/partition"
+	"dorisgo/sql/translate"
 )
 
 // rejectedOf is the table that keeps the bad rows of t, or nil.
@@ -59,6 +61,9 @@ func (s *Session) keepOnlyRow(ctx context.Context, c *cachedTarget, st *statemen
 // warnOfLosses tells of the values and rows that an INSERT which is not strict does not store.
 func (s *Session) warnOfLosses(res *insert.Result) {
 	const cure = "With enable_insert_strict the statement would fail instead"
+	if res.ShortYear != "" {
+		s.warnOnce(errors.New(translate.ShortYearWarning(res.ShortYear)))
+	}
 	if res.Unconverted > 0 {
 		s.srv.Unconverted.Add(int64(res.Unconverted))
 		s.warnOnce(fmt.Errorf("values that could not be converted became NULL or were cut: %d, the first: %s. %s", res.Unconverted, strings.ToValidUTF8(res.FirstUnconverted, "?"), cure))

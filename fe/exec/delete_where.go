@@ -1,7 +1,9 @@
 package exec
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"dorisgo/block"
@@ -12,6 +14,7 @@ import (
 	"dorisgo/query/point"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/token"
 )
 
 // maxPredicateBytes bounds a DELETE's condition, which each tablet keeps in memory and each
@@ -36,14 +39,21 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *mysql.Resu
 	if u.stmt.Where == "" {
 		return doriserr.New(doriserr.Analysis, "Where clause is not set: use TRUNCATE TABLE to delete all rows of %s", t.Name)
 	}
+	// The condition has the errors and the warnings that it has in a SELECT.
+	query := fmt.Sprintf("SELECT 1 FROM %s.%s %s WHERE %s",
+		token.AppendName(nil, u.db), token.AppendName(nil, t.Name), token.AppendName(nil, cmp.Or(u.stmt.Alias, t.Name)), u.stmt.Where)
+	if _, err := s.translateFor(ctx, u, query); err != nil {
+		return err
+	}
 	from := point.From{DB: u.db, Alias: u.stmt.Alias, Table: t}
 	predicate := point.Predicate(from, []byte(u.stmt.Where), s.vars.Location())
 	if predicate == nil {
-		predicate = point.Predicate(from, s.withLiterals(ctx, u.stmt.Where), s.vars.Location())
+		predicate = point.Predicate(from, s.withLiterals(ctx, u.stmt.Where, u.env), s.vars.Location())
 	}
 	if predicate == nil {
 		return doriserr.New(doriserr.Unsupported, "a DELETE from %s, %s, takes only tests of its columns, joined by AND: "+
-			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with literals that the column can hold (not FLOAT, DOUBLE, JSON or a nested type), and IS [NOT] NULL", t.Name, modelName(t))
+			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with constants, and IS [NOT] NULL. FLOAT, DOUBLE, JSON and nested columns take only the last, "+
+			"string columns only strings, and long numbers must be written without an exponent", t.Name, modelName(t))
 	}
 	// The predicate meets rows before they are aggregated.
 	if t.Keys == meta.AggregateKeys && slices.ContainsFunc(predicate, func(test block.Term) bool { return !test.Column.Key }) {

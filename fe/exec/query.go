@@ -162,6 +162,11 @@ func (s *Session) translate(ctx context.Context, sql []byte, env *translate.Env)
 	if tables.refused != nil {
 		return nil, tables.refused
 	}
+	if err == nil && !env.Params {
+		for _, w := range tr.Warnings {
+			s.warnOnce(errors.New(w))
+		}
+	}
 	return tr, err
 }
 
@@ -249,7 +254,7 @@ func (s *Session) sendConstant(tr *translate.Translated, w *mysql.ResultWriter) 
 	if err := w.Block(tr.Constant); err != nil {
 		return err
 	}
-	return w.End(0)
+	return w.End(uint64(len(s.warnings)))
 }
 
 // rowSink takes a query's result: its columns once, then blocks, then the end.

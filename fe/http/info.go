@@ -204,6 +204,8 @@ func (s *Server) showProc(w http.ResponseWriter, r *http.Request) {
 	fail(w, doriserr.New(doriserr.Unsupported, "show_proc is not supported yet, path: %s", r.URL.Query().Get("path")))
 }
 
+const schemaInCatalog = "GET /api/internal/{db}/{table}/_schema"
+
 func (s *Server) schema(w http.ResponseWriter, r *http.Request) {
 	t, err := s.o.Frontend.Schema(r.Context(), r.PathValue("db"), r.PathValue("table"))
 	if err != nil {
@@ -215,14 +217,19 @@ func (s *Server) schema(w http.ResponseWriter, r *http.Request) {
 		Type        string `json:"type"`
 		Comment     string `json:"comment"`
 		Aggregation string `json:"aggregation_type"`
-		Key         bool   `json:"is_key"`
+		Key         any    `json:"is_key"`
 		Nullable    string `json:"is_nullable"`
 		Precision   string `json:"precision,omitempty"`
 		Scale       string `json:"scale,omitempty"`
 	}
 	columns := make([]column, len(t.Columns))
+	yesNo := map[bool]string{true: "Yes", false: "No"}
 	for i, c := range t.Columns {
-		columns[i] = column{c.Name, c.Type, c.Comment, c.AggregationType, c.IsKey, map[bool]string{true: "Yes", false: "No"}[c.Nullable], c.Precision, c.Scale}
+		columns[i] = column{c.Name, c.Type, c.Comment, c.AggregationType, c.IsKey, yesNo[c.Nullable], c.Precision, c.Scale}
+		// Without the catalog is_key stays a boolean, as which programs have read it since 0.1.0.
+		if r.Pattern == schemaInCatalog {
+			columns[i].Key = yesNo[c.IsKey]
+		}
 	}
 	ok(w, struct {
 		KeysType   string   `json:"keysType"`

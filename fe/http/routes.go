@@ -59,7 +59,7 @@ var paths = []path{
 		Example: "/api/db/dt/_schema",
 		Answer:  `{"msg":"success","code":0,"data":{"keysType":"DUP_KEYS","properties":[{"name":"id","type":"INT","comment":"","aggregation_type":"","is_key":true,"is_nullable":"No"}],"status":200},"count":0}`,
 	}, (*Server).schema, false},
-	{route.Doc{Pattern: "GET /api/internal/{db}/{table}/_schema", Does: "The same, with the name of the catalog."}, (*Server).schema, false},
+	{route.Doc{Pattern: schemaInCatalog, Does: "The same, with the name of the catalog. `is_key` is `Yes` or `No` here, as in Doris."}, (*Server).schema, false},
 	{route.Doc{
 		Pattern: "GET /api/{db}/{table}/_count",
 		Does:    "The number of rows of a table.",

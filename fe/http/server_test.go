@@ -381,6 +381,7 @@ func TestInfo(t *testing.T) {
 		{"GET", "/api/db/get_load_state?label=x", 200, `{"msg":"success","code":0,"data":"UNKNOWN","count":0}`},
 		{"GET", "/api/db/get_load_state", 200, `{"msg":"Bad Request","code":403,"data":"Missing label","count":0}`},
 		{"GET", "/api/db/t3/_schema", 200, `{"msg":"success","code":0,"data":{"keysType":"DUP_KEYS","properties":[{"name":"id","type":"INT","comment":"","aggregation_type":"","is_key":true,"is_nullable":"No"}],"status":200},"count":0}`},
+		{"GET", "/api/internal/db/t3/_schema", 200, `{"msg":"success","code":0,"data":{"keysType":"DUP_KEYS","properties":[{"name":"id","type":"INT","comment":"","aggregation_type":"","is_key":"Yes","is_nullable":"No"}],"status":200},"count":0}`},
 		{"GET", "/api/db/none/_schema", 200, `{"msg":"Not Found","code":404,"data":"Unknown table 'none'","count":0}`},
 		{"GET", "/api/db/t3/_count", 200, `{"msg":"success","code":0,"data":{"size":12,"status":200},"count":0}`},
 		{"GET", "/api/_set_config?a=1&bad=2", 200, `{"msg":"success","code":0,"data":{"err":[{"configName":"bad","configValue":"2","errInfo":"no such key"}],"persist":"","set":{"a":"1"}},"count":0}`},

@@ -21,9 +21,10 @@ func TestDeleteWhere(t *testing.T) {
 	// A new column of the same name is not the one that was tested.
 	s.exec("ALTER TABLE t DROP COLUMN day")
 	s.exec("ALTER TABLE t ADD COLUMN day DATE")
-	for _, where := range []string{"k = 2 OR k = 3", "k = 2.4", "k > 0 AND length(v) = 9", "(k, n) IN ((2, 2))", "k NOT IN (1, NULL)", "other = 1"} {
+	for _, where := range []string{"k = 2 OR k = 3", "k > 0 AND length(v) = 9", "(k, n) IN ((2, 2))"} {
 		s.refused("DELETE FROM t WHERE "+where, "takes only tests of its columns")
 	}
+	s.refused("DELETE FROM t WHERE other = 1", "Unknown column")
 	s.refused("DELETE FROM t", "TRUNCATE")
 	s.exec("BEGIN")
 	s.refused("DELETE FROM t WHERE k = 2", "cannot be part of a transaction")

@@ -8,8 +8,8 @@
 // Invariants:
 //   - What is in doubt is declined, never refused: errors, and the names and types of
 //     result columns, are those of sql/translate.
-//   - A literal counts only if it is exactly a value of its column's type, so that no
-//     comparison depends on rounding (TestWhere).
+//   - For Where a literal counts only if it is exactly a value of its column's type, so
+//     that no comparison depends on rounding (TestWhere).
 //   - Answers are those of the general path (TestShortCircuitAgrees in
 //     internal/testcluster).
 package point

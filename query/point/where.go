@@ -104,6 +104,8 @@ type whereParser struct {
 	loc     *time.Location
 	tests   []test
 	skipped bool
+	// loose takes literals that are not values of their columns.
+	loose bool
 }
 
 // conjunction takes parts up to the end or a closing parenthesis. It fails unless it is
@@ -184,6 +186,9 @@ func (p *whereParser) comparison() bool {
 		p.tests = append(p.tests, t)
 		return p.word("NULL")
 	}
+	if p.loose && p.try(func() bool { return p.sign("<=>") && p.looseNull(cols) }) {
+		return true
+	}
 	for _, o := range operators {
 		if p.sign(o.signs) {
 			return p.values(cols, o.op, 1)
@@ -194,11 +199,14 @@ func (p *whereParser) comparison() bool {
 
 // values takes a list of literals, or of tuples, and adds their test.
 func (p *whereParser) values(cols []int, op block.Op, most int) bool {
+	if p.loose && len(cols) == 1 {
+		return p.looseValues(cols[0], op, most)
+	}
 	types := make([]value.Type, len(cols))
 	for i, col := range cols {
 		types[i] = p.from.Table.Columns[col].Type
 	}
-	b, all := block.New(types), upTo(len(cols))
+	b := block.New(types)
 	for more := true; more; more = b.Rows() < most && p.sign(",") {
 		tuple := p.sign("(")
 		for i := range cols {
@@ -211,6 +219,13 @@ func (p *whereParser) values(cols []int, op block.Op, most int) bool {
 		}
 		b.EndRow()
 	}
+	p.add(cols, op, b)
+	return true
+}
+
+// add adds the test of some columns against the rows of b.
+func (p *whereParser) add(cols []int, op block.Op, b *block.Block) {
+	all := upTo(len(cols))
 	if b.Rows() > 1 {
 		b = b.Gather(distinct(b, all))
 	}
@@ -219,7 +234,6 @@ func (p *whereParser) values(cols []int, op block.Op, most int) bool {
 		t.keys[row] = pk.AppendKey(nil, b, all, row)
 	}
 	p.tests = append(p.tests, t)
-	return true
 }
 
 // distinct returns one row for each value of some columns, in their order.

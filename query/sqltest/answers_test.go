@@ -173,6 +173,7 @@ func (a answer) equals(want string) bool {
 // Constants and columns must give the same answer, which is MariaDB's where it has one, unless
 // answers/differences.txt says otherwise.
 func TestAnswers(t *testing.T) {
+	t.Parallel()
 	s := readSuite(t)
 	if *record {
 		recordAnswers(t, s)

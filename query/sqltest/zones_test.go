@@ -98,6 +98,7 @@ func since1970(at time.Time, layout string) string {
 
 // TestZones holds the functions that use a time zone against package time, in every zone.
 func TestZones(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t)
 	stamp, big := value.Type{Kind: value.DateTime, Scale: 6}, value.Type{Kind: value.BigInt}
 	table := &meta.Table{Name: "t", Columns: []meta.Column{{Name: "s", Type: big}, {Name: "us", Type: big}, {Name: "clock", Type: stamp}, {Name: "utc", Type: stamp}}}

@@ -73,6 +73,8 @@ type Result struct {
 	// FirstUnconverted describes the first.
 	Unconverted      int
 	FirstUnconverted string
+	// ShortYear is the first date that may begin with a day or a month, such as 03/09/24.
+	ShortYear string
 	// Bad are the filtered rows if there are any and they are kept, Refusal then the error of
 	// the first.
 	Bad     *badrows.List

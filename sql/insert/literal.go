@@ -43,6 +43,9 @@ func (d *Decoder) ends(p int) bool {
 // or VARCHAR is cut at a character's edge unless the target is strict.
 func (d *Decoder) text(c *block.Column, b []byte) error {
 	err := c.AppendText(b, &d.target.opts)
+	if k := c.Type().Kind; err == nil && (k == value.Date || k == value.DateTime) && d.res.ShortYear == "" && c.Doubtful(b) {
+		d.res.ShortYear = string(b)
+	}
 	if err == nil || d.target.strict || c.Type().Length == 0 {
 		return err
 	}

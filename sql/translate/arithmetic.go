@@ -68,6 +68,9 @@ func (t *translator) long(x expr) string {
 
 func (t *translator) nearest(x expr, typ value.Type, most string) string {
 	n := t.number(x)
+	if x.class() == text && x.lit == nil && typ == bigType {
+		n = t.whole(x)
+	}
 	if n.null || n.class() == integer && n.typ.Kind <= typ.Kind {
 		return n.sql
 	}
@@ -75,9 +78,17 @@ func (t *translator) nearest(x expr, typ value.Type, most string) string {
 	return "COALESCE(" + whole.sql + ", CAST(sign(" + n.sql + ") AS INTEGER) * " + most + ")"
 }
 
+// whole is number for what loses its fraction. A DOUBLE would lose the last digits of a text too.
+func (t *translator) whole(x expr) expr {
+	if x.class() == text && x.lit == nil {
+		return fromText(x, largeType)
+	}
+	return t.number(x)
+}
+
 // bits is x as a BIGINT, without its fraction.
 func (t *translator) bits(x expr) string {
-	n := t.number(x)
+	n := t.whole(x)
 	if c := n.class(); c == decimal || c == float {
 		n.sql = "trunc(" + n.sql + ")"
 	}
@@ -182,8 +193,8 @@ func (t *translator) divideWhole(l, r expr) expr {
 	if l.null || r.null {
 		return expr{sql: "CAST(NULL AS BIGINT)", typ: bigType}
 	}
-	l, r = t.number(l), t.number(r)
-	if typ := numberType(l, r); typ.Kind == value.LargeInt {
+	typ := numberType(t.number(l), t.number(r))
+	if l, r = t.whole(l), t.whole(r); typ.Kind == value.LargeInt {
 		return expr{sql: "(CAST(" + l.sql + " AS HUGEINT) // " + notZero(r).sql + ")", typ: typ}
 	}
 	divisor := expr{sql: t.bits(r)}

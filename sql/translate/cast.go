@@ -112,7 +112,12 @@ func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 	if c := n.class(); typ.Kind <= value.LargeInt && (c == decimal || c == float) {
 		n.sql = "trunc(" + n.sql + ")"
 	}
-	return expr{sql: "TRY_CAST(" + n.sql + " AS " + sqlType(typ) + ")", typ: typ}, nil
+	sql := "TRY_CAST(" + n.sql + " AS " + sqlType(typ) + ")"
+	if typ.Kind == value.Float && n.typ == doubleType {
+		// What is too large is an infinity, as it is when it comes from a text.
+		sql = "COALESCE(" + sql + ", CAST(" + n.sql + " * CAST('inf' AS DOUBLE) AS FLOAT))"
+	}
+	return expr{sql: sql, typ: typ}, nil
 }
 
 // asJSON is a text as the document that it spells, NULL if it spells none, and any other
@@ -139,7 +144,7 @@ func asJSON(x expr) expr {
 // castMoment reads a number by its digits. Unlike elsewhere, a bad literal is NULL too.
 func (t *translator) castMoment(x expr, typ value.Type) (expr, error) {
 	if x.class().numeric() {
-		x.sql, x.typ = asText(x), stringType
+		x = dateDigits(x)
 	}
 	if x.class() == text {
 		return t.momentFromText(x, typ), nil

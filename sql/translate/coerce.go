@@ -104,7 +104,7 @@ func (t *translator) moment(x expr) (expr, error) {
 	case c == date, c == unknown:
 		return x, nil
 	case x.lit != nil && (c == text || c.numeric()):
-		e, ok := t.stampLiteral(x.lit.text)
+		e, ok := t.stampLiteral(momentText(x))
 		if !ok {
 			return expr{}, doriserr.New(doriserr.Analysis, "Incorrect DATETIME value: '%s'", x.lit.text)
 		}
@@ -113,7 +113,7 @@ func (t *translator) moment(x expr) (expr, error) {
 		t.operation.reads(x, datetimeType)
 		return t.momentOf(unquoted(x).sql), nil
 	case c.numeric():
-		return t.momentOf(asText(x)), nil
+		return t.momentOf(dateDigits(x).sql), nil
 	case c == clock:
 		today := stampOf(dateLiteral(t.now())).sql
 		return expr{sql: "(" + today + " + to_microseconds(" + x.sql + "))", typ: datetime(x.typ.Scale)}, nil
@@ -154,9 +154,9 @@ func stampOf(x expr) expr {
 	return expr{sql: "CAST(" + x.sql + " AS TIMESTAMP)", typ: datetimeType}
 }
 
-// coerce makes two values comparable the way MySQL compares them: dates and
-// times with strings as dates and times, numbers with strings as numbers, truth values as 0 and 1, a
-// FLOAT with anything else as DOUBLEs. A string beside a truth value is one too, as in Doris.
+// coerce makes two values comparable the way MySQL compares them: dates with strings and
+// numbers as dates, times with strings as times, numbers with strings as numbers, truth values as
+// 0 and 1, a FLOAT with anything else as DOUBLEs. A string beside a truth value is one too, as in Doris.
 func (t *translator) coerce(l, r expr) (expr, expr, error) {
 	cl, cr := l.class(), r.class()
 	switch {
@@ -177,16 +177,15 @@ func (t *translator) coerce(l, r expr) (expr, expr, error) {
 		return l, r, nil
 	case cl == boolean && cr == text, cl == text && cr == boolean:
 		return expr{sql: t.truthOf(l), typ: boolType}, expr{sql: t.truthOf(r), typ: boolType}, nil
-	case cl == date || cr == date:
-		if cl.numeric() && l.lit == nil || cr.numeric() && r.lit == nil || cl == boolean || cr == boolean {
-			break
-		}
+	case (cl == date || cr == date) && cl != boolean && cr != boolean:
 		var err error
-		if l, err = t.moment(l); err != nil {
+		if l, err = t.comparedMoment(l); err != nil {
 			return l, r, err
 		}
-		r, err = t.moment(r)
+		r, err = t.comparedMoment(r)
 		return l, r, err
+	case losesDigits(l, r), losesDigits(r, l):
+		return numberKey(l), numberKey(r), nil
 	}
 	l, r = comparedNumbers(t.number(l), t.number(r))
 	return l, r, nil

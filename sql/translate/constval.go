@@ -236,7 +236,7 @@ func compareOf(op sqlparser.ComparisonExprOperator, l, r constVal) (constVal, bo
 			return constTruth(isNull), true
 		case le != nil && re != nil:
 			c = le.Cmp(re)
-		case lf == rf && (le != nil || re != nil) && math.Abs(lf) >= 1<<53, math.IsNaN(lf) || math.IsNaN(rf):
+		case lf == rf && (le != nil || re != nil) && (math.Abs(lf) >= 1<<53 || lc == text || rc == text), math.IsNaN(lf) || math.IsNaN(rf):
 			return constVal{}, false // the digits of a long literal decide, or the engine's order
 		case lf < rf:
 			c = -1

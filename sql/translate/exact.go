@@ -28,6 +28,31 @@ func comparedNumbers(l, r expr) (_, _ expr) {
 	return scaled(l, scale), scaled(r, scale)
 }
 
+// losesDigits reports whether s is a text that would be compared with the exact number n as a
+// DOUBLE, in which 1234567890123456789 equals its neighbours.
+func losesDigits(s, n expr) bool {
+	if s.class() != text || !n.exact() && !n.overlong() {
+		return false
+	}
+	if s.lit == nil {
+		return true
+	}
+	read := numberOf(s.lit)
+	return read.lit != nil && !s.lit.hex && (!read.exact() || n.overlong())
+}
+
+// numberKey is a text that sorts as the number does that x is or spells.
+func numberKey(x expr) expr {
+	s := asText(x)
+	switch {
+	case x.lit != nil:
+		s = quote(x.lit.text)
+	case x.typ.Kind == value.JSON:
+		s = expand("CASE $1 WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE $1 END", unquoted(x).sql)
+	}
+	return expr{sql: "number_key(" + s + ")", typ: stringType}
+}
+
 func (e expr) exact() bool { return e.class() == integer || e.class() == decimal }
 
 // overlong reports whether e is a literal that is a DOUBLE only for its many digits.

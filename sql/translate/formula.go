@@ -12,6 +12,7 @@ type parameter func(*translator, expr) (string, error)
 
 var (
 	aText   = infallible(textArg)
+	aRegexp = infallible(regexpArg)
 	aDouble = infallible(doubleArg)
 	aCount  = infallible((*translator).count)
 	aLong   = infallible((*translator).long)

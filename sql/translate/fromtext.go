@@ -81,6 +81,7 @@ func (t *translator) momentFromText(x expr, typ value.Type) expr {
 		if err != nil {
 			return nullOf(typ)
 		}
+		t.doubtDate(x.lit.text)
 		return expr{sql: sqlType(typ) + " " + quote(string(value.Unquote(token))), typ: typ}
 	}
 	x = unquoted(x)

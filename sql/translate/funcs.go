@@ -165,6 +165,17 @@ func doubleArg(t *translator, x expr) string {
 	return "CAST(" + n.sql + " AS DOUBLE)"
 }
 
+// withoutSharpS is a text for upper, where the engine would make a capital sharp s instead of SS.
+func withoutSharpS(t *translator, x expr) string { return "replace(" + t.text(x) + ", 'ß', 'ss')" }
+
+// regexpArg is a regular expression in which a point matches a line feed too, as in Doris.
+func regexpArg(t *translator, x expr) string {
+	if x.lit != nil && x.lit.string {
+		return quote("(?s)" + x.lit.text)
+	}
+	return "('(?s)' || " + t.text(x) + ")"
+}
+
 // length is count for a number of characters, which is never negative.
 func (t *translator) length(x expr) string {
 	if n := t.number(x); n.lit != nil && n.typ == intType && n.lit.text[0] != '-' {
@@ -227,8 +238,10 @@ func extreme(name string) func(*translator, []expr) (expr, error) {
 			spelled := x.class() == text && x.lit != nil
 			if n := t.number(x); x.class() == boolean || spelled && others.numeric() && n.lit != nil {
 				a[i] = n
-			} else if m, ok := t.stampLiteral(literalText(x)); ok && spelled && others == date {
-				a[i] = m
+			} else if spelled && others == date {
+				if m, ok := t.stampLiteral(x.lit.text); ok {
+					a[i] = m
+				}
 			}
 		}
 		typ := unify(a)

@@ -53,7 +53,7 @@ var dateFuncs = map[string]function{
 		return expr{sql: "date_diff('day', " + dateOf(r).sql + ", " + dateOf(l).sql + ")", typ: bigType}, err
 	}},
 	"date_format": orNull(stringType, function{2, 2, func(t *translator, a []expr) (expr, error) {
-		f, err := formatArg(a[1], false, dateSpecs)
+		f, err := formatArg(a[1], dateSpecs)
 		if err != nil {
 			return expr{}, err
 		}
@@ -64,12 +64,11 @@ var dateFuncs = map[string]function{
 		return result(stringType, f.write(m.sql))
 	}}),
 	"str_to_date": orNull(datetimeType, function{2, 2, func(t *translator, a []expr) (expr, error) {
-		f, err := formatArg(a[1], true, nil)
+		f, err := formatArg(a[1], dateSpecs)
 		if err != nil {
 			return expr{}, err
 		}
-		s := "try_strptime(" + t.text(a[0]) + ", " + quote(f.duck) + ")"
-		s = f.toWeekday(s, t.text(a[0]))
+		s := "formatted_moment(" + t.text(a[0]) + ", " + quote(f.mysql) + ")"
 		if !f.time {
 			return result(dateType, "CAST(", s, " AS DATE)")
 		}
@@ -199,11 +198,11 @@ func (t *translator) currentTime(name string, scale int) (expr, error) {
 	return expr{sql: "TIMESTAMP '" + s + "'", typ: datetime(uint8(scale)), lit: &literal{text: s}}, nil
 }
 
-// format is a date format in DuckDB's notation.
+// format is a date format in DuckDB's notation, and in MySQL's.
 type format struct {
 	// pieces come before duck, if the format has specifiers that strftime lacks.
 	pieces               []formatPiece
-	duck                 string
+	duck, mysql          string
 	date, time, fraction bool
 }
 
@@ -228,20 +227,6 @@ func (f format) write(stamp string) string {
 	return "(" + strings.Join(parts, " || ") + " || " + strftime(f.duck) + ")"
 }
 
-// toWeekday moves a timestamp that was read from a week's number to the day that the text
-// names. DuckDB ignores the name and gives the start of the week.
-func (f format) toWeekday(stamp, text string) string {
-	has := func(spec string) bool { return strings.Contains(strings.ReplaceAll(f.duck, "%%", ""), spec) }
-	if !has("%A") && !has("%a") || !has("%U") && !has("%V") {
-		return stamp
-	}
-	days := "'sun|mon|tue|wed|thu|fri|sat'"
-	if has("%V") {
-		days = "'mon|tue|wed|thu|fri|sat|sun'"
-	}
-	return expand("($1 + to_days(CAST(instr($3, regexp_extract(lower($2), $3)) // 4 AS INTEGER)))", stamp, text, days)
-}
-
 // maxPieces bounds how often a format repeats its timestamp's SQL.
 const maxPieces = 8
 
@@ -260,14 +245,13 @@ func (f format) typ() value.Type {
 	return datetimeType
 }
 
-// formatSpecs are MySQL's specifiers; those with an empty second part cannot be
-// read by str_to_date.
-var formatSpecs = map[byte][2]string{
-	'a': {"%a", "%a"}, 'b': {"%b", "%b"}, 'c': {"%-m", "%m"}, 'd': {"%d", "%d"}, 'e': {"%-d", "%d"}, 'f': {"%f", "%f"},
-	'H': {"%H", "%H"}, 'h': {"%I", "%I"}, 'I': {"%I", "%I"}, 'i': {"%M", "%M"}, 'j': {"%j", "%j"}, 'k': {"%-H", "%H"}, 'l': {"%-I", "%I"},
-	'M': {"%B", "%B"}, 'm': {"%m", "%m"}, 'p': {"%p", "%p"}, 'r': {"%I:%M:%S %p", "%I:%M:%S %p"}, 'S': {"%S", "%S"}, 's': {"%S", "%S"},
-	'T': {"%H:%M:%S", "%H:%M:%S"}, 'U': {"%U", ""}, 'W': {"%A", "%A"}, 'w': {"%w", ""}, 'Y': {"%Y", "%Y"}, 'y': {"%y", "%y"}, '%': {"%%", "%%"},
-	'v': {"%V", "%V"}, 'x': {"%G", "%G"}, 'V': {"", "%U"}, 'X': {"", "%Y"},
+// formatSpecs are MySQL's specifiers in the notation of strftime.
+var formatSpecs = map[byte]string{
+	'a': "%a", 'b': "%b", 'c': "%-m", 'd': "%d", 'e': "%-d", 'f': "%f",
+	'H': "%H", 'h': "%I", 'I': "%I", 'i': "%M", 'j': "%j", 'k': "%-H", 'l': "%-I",
+	'M': "%B", 'm': "%m", 'p': "%p", 'r': "%I:%M:%S %p", 'S': "%S", 's': "%S",
+	'T': "%H:%M:%S", 'U': "%U", 'W': "%A", 'w': "%w", 'Y': "%Y", 'y': "%y", '%': "%%",
+	'v': "%V", 'x': "%G",
 }
 
 // javaFormats are Doris' other notation.
@@ -276,7 +260,7 @@ var javaFormats = map[string]string{
 }
 
 // formatArg translates a format; computed has SQL for the specifiers that strftime must not get.
-func formatArg(e expr, reading bool, computed map[byte]string) (format, error) {
+func formatArg(e expr, computed map[byte]string) (format, error) {
 	if e.lit == nil || !e.lit.string {
 		return format{}, unsupported("a computed date format")
 	}
@@ -284,7 +268,7 @@ func formatArg(e expr, reading bool, computed map[byte]string) (format, error) {
 	if j, ok := javaFormats[s]; ok {
 		s = j
 	}
-	var f format
+	f := format{mysql: s}
 	var sb strings.Builder
 	for i := 0; i < len(s); i++ {
 		if s[i] != '%' || i+1 == len(s) {
@@ -302,12 +286,8 @@ func formatArg(e expr, reading bool, computed map[byte]string) (format, error) {
 			sb.Reset()
 			continue
 		}
-		spec, ok := formatSpecs[s[i]]
-		to := spec[0]
-		if reading {
-			to = spec[1]
-		}
-		if !ok || to == "" {
+		to, ok := formatSpecs[s[i]]
+		if !ok {
 			return format{}, unsupported("date format %%%c", s[i])
 		}
 		ofTime := strings.IndexByte("HhIiklprSsTf", s[i]) >= 0

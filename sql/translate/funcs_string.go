@@ -20,8 +20,8 @@ var stringFuncs = map[string]function{
 	"bit_length": {1, 1, func(t *translator, a []expr) (expr, error) {
 		return result(bigType, "(8 * strlen(", t.text(a[0]), "))")
 	}},
-	"upper":   {1, 1, plain("upper", stringType, textArg)},
-	"ucase":   {1, 1, plain("upper", stringType, textArg)},
+	"upper":   {1, 1, plain("upper", stringType, withoutSharpS)},
+	"ucase":   {1, 1, plain("upper", stringType, withoutSharpS)},
 	"lower":   {1, 1, plain("lower", stringType, textArg)},
 	"lcase":   {1, 1, plain("lower", stringType, textArg)},
 	"reverse": {1, 1, reverse},
@@ -98,23 +98,25 @@ var stringFuncs = map[string]function{
 	"trim":   {1, 2, trimChars("trim")},
 	"ltrim":  {1, 2, trimChars("ltrim")},
 	"rtrim":  {1, 2, trimChars("rtrim")},
-	"regexp": {2, 2, plain("regexp_matches", boolType, textArg)},
+	"regexp": {2, 2, func(t *translator, a []expr) (expr, error) {
+		return result(boolType, "regexp_matches(", t.text(a[0]), ", ", regexpArg(t, a[1]), ")")
+	}},
 	"regexp_replace": {3, 3, func(t *translator, a []expr) (expr, error) {
-		return result(stringType, "regexp_replace(", t.text(a[0]), ", ", t.text(a[1]), ", ", t.text(a[2]), ", 'g')")
+		return result(stringType, "regexp_replace(", t.text(a[0]), ", ", regexpArg(t, a[1]), ", ", t.text(a[2]), ", 'g')")
 	}},
 	"regexp_extract": {3, 3, func(t *translator, a []expr) (expr, error) {
 		if n, ok := digitsArg(a[2]); !ok || n < 0 || n > 9 {
 			e, err := t.apply("regexp_extract_or_null", a)
 			return strict(expr{sql: "COALESCE(" + e.sql + ", '')", typ: stringType}, a...), err
 		}
-		return result(stringType, "regexp_extract(", t.text(a[0]), ", ", t.text(a[1]), ", ", a[2].sql, ")")
+		return result(stringType, "regexp_extract(", t.text(a[0]), ", ", regexpArg(t, a[1]), ", ", a[2].sql, ")")
 	}},
 	// The groups that are added, which match nothing, keep the engine from failing for one that the pattern lacks.
-	"regexp_extract_or_null": formula(stringType, "CASE WHEN $3 BETWEEN 0 AND 32 THEN regexp_extract_all($1, '(?:' || $2 || ')(?:' || repeat('()', 32) || '\\b\\B)?', CAST($3 AS INTEGER))[1] END", aText, aText, aCount),
+	"regexp_extract_or_null": formula(stringType, "CASE WHEN $3 BETWEEN 0 AND 32 THEN regexp_extract_all($1, '(?:' || $2 || ')(?:' || repeat('()', 32) || '\\b\\B)?', CAST($3 AS INTEGER))[1] END", aText, aRegexp, aCount),
 	"regexp_extract_all":     {2, 3, allMatches},
-	"regexp_substr":          formula(stringType, "regexp_extract_all($1, $2)[1]", aText, aText),
-	"regexp_count":           formula(intType, "len(regexp_extract_all($1, $2))", aText, aText),
-	"regexp_replace_one":     formula(stringType, "regexp_replace($1, $2, $3)", aText, aText, aText),
+	"regexp_substr":          formula(stringType, "regexp_extract_all($1, $2)[1]", aText, aRegexp),
+	"regexp_count":           formula(intType, "len(regexp_extract_all($1, $2))", aText, aRegexp),
+	"regexp_replace_one":     formula(stringType, "regexp_replace($1, $2, $3)", aText, aRegexp, aText),
 
 	"initcap":          formula(stringType, "initcap($1)", aText),
 	"translate":        formula(stringType, "translate($1, $2, $3)", aText, aText, aText),
@@ -259,7 +261,7 @@ func allMatches(t *translator, a []expr) (expr, error) {
 		a = append(a, integerLiteral("1"))
 	}
 	matches := "list_transform(regexp_extract_all($1, $2, CAST($3 AS INTEGER)), lambda __e: COALESCE(__e, ''))"
-	e, err := formula(stringType, "COALESCE("+quote("['")+" || list_aggr("+matches+", 'string_agg', "+quote("','")+") || "+quote("']")+", '')", aText, aText, aCount).build(t, a)
+	e, err := formula(stringType, "COALESCE("+quote("['")+" || list_aggr("+matches+", 'string_agg', "+quote("','")+") || "+quote("']")+", '')", aText, aRegexp, aCount).build(t, a)
 	return strict(e, a...), err
 }
 

@@ -156,7 +156,7 @@ func timeFormat(t *translator, a []expr) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
-	f, err := formatArg(a[1], false, timeSpecs)
+	f, err := formatArg(a[1], timeSpecs)
 	if err != nil {
 		return expr{}, err
 	}

@@ -125,6 +125,7 @@ func (t *translator) stampLiteral(s string) (expr, bool) {
 	if err != nil {
 		return expr{}, false
 	}
+	t.doubtDate(s)
 	if !strings.ContainsRune(s, ':') && us%86400_000_000 == 0 && len(s) <= len("2024-01-01") {
 		return expr{sql: "DATE '" + string(value.AppendDateTime(nil, us, 0)[:10]) + "'", typ: dateType}, true
 	}

@@ -26,7 +26,7 @@ func (t *translator) comparison(e *sqlparser.ComparisonExpr, sc *scope) (expr, e
 		return t.like(e, sc)
 	case sqlparser.RegexpOp, sqlparser.NotRegexpOp:
 		l, r, err := t.pair(e.Left, e.Right, sc)
-		s := "regexp_matches(" + t.text(l) + ", " + t.text(r) + ")"
+		s := "regexp_matches(" + t.text(l) + ", " + regexpArg(t, r) + ")"
 		if e.Operator == sqlparser.NotRegexpOp {
 			s = "(NOT " + s + ")"
 		}
@@ -192,9 +192,13 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 			rs[i] = expr{sql: t.text(rs[i]), typ: stringType}
 		}
 	}
-	// Elements of one kind share a left side.
-	var lefts []string
-	elems := map[string][]string{}
+	// Elements of one kind share a left side. The engine would compare all as DOUBLEs if one is.
+	type side struct {
+		sql    string
+		double bool
+	}
+	var lefts []side
+	elems := map[side][]string{}
 	for _, r := range rs {
 		l2, r2, err := t.coerce(l, r)
 		if err == nil {
@@ -204,20 +208,21 @@ func (t *translator) in(e *sqlparser.ComparisonExpr, sc *scope) (expr, error) {
 		if err != nil {
 			return expr{}, err
 		}
-		if elems[l2.sql] == nil {
-			lefts = append(lefts, l2.sql)
+		left := side{l2.sql, l2.exact() && r2.class() == float}
+		if elems[left] == nil {
+			lefts = append(lefts, left)
 		}
-		elems[l2.sql] = append(elems[l2.sql], r2.sql)
+		elems[left] = append(elems[left], r2.sql)
 	}
 	parts := make([]string, len(lefts))
 	for i, l := range lefts {
-		parts[i] = l + " IN (" + strings.Join(elems[l], ", ") + ")"
+		parts[i] = l.sql + " IN (" + strings.Join(elems[l], ", ") + ")"
 	}
 	s := "(" + strings.Join(parts, " OR ") + ")"
 	if not != "" {
 		return expr{sql: "(NOT " + s + ")", typ: boolType}, nil
 	}
-	if len(lefts) > 1 || lefts[0] != l.sql || slices.Contains(lits, nil) {
+	if len(lefts) > 1 || lefts[0].sql != l.sql || slices.Contains(lits, nil) {
 		return expr{sql: s, typ: boolType}, nil
 	}
 	return t.shaped(s, shape{among: &among{l.sql, lits}}), nil
@@ -301,7 +306,8 @@ func (t *translator) between(e *sqlparser.BetweenExpr, sc *scope) (expr, error) 
 	}
 	s := "(" + l1.sql + " BETWEEN " + from.sql + " AND " + to.sql + ")"
 	// The engine copies the left side of a BETWEEN. Nested ones would double where no limit sees it.
-	if l1.sql != l2.sql || strings.Contains(l1.sql, " BETWEEN ") {
+	// And it compares all three as DOUBLEs if one is.
+	if l1.sql != l2.sql || strings.Contains(l1.sql, " BETWEEN ") || l1.exact() && from.exact() != to.exact() {
 		s = "(" + l1.sql + " >= " + from.sql + " AND " + l2.sql + " <= " + to.sql + ")"
 	}
 	if !e.IsBetween {

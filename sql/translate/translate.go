@@ -82,6 +82,8 @@ type Translated struct {
 	Constant *block.Block
 	// Sleep is how long the caller must wait before it runs the statement.
 	Sleep time.Duration
+	// Warnings tell of literals that may mean something else to their writer.
+	Warnings []string
 
 	// t and query are what Cut takes apart.
 	t     *translator
@@ -199,7 +201,7 @@ func Select(sql string, env *Env) (*Translated, error) {
 	for _, ref := range t.tables {
 		out.Tables = append(out.Tables, ref.finish())
 	}
-	out.Sleep = t.sleep
+	out.Sleep, out.Warnings = t.sleep, t.warnings
 	if out.NoTable {
 		t.constant(stmt, out)
 	}
@@ -247,6 +249,8 @@ type translator struct {
 	volatile int
 	// over is " OVER (...)" while the aggregate function in front of it is translated.
 	over string
+	// warnings become Translated.Warnings.
+	warnings []string
 	// timed says that the statement's time was used.
 	timed bool
 	// sleep is the sum of the calls of sleep().

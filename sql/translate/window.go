@@ -120,8 +120,12 @@ func neighbour(name string) func(*translator, []expr) (expr, error) {
 			}
 		}
 		typ := unify(vals)
-		if vals[0].null && !typ.null {
-			vals[0] = nullOf(typ.typ) // the engine casts the default to its type
+		// The engine casts the default to the type of the value.
+		switch x := vals[0]; {
+		case x.null && !typ.null:
+			vals[0] = nullOf(typ.typ)
+		case x.class().numeric() && x.class() == typ.class() && x.typ != typ.typ:
+			vals[0].sql = convert(x, typ.typ)
 		}
 		args := vals[0].sql + ", " + offset
 		if len(a) == 3 {

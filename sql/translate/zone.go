@@ -132,7 +132,7 @@ func fromUnixtime(t *translator, a []expr) (expr, error) {
 		return nullOf(stringType), nil
 	}
 	if len(a) == 2 {
-		f, err := formatArg(a[1], false, dateSpecs)
+		f, err := formatArg(a[1], dateSpecs)
 		return expr{sql: f.write(stamp), typ: stringType}, err
 	}
 	if n.class() == float {

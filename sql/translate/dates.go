@@ -1,0 +1,87 @@
+package translate
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+// zeroDate matches 0 and 0000-00-00, with or without a time. No column holds that date, but
+// programs written for MySQL compare with it.
+const zeroDate = `^0[-0:. ]*$`
+
+var zeroDateRegexp = regexp.MustCompile(zeroDate)
+
+// IsZeroDate reports whether a text that is no date compares as one before all others.
+func IsZeroDate(text string) bool { return zeroDateRegexp.MatchString(text) }
+
+// comparedMoment is moment for what is compared with a date.
+func (t *translator) comparedMoment(x expr) (expr, error) {
+	beforeAll := fmt.Sprintf("make_timestamp(%d)", value.MinDateTime-1) // the engine cannot always compare '-infinity'
+	m, err := t.moment(x)
+	switch c := x.class(); {
+	case c != text && !c.numeric():
+	case x.lit == nil:
+		m.sql = "COALESCE(" + m.sql + ", CASE WHEN regexp_matches(" + asText(x) + ", '" + zeroDate + "') THEN " + beforeAll + " END)"
+	case err != nil && IsZeroDate(momentText(x)):
+		return expr{sql: beforeAll, typ: datetimeType}, nil
+	}
+	return m, err
+}
+
+// longestDateDigits are those of YYYYMMDD.
+const longestDateDigits = 8
+
+// DateDigits is a number literal as the text of a date. Only a number with a time keeps its
+// fraction: 20240309.0 is a day.
+func DateDigits(number string) string {
+	if f, err := value.ParseFloat([]byte(number), value.Double); err == nil && strings.ContainsAny(number, "eE") {
+		number = string(value.AppendFloat(nil, f, value.Double))
+	}
+	if whole, _, _ := strings.Cut(number, "."); len(whole) <= longestDateDigits && whole != "0" {
+		return whole
+	}
+	return number
+}
+
+// momentText is what a literal is read as where a date is wanted.
+func momentText(x expr) string {
+	if x.class().numeric() {
+		return DateDigits(x.lit.text)
+	}
+	return strings.TrimSpace(x.lit.text)
+}
+
+// dateDigits is DateDigits for any number.
+func dateDigits(x expr) expr {
+	switch {
+	case x.lit != nil:
+		digits := momentText(x)
+		return expr{sql: quote(digits), typ: stringType, lit: &literal{text: digits, string: true}}
+	case x.class() == integer:
+		return expr{sql: asText(x), typ: stringType}
+	}
+	return expr{sql: "regexp_replace(" + asText(x) + `, '^([0-9]{1,` + itoa(longestDateDigits) + `})\.[0-9]*$', '\1')`, typ: stringType}
+}
+
+// maxWarnings bounds those of one statement.
+const maxWarnings = 16
+
+// doubtDate warns of a literal that was read as a date, if its writer may have meant another.
+func (t *translator) doubtDate(text string) {
+	if len(t.warnings) == maxWarnings || !block.New([]value.Type{dateType}).Col(0).Doubtful([]byte(text)) {
+		return
+	}
+	if w := ShortYearWarning(text); !slices.Contains(t.warnings, w) {
+		t.warnings = append(t.warnings, w)
+	}
+}
+
+// ShortYearWarning tells how a date such as 03/09/24 was read.
+func ShortYearWarning(date string) string {
+	return fmt.Sprintf("the first two digits of '%.40s' are read as the year. Write the year with four digits, or use str_to_date", date)
+}
