@@ -14,6 +14,7 @@ import (
 	"dorisgo/be"
 	"dorisgo/conf"
 	"dorisgo/gossip"
+	"dorisgo/internal/machine"
 	"dorisgo/internal/version"
 	"dorisgo/rpc/peer"
 )
@@ -52,6 +53,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	started := watchStart(cmd.Context(), abandonStart)
 	defer started()
 	spareProcs()
+	machine.FloorHeap()
 	c, warnings, err := loadBE(src)
 	if err != nil {
 		return err

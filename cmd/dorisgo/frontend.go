@@ -14,6 +14,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/fe"
 	"dorisgo/gossip"
+	"dorisgo/internal/machine"
 	"dorisgo/internal/version"
 	"dorisgo/rpc/peer"
 )
@@ -47,6 +48,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	started := watchStart(cmd.Context(), abandonStart)
 	defer started()
 	spareProcs()
+	machine.FloorHeap()
 	c, warnings, err := loadFE(src)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/conf"
+	"dorisgo/internal/machine"
 	"dorisgo/internal/version"
 	"dorisgo/standalone"
 	"dorisgo/storage"
@@ -83,6 +84,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	started := watchStart(cmd.Context(), abandonStart)
 	defer started()
 	spareProcs()
+	machine.FloorHeap()
 	dir, err := filepath.Abs(f.dir)
 	if err != nil {
 		return fmt.Errorf("--data-dir: %w", err)
