@@ -90,6 +90,11 @@ func TestStockIsBounded(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		filled := func(rows int) *block.Block { return withBlock(t, newLoad(testTable(1), false, 0, rows)).Block }
 		var s stock
+		tables := func() int {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			return len(s.byTable)
+		}
 		size := int64(filled(10_000).MemSize())
 		s.limit.Store(3 * size)
 		sparse := filled(10_000)
@@ -104,15 +109,15 @@ func TestStockIsBounded(t *testing.T) {
 		wider := testTable(0)
 		wider.Columns = append(slices.Clip(testColumns), testColumns[1])
 		blk, room := s.take(wider)
-		if s.put(100, filled(10_000)); room != size || s.room.Load() != 3*size || len(s.byTable) != 2 {
-			t.Errorf("%d bytes are lent, %d counted, %d tables have blocks; a block has %d", room, s.room.Load(), len(s.byTable), size)
+		if s.put(100, filled(10_000)); room != size || s.room.Load() != 3*size || tables() != 2 {
+			t.Errorf("%d bytes are lent, %d counted, %d tables have blocks; a block has %d", room, s.room.Load(), tables(), size)
 		}
 		if blk.Rows() != 0 || !slices.Equal(blk.Types(), wider.Types()) {
 			t.Errorf("%d rows of %v", blk.Rows(), blk.Types())
 		}
 		time.Sleep(shelfLife + time.Second)
-		if s.room.Load() != size || len(s.byTable) != 0 {
-			t.Errorf("%d bytes are counted and %d tables have blocks while idle", s.room.Load(), len(s.byTable))
+		if s.room.Load() != size || tables() != 0 {
+			t.Errorf("%d bytes are counted and %d tables have blocks while idle", s.room.Load(), tables())
 		}
 	})
 }
