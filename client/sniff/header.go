@@ -14,6 +14,9 @@ func (s *sheet) findNames(sample []byte, candidates []dialect, t *table) (header
 	for _, d := range candidates {
 		records := d.records(sample, 0, topRows)
 		for i := range records {
+			if t.tooWide(records[i]) {
+				continue
+			}
 			r := withRowNames(records, i)
 			columns, found := t.match(r.names())
 			written := false // an empty cell has a name only by its place

@@ -340,7 +340,7 @@ func (o *objects) walk(r io.Reader, visit func(line int, values []item) bool) er
 		for m := range members(bytes.TrimPrefix(row, []byte(byteOrderMark))) {
 			v := item{field: o.field(m.key), null: string(m.value) == "null", quoted: m.value[0] == '"'}
 			v.text, v.json = string(unquoted(m.value)), !v.quoted
-			if v.field != nil {
+			if v.field != nil && len(values) < maxCells {
 				values = append(values, v)
 			}
 		}

@@ -112,6 +112,10 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 	if header == nil || given["skip_lines"] == "0" {
 		header, s.dialect = nil, pick(ctx, sample, skip, candidates, t)
 	}
+	top := s.records(sample, 0, topRows+skip)
+	if i := slices.IndexFunc(top, t.tooWide); i >= 0 {
+		return nil, fmt.Errorf("line %d has %d fields, more than a table has columns: -H 'column_separator: …' names another separator, and -H 'line_delimiter: …' the end of a row", top[i].line, len(top[i].cells))
+	}
 	s.rows.described = given["column_separator"] != "" || s.separator == "\t" && !f.o.NewTable
 	switch {
 	case header != nil || given["skip_lines"] == "0":

@@ -13,6 +13,10 @@ import (
 // maxRecord bounds a row that is converted, in bytes.
 const maxRecord = 256 << 20
 
+// maxCells bounds the fields of a row that are told apart, since each takes some 60 bytes
+// however short it is. No table has as many. The last stands for the rest of its row.
+const maxCells = 1 << 17
+
 // dialect is how a CSV is written. Its rules are those of load/csv.
 type dialect struct {
 	separator, eol string
@@ -101,7 +105,10 @@ func (d *dialect) cut(b []byte, eof bool, spans []span) (_ []span, n int, malfor
 			}
 		}
 		s.quoted = closed == s.to
-		spans, malformed = append(spans, s), malformed || closed >= 0 && !s.quoted
+		if len(spans) == maxCells {
+			spans, s = spans[:maxCells-1], span{from: spans[maxCells-1].from, to: s.to}
+		}
+		spans, malformed = append(spans, s), malformed || closed >= 0 && closed != s.to
 		if i < 0 {
 			return spans, n, malformed
 		}

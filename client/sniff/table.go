@@ -154,6 +154,9 @@ func newTable(columns []streamload.Column, headers map[string]string) (*table, e
 	return t, nil
 }
 
+// tooWide reports whether a record has more fields than any table could take.
+func (t *table) tooWide(r record) bool { return len(r.cells) > max(maxKeys, len(t.sources)+1) }
+
 // mentions reports whether a name is a word of some expressions.
 func mentions(expressions, name string) bool {
 	words := strings.FieldsFunc(expressions, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
