@@ -68,12 +68,12 @@ func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, content := range map[string]string{
-		"plain.csv":       "id,note\n1,\"a, \"\"b\"\"\"\n2,C:\\new\\table\n3,NULL\n4,\\N\n",
-		"German (1).csv":  "Tag;Preis;Ort\r\n31.01.2025;1.234,50;K\xf6ln\r\n01.02.2025;-3,00;Ulm\r\n",
-		"lines.jsonl":     `{"a": 1, "b": {"c": [1]}}` + "\n" + `{"a": 2, "d": true}` + "\n",
-		"array.json":      `[{"a": 1.5}, {"a": null}]`,
-		"packed.csv.gz":   gzipped("a,b\n1,x\n2,y\n", 1),
-		"columns.parquet": string(parquet),
+		"plain.csv":         "id,note\n1,\"a, \"\"b\"\"\"\n2,C:\\new\\table\n3,NULL\n4,\\N\n",
+		"2025 Köln (1).csv": "Tag;Preis;Ort\r\n31.01.2025;1.234,50;K\xf6ln\r\n01.02.2025;-3,00;Ulm\r\n",
+		"lines.jsonl":       `{"a": 1, "b": {"c": [1]}}` + "\n" + `{"a": 2, "d": true}` + "\n",
+		"array.json":        `[{"a": 1.5}, {"a": null}]`,
+		"packed.csv.gz":     gzipped("a,b\n1,x\n2,y\n", 1),
+		"columns.parquet":   string(parquet),
 	} {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
@@ -135,7 +135,7 @@ func TestPageGuardsUploads(t *testing.T) {
 		{loader, into + "&header=max_filter_ratio:1", bad, `"loaded":1,"filtered":1,"unselected":0,"unconverted":1,.*many`},
 		{root, into + "&create", good, "^400 table d.t exists already"},
 		{root, "import?db=d&table=none", good, "^400 there is no table d.none"},
-		{root, "import?db=d&create&table=" + url.QueryEscape("x` (a INT); DROP TABLE `d`.`t"), good, "^400 cannot create|Success"},
+		{root, "import?db=d&create&table=" + url.QueryEscape("x` (a INT); DROP TABLE `d`.`t"), good, "^400 cannot create .*begins with a letter"},
 		{root, into + "&header=two_phase_commit:true", good, "^400 .*not a header that the page takes"},
 		{root, into + "&header=where:(", "id,n\n5,5\n", `"Failed".*"unknown":false`},
 		{root, "preview?db=d&file=../../cut.parquet", "PAR1\x15", `^400 cannot read \.\./\.\./cut.parquet as Parquet`},

@@ -17,6 +17,7 @@ import (
 	"dorisgo/client/streamload"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
+	"dorisgo/sql/ddl"
 	"dorisgo/value"
 )
 
@@ -110,6 +111,10 @@ func (u *upload) creation(columns []streamload.Column) (sql string) {
 }
 
 func (u *upload) create(ctx context.Context, columns []streamload.Column) error {
+	// Before a database is made for nothing.
+	if ddl.CheckDatabaseName(u.db) != nil || ddl.CheckTableName(u.table) != nil {
+		return fmt.Errorf("cannot create table %s.%s: a name has up to 64 letters, digits, - and _, and begins with a letter or _", u.db, u.table)
+	}
 	from, _ := netip.ParseAddrPort(u.remote) // package http made it
 	outcomes, _, err := u.p.cfg.MySQL.RunScript(ctx, mysql.Script{User: u.user, SQL: u.creation(columns), Remote: net.TCPAddrFromAddrPort(from)})
 	if err != nil {
