@@ -4,8 +4,12 @@ export GOFLAGS = -trimpath -tags=netgo,osusergo,grpcnotrace
 export CGO_ENABLED = 1
 
 VERSION := $(shell sed -n 's/^var Version = "\(.*\)"$$/\1/p' internal/version/version.go)
+ARCH := $(shell go env GOHOSTARCH 2>/dev/null)
+# On arm64, DuckDB has more GOT entries than a static glibc can address, unless mold links them.
+MOLD := $(dir $(firstword $(wildcard /usr/libexec/mold/ld /usr/lib/mold/ld /usr/local/libexec/mold/ld)))
+LINKER_arm64 = $(if $(MOLD), -B$(MOLD),$(warning if the linker reports too many GOT entries, install mold))
 # macOS has no static binaries.
-STATIC := $(if $(filter Linux,$(shell uname -s)),-linkmode external -extldflags -static)
+STATIC = $(if $(filter Linux,$(shell uname -s)),-linkmode external -extldflags "-static$(LINKER_$(ARCH))")
 LDFLAGS = -s -w $(STATIC) -X dorisgo/internal/version.Version=$(VERSION)
 DATA_DIR ?= data
 PREFIX ?= /usr/local
@@ -34,17 +38,17 @@ uninstall:
 
 .PHONY: dist nfpm cross-amd64 cross-arm64 install-test
 ## dist: tarballs, .deb, .rpm, the chart and checksums in dist/. ARCHS is this machine's processor, and
-## the other one if Debian's cross compiler is there: g++-aarch64-linux-gnu or g++-x86-64-linux-gnu.
-ARCH := $(shell go env GOHOSTARCH 2>/dev/null)
+## the other one if Debian's cross compiler is there: g++-aarch64-linux-gnu with mold, or g++-x86-64-linux-gnu.
 GNU_amd64 = x86_64-linux-gnu
 GNU_arm64 = aarch64-linux-gnu
-ARCHS := $(sort $(ARCH) $(foreach a,amd64 arm64,$(if $(shell command -v $(GNU_$(a))-g++),$(a))))
+ARCHS := $(sort $(ARCH) $(foreach a,amd64 $(if $(MOLD),arm64),$(if $(shell command -v $(GNU_$(a))-g++),$(a))))
 dist: build nfpm $(addprefix cross-,$(filter-out $(ARCH),$(ARCHS)))
 	./packaging/dist $(VERSION) $(ARCHS)
 
 nfpm:
 	cd tools/package && GOFLAGS=-trimpath go build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
 
+cross-%: ARCH = $*
 cross-amd64 cross-arm64: cross-%:
 	export GOARCH=$* CC=$(GNU_$*)-gcc CXX=$(GNU_$*)-g++ && \
 	  go build -o bin/$*/dorisgo -ldflags '$(LDFLAGS)' ./cmd/dorisgo && ./packaging/licenses >bin/$*/licenses.txt
