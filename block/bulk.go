@@ -84,11 +84,15 @@ func (b *Block) Slice(from, to int) *Block {
 	if from == 0 && to == b.rows {
 		return b
 	}
-	idx := make([]int32, to-from)
-	for i := range idx {
-		idx[i] = int32(from + i)
-	}
-	return b.Gather(idx)
+	out := New(b.Types())
+	out.AppendRange(b, from, to)
+	return out
+}
+
+// Beside is a block with the columns of b and then those of other, which have as many values. It
+// shares their memory, so none of the three may change afterwards.
+func (b *Block) Beside(other *Block) *Block {
+	return &Block{cols: slices.Concat(b.cols, other.cols), rows: b.rows}
 }
 
 // AppendRow appends row i of src, whose columns have the same types.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"sort"
+	"strconv"
 
 	"dorisgo/value"
 )
@@ -73,6 +74,20 @@ func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, er
 		}
 	}
 	return b.Gather(slices.DeleteFunc(b.SortPermutation(nil), func(i int32) bool { return matched[i] })), nil
+}
+
+// Tested are the columns that predicates test, each once and under a name of its own. Where a
+// column was widened between two of them, it has the type of the later one.
+func Tested(predicates []Predicate) (cols []value.Column) {
+	for _, p := range slices.Backward(predicates) {
+		for _, t := range p {
+			if c := t.Column; !slices.ContainsFunc(cols, func(o value.Column) bool { return o.UniqueID == c.UniqueID }) {
+				c.Name = "tested" + strconv.Itoa(len(cols))
+				cols = append(cols, c)
+			}
+		}
+	}
+	return cols
 }
 
 // termHead is the length of the fixed fields of an encoded term.

@@ -1,10 +1,11 @@
 package block
 
 import (
-	"cmp"
 	"encoding/binary"
 	"math"
+	"math/bits"
 	"slices"
+	"sync"
 
 	"dorisgo/value"
 )
@@ -17,32 +18,13 @@ func (b *Block) SortPermutation(keyCols []int) []int32 {
 	for i := range idx {
 		idx[i] = int32(i)
 	}
-	if len(keyCols) == 0 {
+	if len(keyCols) == 0 || b.rows < 2 {
 		return idx
 	}
-	// Most comparisons are decided by eight bytes of the first key, taken
-	// once for each row.
-	type entry struct {
-		prefix uint64
-		row    int32
-	}
-	first := &b.cols[keyCols[0]]
-	rows := make([]entry, b.rows)
-	for i := range rows {
-		rows[i] = entry{first.sortPrefix(i), int32(i)}
-	}
-	slices.SortFunc(rows, func(x, y entry) int {
-		if x.prefix != y.prefix {
-			return cmp.Compare(x.prefix, y.prefix)
-		}
-		if c := b.CompareRows(keyCols, int(x.row), int(y.row)); c != 0 {
-			return c
-		}
-		return cmp.Compare(x.row, y.row)
-	})
-	for i := range rows {
-		idx[i] = rows[i].row
-	}
+	s := sorters.Get().(*sorter)
+	defer sorters.Put(s)
+	s.words = slices.Grow(s.words[:0], b.rows)[:b.rows]
+	s.sort(b, keyCols, 0, idx, s.words)
 	return idx
 }
 
@@ -69,38 +51,142 @@ func (b *Block) CompareRows(keyCols []int, i, j int) int {
 	return 0
 }
 
-// sortPrefix is a number whose order never contradicts that of the values: if
-// two differ, so do the values, the same way. NULL is 0.
-func (c *Column) sortPrefix(i int) uint64 {
-	if c.IsNull(i) {
-		return 0
+// sorter is the memory of a sort. It orders rows by one word of their keys at a time (sortWord),
+// and goes on to the next word only among the rows that are equal so far.
+type sorter struct {
+	words, spareWords []uint64
+	spareRows         []int32
+}
+
+var sorters = sync.Pool{New: func() any { return new(sorter) }}
+
+const (
+	// insertionRows is up to how many rows an insertion sort beats the passes of a radix sort.
+	insertionRows = 48
+	// deepestWord is from where on long texts that are still equal are compared as a whole.
+	deepestWord = 16
+)
+
+// sort orders rows whose keys are equal before word depth of keyCols[0]. words is as long as rows.
+func (s *sorter) sort(b *Block, keyCols []int, depth int, rows []int32, words []uint64) {
+	if len(keyCols) == 0 || len(rows) < 2 {
+		return
 	}
+	if depth == deepestWord {
+		slices.SortStableFunc(rows, func(i, j int32) int { return b.CompareRows(keyCols, int(i), int(j)) })
+		return
+	}
+	c := &b.cols[keyCols[0]]
+	if depth == 0 && c.nulls > 0 {
+		n := s.nullsFirst(c, rows)
+		s.sort(b, keyCols[1:], 0, rows[:n], words[:n])
+		rows, words = rows[n:], words[n:]
+	}
+	for i, row := range rows {
+		words[i] = c.sortWord(int(row), depth)
+	}
+	s.byWords(rows, words)
+	for from, to := 0, 0; from < len(rows); from = to {
+		for to < len(rows) && words[to] == words[from] {
+			to++
+		}
+		if c.goesOn(words[from], depth) {
+			s.sort(b, keyCols, depth+1, rows[from:to], words[from:to])
+		} else {
+			s.sort(b, keyCols[1:], 0, rows[from:to], words[from:to])
+		}
+	}
+}
+
+// nullsFirst moves the rows that are NULL in c to the front, and counts them.
+func (s *sorter) nullsFirst(c *Column, rows []int32) (n int) {
+	s.spareRows = s.spareRows[:0]
+	for _, row := range rows {
+		if c.IsNull(int(row)) {
+			rows[n] = row
+			n++
+		} else {
+			s.spareRows = append(s.spareRows, row)
+		}
+	}
+	copy(rows[n:], s.spareRows)
+	return n
+}
+
+// byWords is a stable sort of words, and of rows with them.
+func (s *sorter) byWords(rows []int32, words []uint64) {
+	if len(rows) <= insertionRows {
+		for i := 1; i < len(rows); i++ {
+			for j := i; j > 0 && words[j] < words[j-1]; j-- {
+				words[j], words[j-1], rows[j], rows[j-1] = words[j-1], words[j], rows[j-1], rows[j]
+			}
+		}
+		return
+	}
+	if slices.IsSorted(words) {
+		return
+	}
+	least, differ := slices.Min(words), uint64(0)
+	for _, w := range words {
+		differ |= w - least
+	}
+	n := len(rows)
+	s.spareRows, s.spareWords = slices.Grow(s.spareRows[:0], n)[:n], slices.Grow(s.spareWords[:0], n)[:n]
+	fromRows, fromWords, toRows, toWords := rows, words, s.spareRows, s.spareWords
+	for differ != 0 {
+		shift := bits.TrailingZeros64(differ) & 63
+		differ &^= 0xff << shift
+		var at [256]int32
+		for _, w := range fromWords {
+			at[byte((w-least)>>shift)]++
+		}
+		sum := int32(0)
+		for digit, count := range at {
+			at[digit], sum = sum, sum+count
+		}
+		for i, w := range fromWords {
+			place := &at[byte((w-least)>>shift)]
+			toWords[*place], toRows[*place] = w, fromRows[i]
+			*place++
+		}
+		fromRows, fromWords, toRows, toWords = toRows, toWords, fromRows, fromWords
+	}
+	copy(rows, fromRows)
+	copy(words, fromWords)
+}
+
+// textPerWord is how many bytes of a text go into a word. The last byte says how many it has.
+const textPerWord = 7
+
+// sortWord is one of the numbers that a value, which is not NULL, falls into: values compare as
+// their words do, one after the other.
+func (c *Column) sortWord(i, depth int) uint64 {
 	const sign = 1 << 63
-	switch c.typ.Kind {
-	case value.Float, value.Double:
-		f := c.Float64(i)
-		switch {
-		case f != f:
-			return math.MaxUint64
-		case f == 0:
-			return sign
-		case f < 0:
-			return ^math.Float64bits(f)
-		}
-		return math.Float64bits(f) | sign
-	case value.LargeInt, value.Decimal:
+	switch {
+	case c.width == 0:
+		var word [8]byte
+		rest := c.Raw(i)[depth*textPerWord:]
+		copy(word[:], rest)
+		word[textPerWord] = byte(min(len(rest), textPerWord+1))
+		return binary.BigEndian.Uint64(word[:])
+	case c.width == 16 && depth == 0:
 		return uint64(c.Int128(i).Hi) ^ sign
-	case value.Char, value.VarChar, value.String, value.JSON, value.Array, value.Map, value.Struct:
-		p := c.Raw(i)
-		if len(p) >= 8 {
-			return binary.BigEndian.Uint64(p)
-		}
-		var v uint64
-		for k, x := range p {
-			v |= uint64(x) << (56 - 8*k)
-		}
-		return v
-	default:
+	case c.width == 16:
+		return c.Int128(i).Lo
+	case c.typ.Kind != value.Float && c.typ.Kind != value.Double:
 		return uint64(c.Int64(i)) ^ sign
 	}
+	switch f := c.Float64(i); {
+	case math.IsNaN(f):
+		return math.MaxUint64
+	case f < 0:
+		return ^math.Float64bits(f)
+	default:
+		return math.Float64bits(f) | sign // -0 is 0
+	}
+}
+
+// goesOn reports whether the values with a sortWord have another.
+func (c *Column) goesOn(word uint64, depth int) bool {
+	return c.width == 0 && byte(word) > textPerWord || c.width == 16 && depth == 0
 }

@@ -26,6 +26,10 @@ type door struct {
 var doors = []door{
 	{"github.com/duckdb/duckdb-go", []string{"duck"},
 		"its traps are handled in one place, and each test binary that links it costs seconds", "duck.DB"},
+	{"github.com/parquet-go", []string{"block/parquet"},
+		"the format of rowset files has one home", "parquet.Writer"},
+	{"github.com/DataDog/zstd", []string{"block/parquet"},
+		"it needs cgo, which only the pages of rowset files are worth", "klauspost/compress/zstd"},
 	{"github.com/twmb/murmur3", []string{"duck"},
 		"it serves a SQL function, and no stored format", "hash/maphash"},
 	{"github.com/zeebo/xxh3", []string{"duck"},

@@ -1,0 +1,288 @@
+package parquet
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"sync"
+
+	"github.com/parquet-go/bitpack/unsafecast"
+	"github.com/parquet-go/parquet-go/encoding/delta"
+	"github.com/parquet-go/parquet-go/format"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+var lengthDeltas delta.LengthByteArrayEncoding
+
+// decoder turns a chunk that an encoder made into a column. The pages have checksums, so what
+// does not fit is a header or a footer that is damaged.
+type decoder struct {
+	stored []byte
+	// rows is the number of values, present that of those that are not NULL.
+	rows, present int
+	valid         []byte
+
+	words   []int64
+	narrow  []int32
+	offsets []uint32
+	text    []byte
+	spans   []span
+	pages
+}
+
+var decoders = sync.Pool{New: func() any { return new(decoder) }}
+
+// span is a text within other bytes.
+type span struct{ from, to uint32 }
+
+func errPage() error { return corrupt("a page does not have the values that the footer names") }
+
+// decode fills an empty column from d.stored.
+func (d *decoder) decode(c *block.Column, m *chunkMeta) (err error) {
+	var dictionary, page []byte
+	var h pageHeader
+	rest := d.stored
+	if m.WordsAt != 0 {
+		if _, dictionary, rest, err = d.readPage(rest, m, &d.packedDictionary); err != nil {
+			return err
+		}
+	}
+	if h, page, _, err = d.readPage(rest, m, &d.packedData); err != nil {
+		return err
+	}
+	d.rows = int(m.Values)
+	page, ok := d.levels(page)
+	t, encoding := c.Type(), h.Data.V.Encoding
+	switch as := physical(t); {
+	case !ok || h.Type != format.DataPage || int64(h.Data.V.Values) != m.Values || as != m.Type:
+		return errPage()
+	case as == format.ByteArray || as == format.FixedLenByteArray:
+		if page, ok = d.findTexts(as, encoding, dictionary, page); ok {
+			ok = d.storeTexts(c, page)
+		}
+	default:
+		if ok = d.findWords(as, encoding, dictionary, page); ok {
+			d.storeWords(c)
+		}
+	}
+	if !ok {
+		return errPage()
+	}
+	return nil
+}
+
+// levels reads which values are NULL, and returns the rest of the page.
+func (d *decoder) levels(page []byte) ([]byte, bool) {
+	if len(page) < 4 || uint64(binary.LittleEndian.Uint32(page)) > uint64(len(page)-4) {
+		return nil, false
+	}
+	end := 4 + int(binary.LittleEndian.Uint32(page))
+	run, n := binary.Uvarint(page[4:end])
+	if d.valid, d.present = nil, d.rows; run&1 == 0 || n <= 0 {
+		return page[end:], run>>1 == uint64(d.rows)
+	}
+	d.valid, d.present = page[4+n:end], 0
+	for _, v := range d.valid {
+		d.present += bits.OnesCount8(v)
+	}
+	return page[end:], len(d.valid) == (d.rows+7)/8 && d.present < d.rows && d.valid[len(d.valid)-1]>>((d.rows-1)&7) <= 1
+}
+
+func (d *decoder) null(row int) bool { return d.valid != nil && d.valid[row>>3]&(1<<(row&7)) == 0 }
+
+// ids reads each value's place in a dictionary of size entries.
+func (d *decoder) ids(page []byte, size int) ([]int32, bool) {
+	var err error
+	if d.narrow, err = indexes.DecodeInt32(d.narrow, page); err != nil || len(d.narrow) < d.present {
+		return nil, false
+	}
+	for _, id := range d.narrow[:d.present] {
+		if uint32(id) >= uint32(size) {
+			return nil, false
+		}
+	}
+	return d.narrow[:d.present], true
+}
+
+// findWords puts the numbers that are not NULL into d.words.
+func (d *decoder) findWords(as format.Type, encoding format.Encoding, dictionary, page []byte) bool {
+	d.words = resize(d.words, d.present)
+	switch size := wordSize(as); {
+	case d.present == 0:
+		return true
+	case as == format.Boolean:
+		if len(page) != (d.present+7)/8 {
+			return false
+		}
+		for i := range d.words {
+			d.words[i] = int64(page[i>>3] >> (i & 7) & 1)
+		}
+		return true
+	case encoding != format.RLEDictionary:
+		return d.unpack(size, encoding, page)
+	default:
+		ids, ok := d.ids(page, len(dictionary)/size)
+		for i, id := range ids {
+			if size == 4 {
+				d.words[i] = int64(int32(binary.LittleEndian.Uint32(dictionary[4*id:])))
+			} else {
+				d.words[i] = int64(binary.LittleEndian.Uint64(dictionary[8*id:]))
+			}
+		}
+		return ok
+	}
+}
+
+// unpack is findWords without a dictionary.
+func (d *decoder) unpack(size int, encoding format.Encoding, page []byte) bool {
+	var err error
+	decode32, decode64 := deltas.DecodeInt32, deltas.DecodeInt64
+	if encoding == format.ByteStreamSplit {
+		decode32, decode64 = streams.DecodeInt32, streams.DecodeInt64
+	} else if encoding != format.DeltaBinaryPacked {
+		return false
+	}
+	if size == 8 {
+		d.words, err = decode64(d.words, page)
+		return err == nil && len(d.words) == d.present
+	}
+	if d.narrow, err = decode32(d.narrow, page); err != nil || len(d.narrow) != d.present {
+		return false
+	}
+	for i, v := range d.narrow {
+		d.words[i] = int64(v)
+	}
+	return true
+}
+
+func (d *decoder) storeWords(c *block.Column) {
+	if d.valid != nil {
+		// From the end, each word moves to its row.
+		d.words = append(d.words, make([]int64, d.rows-d.present)...)
+		for row, n := d.rows-1, d.present; row >= n; row-- {
+			if d.null(row) {
+				d.words[row] = 0
+			} else {
+				n--
+				d.words[row] = d.words[n]
+			}
+		}
+	}
+	c.Allot(d.rows, 0, d.valid)
+	switch data := c.Data(); c.Type().Width() {
+	case 1:
+		cut(unsafecast.Slice[int8](data), d.words)
+	case 2:
+		cut(unsafecast.Slice[int16](data), d.words)
+	case 4:
+		cut(unsafecast.Slice[int32](data), d.words)
+	case 8:
+		copy(unsafecast.Slice[int64](data), d.words)
+	default:
+		halves := unsafecast.Slice[int64](data)
+		for i, w := range d.words {
+			halves[2*i], halves[2*i+1] = w, w>>63
+		}
+	}
+}
+
+func cut[T integer](dst []T, words []int64) {
+	for i, w := range words {
+		dst[i] = T(w)
+	}
+}
+
+// findTexts puts into d.spans where the values that are not NULL lie in the bytes that it returns.
+func (d *decoder) findTexts(as format.Type, encoding format.Encoding, dictionary, page []byte) (_ []byte, ok bool) {
+	d.spans = d.spans[:0]
+	switch {
+	case d.present == 0:
+		return nil, true
+	case encoding == format.Plain:
+		return page, d.plainTexts(as, page) && len(d.spans) == d.present
+	case encoding == format.DeltaLengthByteArray && as == format.ByteArray:
+		var err error
+		if d.text, d.offsets, err = lengthDeltas.DecodeByteArray(d.text, page, d.offsets); err != nil || len(d.offsets) != d.present+1 {
+			return nil, false
+		}
+		for i := range d.present {
+			d.spans = append(d.spans, span{d.offsets[i], d.offsets[i+1]})
+		}
+		return d.text, true
+	case encoding != format.RLEDictionary || !d.plainTexts(as, dictionary):
+		return nil, false
+	}
+	entries := len(d.spans)
+	ids, ok := d.ids(page, entries)
+	for _, id := range ids {
+		d.spans = append(d.spans, d.spans[id])
+	}
+	d.spans = d.spans[:copy(d.spans, d.spans[entries:])]
+	return dictionary, ok
+}
+
+// plainTexts appends to d.spans those of a page in the plain encoding.
+func (d *decoder) plainTexts(as format.Type, page []byte) bool {
+	for at := 0; at < len(page); {
+		n := wideDecimal
+		if as == format.ByteArray {
+			if at += 4; at > len(page) {
+				return false
+			}
+			n = int(binary.LittleEndian.Uint32(page[at-4:]))
+		}
+		if n > len(page)-at {
+			return false
+		}
+		d.spans = append(d.spans, span{uint32(at), uint32(at + n)})
+		at += n
+	}
+	return true
+}
+
+func (d *decoder) storeTexts(c *block.Column, in []byte) bool {
+	if !c.Type().IsVar() {
+		return d.storeWide(c, in)
+	}
+	size := 0
+	for _, s := range d.spans {
+		size += int(s.to - s.from)
+	}
+	if size > math.MaxInt32 {
+		return false
+	}
+	c.Allot(d.rows, size, d.valid)
+	data, ends, spans, at := c.Data(), c.Offsets()[1:], d.spans, 0
+	for row := range ends {
+		if !d.null(row) {
+			at += copy(data[at:], in[spans[0].from:spans[0].to])
+			spans = spans[1:]
+		}
+		ends[row] = int32(at)
+	}
+	return true
+}
+
+// storeWide stores numbers of 128 bits.
+func (d *decoder) storeWide(c *block.Column, in []byte) bool {
+	spans := d.spans
+	for row := range d.rows {
+		if d.null(row) {
+			c.AppendNull()
+			continue
+		}
+		p := in[spans[0].from:spans[0].to]
+		if spans = spans[1:]; c.Type().Kind == value.Decimal {
+			c.AppendInt128(value.Int128{Hi: int64(binary.BigEndian.Uint64(p)), Lo: binary.BigEndian.Uint64(p[8:])})
+			continue
+		}
+		v, err := value.ParseInt128(p)
+		if err != nil {
+			return false
+		}
+		c.AppendInt128(v)
+	}
+	return true
+}

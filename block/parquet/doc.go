@@ -1,0 +1,11 @@
+// Package parquet writes blocks as Parquet files, reads such files back and merges them
+// (docs/internals/format/rowset.md). Queries read the files with DuckDB.
+//
+// The Thrift codec, the encodings and the Bloom filters are those of parquet-go. Its own writer
+// takes rows or values one by one, and could not copy a column chunk from a block's vectors.
+//
+// A Reader reads only what a Writer wrote, and says ErrForeign of other files. Among them are
+// those of releases 0.1.0 and 0.2.0, which DuckDB wrote.
+//
+// Start with writer.go (row groups) and encode.go (one column of one), then reader.go and merge.go.
+package parquet

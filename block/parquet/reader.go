@@ -1,0 +1,172 @@
+package parquet
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/value"
+)
+
+// ErrForeign says that a file was not written by a Writer, or by a newer one.
+var ErrForeign = errors.New("the Parquet file was written by another program")
+
+func corrupt(format string, args ...any) error {
+	return doriserr.New(doriserr.Corrupt, "the Parquet file is damaged: "+format, args...)
+}
+
+// Reader reads a file that a Writer wrote. It is safe for concurrent use.
+type Reader struct {
+	in io.ReaderAt
+	// cols are among those that the file was written with.
+	cols    []value.Column
+	footer  footer
+	groups  []Group
+	sortKey string
+}
+
+// Open reads the footer of a file of size bytes. cols are the columns that it was written with;
+// any others that it has cannot be read.
+func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
+	r := &Reader{in: in, cols: cols}
+	var tail [8]byte
+	if size < int64(len(magic)+len(tail)) {
+		return nil, corrupt("it has only %d bytes", size)
+	}
+	if err := r.read(tail[:], size-8); err != nil {
+		return nil, err
+	}
+	length := int64(binary.LittleEndian.Uint32(tail[:]))
+	end := size - 8 - length
+	if string(tail[4:]) != magic || end < int64(len(magic)) {
+		return nil, corrupt("it has no footer")
+	}
+	p := make([]byte, length)
+	if err := r.read(p, end); err != nil {
+		return nil, err
+	}
+	// The footers of other programs have fields of other shapes, and need not be decoded.
+	if !bytes.Contains(p, []byte(createdBy)) {
+		return nil, ErrForeign
+	}
+	if err := thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&r.footer); err != nil {
+		return nil, errors.Join(ErrForeign, err)
+	}
+	f := &r.footer
+	if f.CreatedBy != createdBy || len(f.Entries) != 2 || f.Entries[0].Key != sortKeyEntry || f.Entries[1].Key != groupsEntry {
+		return nil, ErrForeign
+	}
+	var err error
+	if r.groups, err = decodeGroups(f.Entries[1].Value, f.Groups); err != nil {
+		return nil, err
+	}
+	r.sortKey = f.Entries[0].Value
+	return r, r.check(end)
+}
+
+// boundedLists keeps a damaged length from asking for memory out of proportion.
+type boundedLists struct {
+	thrift.BytesReader
+	size int
+}
+
+// ReadList implements thrift.Reader.
+func (b boundedLists) ReadList() (thrift.List, error) {
+	l, err := b.BytesReader.ReadList()
+	if err == nil && (l.Size < 0 || int(l.Size) > b.size-b.BytesRead()) {
+		err = io.ErrUnexpectedEOF
+	}
+	return l, err
+}
+
+// check refuses a footer that does not fit the columns, or names bytes that do not lie before end.
+func (r *Reader) check(end int64) error {
+	for i := range r.cols {
+		if at := r.place(r.cols[i].UniqueID); at < 0 || r.footer.Schema[at+1].Type.V != physical(r.cols[i].Type) {
+			return corrupt("it has no column %q of type %s", r.cols[i].Name, r.cols[i].Type)
+		}
+	}
+	rows := int64(0)
+	for _, g := range r.footer.Groups {
+		ok := len(g.Chunks) == len(r.footer.Schema)-1 && 0 < g.Rows && g.Rows <= scanGroupRows
+		for i := 0; ok && i < len(g.Chunks); i++ {
+			m := &g.Chunks[i].Meta
+			ok = m.Values == g.Rows && m.start() > 0 && m.Size > 0 && m.BloomLength >= 0 && m.start() < end && m.Size <= end-m.start()-int64(m.BloomLength)
+		}
+		if !ok {
+			return corrupt("a row group lies outside of it or has no sensible size")
+		}
+		rows += g.Rows
+	}
+	if rows != r.footer.Rows {
+		return corrupt("its row groups have %d rows instead of %d", rows, r.footer.Rows)
+	}
+	return nil
+}
+
+func (r *Reader) read(p []byte, at int64) error {
+	if n, err := r.in.ReadAt(p, at); n < len(p) {
+		return fmt.Errorf("cannot read the Parquet file: %w", err)
+	}
+	return nil
+}
+
+// place is the number of a column in the file, -1 if it has none.
+func (r *Reader) place(id int32) int {
+	return max(slices.IndexFunc(r.footer.Schema, func(f field) bool { return f.ID == thrift.New(id) }), 0) - 1
+}
+
+// Groups describes the row groups, in the order of the file. The caller must not change them.
+func (r *Reader) Groups() []Group { return r.groups }
+
+// SortedBy reports whether the keys of Groups are those of cols.
+func (r *Reader) SortedBy(cols []value.Column) bool { return r.sortKey == sortKey(cols) }
+
+// Stored returns the file's columns that have the unique ids of some of wanted.
+func (r *Reader) Stored(wanted []value.Column) []value.Column {
+	return slices.DeleteFunc(slices.Clone(r.cols), func(c value.Column) bool {
+		return !slices.ContainsFunc(wanted, func(w value.Column) bool { return w.UniqueID == c.UniqueID })
+	})
+}
+
+// ReadGroup puts a row group into b, in place of what b had. cols are b's, and among the file's.
+func (r *Reader) ReadGroup(b *block.Block, group int, cols []value.Column) error {
+	d := decoders.Get().(*decoder)
+	defer decoders.Put(d)
+	b.Reset()
+	g := &r.footer.Groups[group]
+	for i := range cols {
+		m := &g.Chunks[r.place(cols[i].UniqueID)].Meta
+		d.stored = resize(d.stored, int(m.Size)+slack)[:m.Size]
+		err := r.read(d.stored, m.start())
+		if err == nil {
+			err = d.decode(b.Col(i), m)
+		}
+		if err != nil {
+			return fmt.Errorf("column %q of row group %d: %w", cols[i].Name, group, err)
+		}
+	}
+	b.EndRows(int(g.Rows))
+	return nil
+}
+
+// All yields each row group as a new block of cols, which are among the file's. It ends with the
+// first error.
+func (r *Reader) All(cols []value.Column) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		for i := range r.groups {
+			b := block.New(value.Types(cols))
+			if err := r.ReadGroup(b, i, cols); !yield(b, err) || err != nil {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,262 @@
+package parquet
+
+import (
+	"bufio"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+const (
+	// scanGroupRows is the size of a row group in DuckDB, which scans one with one thread.
+	scanGroupRows = 122880
+	// lookupGroupRows is for files that are read by key, where one row unpacks its whole group.
+	lookupGroupRows = 16384
+)
+
+// groupRows is how many rows a row group has if they are narrow.
+func groupRows(cols []value.Column) int {
+	unique := slices.ContainsFunc(cols, func(c value.Column) bool { return c.DeleteSign })
+	if unique && !slices.ContainsFunc(cols, func(c value.Column) bool { return c.RowStore }) {
+		return lookupGroupRows
+	}
+	return scanGroupRows
+}
+
+// GroupBytes is the size of the rows of a row group, for a process that has so much memory to
+// write and merge files with. A merge holds a group of each input.
+func GroupBytes(memory int64) int { return int(min(max(memory/64, 1<<20), 16<<20)) }
+
+// Info describes a written file.
+type Info struct {
+	Rows int64
+	// Bytes is the size of the file, RowBytes the memory that its rows take in blocks.
+	Bytes, RowBytes int64
+}
+
+// Writer writes one file. The rows stay in their order; Merge expects that of the key columns.
+// It takes the memory of about two row groups, and belongs to one goroutine.
+type Writer struct {
+	cols              []value.Column
+	keys              []int
+	paths             [][]string
+	maxRows, maxBytes int
+
+	out *bufio.Writer
+	at  int64
+	// err is the first failure. Nothing is written after it.
+	err    error
+	footer footer
+	groups []Group
+	// held are the rows of the next group.
+	held   *block.Block
+	widths []int32
+}
+
+// NewWriter begins a file whose columns have their unique ids as field_id. A row group has rows
+// of at most groupBytes, or one row.
+func NewWriter(out io.Writer, cols []value.Column, groupBytes int) *Writer {
+	w := &Writer{cols: cols, maxRows: groupRows(cols), maxBytes: groupBytes, out: bufio.NewWriterSize(out, 32<<10), held: block.New(value.Types(cols))}
+	w.footer = footer{Version: 2, CreatedBy: createdBy, Schema: []field{{Name: "rowset", Children: int32(len(cols))}}, Groups: []rowGroup{}}
+	for i := range cols {
+		if cols[i].Key {
+			w.keys = append(w.keys, i)
+		}
+		w.paths = append(w.paths, []string{cols[i].Name})
+		w.footer.Schema = append(w.footer.Schema, fieldOf(&cols[i]))
+		w.footer.Orders = append(w.footer.Orders, format.ColumnOrder{Value: &format.TypeDefinedOrder{}})
+	}
+	w.write([]byte(magic))
+	return w
+}
+
+func (w *Writer) fail(err error) {
+	if w.err == nil {
+		w.err = err
+	}
+}
+
+func (w *Writer) write(p []byte) {
+	if w.err == nil {
+		_, w.err = w.out.Write(p)
+		w.at += int64(len(p))
+	}
+}
+
+// writeStruct returns the length of what it wrote.
+func (w *Writer) writeStruct(v any) int {
+	p, err := thrift.Marshal(compact, v)
+	w.fail(err)
+	w.write(p)
+	return len(p)
+}
+
+// check refuses a block whose values would be misread as those of the file's columns.
+func (w *Writer) check(b *block.Block) error {
+	if b.NumCols() != len(w.cols) {
+		w.fail(fmt.Errorf("BUG: a block of %d columns for a file of %d", b.NumCols(), len(w.cols)))
+	}
+	for i := 0; i < len(w.cols) && w.err == nil; i++ {
+		if got, want := b.Col(i).Type(), w.cols[i].Type; got.Kind != want.Kind || got.Scale != want.Scale {
+			w.fail(fmt.Errorf("BUG: column %q has type %s in a block, and %s in its file", w.cols[i].Name, got, want))
+		}
+	}
+	return w.err
+}
+
+// Write appends the rows of b, which it does not keep.
+func (w *Writer) Write(b *block.Block) error {
+	if w.check(b) != nil {
+		return w.err
+	}
+	if w.held.Rows()+b.Rows() <= w.maxRows && w.held.Bytes()+b.Bytes() <= w.maxBytes {
+		w.held.AppendBlock(b)
+		return nil
+	}
+	widths := w.widthsOf(b, b.SortPermutation(nil))
+	for from := 0; from < b.Rows() && w.err == nil; {
+		n := fitting(widths[from:], w.maxRows-w.held.Rows(), w.maxBytes-w.held.Bytes())
+		if w.held.Rows() == 0 {
+			n = max(n, 1)
+		}
+		w.held.AppendRange(b, from, from+n)
+		if from += n; from < b.Rows() {
+			w.endGroup()
+		}
+	}
+	return w.err
+}
+
+// WriteRows appends the rows of b that rows name, as row groups of their own and of about one
+// size. They are copied only into the file.
+func (w *Writer) WriteRows(b *block.Block, rows []int32) error {
+	if w.check(b) != nil || len(rows) == 0 {
+		return w.err
+	}
+	w.endGroup()
+	widths, total := w.widthsOf(b, rows), 0
+	for _, n := range widths {
+		total += int(n)
+	}
+	groups := max(ceil(len(rows), w.maxRows), ceil(total, w.maxBytes-w.maxBytes/16))
+	for each := ceil(len(rows), groups); len(rows) > 0 && w.err == nil; {
+		n := max(fitting(widths, each, w.maxBytes), 1)
+		w.writeGroup(b, rows[:n], nil)
+		rows, widths = rows[n:], widths[n:]
+	}
+	return w.err
+}
+
+func ceil(n, by int) int { return (n + by - 1) / by }
+
+// widthsOf are the sizes of rows. They are valid until the next call.
+func (w *Writer) widthsOf(b *block.Block, rows []int32) []int32 {
+	w.widths = resize(w.widths, len(rows))
+	clear(w.widths)
+	fixed := 0
+	for n := range w.cols {
+		if fixed += w.cols[n].Type.Width(); !w.cols[n].Type.IsVar() {
+			continue
+		}
+		offsets := b.Col(n).Offsets()
+		for i, row := range rows {
+			w.widths[i] += 4 + offsets[row+1] - offsets[row]
+		}
+	}
+	for i := range w.widths {
+		w.widths[i] += int32(fixed)
+	}
+	return w.widths
+}
+
+// fitting is how many rows, from the first on, stay within both limits.
+func fitting(widths []int32, rows, bytes int) int {
+	rows = min(rows, len(widths))
+	for i, n := range widths[:rows] {
+		if bytes -= int(n); bytes < 0 {
+			return i
+		}
+	}
+	return rows
+}
+
+// endGroup writes the rows that are held.
+func (w *Writer) endGroup() {
+	if w.held.Rows() > 0 {
+		w.writeGroup(w.held, w.held.SortPermutation(nil), nil)
+		w.held.Reset()
+	}
+}
+
+// writeGroup writes a row group. If same is set, it has these very rows, and what is stored
+// there is copied instead of being encoded again.
+func (w *Writer) writeGroup(b *block.Block, rows []int32, same *part) {
+	e := encoders.Get().(*encoder)
+	defer encoders.Put(e)
+	g := Group{Rows: len(rows)}
+	g.Low, g.High = w.keyRange(b, rows)
+	chunks := make([]chunk, len(w.cols))
+	for i := range chunks {
+		if at := same.column(&w.cols[i]); at >= 0 {
+			chunks[i] = w.copyChunk(same, at, i)
+			g.Bytes += len(b.Col(i).Data()) + 4*len(b.Col(i).Offsets())
+			continue
+		}
+		e.encode(b.Col(i), w.cols[i].Type, rows)
+		chunks[i] = w.writeChunk(e, i, len(rows))
+		g.Bytes += e.bytes
+	}
+	w.addGroup(g, chunks)
+}
+
+func (w *Writer) addGroup(g Group, chunks []chunk) {
+	stored := rowGroup{Chunks: chunks, Rows: int64(g.Rows)}
+	for i := range chunks {
+		stored.Size += chunks[i].Meta.PlainSize
+	}
+	w.groups, w.footer.Groups = append(w.groups, g), append(w.footer.Groups, stored)
+	w.footer.Rows += stored.Rows
+}
+
+// keyRange does not trust the rows to be sorted: reads by key would miss rows otherwise.
+func (w *Writer) keyRange(b *block.Block, rows []int32) (low, high string) {
+	least, most := int(rows[0]), int(rows[0])
+	for _, row := range rows[1:] {
+		if b.CompareRows(w.keys, int(row), most) >= 0 {
+			most = int(row)
+		} else if b.CompareRows(w.keys, int(row), least) < 0 {
+			least = int(row)
+		}
+	}
+	return string(appendKey(nil, b, w.keys, least)), string(appendKey(nil, b, w.keys, most))
+}
+
+func appendKey(dst []byte, b *block.Block, keys []int, row int) []byte {
+	for _, k := range keys {
+		dst = b.Col(k).AppendKey(dst, row)
+	}
+	return dst
+}
+
+// Close writes the rest of the file. It neither closes nor syncs what it writes to.
+func (w *Writer) Close() (Info, error) {
+	w.endGroup()
+	w.footer.Entries = []format.KeyValue{{Key: sortKeyEntry, Value: sortKey(w.cols)}, {Key: groupsEntry, Value: encodeGroups(w.groups)}}
+	n := w.writeStruct(&w.footer)
+	w.write(append(binary.LittleEndian.AppendUint32(nil, uint32(n)), magic...))
+	if w.err == nil {
+		w.err = w.out.Flush()
+	}
+	info := Info{Rows: w.footer.Rows, Bytes: w.at}
+	for _, g := range w.groups {
+		info.RowBytes += int64(g.Bytes)
+	}
+	return info, w.err
+}
