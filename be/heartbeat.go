@@ -75,6 +75,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, told *replica
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
 		n.leaving.heard(reply, n.log)
+		n.sink.SetFeatureLevel(reply.FeatureLevel)
 		n.Engine.Visible(reply.Visible)
 		n.orphans.forgotten.Store(&reply.Forgotten)
 		n.catchUp.to.CompareAndSwap(nil, &reply.Visible)

@@ -43,21 +43,23 @@ func TestDivideMemory(t *testing.T) {
 
 // starved is a codec whose ordinary engine can be taken away.
 type starved struct {
-	*parquet
-	// widest is the largest chunk that a publish has written.
+	*fileCodec
+	// widest is the largest block that a publish has written.
 	widest int
 }
 
 func (s *starved) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	if chunks := spec.Chunks; storage.Owed(ctx) {
-		spec.Chunks = iter.Seq2[[]byte, error](func(yield func([]byte, error) bool) {
-			chunks(func(p []byte, err error) bool {
-				s.widest = max(s.widest, len(p))
-				return yield(p, err)
+	if blocks := spec.Blocks; storage.Owed(ctx) {
+		spec.Blocks = iter.Seq2[*block.Block, error](func(yield func(*block.Block, error) bool) {
+			blocks(func(b *block.Block, err error) bool {
+				if err == nil {
+					s.widest = max(s.widest, b.Bytes())
+				}
+				return yield(b, err)
 			})
 		})
 	}
-	return s.parquet.WriteParquet(ctx, path, spec)
+	return s.fileCodec.WriteParquet(ctx, path, spec)
 }
 
 // TestPartialUpdateOfWideRows publishes in small steps, and without the engine of flushes.
@@ -68,8 +70,7 @@ func TestPartialUpdateOfWideRows(t *testing.T) {
 	db, err := duck.Open(opts)
 	u.must(err)
 	defer db.Close()
-	codec := &starved{parquet: &parquet{db: db, reserve: &reserve{}}}
-	codec.reserve.sizeLike(opts)
+	codec := &starved{fileCodec: &fileCodec{db: db}}
 	u.e, err = storage.Open(t.Context(), storage.Options{Roots: []storage.Root{{Path: u.root}}, Codec: codec, MinFreeBytes: -1})
 	u.must(err)
 	defer u.e.Close()
@@ -95,8 +96,6 @@ func TestPartialUpdateOfWideRows(t *testing.T) {
 		t.Errorf("the largest step had %d bytes", codec.widest)
 	}
 
-	codec.db = codec.reserve.take()
-	defer codec.db.Close()
 	s, err := u.e.Snapshot(t.Context(), 1, 1, u.version)
 	u.must(err)
 	defer s.Close()

@@ -235,7 +235,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.FS = n.cfg.FS
 	so.TimeSeries = newPolicies(n.Catalog).of
 	if so.Codec == nil {
-		so.Codec = parquet{n.flushes, &n.reserve}
+		so.Codec, so.RowGroupBytes = fileCodec{n.flushes, &n.reserve}, int64(n.flushes.GroupBytes())
 	}
 	for _, r := range n.cfg.Roots {
 		so.Roots = append(so.Roots, storage.Root{Path: r})
@@ -360,6 +360,9 @@ func (n *Node) serve() error {
 	peers := &berpc.Peers{Self: n.ID, Engine: n.Engine, Catalog: n.Catalog, Pool: cfg.Pool}
 	n.sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
 	n.sink.Catalog = n.Catalog
+	if cfg.Storage.Codec == nil {
+		n.sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: n.flushes.GroupBytes()}
+	}
 	n.sink.LimitStreams(2 * cfg.BlockBytes)
 	n.Metrics = bemetrics.New(n.Engine, n.WALs)
 	n.sink.Observe = n.Metrics.Step

@@ -7,8 +7,8 @@ import (
 	"dorisgo/duck"
 )
 
-// reserve is the engine of publishes and replays, which neither queries nor merges can leave
-// without memory or slots. It is opened at the first use.
+// reserve is the engine with which publishes read the files of older releases: neither queries
+// nor merges can leave it without memory or slots. It is opened at the first use.
 type reserve struct {
 	mu   sync.Mutex
 	opts duck.Options
@@ -16,7 +16,7 @@ type reserve struct {
 	gone bool
 }
 
-// sizeLike makes it write row groups that the engine of flushes can read.
+// sizeLike makes it cut its work as the engine of flushes does.
 func (r *reserve) sizeLike(flushes duck.Options) {
 	r.opts = flushes
 	// A publish keeps its slot while it enters a file's keys into the index.

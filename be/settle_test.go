@@ -81,7 +81,9 @@ func (a *asked) Abort(ctx context.Context, r *fepb.AbortRequest, _ ...grpc.CallO
 }
 
 // WriteRowsets makes it a sink.Writer whose replicas take everything.
-func (a *asked) WriteRowsets(context.Context, int64, *bepb.WriteRowsetsRequest) error { return nil }
+func (a *asked) WriteRowsets(context.Context, int64, *bepb.WriteRowsetsRequest) (time.Duration, error) {
+	return 0, nil
+}
 
 // TestSettle: a plain load that ends without a decision leaves no transaction
 // open, wherever it ended and however long the FE is away.

@@ -54,7 +54,7 @@ func newUpsertTablet(tb testing.TB, inlineBytes int64) *upsertTablet {
 	u.must(err)
 	tb.Cleanup(func() { u.must(u.db.Close()) })
 	u.e, err = storage.Open(tb.Context(), storage.Options{
-		Roots: []storage.Root{{Path: u.root}}, Codec: parquet{db: u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
+		Roots: []storage.Root{{Path: u.root}}, Codec: fileCodec{db: u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
 		CacheBytes: 256 << 20,
 	})
 	u.must(err)
@@ -112,18 +112,19 @@ func (u *upsertTablet) check() int64 {
 	s, err := u.e.Snapshot(u.Context(), 1, 1, u.version)
 	u.must(err)
 	defer s.Close()
-	in := duck.TableInput{Columns: upsertColumns}
+	in := duck.TableInput{Name: "t", Columns: upsertColumns}
 	for _, f := range s.Files() {
 		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns})
 	}
 	path := filepath.Join(u.root, storage.RowsetID{}.Part(uint32(u.version)).String())
-	info, err := u.db.MergeParquet(u.Context(), path, in, []int{0})
+	scan := u.db.Blocks(u.Context(), &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(upsertColumns)})
+	info, err := fileCodec{db: u.db}.WriteParquet(u.Context(), path, &storage.FileSpec{Columns: upsertColumns, Blocks: scan, SortKey: []int{0}})
 	u.must(err)
 	sum, err := u.e.Checksum(u.Context(), 1, 1, 0, u.version)
 	if err != nil || info.Rows != int64(len(u.want)) || sum.Rows != info.Rows {
 		u.Fatalf("%d rows scanned and %d summed, want %d: %v", info.Rows, sum.Rows, len(u.want), err)
 	}
-	for b, err := range (parquet{db: u.db}).ReadParquet(u.Context(), storage.File{Path: path}, upsertColumns[:2]) {
+	for b, err := range (fileCodec{db: u.db}).ReadParquet(u.Context(), storage.File{Path: path, Columns: upsertColumns}, upsertColumns[:2]) {
 		u.must(err)
 		for i := range b.Rows() {
 			if k, v := b.Col(0).Int64(i), b.Col(1).Int64(i); u.want[k] != v {

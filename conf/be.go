@@ -38,8 +38,8 @@ type BE struct {
 	InlineLimit  Int  `key:"inline_rowset_max_bytes" default:"1048576" range:"0..67108864" doc:"rowsets up to this size are kept in the key-value store until a flush, in bytes; larger ones become Parquet files at once. 0 means the default, and 1 makes a file of every rowset"`
 	FlushBytes   Int  `key:"tablet_flush_bytes" default:"33554432" range:"65536..4294967296" doc:"size of a tablet's inline rowsets that starts a flush, in bytes"`
 	FlushRowsets Int  `key:"tablet_flush_rowsets" default:"256" range:"2..100000" doc:"number of a tablet's inline rowsets that starts a flush"`
-	CompactFiles Int  `key:"compaction_min_files" default:"5" range:"2..64" doc:"number of neighbouring files of similar size in a tablet that starts a compaction"`
-	CompactBytes Int  `key:"compaction_max_bytes" default:"268435456" range:"1048576..17179869184" doc:"largest output of a compaction, in bytes; files larger than half of it are not compacted again"`
+	CompactFiles Int  `key:"compaction_min_files" default:"8" range:"2..64" doc:"number of neighbouring files of similar size in a tablet that starts a compaction"`
+	CompactBytes Int  `key:"compaction_max_bytes" default:"0" range:"0..1099511627776" doc:"largest output of a compaction, in bytes of rows; files larger than half of it are not compacted again. 0 is 256 MiB for UNIQUE and AGGREGATE tables, and up to 64 GiB for DUPLICATE tables, by their columns and flush_memory_limit"`
 	MaxVersions  Int  `key:"max_tablet_version_num" default:"2000" range:"10..1000000" doc:"rowsets of a tablet above which loads into it are refused"`
 	TrashSeconds Int  `key:"trash_file_expire_time_sec" default:"86400" range:"0..2147483647" doc:"how long deleted files stay in the trash directory, in seconds"`
 	FloodLeft    Int  `key:"storage_flood_stage_left_capacity_bytes" default:"1073741824" range:"0..1099511627776" doc:"free space of a disk at which loads are refused, in bytes"`

@@ -1,8 +1,8 @@
-// Package duck runs SQL and writes Parquet files with DuckDB. It is
+// Package duck runs SQL over blocks and Parquet files with DuckDB. It is
 // the only importer of DuckDB in the project: the rest sees blocks
 // (dorisgo/block) going in and coming out.
 //
-// Start at DB.Query (a SELECT over private relations) and DB.WriteParquet.
+// Start at DB.Query (a SELECT over private relations).
 //
 // What the package guarantees, each with a test:
 //
@@ -22,10 +22,8 @@
 //     package (TestDecimalFunctions); DuckDB would divide them as DOUBLEs.
 //   - SQL reaches no file outside Options.Dirs, no network and no extension, and
 //     cannot change a limit (TestNoExternalAccess).
-//   - A Parquet file appears under its final name only complete and fsynced
-//     (TestWriteParquetIsDurable). Columns carry field_id = unique column id, so
-//     renamed, widened and later added columns are read from old files
-//     (TestSchemaChangeTouchesNoFile).
+//   - Columns are found in files by field_id = unique column id, so renamed, widened
+//     and later added columns are read from old files (TestSchemaChangeTouchesNoFile).
 //   - A call into C++ never outlives the Go call that made it: it is interrupted
 //     when the context ends, and waited for (TestCancel). Options.MaxConcurrent
 //     bounds how many threads may be in such calls.

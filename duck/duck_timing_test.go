@@ -25,7 +25,7 @@ func BenchmarkFileQuery(b *testing.B) {
 	d, dir := open(b)
 	path := filepath.Join(dir, "x.parquet")
 	rows := strings2(100_000, func(i int) (int64, string) { return int64(i), fmt.Sprintf("a name that is long %d", i) })
-	if _, err := d.WriteParquet(b.Context(), path, keyed, sequence([]*block.Block{rows}), []int{0}); err != nil {
+	if _, err := d.writeFile(b.Context(), path, keyed, sequence([]*block.Block{rows}), []int{0}); err != nil {
 		b.Fatal(err)
 	}
 	in := []TableInput{{Name: "t", Columns: keyed, Files: []File{{Path: path}}}}
@@ -46,7 +46,7 @@ func BenchmarkWriteParquet(b *testing.B) {
 			i := 0
 			for b.Loop() {
 				i++
-				if _, err := d.WriteParquet(b.Context(), filepath.Join(dir, fmt.Sprintf("%d-%d", n, i)), keyed, sequence([]*block.Block{rows}), []int{0}); err != nil {
+				if _, err := d.writeFile(b.Context(), filepath.Join(dir, fmt.Sprintf("%d-%d", n, i)), keyed, sequence([]*block.Block{rows}), []int{0}); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -3,11 +3,13 @@ package duck
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/value"
 )
 
@@ -50,20 +52,12 @@ func rankColumns(cols []value.Column) []value.Column {
 	return ranks
 }
 
-// FoldParquet folds runs into a new file, sorted by key, as WriteParquet does. cols are all
-// of the table's columns.
-func (d *DB) FoldParquet(ctx context.Context, path string, cols []value.Column, runs []Run) (info FileInfo, err error) {
-	var rowBytes int64
+// FoldParquet folds runs into a file, sorted by key, as WriteParquet does. cols are all
+// of the table's columns. RowBytes leaves out the ranks.
+func (d *DB) FoldParquet(ctx context.Context, out io.Writer, cols []value.Column, runs []Run) (parquet.Info, error) {
 	ranks := rankColumns(cols)
-	info, err = d.WriteParquet(ctx, path, slices.Concat(cols, ranks), func(yield func(*block.Block, error) bool) {
-		d.foldRanked(ctx, cols, runs)(func(b *block.Block, err error) bool {
-			if err == nil {
-				rowBytes += int64(b.Bytes() - 8*len(ranks)*b.Rows())
-			}
-			return yield(b, err)
-		})
-	}, keyColumns(cols))
-	info.RowBytes = rowBytes
+	info, err := d.WriteParquet(ctx, out, slices.Concat(cols, ranks), d.foldRanked(ctx, cols, runs), keyColumns(cols))
+	info.RowBytes -= 8 * int64(len(ranks)) * info.Rows
 	return info, err
 }
 

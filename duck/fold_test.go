@@ -53,7 +53,7 @@ func checkFolds(t *testing.T, cases []foldCase) {
 	}
 	file := func(name string, runs ...Run) Run {
 		path := filepath.Join(dir, name)
-		if info, err := d.FoldParquet(t.Context(), path, cols, runs); err != nil || info.Rows != 1 {
+		if info, err := d.foldFile(t.Context(), path, cols, runs); err != nil || info.Rows != 1 {
 			t.Fatalf("%s: %+v, %v", name, info, err)
 		}
 		return Run{File: File{Path: path}}
@@ -137,7 +137,7 @@ func TestOnlyKeysFilterRuns(t *testing.T) {
 	b.Col(2).AppendNull()
 	b.EndRow()
 	f := File{Path: filepath.Join(dir, "f")}
-	if _, err := d.FoldParquet(t.Context(), f.Path, cols, []Run{{Rows: b, Columns: cols}}); err != nil {
+	if _, err := d.foldFile(t.Context(), f.Path, cols, []Run{{Rows: b, Columns: cols}}); err != nil {
 		t.Fatal(err)
 	}
 	const query = "SELECT v FROM t WHERE file_index = 123 AND v = 912"

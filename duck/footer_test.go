@@ -16,7 +16,7 @@ func TestColumnBytes(t *testing.T) {
 	files := []File{{Path: filepath.Join(dir, "a.parquet")}, {Path: filepath.Join(dir, "b.parquet")}}
 	var size int64
 	for _, f := range files {
-		info, err := d.WriteParquet(t.Context(), f.Path, keyed, sequence([]*block.Block{rows}), nil)
+		info, err := d.writeFile(t.Context(), f.Path, keyed, sequence([]*block.Block{rows}), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 func besideLargeFile(t *testing.T, d *DB, path string, cols []value.Column, rows *block.Block) TableInput {
 	t.Helper()
 	in := TableInput{Name: "t", Columns: cols, Blocks: []*block.Block{rows}, Files: []File{{Path: path, Rows: hotFileMinRows}}}
-	if _, err := d.WriteParquet(t.Context(), path, cols, sequence(in.Blocks), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), path, cols, sequence(in.Blocks), nil); err != nil {
 		t.Fatal(err)
 	}
 	return in

@@ -55,7 +55,7 @@ func TestLimitsOfTypes(t *testing.T) {
 	}
 	get("TEMP table", in)
 	path := filepath.Join(dir, "limits.parquet")
-	info, err := d.WriteParquet(t.Context(), path, cols, sequence(in.Blocks), nil)
+	info, err := d.writeFile(t.Context(), path, cols, sequence(in.Blocks), nil)
 	if err != nil || info.Rows != int64(want.Rows()) || info.Bytes == 0 {
 		t.Fatalf("%+v, %v", info, err)
 	}
@@ -90,7 +90,7 @@ func TestLimitsOfTypes(t *testing.T) {
 	// Compaction: from file to file, twice.
 	for i := range 2 {
 		merged := filepath.Join(dir, fmt.Sprintf("merged%d.parquet", i))
-		if info, err = d.MergeParquet(t.Context(), merged, in, nil); err != nil || info.Rows != int64(want.Rows()) {
+		if info, err = d.mergeFile(t.Context(), merged, in, nil); err != nil || info.Rows != int64(want.Rows()) {
 			t.Fatalf("%+v, %v", info, err)
 		}
 		in.Files = []File{{Path: merged}}
@@ -111,7 +111,7 @@ func TestFloatsThatAreNoNumbers(t *testing.T) {
 		want.EndRow()
 	}
 	path := filepath.Join(dir, "f.parquet")
-	if _, err := d.WriteParquet(t.Context(), path, cols, sequence([]*block.Block{want}), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), path, cols, sequence([]*block.Block{want}), nil); err != nil {
 		t.Fatal(err)
 	}
 	equal(t, "floats", mustAll(t, d, &Query{SQL: "SELECT * FROM t", Tables: []TableInput{{Name: "t", Columns: cols, Files: []File{{Path: path}}}}}), want)

@@ -9,7 +9,7 @@ import (
 
 // Options are the limits of one DB. They are fixed for its life.
 type Options struct {
-	// Dirs are the directories that SQL may read and WriteParquet may write,
+	// Dirs are the directories that SQL may read and ExportParquet may write,
 	// absolute paths. Nothing else is reachable.
 	Dirs []string
 	// TempDir takes what does not fit into MemoryLimitBytes; an absolute path.

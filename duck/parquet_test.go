@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"iter"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -11,6 +13,7 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/value"
 )
 
@@ -27,112 +30,50 @@ func strings2(n int, f func(int) (int64, string)) *block.Block {
 
 var keyed = []value.Column{{UniqueID: 3, Name: "k", Type: intT}, {UniqueID: 9, Name: "s", Type: stringT, Nullable: true}}
 
-func list(t *testing.T, dir string) []string {
-	t.Helper()
-	es, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out []string
-	for _, e := range es {
-		out = append(out, e.Name())
-	}
-	return out
+// writeFile is WriteParquet into a file.
+func (d *DB) writeFile(ctx context.Context, path string, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int) (parquet.Info, error) {
+	return toFile(path, func(f io.Writer) (parquet.Info, error) { return d.WriteParquet(ctx, f, cols, blocks, sortCols) })
 }
 
-func TestWriteParquetIsDurable(t *testing.T) {
-	d, dir := open(t)
-	path := filepath.Join(dir, "a.parquet")
-	info, err := d.WriteParquet(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 10)}), nil)
+// foldFile is FoldParquet into a file.
+func (d *DB) foldFile(ctx context.Context, path string, cols []value.Column, runs []Run) (parquet.Info, error) {
+	return toFile(path, func(f io.Writer) (parquet.Info, error) { return d.FoldParquet(ctx, f, cols, runs) })
+}
+
+// mergeFile writes the rows of a relation into a file.
+func (d *DB) mergeFile(ctx context.Context, path string, in TableInput, sortCols []int) (parquet.Info, error) {
+	in.Name = "input"
+	q := &Query{SQL: `FROM "input"`, Tables: []TableInput{in}, Types: value.Types(in.Columns), Wide: true}
+	return d.writeFile(ctx, path, in.Columns, d.Blocks(ctx, q), sortCols)
+}
+
+func toFile(path string, write func(io.Writer) (parquet.Info, error)) (parquet.Info, error) {
+	f, err := os.Create(path)
 	if err != nil {
-		t.Fatal(err)
+		return parquet.Info{}, err
 	}
-	st, err := os.Stat(path)
-	if err != nil || st.Size() != info.Bytes {
-		t.Fatalf("size %v, %v, want %d", st, err, info.Bytes)
-	}
-	if names := list(t, dir); len(names) != 1 {
-		t.Fatalf("files %v, want the final one only", names)
-	}
+	info, err := write(f)
+	return info, errors.Join(err, f.Close())
+}
+
+func TestWriteParquetEndsWithItsInput(t *testing.T) {
+	d, _ := open(t)
 	bad := errors.New("cannot read the input")
-	failing := func(yield func(*block.Block, error) bool) {
-		_ = yield(numbers(0, 5000), nil) && yield(nil, bad)
-	}
-	if _, err := d.WriteParquet(t.Context(), filepath.Join(dir, "b.parquet"), numberCols, failing, nil); !errors.Is(err, bad) {
-		t.Fatalf("%v, want the input's error", err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancelling := func(yield func(*block.Block, error) bool) {
-		cancel()
-		yield(numbers(0, 5000), nil)
-	}
-	if _, err := d.WriteParquet(ctx, filepath.Join(dir, "c.parquet"), numberCols, cancelling, nil); !errors.Is(err, context.Canceled) {
-		t.Fatalf("%v, want Canceled", err)
-	}
-	if _, err := d.WriteParquet(t.Context(), filepath.Join(t.TempDir(), "out.parquet"), numberCols, sequence(nil), nil); err == nil {
-		t.Fatal("a file outside Dirs was written")
-	}
-	if names := list(t, dir); len(names) != 1 {
-		t.Fatalf("files %v after errors", names)
-	}
-}
-
-// The order of the calls is what makes the file durable, and each may fail.
-func TestDurabilityTrace(t *testing.T) {
-	bad := errors.New("disk is broken")
-	for fail := range 4 {
-		d, dir := open(t)
-		var trace []string
-		step := func(what string) error {
-			trace = append(trace, strings.ReplaceAll(what, dir, "DIR"))
-			if len(trace) == fail {
-				return bad
-			}
-			return nil
+	for _, sortCols := range [][]int{nil, {0}} {
+		failing := func(yield func(*block.Block, error) bool) {
+			_ = yield(numbers(0, 5000), nil) && yield(nil, bad)
 		}
-		mask := func(path string) string {
-			if strings.HasSuffix(path, ".tmp") {
-				return filepath.Join(filepath.Dir(path), "x.tmp")
-			}
-			return path
+		if _, err := d.WriteParquet(t.Context(), io.Discard, numberCols, failing, sortCols); !errors.Is(err, bad) {
+			t.Errorf("%v, want the input's error", err)
 		}
-		d.files.sync = func(path string) (int64, error) {
-			if err := step("sync " + mask(path)); err != nil {
-				return 0, err
-			}
-			return syncFile(path)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancelling := func(yield func(*block.Block, error) bool) {
+			cancel()
+			yield(numbers(0, 5000), nil)
 		}
-		d.files.rename = func(from, to string) error {
-			if err := step("rename " + mask(from) + " " + to); err != nil {
-				return err
-			}
-			return os.Rename(from, to)
+		if _, err := d.WriteParquet(ctx, io.Discard, numberCols, cancelling, sortCols); !errors.Is(err, context.Canceled) {
+			t.Errorf("%v, want Canceled", err)
 		}
-		_, err := d.WriteParquet(t.Context(), filepath.Join(dir, "a.parquet"), numberCols, sequence([]*block.Block{numbers(0, 10)}), nil)
-		want := []string{"sync DIR/x.tmp", "rename DIR/x.tmp DIR/a.parquet", "sync DIR"}
-		if fail > 0 {
-			want = want[:fail]
-		}
-		if fmt.Sprint(trace) != fmt.Sprint(want) || (fail > 0) != errors.Is(err, bad) {
-			t.Errorf("failing call %d: %v, trace %v", fail, err, trace)
-		}
-		if names := list(t, dir); fail > 0 && len(names) > 0 {
-			t.Errorf("failing call %d: files %v are left", fail, names)
-		}
-	}
-}
-
-func TestRenameFails(t *testing.T) {
-	d, dir := open(t)
-	path := filepath.Join(dir, "is-a-directory")
-	if err := os.MkdirAll(filepath.Join(path, "x"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := d.WriteParquet(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 1)}), nil); err == nil {
-		t.Fatal("no error")
-	}
-	if names := list(t, dir); len(names) != 1 {
-		t.Fatalf("files %v after the error", names)
 	}
 }
 
@@ -146,7 +87,7 @@ func TestSortIsStable(t *testing.T) {
 		blocks = append(blocks, strings2(50_000, func(i int) (int64, string) { return rng.Int64N(50), fmt.Sprintf("%08d", from+i) }))
 	}
 	path := filepath.Join(dir, "sorted.parquet")
-	if _, err := d.WriteParquet(t.Context(), path, keyed, sequence(blocks), []int{0}); err != nil {
+	if _, err := d.writeFile(t.Context(), path, keyed, sequence(blocks), []int{0}); err != nil {
 		t.Fatal(err)
 	}
 	in := TableInput{Name: "t", Columns: keyed, Files: []File{{Path: path}}}
@@ -167,13 +108,13 @@ func TestSortIsStable(t *testing.T) {
 	two := TableInput{Columns: keyed, Blocks: blocks[:2]}
 	for i, part := range [][]*block.Block{blocks[2:4], blocks[4:]} {
 		p := filepath.Join(dir, fmt.Sprintf("part%d.parquet", i))
-		if _, err := d.WriteParquet(t.Context(), p, keyed, sequence(part), nil); err != nil {
+		if _, err := d.writeFile(t.Context(), p, keyed, sequence(part), nil); err != nil {
 			t.Fatal(err)
 		}
 		two.Files = append(two.Files, File{Path: p})
 	}
 	merged := filepath.Join(dir, "merged.parquet")
-	if _, err := d.MergeParquet(t.Context(), merged, two, []int{0}); err != nil {
+	if _, err := d.mergeFile(t.Context(), merged, two, []int{0}); err != nil {
 		t.Fatal(err)
 	}
 	in.Files = []File{{Path: merged}}
@@ -194,7 +135,7 @@ func TestSortOfLargeInt(t *testing.T) {
 		b.EndRow()
 	}
 	path := filepath.Join(dir, "v.parquet")
-	if _, err := d.WriteParquet(t.Context(), path, cols, sequence([]*block.Block{b}), []int{0}); err != nil {
+	if _, err := d.writeFile(t.Context(), path, cols, sequence([]*block.Block{b}), []int{0}); err != nil {
 		t.Fatal(err)
 	}
 	got := mustAll(t, d, &Query{SQL: "SELECT v FROM t", Tables: []TableInput{{Name: "t", Columns: cols, Files: []File{{Path: path}}}}}).Col(0)
@@ -216,7 +157,7 @@ func TestDeletedRows(t *testing.T) {
 	in := TableInput{Name: "t", Columns: numberCols, Blocks: []*block.Block{numbers(1000, 3)}}
 	for i, deleted := range [][]uint32{nil, {0, 1, 4999}, {2500}} {
 		path := filepath.Join(dir, fmt.Sprintf("%d.parquet", i))
-		if _, err := d.WriteParquet(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 5000)}), nil); err != nil {
+		if _, err := d.writeFile(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 5000)}), nil); err != nil {
 			t.Fatal(err)
 		}
 		in.Files = append(in.Files, File{Path: path, Deleted: deleted})
@@ -246,7 +187,7 @@ func TestSchemaChangeTouchesNoFile(t *testing.T) {
 	b.Col(2).AppendInt64(1)
 	b.Col(3).AppendInt128(value.Int128{Lo: 12345})
 	b.EndRow()
-	if _, err := d.WriteParquet(t.Context(), path, old, sequence([]*block.Block{b}), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), path, old, sequence([]*block.Block{b}), nil); err != nil {
 		t.Fatal(err)
 	}
 	text := func(s string) *string { return &s }
@@ -281,7 +222,7 @@ func TestSchemaChangeTouchesNoFile(t *testing.T) {
 func TestFilesAreForEveryone(t *testing.T) {
 	d, dir := open(t)
 	path := filepath.Join(dir, "x.parquet")
-	if _, err := d.WriteParquet(t.Context(), path, keyed, sequence([]*block.Block{strings2(1, func(int) (int64, string) { return 1, "a" })}), []int{0}); err != nil {
+	if _, err := d.writeFile(t.Context(), path, keyed, sequence([]*block.Block{strings2(1, func(int) (int64, string) { return 1, "a" })}), []int{0}); err != nil {
 		t.Fatal(err)
 	}
 	b := mustAll(t, d, &Query{SQL: "SELECT name || ':' || field_id || ':' || type FROM parquet_schema('" + path + "') WHERE field_id IS NOT NULL ORDER BY field_id"})
@@ -305,7 +246,7 @@ func TestJoinsKnowSizes(t *testing.T) {
 	in := TableInput{Name: "t", Columns: cols}
 	for i := range 3 {
 		path := filepath.Join(dir, fmt.Sprint(i))
-		info, err := d.WriteParquet(t.Context(), path, cols, sequence([]*block.Block{numbers(0, 7000)}), nil)
+		info, err := d.writeFile(t.Context(), path, cols, sequence([]*block.Block{numbers(0, 7000)}), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -322,7 +263,7 @@ func TestFileOfWideRows(t *testing.T) {
 	d, dir := open(t, func(o *Options) { o.MemoryLimitBytes, o.Threads = 32<<20, 1 })
 	cols := []value.Column{{Name: "k", UniqueID: 1, Type: intT}, {Name: "s", UniqueID: 2, Type: stringT}}
 	b := strings2(30_000, func(i int) (int64, string) { return int64(i), fmt.Sprintf("%0800d", i) })
-	if _, err := d.WriteParquet(t.Context(), filepath.Join(dir, "a.parquet"), cols, sequence([]*block.Block{b}), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), filepath.Join(dir, "a.parquet"), cols, sequence([]*block.Block{b}), nil); err != nil {
 		t.Fatal(err)
 	}
 }

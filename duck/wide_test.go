@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/value"
 )
 
@@ -38,16 +39,16 @@ func TestWideRows(t *testing.T) {
 	var runs []Run
 	for i, half := range [][]int{keys[:rows/2], keys[rows/2:]} {
 		f := File{Path: filepath.Join(dir, fmt.Sprint(i)), Rows: rows / 2}
-		if _, err := d.WriteParquet(t.Context(), f.Path, cols, texts(half, size), nil); err != nil {
+		if _, err := d.writeFile(t.Context(), f.Path, cols, texts(half, size), nil); err != nil {
 			t.Fatal(err)
 		}
 		files, runs = append(files, f), append(runs, Run{File: f, Bytes: rows / 2 * size})
 	}
-	for name, write := range map[string]func(path string) (FileInfo, error){
-		"merge": func(path string) (FileInfo, error) {
-			return d.MergeParquet(t.Context(), path, TableInput{Columns: cols, Files: files}, []int{0})
+	for name, write := range map[string]func(path string) (parquet.Info, error){
+		"merge": func(path string) (parquet.Info, error) {
+			return d.mergeFile(t.Context(), path, TableInput{Columns: cols, Files: files}, []int{0})
 		},
-		"fold": func(path string) (FileInfo, error) { return d.FoldParquet(t.Context(), path, cols, runs) },
+		"fold": func(path string) (parquet.Info, error) { return d.foldFile(t.Context(), path, cols, runs) },
 	} {
 		f := File{Path: filepath.Join(dir, name), Rows: rows, RowBytes: rows * size}
 		if info, err := write(f.Path); err != nil || info.Rows != rows {
@@ -156,7 +157,7 @@ func TestFoldInPieces(t *testing.T) {
 		runs = append(runs, Run{Rows: b, Columns: cols, Rank: rank})
 	}
 	file := File{Path: filepath.Join(dir, "load")}
-	if _, err := d.WriteParquet(t.Context(), file.Path, cols, sequence([]*block.Block{runs[1].Rows}), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), file.Path, cols, sequence([]*block.Block{runs[1].Rows}), nil); err != nil {
 		t.Fatal(err)
 	}
 	runs[1].Rows, runs[1].File = nil, file
@@ -178,7 +179,11 @@ func TestFoldInPieces(t *testing.T) {
 func TestReservedEngineRefusesNothing(t *testing.T) {
 	for _, reserved := range []bool{false, true} {
 		d, dir := open(t, func(o *Options) { o.MemoryLimitBytes, o.Threads, o.Reserved = 4<<20, 1, reserved })
-		if _, err := d.WriteParquet(t.Context(), filepath.Join(dir, "a"), keyed, texts([]int{1}, 5<<20), nil); reserved != (err == nil) {
+		f := File{Path: filepath.Join(dir, "a")}
+		if _, err := d.writeFile(t.Context(), f.Path, keyed, texts([]int{1}, 5<<20), nil); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := d.mergeFile(t.Context(), filepath.Join(dir, "b"), TableInput{Columns: keyed, Files: []File{f}}, nil); reserved != (err == nil) {
 			t.Errorf("reserved %t: %v", reserved, err)
 		}
 	}
@@ -187,7 +192,7 @@ func TestReservedEngineRefusesNothing(t *testing.T) {
 func TestDefaultWithNUL(t *testing.T) {
 	d, dir := open(t)
 	path := filepath.Join(dir, "a")
-	if _, err := d.WriteParquet(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 1)}), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 1)}), nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range []string{"\x00", "a\x00'b", `\0`} {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/value"
 )
 
@@ -13,7 +14,7 @@ import (
 
 // pieceBytes is the size of a row group, and of what the engine is given at a time. A writer
 // holds its group several times over and cannot spill it, beside other writers and readers.
-func (o Options) pieceBytes() int { return int(min(max(o.MemoryLimitBytes/64, 1<<20), 16<<20)) }
+func (o Options) pieceBytes() int { return parquet.GroupBytes(o.MemoryLimitBytes) }
 
 // runBytes is how much is sorted in memory.
 func (o Options) runBytes() int { return int(min(max(o.MemoryLimitBytes/8, 1<<20), 32<<20)) }

@@ -34,7 +34,7 @@ func TestWithout(t *testing.T) {
 			b.EndRow()
 		}
 		path := filepath.Join(dir, fmt.Sprint(int(typ.Kind)))
-		if _, err := d.WriteParquet(t.Context(), path, cols, sequence([]*block.Block{b}), nil); err != nil {
+		if _, err := d.writeFile(t.Context(), path, cols, sequence([]*block.Block{b}), nil); err != nil {
 			t.Fatal(err)
 		}
 		values, _ := b.Project(cols, cols[1:])

@@ -20,7 +20,7 @@ func TestNegativeZeroEqualsZeroInFiles(t *testing.T) {
 		b.EndRow()
 	}
 	path := filepath.Join(dir, "zeros.parquet")
-	if _, err := d.WriteParquet(t.Context(), path, cols, sequence([]*block.Block{b}), nil); err != nil {
+	if _, err := d.writeFile(t.Context(), path, cols, sequence([]*block.Block{b}), nil); err != nil {
 		t.Fatal(err)
 	}
 	in := TableInput{Name: "t", Columns: cols, Files: []File{{Path: path}}}

@@ -24,7 +24,8 @@ import (
 // Level 2 brings:
 //
 //   - tables in the recycle bin get new replicas and take the commits of their async groups;
-//   - the open groups of a backend that is dropped by force are lost, not just aborted.
+//   - the open groups of a backend that is dropped by force are lost, not just aborted;
+//   - replicas get a large rowset as its finished file, and its checksum is that of the file.
 var FeatureLevel = 2 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows

@@ -3,6 +3,8 @@ package storage
 import (
 	"context"
 	"errors"
+	"iter"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/storage/tablet"
@@ -10,7 +12,7 @@ import (
 )
 
 // ContentSum tells whether two replicas have the same rows, however they are
-// laid out: it is Codec.SumRows of all of them.
+// laid out: it is block.SumRows of all of them.
 type ContentSum struct {
 	Sum  uint64
 	Rows int64
@@ -34,23 +36,13 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	if s.aggregated() {
 		return s.foldedSum(ctx, cols)
 	}
-	add := func(spec *FileSpec) error {
-		sum, rows, err := e.opts.Codec.SumRows(ctx, spec)
-		filtered := len(spec.Files) > 0 && len(spec.Files[0].Without) > 0
-		if err == nil && rows != spec.Rows && !filtered {
-			err = corrupt("tablet %d has %d rows, but %d were written", tabletID, rows, spec.Rows)
-		}
-		out.Sum += sum
-		out.Rows += rows
-		return err
-	}
 	if s.dead != nil {
 		// Replicas have purged different rows, so only live ones count.
-		for i := 0; i < len(s.rowsets) && err == nil; i++ {
-			err = add(e.liveSpec(ctx, s.db, s.state, s.rowsets[i:i+1], cols, s.dead))
-		}
-		if err != nil {
-			return out, e.noteDamage(s.state, err)
+		for _, rs := range s.rowsets {
+			err := out.addAll(s.liveBlocks(ctx, rs, cols), slices.Concat(cols, AddressColumns), tabletID, rs.Rows-int64(len(s.dead[rs])))
+			if err != nil {
+				return out, e.noteDamage(s.state, err)
+			}
 		}
 		// The index is held against the rows and not summed up: replicas trim theirs at
 		// different times, and the sum must stay what earlier releases compute.
@@ -58,28 +50,44 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	}
 	for in, err := range s.Inline(ctx) {
 		if err == nil {
-			one := func(yield func([]byte, error) bool) { yield(in.as(cols)) }
-			err = add(&FileSpec{Columns: cols, Rows: in.Rows, Chunks: one})
+			err = out.addAll(func(yield func(*block.Block, error) bool) { yield(decodeAs(in.Data, in.Columns, cols)) }, cols, tabletID, in.Rows)
 		}
 		if err != nil {
 			return out, err
 		}
 	}
 	for _, f := range s.Files() {
-		if err := add(&FileSpec{Columns: cols, Rows: f.Rows, Files: []File{f}}); err != nil {
+		rows := f.Rows
+		if len(f.Without) > 0 {
+			rows = anyRows
+		}
+		if err := out.addAll(e.opts.Codec.ReadParquet(ctx, f, cols), cols, tabletID, rows); err != nil {
 			return out, err
 		}
 	}
 	return out, nil
 }
 
-// as is the rowset's data with other columns.
-func (in InlineRowset) as(cols []value.Column) ([]byte, error) {
-	b, err := decodeAs(in.Data, in.Columns, cols)
-	if err != nil {
-		return nil, err
+// anyRows stands for a number of rows that is not known.
+const anyRows = -1
+
+// addAll adds blocks of cols, which must have so many rows.
+func (c *ContentSum) addAll(blocks iter.Seq2[*block.Block, error], cols []value.Column, tabletID, rows int64) error {
+	ids, before := make([]int32, len(cols)), c.Rows
+	for i := range cols {
+		ids[i] = cols[i].UniqueID
 	}
-	return block.AppendEncoded(nil, b), nil
+	for b, err := range blocks {
+		if err != nil {
+			return err
+		}
+		c.Sum += b.SumRows(ids)
+		c.Rows += int64(b.Rows())
+	}
+	if rows != anyRows && c.Rows-before != rows {
+		return corrupt("tablet %d has %d rows, but %d were written", tabletID, c.Rows-before, rows)
+	}
+	return nil
 }
 
 // Distrust takes a replica out of service as a whole, durably, because most

@@ -155,8 +155,7 @@ func (c *CloneTarget) addInline(ctx context.Context, rec *rowset.Record, r io.Re
 		c.data[rec.ID] = data
 		return nil
 	}
-	spec := &FileSpec{Columns: rec.Columns, Rows: rec.Rows, Chunks: func(yield func([]byte, error) bool) { yield(data, nil) }}
-	if err := c.e.writeFile(ctx, c.state, rec, spec); err != nil {
+	if err := c.e.writeFile(ctx, c.state, rec, encodedSpec(&rec.Meta, data)); err != nil {
 		return err
 	}
 	c.made = append(c.made, c.state.root.file(rec.TabletID, rec.ID))

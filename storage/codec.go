@@ -18,8 +18,7 @@ type (
 	RowsetMeta = rowset.Meta
 )
 
-// Codec writes rows into Parquet files, merges such files and reads them. It always
-// leaves out the rows that match File.Without.
+// Codec writes rows into Parquet files, merges such files and reads them.
 type Codec interface {
 	// WriteParquet creates the file at path, which does not exist, and returns
 	// when all of it is written and closed. The engine makes the file durable
@@ -27,12 +26,9 @@ type Codec interface {
 	// error. Calls may run at the same time.
 	WriteParquet(ctx context.Context, path string, spec *FileSpec) (FileInfo, error)
 	// ReadParquet reads some columns of all rows of a file, dead or not, in the
-	// file's order; with File.Keys, only the listed rows in any order.
-	// It may be called while another call walks its Chunks.
+	// file's order; with File.Keys, only the listed rows in any order. It leaves out
+	// the rows that match File.Without. It may be called while WriteParquet walks Blocks.
 	ReadParquet(ctx context.Context, f File, cols []value.Column) iter.Seq2[*block.Block, error]
-	// SumRows adds up a hash of each of the rows (block.SumRows), which depends
-	// neither on their order nor on where they are.
-	SumRows(ctx context.Context, spec *FileSpec) (sum uint64, rows int64, err error)
 	// Fold yields one row of cols for each key in runs, in any order. cols include all keys.
 	Fold(ctx context.Context, runs []Run, cols []value.Column) iter.Seq2[*block.Block, error]
 }
@@ -46,20 +42,55 @@ type FileSpec struct {
 	// rows are in order already.
 	SortKey []int
 	Rows    int64
-	// Chunks are the rows in the block codec, each chunk with Columns' types. A
-	// chunk is valid until the next one is asked for. It can be walked once. It is
-	// nil if the rows are those of Files.
-	Chunks iter.Seq2[[]byte, error]
-	// Files are files to be merged. They are read with Columns, as block.Project would.
-	Files []File
+	// Blocks are the rows, and are the Codec's once it has them. It can be walked once.
+	Blocks iter.Seq2[*block.Block, error]
+	// Files, if they are set instead, are merged. Each is sorted by its key columns.
+	Files []MergedFile
 	// Runs, if they are set instead of all but Columns, are folded and sorted by key.
 	Runs []Run
 }
 
+// MergedFile is an input of a compaction.
+type MergedFile struct {
+	File
+	// Keep makes rows of the output from rows with File.Columns, which begin at a position in
+	// the file. It changes no value of a column that both have. It is nil if all rows stay as they are.
+	Keep func(b *block.Block, position int) (*block.Block, error)
+}
+
+// Kept reads what a merge keeps of a file, in the file's order.
+func (f MergedFile) Kept(ctx context.Context, c Codec) iter.Seq2[*block.Block, error] {
+	return kept(c.ReadParquet(ctx, f.File, f.Columns), f.Keep)
+}
+
+// keeper is a MergedFile.Keep.
+type keeper = func(b *block.Block, position int) (*block.Block, error)
+
+func kept(blocks iter.Seq2[*block.Block, error], keep keeper) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		position := 0
+		for b, err := range blocks {
+			if err == nil && keep != nil {
+				position += b.Rows()
+				b, err = keep(b, position-b.Rows())
+			}
+			if !yield(b, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// encodedSpec describes the file of a rowset whose rows are data, in the block codec.
+func encodedSpec(m *RowsetMeta, data []byte) *FileSpec {
+	return &FileSpec{Columns: m.Columns, Rows: m.Rows, Blocks: func(yield func(*block.Block, error) bool) {
+		yield(decodeAs(data, m.Columns, m.Columns))
+	}}
+}
+
 // FileInfo describes a written file.
 type FileInfo struct {
-	Rows  int64
-	Bytes int64
-	// RowBytes, if Runs were folded, is about the size of the rows in the block codec.
-	RowBytes int64
+	Rows int64
+	// Bytes is the size of the file, RowBytes about that of its rows in the block codec.
+	Bytes, RowBytes int64
 }

@@ -3,70 +3,153 @@ package storage
 import (
 	"context"
 	"fmt"
-	"time"
+	"math"
 
-	"dorisgo/storage/rowset"
+	"dorisgo/storage/pk"
 	"dorisgo/storage/tablet"
+	"dorisgo/value"
 )
 
-// Compact merges one run of neighbouring files of a tablet into one file, sorted
-// by key, and reports whether there was one. None ends above the visible version.
+// Compact merges one run of neighbouring files of a tablet into one file,
+// and reports whether there was one. None ends above the visible version.
 // Versions that lie within a run stay
 // readable for Options.StaleSweep, and as long as a snapshot holds them. Flushes
 // and publishes of the tablet continue meanwhile. It may use the reserve below the
 // floor of free space, since it frees more than it takes. A tablet that is not
 // here is not an error.
 func (e *Engine) Compact(ctx context.Context, tabletID int64) (did bool, err error) {
+	return e.compactSizes(ctx, tabletID, tablet.Sizes{})
+}
+
+// compactSizes is Compact for an output of some sizes. Several may run in one tablet.
+func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.Sizes) (did bool, err error) {
 	t := e.tablet(tabletID)
 	if t == nil {
 		return false, nil
 	}
-	t.compactMu.Lock()
-	defer t.compactMu.Unlock()
-	defer func() { e.noteWork(ctx, Compacting, t, err) }()
+	t.compactMu.RLock()
+	defer t.compactMu.RUnlock()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	room := e.mergeRoom(t.root, sizes)
 	policy, series := e.policyOf(t)
 	t.mu.Lock()
-	var inputs []*tablet.Rowset
-	run := e.compactRun
-	if t.droppedMs == 0 && !t.cloning {
-		upTo := e.mergeLimit(t)
-		if inputs = e.compactInputs(t, policy, series, upTo); inputs == nil {
-			inputs = t.graph.PurgeRun(upTo)
+	inputs, run := e.nextMerge(t, policy, series, sizes)
+	if inputs == nil || !smallMerges.Has(inputs) && fileBytes(inputs) > room {
+		t.mu.Unlock()
+		if sizes.Above == 0 {
+			e.noteWork(ctx, Compacting, t, nil)
 		}
-		if inputs == nil {
-			inputs = t.graph.FoldRun(upTo)
-		}
-		if rs := t.graph.Unclean(upTo); inputs == nil && rs != nil {
-			inputs, run = []*tablet.Rowset{rs}, e.clean
-		} else if rs == nil && t.graph.Deletes(upTo).Last() != 0 {
-			e.flush.want(t.id) // it drops the DELETEs
+		return false, nil
+	}
+	release := t.beginMerge(inputs, cancel)
+	t.mu.Unlock()
+	defer release()
+	if err = run(ctx, t, inputs); err != nil && t.isDropped() {
+		return false, nil
+	} else if err != nil {
+		err = fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), tabletID, err)
+	}
+	e.noteWork(ctx, Compacting, t, err)
+	return err == nil, err
+}
+
+// nextMerge returns the inputs of the merge that is due, if any, and what does it. t.mu is held.
+func (e *Engine) nextMerge(t *tabletState, policy TimeSeries, series bool, sizes tablet.Sizes) (
+	inputs []*tablet.Rowset, run func(context.Context, *tabletState, []*tablet.Rowset) error,
+) {
+	if t.droppedMs != 0 || t.cloning {
+		return nil, nil
+	}
+	p := e.compactPolicy(t)
+	p.UpTo, p.Sizes = e.mergeLimit(t), sizes
+	if t.graph.Waiting(p) >= p.MinFiles && !series && t.graph.InlineAmongFiles() {
+		e.flush.want(t.id)
+	}
+	for _, inputs := range [][]*tablet.Rowset{e.compactInputs(t, policy, series, p), t.graph.PurgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
+		if inputs != nil && sizes.Has(inputs) {
+			return inputs, e.compactRun
 		}
 	}
-	// Held like a reader's, the files stay whatever replaces them meanwhile.
+	rs := t.graph.Unclean(p.UpTo)
+	if inputs = []*tablet.Rowset{rs}; rs != nil && sizes.Has(inputs) {
+		return inputs, e.clean
+	}
+	if rs == nil && t.graph.Deletes(p.UpTo).Last() != 0 {
+		e.flush.want(t.id) // it drops the DELETEs
+	}
+	return nil, nil
+}
+
+// beginMerge holds the inputs like a reader's, so that they stay whatever replaces them meanwhile.
+// The removal of the tablet calls cancel. t.mu is held, but not for release.
+func (t *tabletState) beginMerge(inputs []*tablet.Rowset, cancel context.CancelFunc) (release func()) {
 	for _, in := range inputs {
 		in.Ref()
+		in.Merging = true
 	}
-	t.snapshots++
-	t.mu.Unlock()
-	defer func() {
+	if t.snapshots++; t.merges == nil {
+		t.merges = map[*tablet.Rowset]context.CancelFunc{}
+	}
+	t.merges[inputs[0]] = cancel
+	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.snapshots--
+		delete(t.merges, inputs[0])
 		for _, in := range inputs {
 			in.Unref()
+			in.Merging = false
 		}
-	}()
-	if inputs == nil {
-		return false, nil
 	}
-	if err := run(ctx, t, inputs); err != nil {
-		return false, fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), tabletID, err)
-	}
-	return true, nil
 }
 
-func (e *Engine) compactPolicy() tablet.CompactPolicy {
-	return tablet.CompactPolicy{MinFiles: e.opts.CompactMinFiles, MaxFiles: 64, MaxBytes: e.opts.CompactMaxBytes}
+// mergeRoom is how large the files of a merge that is not small may be. Such a merge can wait, so
+// it leaves half of the space above the floor to loads.
+func (e *Engine) mergeRoom(r *root, sizes tablet.Sizes) int64 {
+	if sizes == smallMerges || e.opts.MinFreeBytes < 0 {
+		return math.MaxInt64
+	}
+	usage, err := r.fs.GetDiskUsage(r.path)
+	if err != nil {
+		return math.MaxInt64 // checkSpace reports it
+	}
+	return (int64(usage.AvailBytes) - e.opts.MinFreeBytes) / 2
+}
+
+func fileBytes(rowsets []*tablet.Rowset) (n int64) {
+	for _, rs := range rowsets {
+		n += rs.FileBytes
+	}
+	return n
+}
+
+// The sizes of the largest files, in bytes of rows, unless Options.CompactMaxBytes is set.
+const (
+	// keyedFileBytes is for UNIQUE tablets, where a read by key needs a file's footer, and for
+	// AGGREGATE tablets, whose merges fold and sort all of their rows.
+	keyedFileBytes     = 256 << 20
+	duplicateFileBytes = 64 << 30
+	// A footer describes each column of each row group, and readers hold all of it. It may have a
+	// column chunk for so many bytes of Options.RowGroupBytes.
+	groupBytesPerChunk = 256
+)
+
+// compactPolicy is that of a tablet which is not a time series. t.mu is held.
+func (e *Engine) compactPolicy(t *tabletState) tablet.CompactPolicy {
+	p := tablet.CompactPolicy{MinFiles: e.opts.CompactMinFiles, MaxFiles: 64, MaxBytes: e.opts.CompactMaxBytes}
+	if p.MaxBytes != 0 {
+		return p
+	}
+	p.MaxBytes = keyedFileBytes
+	for rs := range t.graph.Live() {
+		if !pk.Unique(rs.Columns) && !value.Aggregated(rs.Columns) {
+			groups := e.opts.RowGroupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
+			p.MaxBytes = min(max(groups*e.opts.RowGroupBytes, keyedFileBytes), duplicateFileBytes)
+		}
+		break
+	}
+	return p
 }
 
 func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*tablet.Rowset) error {
@@ -74,19 +157,13 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	if err != nil {
 		return err
 	}
-	spec := &FileSpec{Columns: out.Columns, SortKey: rowset.KeyColumns(out.Columns), Rows: out.Rows}
 	for _, in := range inputs {
 		out.Merges = max(out.Merges, in.Merges+1)
 	}
 	if len(inputs) == 1 {
 		out.Merges-- // a time series still has to merge it
 	}
-	var fileBytes int64
-	for _, in := range inputs {
-		spec.Files = append(spec.Files, fileOf(t, in))
-		fileBytes += in.FileBytes
-	}
-	if err := e.checkSpace(t.root, fileBytes, true); err != nil {
+	if err := e.checkSpace(t.root, fileBytes(inputs), true); err != nil {
 		return err
 	}
 	// The output gets a checksum of its own, so damage must not get into it.
@@ -95,7 +172,7 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 			return e.noteDamage(t, err)
 		}
 	}
-	if err := e.writeMerged(ctx, t, inputs, out, spec); err != nil {
+	if err := e.writeMerged(ctx, t, inputs, out); err != nil {
 		return err
 	}
 	switched, err := e.switchInputs(t, inputs, out)
@@ -104,7 +181,7 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	}
 	if err == nil && switched {
 		e.stats.compactions.Add(1)
-		e.stats.compactedBytes.Add(fileBytes)
+		e.stats.compactedBytes.Add(fileBytes(inputs))
 	}
 	return err
 }
@@ -114,61 +191,4 @@ func fileOf(t *tabletState, rs *tablet.Rowset) File {
 		Path: t.root.file(t.id, rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
 		Columns: storedColumns(rs), Start: rs.Start, End: rs.End,
 	}
-}
-
-const (
-	// compactPause is the longest pause after a compaction.
-	compactPause = 10 * time.Second
-	// compactRetry is how long a tablet waits after a failed compaction; the
-	// others continue meanwhile.
-	compactRetry = 5 * time.Minute
-)
-
-// runCompact compacts one tablet at a time. It yields to loads: after each merge
-// it rests for as long as that took, so that it never takes more than half of one
-// core and of the disk; a tablet that comes near max_tablet_version_num is not
-// kept waiting.
-func (e *Engine) runCompact(ctx context.Context) error {
-	failed := map[int64]time.Time{} // when they may be tried again
-	for {
-		id, ok := e.compact.next(ctx, e.rowsets)
-		if !ok {
-			return nil
-		}
-		start := time.Now()
-		if start.Before(failed[id]) {
-			continue // it is asked for again then
-		}
-		delete(failed, id)
-		did, err := e.Compact(ctx, id)
-		switch {
-		case err != nil && ctx.Err() == nil:
-			e.opts.Logger.Warn("compaction failed, will retry later", "tablet_id", id, "err", err)
-			failed[id] = time.Now().Add(compactRetry)
-			time.AfterFunc(compactRetry, func() { e.compact.want(id) })
-		case did:
-			e.compact.want(id) // what came out may be part of the next run
-		}
-		if err := e.rootsErr(); err != nil {
-			return err
-		}
-		worked := did || err != nil
-		if worked && !(did && e.crowded(id)) && !sleep(ctx, min(time.Since(start), compactPause)) {
-			return nil
-		}
-	}
-}
-
-// crowded reports whether a tablet has more than half of the rowsets it may have.
-func (e *Engine) crowded(id int64) bool { return e.rowsets(id) > e.opts.MaxVersions/2 }
-
-// rowsets is how many rowsets a tablet has.
-func (e *Engine) rowsets(id int64) int {
-	t := e.tablet(id)
-	if t == nil {
-		return 0
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.graph.Len()
 }

@@ -55,11 +55,10 @@ func (s *Snapshot) liveRows(ctx context.Context, rs *tablet.Rowset, cols []value
 		return s.e.opts.Codec.ReadParquet(ctx, s.hidden.file(s.state, rs), cols)
 	}
 	return func(yield func(*block.Block, error) bool) {
-		spec := s.e.liveSpec(ctx, s.db, s.state, []*tablet.Rowset{rs}, cols, s.dead)
-		for chunk, err := range spec.Chunks {
-			var b *block.Block
+		have := slices.Concat(cols, AddressColumns)
+		for b, err := range s.liveBlocks(ctx, rs, cols) {
 			if err == nil {
-				b, err = decodeAs(chunk, spec.Columns, cols)
+				b, err = b.Project(have, cols)
 			}
 			if !yield(b, err) {
 				return

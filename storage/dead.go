@@ -106,6 +106,9 @@ func inlineOf(rs *tablet.Rowset, b *block.Block) InlineRowset {
 }
 
 func without(b *block.Block, dead []pk.Row, address func(i int) pk.Row) *block.Block {
+	if len(dead) == 0 {
+		return b
+	}
 	live := make([]int32, 0, b.Rows())
 	for i := range b.Rows() {
 		if _, found := slices.BinarySearchFunc(dead, address(i), pk.Row.Compare); !found {
@@ -135,37 +138,32 @@ func (e *Engine) blocks(ctx context.Context, db pebble.Reader, t *tabletState, r
 	}
 }
 
-// liveSpec describes the live rows of rowsets as rows of cols, with their addresses.
-func (e *Engine) liveSpec(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset, cols []value.Column, dead deadRows) *FileSpec {
-	n := len(cols)
-	spec := &FileSpec{Columns: slices.Concat(cols, AddressColumns), SortKey: rowset.KeyColumns(cols)}
-	for _, rs := range rowsets {
-		spec.Rows += rs.Rows - int64(len(dead[rs]))
+// keepLive makes of a rowset's rows, which have the columns have, the live ones as rows of cols
+// and AddressColumns.
+func keepLive(rs *tablet.Rowset, have, cols []value.Column, dead []pk.Row) keeper {
+	n, want := len(cols), cols
+	if addressed(rs) {
+		want = slices.Concat(cols, AddressColumns)
 	}
-	spec.Chunks = func(yield func([]byte, error) bool) {
-		var chunk []byte
-		for _, rs := range rowsets {
-			position, read := 0, cols
-			if addressed(rs) {
-				read = spec.Columns
-			}
-			for b, err := range e.blocks(ctx, db, t, rs, read) {
-				if err != nil {
-					yield(nil, err)
-					return
-				}
-				if !addressed(rs) {
-					b = withAddresses(b, rs, position)
-				}
-				position += b.Rows()
-				live := without(b, dead[rs], func(i int) pk.Row { return pk.Row{Version: b.Col(n).Int64(i), N: b.Col(n + 1).Int64(i)} })
-				if chunk = block.AppendEncoded(chunk[:0], live); !yield(chunk, nil) {
-					return
-				}
-			}
+	return func(b *block.Block, position int) (*block.Block, error) {
+		b, err := b.Project(have, want)
+		if err != nil {
+			return nil, err
 		}
+		if !addressed(rs) {
+			b = withAddresses(b, rs, position)
+		}
+		return without(b, dead, func(i int) pk.Row { return pk.Row{Version: b.Col(n).Int64(i), N: b.Col(n + 1).Int64(i)} }), nil
 	}
-	return spec
+}
+
+// liveBlocks reads the live rows of a rowset as rows of cols and AddressColumns.
+func (s *Snapshot) liveBlocks(ctx context.Context, rs *tablet.Rowset, cols []value.Column) iter.Seq2[*block.Block, error] {
+	read := cols
+	if addressed(rs) {
+		read = slices.Concat(cols, AddressColumns)
+	}
+	return kept(s.e.blocks(ctx, s.db, s.state, rs, read), keepLive(rs, read, cols, s.dead[rs]))
 }
 
 // storedColumns are the columns that a rowset's data were written with.
@@ -178,15 +176,11 @@ func storedColumns(rs *tablet.Rowset) []value.Column {
 
 // withAddresses adds AddressColumns to rows of a load's rowset that begin at a position.
 func withAddresses(b *block.Block, rs *tablet.Rowset, position int) *block.Block {
-	out := block.New(slices.Concat(b.Types(), value.Types(AddressColumns)))
-	for i := range b.NumCols() {
-		out.Col(i).AppendColumn(b.Col(i))
-	}
+	addresses := block.New(value.Types(AddressColumns))
 	for i := range b.Rows() {
-		appendAddress(out, b.NumCols(), pk.At(rs.End, rs.Seq, position+i))
+		appendAddress(addresses, 0, pk.At(rs.End, rs.Seq, position+i))
 	}
-	out.EndRows(b.Rows())
-	return out
+	return b.Beside(addresses)
 }
 
 // mergeLimit is the last version that a flush or compaction may take in. For a UNIQUE
@@ -200,18 +194,8 @@ func (e *Engine) mergeLimit(t *tabletState) int64 {
 	return limit
 }
 
-// writeMerged writes the file of a flush or compaction: the inputs' rows that are alive
-// at the visible version. spec describes all of their rows.
-func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec) (err error) {
-	if value.Aggregated(out.Columns) {
-		return e.writeFolded(ctx, t, inputs, out)
-	}
-	if !pk.Unique(out.Columns) {
-		if err := e.applyDeletes(ctx, t, inputs, out, spec); err != nil {
-			return err
-		}
-		return e.writeLeft(ctx, t, out, spec)
-	}
+// writeLive is writeMerged for a UNIQUE tablet.
+func (e *Engine) writeLive(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (err error) {
 	t.mu.Lock()
 	out.Purged = max(e.mergeLimit(t), out.End)
 	all, x, db := slices.Collect(t.graph.Live()), t.index(t.indexGen), t.root.db.NewSnapshot()
@@ -224,15 +208,13 @@ func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tabl
 	if err != nil {
 		return err
 	}
-	return e.writeLeft(ctx, t, out, e.liveSpec(ctx, db, t, inputs, out.Columns, dead))
-}
-
-// writeLeft writes the rows that a merge keeps.
-func (e *Engine) writeLeft(ctx context.Context, t *tabletState, out *tablet.Rowset, spec *FileSpec) error {
-	if spec.Rows < out.Rows {
-		out.Rows, out.Bytes = spec.Rows, int64(float64(out.Bytes)*float64(spec.Rows)/float64(out.Rows))
+	spec := &FileSpec{Columns: slices.Concat(out.Columns, AddressColumns)}
+	for _, rs := range inputs {
+		spec.Rows += rs.Rows - int64(len(dead[rs]))
 	}
-	return e.writeFile(ctx, t, &out.Record, spec)
+	return e.writeKept(ctx, db, t, inputs, out, spec, func(rs *tablet.Rowset) keeper {
+		return keepLive(rs, storedColumns(rs), out.Columns, dead[rs])
+	})
 }
 
 // sweepMarks removes the marks of rows that no readable rowset holds any more.

@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"dorisgo/block"
-	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -48,14 +49,16 @@ func (h hidden) file(t *tabletState, rs *tablet.Rowset) File {
 	return f
 }
 
-// rowsLeft counts the rows of a file that no DELETE hides.
-func (e *Engine) rowsLeft(ctx context.Context, f File) (n int64, _ error) {
-	if len(f.Without) == 0 {
-		return f.Rows, nil
+// rowsLeft counts the rows of a rowset that match none of the predicates.
+func (e *Engine) rowsLeft(ctx context.Context, db pebble.Reader, t *tabletState, rs *tablet.Rowset, predicates []block.Predicate) (n int64, _ error) {
+	if len(predicates) == 0 {
+		return rs.Rows, nil
 	}
-	tested := f.Without[0][0].Column // it is read anyway
-	tested.Name = "tested"
-	for b, err := range e.opts.Codec.ReadParquet(ctx, f, []value.Column{tested}) {
+	tested := block.Tested(predicates)
+	for b, err := range e.blocks(ctx, db, t, rs, tested) {
+		if err == nil {
+			b, err = b.Without(tested, predicates)
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -82,46 +85,33 @@ func (e *Engine) purge(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rows
 	return h
 }
 
-// applyDeletes takes the rows that visible DELETEs hide out of the spec of a merge.
-func (e *Engine) applyDeletes(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec) error {
-	h := e.purge(t, inputs, out)
-	if h == nil {
-		return nil
-	}
-	spec.Rows = 0
-	if inputs[0].Kind == rowset.Inline {
-		return h.flushSpec(ctx, t, inputs, spec)
-	}
-	for i, in := range inputs {
-		spec.Files[i] = h.file(t, in)
-		n, err := e.rowsLeft(ctx, spec.Files[i])
+// writeUndeleted is writeMerged for a DUPLICATE tablet.
+func (e *Engine) writeUndeleted(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (err error) {
+	db := t.root.db.NewSnapshot()
+	defer func() { err = errors.Join(err, db.Close()) }()
+	h, spec := e.purge(t, inputs, out), &FileSpec{Columns: out.Columns}
+	for _, in := range inputs {
+		n, err := e.rowsLeft(ctx, db, t, in, h[in])
 		if err != nil {
 			return err
 		}
-		spec.Rows += n
+		if spec.Rows += n; n == in.Rows {
+			delete(h, in)
+		}
 	}
-	return nil
-}
-
-// flushSpec gives spec what is left of inline rowsets: at most about FlushMaxBytes.
-func (h hidden) flushSpec(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, spec *FileSpec) (err error) {
-	var chunks [][]byte
-	spec.Chunks = func(yield func([]byte, error) bool) {
-		for _, chunk := range chunks {
-			if !yield(chunk, nil) {
-				return
+	return e.writeKept(ctx, db, t, inputs, out, spec, func(rs *tablet.Rowset) keeper {
+		if len(h[rs]) == 0 && value.SameColumns(rs.Columns, out.Columns) {
+			return nil
+		}
+		return func(b *block.Block, _ int) (_ *block.Block, err error) {
+			if len(h[rs]) > 0 {
+				if b, err = b.Without(rs.Columns, h[rs]); err != nil {
+					return nil, err
+				}
 			}
+			return b.Project(rs.Columns, out.Columns)
 		}
-	}
-	readErr := inlineData(ctx, t.root.db, inputs, func(rs *tablet.Rowset, data []byte) bool {
-		var left InlineRowset
-		if left, err = h.inline(rs, data); err == nil {
-			chunks = append(chunks, left.Data)
-			spec.Rows += left.Rows
-		}
-		return err == nil
 	})
-	return errors.Join(readErr, err)
 }
 
 // clean rewrites a file without the rows that DELETEs hide, or notes that it has none.
@@ -129,9 +119,9 @@ func (e *Engine) clean(ctx context.Context, t *tabletState, file []*tablet.Rowse
 	rs := file[0]
 	t.mu.Lock()
 	d := t.graph.Deletes(e.mergeLimit(t))
-	f := hiddenBy(d, file).file(t, rs)
+	predicates := d.For(rs)
 	t.mu.Unlock()
-	left, err := e.rowsLeft(ctx, f)
+	left, err := e.rowsLeft(ctx, t.root.db, t, rs, predicates)
 	if err != nil {
 		return cmp.Or(e.noteDamage(t, e.checkData(ctx, t.root.db, t, rs)), err)
 	}

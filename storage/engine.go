@@ -45,9 +45,10 @@ type Engine struct {
 	// while tablets become dropped.
 	dropMu sync.RWMutex
 	// flush and compact are the tablets that are due for it.
-	flush, compact *wanted
-	stats          stats
-	failures       failures
+	flush    *wanted
+	compact  compactors
+	stats    stats
+	failures failures
 	// fileLookups has room for the lookups that read files.
 	fileLookups chan struct{}
 	// steps has room for the large steps of partial updates.
@@ -94,9 +95,12 @@ type tabletState struct {
 	// waitsSince is when the oldest file that waits for a time-series merge was
 	// seen, zero while none waits.
 	waitsSince time.Time
-	// flushMu is held by the one flush of the tablet, compactMu by the one
-	// compaction; the two never have an input in common.
-	flushMu, compactMu sync.Mutex
+	// flushMu is held by the one flush of the tablet, and compactMu is shared by its
+	// compactions; no two of them have an input in common.
+	flushMu   sync.Mutex
+	compactMu sync.RWMutex
+	// merges cancel the compactions that run, by their first inputs. mu guards it.
+	merges map[*tablet.Rowset]context.CancelFunc
 	// snapshots counts readers, who keep files from being moved.
 	snapshots int
 }
@@ -138,7 +142,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		opts: opts, fs: opts.FS, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
-		flush: newWanted(), compact: newWanted(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
+		flush: newWanted(), compact: newCompactors(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		rooms: publishRooms(opts.MaxPublishes),
 	}
 	defer func() {

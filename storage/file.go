@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,19 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 		rec.Kind = rowset.File
 		rec.FileBytes, rec.FileChecksum, err = e.sum(ctx, tmp)
 		return err
+	})
+}
+
+// storeFile is writeFile for a file that another has made.
+func (e *Engine) storeFile(t *tabletState, id RowsetID, data []byte) error {
+	return e.makeFile(t, id, func(tmp string) error {
+		f, err := e.fs.Create(tmp, vfs.WriteCategoryUnspecified)
+		if err != nil {
+			return err
+		}
+		// A vfs.File may change what it is given to write, and other replicas get the same bytes.
+		_, err = io.Copy(struct{ io.Writer }{f}, struct{ io.Reader }{bytes.NewReader(data)})
+		return errors.Join(err, f.Close())
 	})
 }
 
@@ -69,15 +83,15 @@ func (e *Engine) makeFile(t *tabletState, id RowsetID, write func(tmp string) er
 }
 
 // sum reads a whole file: its length and its CRC32C.
-func (e *Engine) sum(ctx context.Context, path string) (bytes int64, checksum uint32, err error) {
+func (e *Engine) sum(ctx context.Context, path string) (size int64, checksum uint32, err error) {
 	f, err := e.fs.Open(path, vfs.SequentialReadsOption)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	h := rowset.NewHash()
-	bytes, err = io.CopyBuffer(h, ctxReader{ctx, f}, make([]byte, copyBytes))
-	return bytes, h.Sum32(), err
+	size, err = io.CopyBuffer(h, ctxReader{ctx, f}, make([]byte, copyBytes))
+	return size, h.Sum32(), err
 }
 
 // copyBytes is how much of a file is in memory while it is read through.

@@ -55,22 +55,7 @@ func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.
 	if err := e.checkSpace(t.root, out.Bytes, false); err != nil {
 		return err
 	}
-	snap := t.root.db.NewSnapshot()
-	spec := &FileSpec{
-		Columns: out.Columns, SortKey: rowset.KeyColumns(out.Columns), Rows: out.Rows,
-		Chunks: func(yield func([]byte, error) bool) {
-			stopped := false
-			err := inlineData(ctx, snap, inputs, func(_ *tablet.Rowset, data []byte) bool {
-				stopped = !yield(data, nil)
-				return !stopped
-			})
-			if err != nil && !stopped {
-				yield(nil, err)
-			}
-		},
-	}
-	err = errors.Join(e.writeMerged(ctx, t, inputs, out, spec), snap.Close())
-	if err != nil {
+	if err := e.writeMerged(ctx, t, inputs, out); err != nil {
 		return err
 	}
 	switched, err := e.switchInputs(t, inputs, out)

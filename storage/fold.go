@@ -84,22 +84,12 @@ func (s *Snapshot) folded(ctx context.Context, cols []value.Column) iter.Seq2[*b
 
 // foldedSum is the Checksum of an AGGREGATE tablet. It leaves out floating-point sums,
 // whose rounding depends on what a replica has merged.
-func (s *Snapshot) foldedSum(ctx context.Context, cols []value.Column) (out ContentSum, _ error) {
+func (s *Snapshot) foldedSum(ctx context.Context, cols []value.Column) (out ContentSum, err error) {
 	cols = slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool {
 		return c.Aggregation == value.Sum && (c.Type.Kind == value.Float || c.Type.Kind == value.Double)
 	})
-	ids := make([]int32, len(cols))
-	for i := range cols {
-		ids[i] = cols[i].UniqueID
-	}
-	for b, err := range s.folded(ctx, cols) {
-		if err != nil {
-			return out, err
-		}
-		out.Sum += b.SumRows(ids)
-		out.Rows += int64(b.Rows())
-	}
-	return out, nil
+	err = out.addAll(s.folded(ctx, cols), cols, s.TabletID, anyRows)
+	return out, err
 }
 
 // writeFolded is writeMerged for an AGGREGATE tablet.

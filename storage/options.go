@@ -73,11 +73,13 @@ type Options struct {
 	// FlushMaxBytes bounds what one file is made from; default 64 MiB.
 	FlushMaxBytes int64
 	// CompactMinFiles is how many neighbouring files of about one size start a
-	// compaction; default 5.
+	// compaction; default 8.
 	CompactMinFiles int
 	// CompactMaxBytes bounds what one compaction makes, in bytes of rows; files
-	// of more than half of that are left alone; default 256 MiB.
+	// of more than half of that are left alone; by default it depends on the tablet (compactPolicy).
 	CompactMaxBytes int64
+	// RowGroupBytes is the size of the row groups that Codec writes.
+	RowGroupBytes int64
 	// TimeSeries tells a partition's time-series policy, false if it is compacted
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
@@ -141,8 +143,7 @@ func (o Options) withDefaults() (Options, error) {
 	setDefault(&o.FlushRowsets, 256)
 	setDefault(&o.FlushBytes, 8<<20)
 	setDefault(&o.FlushMaxBytes, 64<<20)
-	setDefault(&o.CompactMinFiles, 5)
-	setDefault(&o.CompactMaxBytes, 256<<20)
+	setDefault(&o.CompactMinFiles, 8)
 	setDefault(&o.MaxVersions, 2000)
 	setDefault(&o.SyncInterval, 200*time.Millisecond)
 	setDefault(&o.StaleSweep, 300*time.Second)

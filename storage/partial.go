@@ -146,19 +146,20 @@ func (c *completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Ro
 
 // write stores the rows that m makes as the data of out.
 func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset) error {
-	data, err := m.next(ctx, out)
+	rows, err := m.next(ctx, out)
 	if err != nil {
 		return err
 	}
 	if m.done() && out.Bytes < min(c.e.opts.InlineLimitBytes, c.room) {
+		data := block.AppendEncoded(nil, rows)
+		out.Bytes, out.Checksum = int64(len(data)), rowset.Checksum(data)
 		c.room -= out.Bytes
-		out.Checksum = rowset.Checksum(data)
 		return c.staged.Set(dataKey(out.TabletID, out.TxnID, out.ID), data, nil)
 	}
 	spec := &FileSpec{Columns: out.Columns}
-	spec.Chunks = func(yield func([]byte, error) bool) {
-		for yield(data, err) && err == nil && !m.done() {
-			data, err = m.next(ctx, out)
+	spec.Blocks = func(yield func(*block.Block, error) bool) {
+		for yield(rows, err) && err == nil && !m.done() {
+			rows, err = m.next(ctx, out)
 		}
 		spec.Rows = out.Rows
 	}
@@ -206,8 +207,8 @@ func firstStep(rowsets []*tablet.Rowset) int {
 
 func (m *completer) done() bool { return m.from == m.rows.Rows() }
 
-// next returns the next whole rows, encoded. It adds them to the publish and counts them in out.
-func (m *completer) next(ctx context.Context, out *tablet.Rowset) ([]byte, error) {
+// next returns the next whole rows. It adds them to the publish and counts them in out.
+func (m *completer) next(ctx context.Context, out *tablet.Rowset) (*block.Block, error) {
 	from, left := m.from, m.rows.Rows()-m.from
 	if left*(stepBytes/smallStep) > m.step {
 		m.before.e.steps <- struct{}{}
@@ -223,13 +224,13 @@ func (m *completer) next(ctx context.Context, out *tablet.Rowset) ([]byte, error
 		return nil, err
 	}
 	m.step = max(1, min(2*m.step, stepRows, (m.from-from)*(m.limit()/2)/(whole.Bytes()+1)))
-	data, position := block.AppendEncoded(nil, whole), int(out.Rows)
+	position := int(out.Rows)
 	out.Rows += int64(whole.Rows())
-	out.Bytes += int64(len(data))
+	out.Bytes += int64(whole.Bytes())
 	if err := m.before.e.checkSpace(m.before.state.root, out.Bytes, true); err != nil {
 		return nil, err
 	}
-	return data, m.p.Add(m.cols, whole, position)
+	return whole, m.p.Add(m.cols, whole, position)
 }
 
 // limit bounds the old rows of a step that has several keys.

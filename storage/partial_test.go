@@ -28,13 +28,13 @@ func TestPartialFiles(t *testing.T) {
 	r.o.InlineLimitBytes = 1
 	defer r.start().stop()
 	r.load(2, 4)
-	if int64(len(list(t, r.o.FS, dir))) == r.Replicas()[0].Versions {
+	if len(list(t, r.o.FS, dir)) == r.Stats().Files {
 		t.Error("pending files went before their publish was durable")
 	}
 	r.load(5, 5)
 	noError(t, r.SyncPublished(t.Context()))
 	files := list(t, r.o.FS, dir)
-	if n := r.Replicas()[0].Versions; int64(len(files)) != n {
+	if n := r.Stats().Files; len(files) != n {
 		t.Errorf("%d files for %d rowsets", len(files), n)
 	}
 	for _, name := range files {

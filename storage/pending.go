@@ -22,6 +22,9 @@ type PendingRowset struct {
 	// Data are the rows in the block codec, sorted by (key, ordinal); Bytes and
 	// Checksum are of them. They are not kept after the call.
 	Data []byte
+	// File says that Data are the rowset's finished Parquet file instead. Checksum is then
+	// of the file, and Bytes is about the size of its rows.
+	File bool
 }
 
 // WritePending stores the rowsets of an undecided transaction: they are durable
@@ -40,6 +43,9 @@ type PendingRowset struct {
 func (e *Engine) WritePending(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset) error {
 	return e.writePending(ctx, txnID, ownerEpoch, rowsets, false)
 }
+
+// InlineLimitBytes is the size from which a rowset becomes a file at once.
+func (e *Engine) InlineLimitBytes() int64 { return e.opts.InlineLimitBytes }
 
 // WriteReplayed is WritePending for rows that were acknowledged earlier and now
 // come out of a WAL: it may use the reserve below the floor of free space, and more
@@ -95,7 +101,7 @@ func checkRowset(txnID int64, rs *PendingRowset) error {
 	case rs.ID == RowsetID{} || rs.TxnID != txnID || rs.TabletID == 0 || rs.PartitionID == 0:
 		return doriserr.New(doriserr.Internal, "rowset %s of transaction %d names tablet %d, partition %d, transaction %d",
 			rs.ID, txnID, rs.TabletID, rs.PartitionID, rs.TxnID)
-	case rs.Bytes != int64(len(rs.Data)) || rs.Checksum != rowset.Checksum(rs.Data):
+	case !rs.File && rs.Bytes != int64(len(rs.Data)) || rs.Checksum != rowset.Checksum(rs.Data):
 		return corrupt("rowset %s of transaction %d arrived damaged: its checksum differs", rs.ID, txnID)
 	}
 	return nil
@@ -180,6 +186,9 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 	}
 	encoded, id := w.encodeColumns(rs.Columns)
 	rec := rowset.Record{Meta: rs.RowsetMeta, ColumnsID: id, Kind: rowset.Inline, OwnerEpoch: w.epoch}
+	if rs.File {
+		rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.File, int64(len(rs.Data)), rs.Checksum
+	}
 	if cols, ok := t.root.columns(rec.ColumnsID); ok {
 		rec.Columns = cols
 	} else if cols, ok := p.decoded[rec.ColumnsID]; ok {
@@ -229,7 +238,7 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 		var total, inline int64
 		for i, rs := range p.add {
 			order[i] = i
-			total += rs.Bytes + indexBytes(&rs.Record)
+			total += int64(len(p.data[i])) + indexBytes(&rs.Record)
 		}
 		if err := w.e.checkSpace(p.root, total, w.reserve); err != nil {
 			return err
@@ -237,7 +246,7 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 		slices.SortStableFunc(order, func(a, b int) int { return int(p.add[a].Bytes - p.add[b].Bytes) })
 		for _, i := range order {
 			rs := p.add[i]
-			if rs.Delete != nil || rs.Bytes < w.e.opts.InlineLimitBytes && inline+rs.Bytes <= w.e.opts.InlineBatchBytes {
+			if rs.Delete != nil || rs.Kind == rowset.Inline && rs.Bytes < w.e.opts.InlineLimitBytes && inline+rs.Bytes <= w.e.opts.InlineBatchBytes {
 				inline += rs.Bytes
 				continue
 			}
@@ -250,9 +259,13 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 	return nil
 }
 
-func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []byte) error {
-	spec := &FileSpec{Columns: rs.Columns, Rows: rs.Rows, Chunks: func(yield func([]byte, error) bool) { yield(data, nil) }}
-	if err := w.e.writeFile(ctx, rs.tablet, &rs.Record, spec); err != nil {
+func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []byte) (err error) {
+	if rs.Kind == rowset.File {
+		err = w.e.storeFile(rs.tablet, rs.ID, data)
+	} else {
+		err = w.e.writeFile(ctx, rs.tablet, &rs.Record, encodedSpec(&rs.Meta, data))
+	}
+	if err != nil {
 		return err
 	}
 	w.made = append(w.made, rs.tablet.root.file(rs.TabletID, rs.ID))

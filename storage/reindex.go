@@ -162,12 +162,7 @@ func (s *Snapshot) restoreKeys(ctx context.Context, x pk.Index, entries map[int6
 
 // eachLive visits the live rows of a rowset, as rows of cols and AddressColumns.
 func (s *Snapshot) eachLive(ctx context.Context, rs *tablet.Rowset, cols []value.Column, visit func(*block.Block) error) error {
-	spec := s.e.liveSpec(ctx, s.db, s.state, []*tablet.Rowset{rs}, cols, s.dead)
-	for chunk, err := range spec.Chunks {
-		var b *block.Block
-		if err == nil {
-			b, err = decodeAs(chunk, spec.Columns, spec.Columns)
-		}
+	for b, err := range s.liveBlocks(ctx, rs, cols) {
 		if err == nil {
 			err = visit(b)
 		}

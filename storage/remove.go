@@ -109,6 +109,11 @@ func (e *Engine) Removed() []ReplicaInfo {
 // finishRemove does the rest once the decision is durable and nothing pending
 // is left.
 func (e *Engine) finishRemove(t *tabletState) error {
+	t.mu.Lock()
+	for _, cancel := range t.merges {
+		cancel()
+	}
+	t.mu.Unlock()
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
 	t.compactMu.Lock()

@@ -26,7 +26,9 @@ func (e *Engine) Run(ctx context.Context) error {
 		g.Go(func() error { return e.runTableScrub(ctx, r) })
 	}
 	g.Go(func() error { return e.runFlush(ctx) })
-	g.Go(func() error { return e.runCompact(ctx) })
+	for _, c := range e.compact {
+		g.Go(func() error { return e.runCompact(ctx, c) })
+	}
 	g.Go(func() error { return e.runSweep(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })
 	return g.Wait()

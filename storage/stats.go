@@ -1,10 +1,13 @@
 package storage
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // stats count the background work of an engine's life.
 type stats struct {
-	flushes, compactions, compactedBytes atomic.Int64
+	flushes, compactions, compactedBytes, slowedDown atomic.Int64
 }
 
 // Stats describe the tablets and the background work.
@@ -20,6 +23,8 @@ type Stats struct {
 	// Flushes and Compactions count those that were done since the start,
 	// CompactedBytes the file bytes that compactions read.
 	Flushes, Compactions, CompactedBytes int64
+	// SlowedDown adds up what Engine.SlowDown has asked for.
+	SlowedDown time.Duration
 }
 
 // Stats walks all tablets.
@@ -27,6 +32,7 @@ func (e *Engine) Stats() Stats {
 	s := Stats{
 		Bytes:   map[string]int64{},
 		Flushes: e.stats.flushes.Load(), Compactions: e.stats.compactions.Load(), CompactedBytes: e.stats.compactedBytes.Load(),
+		SlowedDown: time.Duration(e.stats.slowedDown.Load()),
 	}
 	for _, t := range e.tabletsSorted() {
 		t.mu.Lock()

@@ -16,18 +16,15 @@ type TimeSeries struct {
 	After time.Duration
 }
 
-// compactInputs picks the files of a tablet to be merged now, none of which ends
-// above upTo; t.mu is held. A
+// compactInputs picks the files of a tablet to be merged now; t.mu is held. A
 // time-series tablet that has come to a quarter of the rowsets that it may have
 // is merged by size like any other: so its files stay bounded however slowly
 // they come.
-func (e *Engine) compactInputs(t *tabletState, policy TimeSeries, series bool, upTo int64) []*tablet.Rowset {
-	size := e.compactPolicy()
-	size.UpTo = upTo
+func (e *Engine) compactInputs(t *tabletState, policy TimeSeries, series bool, size tablet.CompactPolicy) []*tablet.Rowset {
 	if !series {
 		return t.graph.CompactRun(size)
 	}
-	p := tablet.TimeSeriesPolicy{GoalBytes: policy.GoalBytes, FileCount: policy.FileCount, UpTo: upTo}
+	p := tablet.TimeSeriesPolicy{GoalBytes: policy.GoalBytes, FileCount: policy.FileCount, UpTo: size.UpTo}
 	waits := false
 	for rs := range t.graph.Live() {
 		waits = waits || p.Mergeable(rs)
@@ -41,7 +38,7 @@ func (e *Engine) compactInputs(t *tabletState, policy TimeSeries, series bool, u
 	default:
 		p.Due = now.Sub(t.waitsSince) >= policy.After
 	}
-	if run := t.graph.TimeSeriesRun(p); run != nil {
+	if run := t.graph.TimeSeriesRun(p); run != nil && size.Sizes.Has(run) {
 		t.waitsSince = time.Time{} // what comes later waits again
 		return run
 	}

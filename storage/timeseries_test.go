@@ -80,7 +80,7 @@ func TestTimeSeries(t *testing.T) {
 	series = false
 	e.Visible(map[int64]int64{part: version})
 	merge(true)
-	wantFiles(1600, 400)
+	wantFiles(2000)
 }
 
 // TestTimeSeriesIsBounded: however slowly rows come, files are few in the end.

@@ -268,7 +268,7 @@ func TestUniqueLeavesNothing(t *testing.T) {
 	}
 }
 
-// readHook runs a function whenever a file is read.
+// readHook runs a function whenever a file is read, by a merge too.
 type readHook struct {
 	storage.Codec
 	run func()
@@ -278,6 +278,14 @@ type readHook struct {
 func (h readHook) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	h.run()
 	return h.Codec.ReadParquet(ctx, f, cols)
+}
+
+// WriteParquet implements storage.Codec.
+func (h readHook) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	if spec.Files != nil {
+		h.run()
+	}
+	return h.Codec.WriteParquet(ctx, path, spec)
 }
 
 // TestUniqueMeanwhile: writes go on during a publish's lookups, and publishes during a compaction.

@@ -1,10 +1,12 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
 	"strconv"
+	"time"
 
 	"dorisgo/be/catalog"
 	"dorisgo/block"
@@ -51,13 +53,22 @@ func (p *Peers) client(id int64) (bepb.BackendClient, error) {
 	return p.Pool.Backend(to)
 }
 
-// WriteRowsets stores rowsets on a backend, durably.
-func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) error {
+// WriteRowsets stores rowsets on a backend, durably. It returns how long the backend asks the
+// load to wait for its compaction.
+func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (time.Duration, error) {
+	reply, err := p.writeRowsets(ctx, id, r)
+	if err != nil {
+		return 0, err
+	}
+	return time.Duration(reply.SlowDownUs) * time.Microsecond, nil
+}
+
+func (p *Peers) writeRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {
 		return write(ctx, p.Engine, r)
 	}
 	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
-		return doriserr.New(doriserr.NoBackend, "it is not alive")
+		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
 	}
 	size := 0
 	for _, rs := range r.Rowsets {
@@ -66,22 +77,23 @@ func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsets
 	if size <= smallWrite {
 		to, err := p.node(id)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		return p.Pool.Calls(to, writeService).Call(ctx, r, nil)
+		reply := &bepb.WriteRowsetsReply{}
+		return reply, p.Pool.Calls(to, writeService).Call(ctx, r, reply)
 	}
 	return p.streamRowsets(ctx, id, r)
 }
 
 // streamRowsets is WriteRowsets in as many messages as it takes.
-func (p *Peers) streamRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) error {
+func (p *Peers) streamRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	c, err := p.client(id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	stream, err := c.WriteRowsets(ctx)
 	if err != nil {
-		return doriserr.FromStatus(err)
+		return nil, doriserr.FromStatus(err)
 	}
 	rowsets := r.Rowsets
 	for first := true; first || len(rowsets) > 0; first = false {
@@ -99,8 +111,8 @@ func (p *Peers) streamRowsets(ctx context.Context, id int64, r *bepb.WriteRowset
 		}
 		rowsets = rowsets[n:]
 	}
-	_, err = stream.CloseAndRecv()
-	return doriserr.FromStatus(err)
+	reply, err := stream.CloseAndRecv()
+	return reply, doriserr.FromStatus(err)
 }
 
 // replicasOf are the replicas that rowsets are for.
@@ -137,7 +149,7 @@ func (p *Peers) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb
 }
 
 // write stores one request's rowsets in one batch for each root.
-func write(ctx context.Context, e *storage.Engine, r *bepb.WriteRowsetsRequest) error {
+func write(ctx context.Context, e *storage.Engine, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	cols := schema.FromPB(r.Columns)
 	replicas := map[int64]*bepb.TabletReplica{}
 	for _, replica := range r.Replicas {
@@ -145,28 +157,31 @@ func write(ctx context.Context, e *storage.Engine, r *bepb.WriteRowsetsRequest) 
 	}
 	for _, rs := range r.Rowsets {
 		if replicas[rs.TabletId] == nil {
-			return doriserr.New(doriserr.Internal, "BUG: a rowset of tablet %d came without its replica", rs.TabletId)
+			return nil, doriserr.New(doriserr.Internal, "BUG: a rowset of tablet %d came without its replica", rs.TabletId)
 		}
 	}
 	pending := make([]storage.PendingRowset, len(r.Rowsets))
 	for i, rs := range r.Rowsets {
 		if len(rs.Id) != len(rowset.ID{}) {
-			return doriserr.New(doriserr.Corrupt, "a rowset id has %d bytes, not %d", len(rs.Id), len(rowset.ID{}))
+			return nil, doriserr.New(doriserr.Corrupt, "a rowset id has %d bytes, not %d", len(rs.Id), len(rowset.ID{}))
 		}
 		predicate, err := block.DecodePredicate(rs.Delete)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		pending[i] = storage.PendingRowset{
 			RowsetMeta: storage.RowsetMeta{
 				ID: rowset.ID(rs.Id), TabletID: rs.TabletId, PartitionID: rs.PartitionId, TxnID: r.TxnId, SchemaVersion: r.SchemaVersion,
-				Columns: cols, Rows: rs.Rows, Bytes: int64(len(rs.Data)), Checksum: rs.Checksum, Delete: predicate,
+				Columns: cols, Rows: rs.Rows, Bytes: cmp.Or(rs.RowBytes, int64(len(rs.Data))), Checksum: rs.Checksum, Delete: predicate,
 			},
-			Data: rs.Data, ReplicaID: replicas[rs.TabletId].GetReplicaId(), FromClone: replicas[rs.TabletId].GetFromClone(),
+			Data: rs.Data, File: rs.RowBytes != 0, ReplicaID: replicas[rs.TabletId].GetReplicaId(), FromClone: replicas[rs.TabletId].GetFromClone(),
 		}
 	}
 	if r.Replay {
-		return e.WriteReplayed(ctx, r.TxnId, r.OwnerEpoch, pending)
+		return &bepb.WriteRowsetsReply{}, e.WriteReplayed(ctx, r.TxnId, r.OwnerEpoch, pending)
 	}
-	return e.WritePending(ctx, r.TxnId, r.OwnerEpoch, pending)
+	if err := e.WritePending(ctx, r.TxnId, r.OwnerEpoch, pending); err != nil {
+		return nil, err
+	}
+	return &bepb.WriteRowsetsReply{SlowDownUs: e.SlowDown(pending).Microseconds()}, nil
 }

@@ -86,7 +86,7 @@ func (s *Server) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (*be
 func (s *Server) Register(srv *peer.Server) {
 	bepb.RegisterBackendServer(srv, s)
 	peer.HandleCalls(srv, writeService, func(ctx context.Context, r *bepb.WriteRowsetsRequest) (proto.Message, error) {
-		return nil, write(ctx, s.Engine, r)
+		return write(ctx, s.Engine, r)
 	})
 	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (proto.Message, error) {
 		return s.Exec.Lookup(ctx, r)
@@ -98,17 +98,20 @@ func (s *Server) Register(srv *peer.Server) {
 
 // WriteRowsets implements bepb.BackendServer.
 func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
+	all := &bepb.WriteRowsetsReply{}
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			return stream.SendAndClose(&bepb.WriteRowsetsReply{})
+			return stream.SendAndClose(all)
 		}
 		if err != nil {
 			return err
 		}
-		if err := write(stream.Context(), s.Engine, r); err != nil {
+		reply, err := write(stream.Context(), s.Engine, r)
+		if err != nil {
 			return doriserr.ToStatus(err)
 		}
+		all.SlowDownUs = max(all.SlowDownUs, reply.SlowDownUs)
 	}
 }
 

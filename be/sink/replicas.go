@@ -118,6 +118,8 @@ type sending struct {
 	// open are the backends that have not answered.
 	open map[int64]bool
 	done chan answer
+	// slowDown is the longest wait that a backend has asked for.
+	slowDown time.Duration
 
 	mu sync.Mutex
 	// left says that no one waits for the answers any more.
@@ -125,14 +127,16 @@ type sending struct {
 }
 
 type answer struct {
-	backend int64
-	err     error
+	backend  int64
+	slowDown time.Duration
+	err      error
 }
 
 // send gives every backend its rowsets, all at once. It waits for a majority of
 // each tablet's replicas, and for the others a little longer; then they are
-// noted as failed and their writes continue alone.
-func (w *write) send(ctx context.Context, built []builtRowset) {
+// noted as failed and their writes continue alone. It returns how long the load should wait
+// for compaction.
+func (w *write) send(ctx context.Context, built []builtRowset) time.Duration {
 	requests := w.requests(built)
 	s := &sending{w: w, built: built, open: map[int64]bool{}, done: make(chan answer, len(requests))}
 	var cancel context.CancelFunc
@@ -160,7 +164,7 @@ func (w *write) send(ctx context.Context, built []builtRowset) {
 	if len(s.open) == 0 {
 		stop()
 		cancel()
-		return
+		return s.slowDown
 	}
 	// From here on the load does not decide over the late writes any more.
 	stop()
@@ -170,6 +174,7 @@ func (w *write) send(ctx context.Context, built []builtRowset) {
 		limit.Stop()
 		cancel()
 	}()
+	return s.slowDown
 }
 
 // requests are the writes of the backends that have not failed yet.
@@ -197,11 +202,11 @@ func (w *write) requests(built []builtRowset) map[int64]*bepb.WriteRowsetsReques
 // write is one backend's write.
 func (s *sending) write(backend, size int64, r *bepb.WriteRowsetsRequest) {
 	start := time.Now()
-	err := s.w.s.writer.WriteRowsets(s.ctx, backend, r)
+	slowDown, err := s.w.s.writer.WriteRowsets(s.ctx, backend, r)
 	s.mu.Lock()
 	left := s.left
 	if !left {
-		s.done <- answer{backend, err}
+		s.done <- answer{backend, slowDown, err}
 	}
 	s.mu.Unlock()
 	s.w.s.late.end(backend, size, err == nil && (!left || time.Since(start) <= graceLeast))
@@ -246,6 +251,7 @@ var errLate = doriserr.New(doriserr.Timeout, "it did not answer in time")
 
 func (s *sending) take(a answer) {
 	delete(s.open, a.backend)
+	s.slowDown = max(s.slowDown, a.slowDown)
 	if a.err != nil {
 		s.w.failed[a.backend] = a.err
 	}

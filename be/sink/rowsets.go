@@ -1,6 +1,7 @@
 package sink
 
 import (
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
@@ -45,7 +46,7 @@ const manyRows = 256
 // build sorts rows by (key, ordinal), splits them by bucket and encodes each
 // part. Rows of a block are in the order of their ordinals. newID gives the id of
 // a tablet's rowset. Up to workers goroutines share the work.
-func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(tablet int64) (rowset.ID, error)) ([]builtRowset, error) {
+func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(tablet int64) (rowset.ID, error), encode encoder) ([]builtRowset, error) {
 	tablets, err := Distribute(t, epoch, b)
 	if err != nil {
 		return nil, err
@@ -61,8 +62,9 @@ func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(
 	if b.Rows() < manyRows {
 		workers = 1
 	}
-	share(len(out), workers, func(i int) { encode(out[i].rowset, b, tablets[i].Rows) })
-	return out, nil
+	errs := make([]error, len(out))
+	share(len(out), workers, func(i int) { errs[i] = encode(out[i].rowset, b, tablets[i].Rows) })
+	return out, errors.Join(errs...)
 }
 
 // TabletRows are the rows of a block that belong to a tablet, by (key, ordinal).
@@ -89,14 +91,18 @@ func Distribute(t *meta.Table, epoch uint64, b *block.Block) (out []TabletRows, 
 	return out, err
 }
 
-// encode makes a rowset of rows of a block.
-func encode(r *bepb.Rowset, b *block.Block, idx []int32) {
+// encoder gives a rowset its data: some rows of a block.
+type encoder func(r *bepb.Rowset, b *block.Block, idx []int32) error
+
+// encode is the encoder for the block codec. It does not fail.
+func encode(r *bepb.Rowset, b *block.Block, idx []int32) error {
 	rows := b
 	if len(idx) < b.Rows() || !slices.IsSorted(idx) {
 		rows = b.Gather(idx)
 	}
 	r.Data = block.AppendEncoded(make([]byte, 0, rows.Bytes()+4*rows.NumCols()), rows)
 	r.Checksum = crc32.Checksum(r.Data, castagnoli)
+	return nil
 }
 
 // share runs f for 0 to n-1 on up to workers goroutines, the caller's among them.

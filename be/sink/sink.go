@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -21,7 +22,8 @@ import (
 
 // Writer stores rowsets on a backend, this one or another, durably.
 type Writer interface {
-	WriteRowsets(ctx context.Context, backendID int64, r *bepb.WriteRowsetsRequest) error
+	// WriteRowsets returns how long the backend asks the load to wait for its compaction.
+	WriteRowsets(ctx context.Context, backendID int64, r *bepb.WriteRowsetsRequest) (time.Duration, error)
 }
 
 // Identity is which life of which BE acts.
@@ -53,6 +55,9 @@ type Sink struct {
 	builds *semaphore.Weighted
 	// Catalog is needed for groups and partitioned tables.
 	Catalog *catalog.Catalog
+	// Files says how rowsets become files here, once the feature level allows it.
+	Files Files
+	level atomic.Uint32
 	// VisibleWait is how long a commit waits for VISIBLE before it is reported
 	// as committed.
 	VisibleWait time.Duration

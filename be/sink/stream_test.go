@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -30,7 +31,7 @@ type recorder struct {
 
 var errDisk = doriserr.New(doriserr.ExceededLimit, "the disk is full")
 
-func (r *recorder) WriteRowsets(_ context.Context, id int64, req *bepb.WriteRowsetsRequest) error {
+func (r *recorder) WriteRowsets(_ context.Context, id int64, req *bepb.WriteRowsetsRequest) (time.Duration, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.calls == nil {
@@ -38,10 +39,10 @@ func (r *recorder) WriteRowsets(_ context.Context, id int64, req *bepb.WriteRows
 	}
 	r.calls[id]++
 	if n, ok := r.failFrom[id]; ok && r.calls[id] >= n {
-		return errDisk
+		return 0, errDisk
 	}
 	r.got[id] = append(r.got[id], req.Rowsets...)
-	return nil
+	return 0, nil
 }
 
 func blocks(list ...*block.Block) func(context.Context) (*block.Block, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -104,11 +105,17 @@ func (w *write) store(ctx context.Context, built []builtRowset) error {
 		}
 	}
 	start := time.Now()
-	w.send(ctx, built)
+	slowDown := w.send(ctx, built)
 	w.s.observe("write", start)
 	for i := range built {
 		if err := w.note(&built[i]); err != nil {
 			return err
+		}
+	}
+	if slowDown > 0 {
+		select {
+		case <-time.After(slowDown):
+		case <-ctx.Done(): // the rows are stored: whoever goes on finds out
 		}
 	}
 	return nil
@@ -150,14 +157,13 @@ func (w *write) build(ctx context.Context, t *meta.Table, rows *block.Block) (bu
 		}
 		defer w.s.builds.Release(1)
 	}
-	return build(t, w.tx.TableEpoch, rows, workers, w.partID)
+	return build(t, w.tx.TableEpoch, rows, workers, w.partID, w.s.encoder(w.columns))
 }
 
 func (w *write) emptyRowset(part *meta.Partition, tablet *meta.Tablet) (builtRowset, error) {
 	id, err := w.partID(tablet.ID)
 	rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID}
-	encode(rs, block.New(w.t.Types()), nil)
-	return builtRowset{tablet, rs, nil}, err
+	return builtRowset{tablet, rs, nil}, errors.Join(err, encode(rs, block.New(w.t.Types()), nil))
 }
 
 // partID is the id of the next rowset of a tablet.

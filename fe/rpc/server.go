@@ -271,7 +271,8 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	}
 	var be *meta.Backend
 	var index uint64
-	s.node.View(func(st *meta.State) { be, index = st.Backend(r.BackendId), st.CatalogIndex() })
+	var level uint32
+	s.node.View(func(st *meta.State) { be, index, level = st.Backend(r.BackendId), st.CatalogIndex(), st.FeatureLevel() })
 	if be == nil && r.Leaving {
 		reply := &fepb.HeartbeatReply{}
 		return reply, s.leave(ctx, nil, reply)
@@ -310,7 +311,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	if err := s.reportHoles(ctx, be, r.Replicas); err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term()}
+	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level}
 	if r.Leaving {
 		if err := s.leave(ctx, be, reply); err != nil {
 			return nil, err

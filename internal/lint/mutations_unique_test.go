@@ -37,5 +37,5 @@ var uniqueMutations = []mutation{
 	{"merge-on-write: a clone names its generation", "storage/cloneindex.go", `encodeIndexGen(t.indexGen+1)`, `encodeIndexGen(t.indexGen)`, "storage", "TestUniqueCrash"},
 	{"merge-on-write: a clone keeps no rowset", "storage/clonesource.go", `new(t.index(t.indexGen)), nil`, `new(t.index(t.indexGen)), ends[:]`, "storage", "TestUniqueModel"},
 	{"merge-on-write: nothing above a hole", "storage/upsert.go", `t.hole == 0 && `, ``, "storage", "TestUniqueModel"},
-	{"merge-on-write: dead rows are not summed", "storage/checksum.go", `s.rowsets[i:i+1], cols, s.dead)`, `s.rowsets[i:i+1], cols, nil)`, "storage", "TestUniqueModel"},
+	{"merge-on-write: dead rows are not summed", "storage/dead.go", `read, cols, s.dead[rs]))`, `read, cols, nil))`, "storage", "TestUniqueModel"},
 }

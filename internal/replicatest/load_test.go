@@ -136,9 +136,9 @@ func (b *backend) deliver(r *bepb.WriteRowsetsRequest, again bool) (ok bool) {
 		return true
 	}
 	done := b.cut(func() {
-		err := b.peers.WriteRowsets(c.ctx, b.n0(), r)
+		_, err := b.peers.WriteRowsets(c.ctx, b.n0(), r)
 		if err == nil && again {
-			err = b.peers.WriteRowsets(c.ctx, b.n0(), r)
+			_, err = b.peers.WriteRowsets(c.ctx, b.n0(), r)
 		}
 		// Another replica is there than the plan had, or none any more.
 		if err != nil && !doriserr.Is(err, doriserr.Conflict) && !doriserr.Is(err, doriserr.StaleEpoch) {

@@ -219,7 +219,7 @@ func (c *cluster) deliverLate0(b *backend) {
 	for i, w := range c.late {
 		if w.b == b {
 			c.late = slices.Delete(c.late, i, i+1)
-			_ = b.peers.WriteRowsets(c.ctx, b.n0(), w.req) // of another replica, perhaps
+			_, _ = b.peers.WriteRowsets(c.ctx, b.n0(), w.req) // of another replica, perhaps
 			c.count("late write during a clone")
 			return
 		}

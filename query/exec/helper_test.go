@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"iter"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,13 +31,12 @@ type codec struct{ db *duck.DB }
 
 // WriteParquet implements storage.Codec.
 func (c codec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	info, err := c.db.WriteParquet(ctx, path, spec.Columns, blocks(spec), spec.SortKey)
-	return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
-}
-
-// SumRows implements storage.Codec: no query asks for it.
-func (c codec) SumRows(context.Context, *storage.FileSpec) (sum uint64, rows int64, err error) {
-	return 0, 0, errors.ErrUnsupported
+	f, err := os.Create(path)
+	if err != nil {
+		return storage.FileInfo{}, err
+	}
+	info, err := c.db.WriteParquet(ctx, f, spec.Columns, spec.Blocks, spec.SortKey)
+	return storage.FileInfo(info), errors.Join(err, f.Close())
 }
 
 // Fold implements storage.Codec: no query asks for it.
@@ -47,20 +47,6 @@ func (codec) Fold(context.Context, []storage.Run, []value.Column) iter.Seq2[*blo
 // ReadParquet implements storage.Codec: no query asks for it.
 func (c codec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
-}
-
-func blocks(spec *storage.FileSpec) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) {
-		for chunk, err := range spec.Chunks {
-			b := block.New(value.Types(spec.Columns))
-			if err == nil {
-				_, err = block.DecodeAppend(b, chunk)
-			}
-			if !yield(b, err) {
-				return
-			}
-		}
-	}
 }
 
 // part is the partition of all tablets, inline the size from which rowsets are

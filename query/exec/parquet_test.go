@@ -17,6 +17,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/load/loadtest"
 	"dorisgo/load/parquet"
+	"dorisgo/storage"
 	"dorisgo/value"
 )
 
@@ -62,7 +63,8 @@ func TestParquetLoads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := db.WriteParquet(t.Context(), path, cols, func(yield func(*block.Block, error) bool) { yield(b, nil) }, nil); err != nil {
+	spec := &storage.FileSpec{Columns: cols, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }}
+	if _, err := (codec{db}).WriteParquet(t.Context(), path, spec); err != nil {
 		t.Fatal(err)
 	}
 	run := func(table string, o load.MappingOptions) *loadtest.Result {

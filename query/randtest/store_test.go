@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"iter"
+	"os"
 	"slices"
 	"testing"
 
@@ -191,23 +192,12 @@ type codec struct{ db *duck.DB }
 
 // WriteParquet implements storage.Codec.
 func (c codec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	info, err := c.db.WriteParquet(ctx, path, spec.Columns, func(yield func(*block.Block, error) bool) {
-		for chunk, err := range spec.Chunks {
-			b := block.New(value.Types(spec.Columns))
-			if err == nil {
-				_, err = block.DecodeAppend(b, chunk)
-			}
-			if !yield(b, err) {
-				return
-			}
-		}
-	}, spec.SortKey)
-	return storage.FileInfo{Rows: info.Rows, Bytes: info.Bytes}, err
-}
-
-// SumRows implements storage.Codec; no query asks for it.
-func (codec) SumRows(context.Context, *storage.FileSpec) (uint64, int64, error) {
-	return 0, 0, errors.ErrUnsupported
+	f, err := os.Create(path)
+	if err != nil {
+		return storage.FileInfo{}, err
+	}
+	info, err := c.db.WriteParquet(ctx, f, spec.Columns, spec.Blocks, spec.SortKey)
+	return storage.FileInfo(info), errors.Join(err, f.Close())
 }
 
 // Fold implements storage.Codec: no query asks for it.

@@ -1,9 +1,11 @@
 package sqltest
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -78,7 +80,9 @@ func (r *runner) inputs(tr *translate.Translated, at place) []duck.TableInput {
 			path := filepath.Join(r.dir, fmt.Sprintf("%d.parquet", r.files))
 			r.files++
 			blocks := func(yield func(*block.Block, error) bool) { yield(cold, nil) }
-			if _, err := r.db.WriteParquet(r.t.Context(), path, in.Columns, blocks, nil); err != nil {
+			var file bytes.Buffer
+			_, err := r.db.WriteParquet(r.t.Context(), &file, in.Columns, blocks, nil)
+			if err := errors.Join(err, os.WriteFile(path, file.Bytes(), 0o600)); err != nil {
 				r.t.Fatal(err)
 			}
 			in.Files = []duck.File{{Path: path}}

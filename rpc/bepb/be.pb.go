@@ -1188,7 +1188,9 @@ type Rowset struct {
 	// The rows in the block codec, sorted by key and ordinal.
 	Data []byte `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
 	// The encoded predicate of a DELETE, which has no rows.
-	Delete        []byte `protobuf:"bytes,7,opt,name=delete,proto3" json:"delete,omitempty"`
+	Delete []byte `protobuf:"bytes,7,opt,name=delete,proto3" json:"delete,omitempty"`
+	// From feature level 2: if it is not 0, data is the finished Parquet file of rows of this size.
+	RowBytes      int64 `protobuf:"varint,8,opt,name=row_bytes,json=rowBytes,proto3" json:"row_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1270,6 +1272,13 @@ func (x *Rowset) GetDelete() []byte {
 		return x.Delete
 	}
 	return nil
+}
+
+func (x *Rowset) GetRowBytes() int64 {
+	if x != nil {
+		return x.RowBytes
+	}
+	return 0
 }
 
 type PartialUpdate struct {
@@ -1665,7 +1674,9 @@ func (x *WriteRowsetsRequest) GetReplicas() []*TabletReplica {
 }
 
 type WriteRowsetsReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long the writer should wait, because compaction is behind.
+	SlowDownUs    int64 `protobuf:"varint,1,opt,name=slow_down_us,json=slowDownUs,proto3" json:"slow_down_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1698,6 +1709,13 @@ func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
 // Deprecated: Use WriteRowsetsReply.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *WriteRowsetsReply) GetSlowDownUs() int64 {
+	if x != nil {
+		return x.SlowDownUs
+	}
+	return 0
 }
 
 // TabletReplica is a BE's replica of a tablet.
@@ -5282,7 +5300,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\trow_store\x18\f \x01(\bR\browStore\x12\x0e\n" +
 	"\x02of\x18\x0e \x01(\tR\x02of\x12 \n" +
 	"\vaggregation\x18\x14 \x01(\rR\vaggregationB\x10\n" +
-	"\x0e_default_value\"\xb4\x01\n" +
+	"\x0e_default_value\"\xd1\x01\n" +
 	"\x06Rowset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12!\n" +
@@ -5290,7 +5308,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x1a\n" +
 	"\bchecksum\x18\x05 \x01(\rR\bchecksum\x12\x12\n" +
 	"\x04data\x18\x06 \x01(\fR\x04data\x12\x16\n" +
-	"\x06delete\x18\a \x01(\fR\x06delete\"Q\n" +
+	"\x06delete\x18\a \x01(\fR\x06delete\x12\x1b\n" +
+	"\trow_bytes\x18\b \x01(\x03R\browBytes\"Q\n" +
 	"\rPartialUpdate\x12\x18\n" +
 	"\aomitted\x18\x01 \x03(\x05R\aomitted\x12&\n" +
 	"\x0frefuse_new_keys\x18\x02 \x01(\bR\rrefuseNewKeys\"\x89\x01\n" +
@@ -5318,8 +5337,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x05 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12.\n" +
 	"\arowsets\x18\x06 \x03(\v2\x14.dorisgo.bepb.RowsetR\arowsets\x12\x16\n" +
 	"\x06replay\x18\a \x01(\bR\x06replay\x127\n" +
-	"\breplicas\x18\b \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"\x13\n" +
-	"\x11WriteRowsetsReply\"\x80\x01\n" +
+	"\breplicas\x18\b \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"5\n" +
+	"\x11WriteRowsetsReply\x12 \n" +
+	"\fslow_down_us\x18\x01 \x01(\x03R\n" +
+	"slowDownUs\"\x80\x01\n" +
 	"\rTabletReplica\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +

@@ -1711,6 +1711,8 @@ type HeartbeatReply struct {
 	Left bool `protobuf:"varint,5,opt,name=left,proto3" json:"left,omitempty"`
 	// The leader's term. A new leader lacks the sizes of replicas.
 	Term uint64 `protobuf:"varint,8,opt,name=term,proto3" json:"term,omitempty"`
+	// The cluster's feature level; 0 is 1.
+	FeatureLevel uint32 `protobuf:"varint,9,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// The ids that may have been given out before the metadata went back.
 	Forgotten     []*IDRange `protobuf:"bytes,30,rep,name=forgotten,proto3" json:"forgotten,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1785,6 +1787,13 @@ func (x *HeartbeatReply) GetLeft() bool {
 func (x *HeartbeatReply) GetTerm() uint64 {
 	if x != nil {
 		return x.Term
+	}
+	return 0
+}
+
+func (x *HeartbeatReply) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
 	}
 	return 0
 }
@@ -5353,14 +5362,15 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bversions\x18\b \x01(\x03R\bversions\x12\x1a\n" +
 	"\bchecksum\x18\t \x01(\x04R\bchecksum\x12)\n" +
 	"\x10checksum_version\x18\n" +
-	" \x01(\x03R\x0fchecksumVersion\"\xc7\x02\n" +
+	" \x01(\x03R\x0fchecksumVersion\"\xec\x02\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
 	"\tfrontends\x18\x03 \x03(\tR\tfrontends\x12\x14\n" +
 	"\x05stays\x18\x04 \x01(\tR\x05stays\x12\x12\n" +
 	"\x04left\x18\x05 \x01(\bR\x04left\x12\x12\n" +
-	"\x04term\x18\b \x01(\x04R\x04term\x123\n" +
+	"\x04term\x18\b \x01(\x04R\x04term\x12#\n" +
+	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\x123\n" +
 	"\tforgotten\x18\x1e \x03(\v2\x15.dorisgo.fepb.IDRangeR\tforgotten\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +

@@ -5,7 +5,6 @@ package storagetest
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"slices"
@@ -29,23 +28,19 @@ func (c Codec) WriteParquet(ctx context.Context, path string, spec *storage.File
 	if err != nil {
 		return info, err
 	}
+	sources := []iter.Seq2[*block.Block, error]{spec.Blocks}
+	if spec.Blocks == nil {
+		sources = nil
+	}
 	for _, f := range spec.Files {
-		rows, err := c.readAs(f, spec.Columns)
-		if err != nil {
-			return info, err
-		}
-		b.AppendBlock(rows)
+		sources = append(sources, f.Kept(ctx, c))
 	}
-	chunks := spec.Chunks
-	if chunks == nil {
-		chunks = func(func([]byte, error) bool) {}
-	}
-	for chunk, err := range chunks {
-		if err := errors.Join(err, ctx.Err()); err != nil {
-			return info, err
-		}
-		if _, err := block.DecodeAppend(b, chunk); err != nil {
-			return info, fmt.Errorf("cannot read chunk: %w", err)
+	for _, blocks := range sources {
+		for rows, err := range blocks {
+			if err := errors.Join(err, ctx.Err()); err != nil {
+				return info, err
+			}
+			b.AppendBlock(rows)
 		}
 	}
 	if len(spec.SortKey) > 0 {
@@ -58,39 +53,6 @@ func (c Codec) WriteParquet(ctx context.Context, path string, spec *storage.File
 	}
 	_, err = f.Write(data)
 	return storage.FileInfo{Rows: int64(b.Rows()), Bytes: int64(len(data))}, errors.Join(err, f.Close())
-}
-
-// SumRows implements storage.Codec.
-func (c Codec) SumRows(_ context.Context, spec *storage.FileSpec) (sum uint64, rows int64, err error) {
-	ids := make([]int32, len(spec.Columns))
-	for i := range ids {
-		ids[i] = spec.Columns[i].UniqueID
-	}
-	add := func(b *block.Block) {
-		sum += b.SumRows(ids)
-		rows += int64(b.Rows())
-	}
-	for _, f := range spec.Files {
-		b, err := c.readAs(f, spec.Columns)
-		if err != nil {
-			return 0, 0, err
-		}
-		add(b)
-	}
-	if spec.Chunks == nil {
-		return sum, rows, nil
-	}
-	for chunk, err := range spec.Chunks {
-		if err != nil {
-			return 0, 0, err
-		}
-		b, err := Decode(spec.Columns, chunk)
-		if err != nil {
-			return 0, 0, err
-		}
-		add(b)
-	}
-	return sum, rows, nil
 }
 
 // Fold implements storage.Codec. AGGREGATE tablets are tested with DuckDB, in package be.
@@ -131,14 +93,6 @@ func listed(b *block.Block, f storage.File) *block.Block {
 		}
 	}
 	return b.Gather(rows)
-}
-
-func (c Codec) readAs(f storage.File, cols []value.Column) (*block.Block, error) {
-	b, err := c.Read(f)
-	if err != nil {
-		return nil, err
-	}
-	return b.Project(f.Columns, cols)
 }
 
 // Read reads a file that a Codec wrote.

@@ -1,6 +1,7 @@
 package tablet
 
 import (
+	"cmp"
 	"slices"
 
 	"dorisgo/storage/rowset"
@@ -14,43 +15,84 @@ type CompactPolicy struct {
 	// MaxBytes is how large an output may become, in bytes of the block codec. A
 	// file of more than half of that stays as it is.
 	MaxBytes int64
+	// Sizes are those of the outputs that are asked for now.
+	Sizes Sizes
 	// UpTo is the last version that may be merged, 0 for all.
 	UpTo int64
 }
 
-// CompactRun returns neighbouring files to be merged, nil if there is nothing to
-// do. It is size-tiered: going from new to old, a run takes in the next file as
-// long as that is no larger than one and a half times all before it together. So a
-// row is rewritten a few times while the data beside it grow tenfold, and the
-// number of files grows with the logarithm of the data. (With files of one size:
-// 4.7 files after 60 and 6.7 after 1,000, each row written 4.2 times; taking only
-// files as large as those before it leaves 5.4 and 8.1, written 3.5 times.) The
-// newest run comes first, since it is the cheapest one.
+// Sizes are the numbers of bytes above Above through Through. The zero value has all.
+type Sizes struct{ Above, Through int64 }
+
+// Has reports whether the rowsets together are of one of the sizes.
+func (s Sizes) Has(rowsets []*Rowset) bool {
+	var bytes int64
+	for _, rs := range rowsets {
+		bytes += rs.Bytes
+	}
+	return (s.Above == 0 || bytes > s.Above) && (s.Through == 0 || bytes <= s.Through)
+}
+
+// Crowd is the number of files beyond which a tablet is merged more eagerly.
+func (p CompactPolicy) Crowd() int { return p.MinFiles + 6 }
+
+// CompactRun returns neighbouring files to be merged, nil if there is nothing to do. The newest
+// run comes first, since it is the cheapest one.
+//
+// It is tiered by size: it waits for MinFiles files of which none is much larger than the others,
+// so each merge puts a row into a file several times as large. A tablet whose tiers add up to a
+// Crowd gets smaller merges too. With a MinFiles of 8 and loads of about one size, a row is
+// rewritten less than twice in 100 loads and 3 times in 500 (TestCompactBounds).
 func (g *Graph) CompactRun(p CompactPolicy) []*Rowset {
-	for end := len(g.live); end > 0; {
-		if !p.mergeable(g.live[end-1]) {
-			end--
-			continue
-		}
-		start, bytes := end-1, g.live[end-1].Bytes
-		for start > 0 && end-start < p.MaxFiles {
-			next := g.live[start-1]
-			if !p.mergeable(next) || next.Bytes > bytes+bytes/2 || bytes+next.Bytes > p.MaxBytes {
+	run := g.newestRun(p, func(files int, bytes, largest int64) bool {
+		return files >= p.MinFiles && 5*bytes >= 3*int64(p.MinFiles)*largest
+	})
+	if run != nil || g.Waiting(p) <= p.Crowd() {
+		return run
+	}
+	return g.newestRun(p, func(files int, bytes, largest int64) bool { return files >= 3 && 3*bytes >= 5*largest })
+}
+
+// newestRun returns the longest of the runs that are worth a merge and end last.
+func (g *Graph) newestRun(p CompactPolicy, worth func(files int, bytes, largest int64) bool) (run []*Rowset) {
+	most := min(p.MaxBytes, cmp.Or(p.Sizes.Through, p.MaxBytes))
+	for end := len(g.live); end > 0 && run == nil; end-- {
+		var bytes, largest int64
+		for start := end - 1; start >= max(end-p.MaxFiles, 0); start-- {
+			rs := g.live[start]
+			if bytes += rs.Bytes; !p.mergeable(rs) || rs.Merging || bytes > most {
 				break
 			}
-			bytes += next.Bytes
-			start--
+			// Files that are nearly full could never be as many as a run wants.
+			largest = max(largest, rs.Bytes)
+			full := bytes > p.MaxBytes/2 && end-start > 1 && p.MaxBytes-bytes < largest && 3*bytes >= 5*largest
+			if (full || worth(end-start, bytes, largest)) && p.Sizes.Has(g.live[start:end]) {
+				run = g.live[start:end]
+			}
 		}
-		if end-start >= p.MinFiles {
-			return slices.Clone(g.live[start:end])
-		}
-		end--
 	}
-	return nil
+	return slices.Clone(run)
 }
 
 func (p CompactPolicy) mergeable(rs *Rowset) bool {
 	return rs.Kind == rowset.File && !rs.Damaged && rs.Bytes <= p.MaxBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
+}
+
+// Waiting counts the files that are still to be merged, or are being merged.
+func (g *Graph) Waiting(p CompactPolicy) (files int) {
+	for _, rs := range g.live {
+		if p.mergeable(rs) {
+			files++
+		}
+	}
+	return files
+}
+
+// InlineAmongFiles reports whether inline rowsets keep files from being neighbours.
+func (g *Graph) InlineAmongFiles() bool {
+	isInline := func(rs *Rowset) bool { return rs.Kind == rowset.Inline }
+	i := slices.IndexFunc(g.live, isInline)
+	return i >= 0 && slices.ContainsFunc(g.live[i:], func(rs *Rowset) bool { return !isInline(rs) })
 }
 
 // Len is the number of live rowsets.

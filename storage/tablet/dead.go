@@ -40,7 +40,7 @@ func (rs *Rowset) wasteful() bool {
 // version, nil if there is none.
 func (g *Graph) PurgeRun(version int64) []*Rowset {
 	for _, rs := range g.live {
-		if rs.wasteful() && rs.End <= version && rs.Purged < version {
+		if rs.wasteful() && !rs.Merging && rs.End <= version && rs.Purged < version {
 			return []*Rowset{rs}
 		}
 	}

@@ -57,7 +57,7 @@ func (rs *Rowset) cleanThrough() int64 {
 func (g *Graph) Unclean(version int64) (oldest *Rowset) {
 	least := g.Deletes(version).Last()
 	for _, rs := range g.live {
-		if rs.Kind == rowset.File && !rs.Damaged && rs.cleanThrough() < least {
+		if rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && rs.cleanThrough() < least {
 			oldest, least = rs, rs.cleanThrough()
 		}
 	}

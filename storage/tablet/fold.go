@@ -13,7 +13,7 @@ func (rs *Rowset) Unfolded() bool { return rs.TxnID != 0 && value.Aggregated(rs.
 // rewriting by itself: it may shrink a thousandfold, or be too large for any other merge.
 func (g *Graph) FoldRun(version int64) []*Rowset {
 	for _, rs := range g.live {
-		if rs.Kind == rowset.File && !rs.Damaged && rs.End <= version && rs.Unfolded() {
+		if rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && rs.End <= version && rs.Unfolded() {
 			return []*Rowset{rs}
 		}
 	}

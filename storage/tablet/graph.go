@@ -18,6 +18,8 @@ type Rowset struct {
 	// Clean is a version through which no DELETE was found to match any of its rows. It
 	// is not stored: a restart looks again for the DELETEs that are left.
 	Clean int64
+	// Merging says that it is an input of a compaction that runs.
+	Merging bool
 	// refs counts readers.
 	refs int
 	// inputs are the rowsets that this one replaced while they are kept.

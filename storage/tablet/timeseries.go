@@ -47,5 +47,5 @@ func (g *Graph) TimeSeriesRun(p TimeSeriesPolicy) []*Rowset {
 
 // Mergeable reports whether a file waits for its merge.
 func (p TimeSeriesPolicy) Mergeable(rs *Rowset) bool {
-	return rs.Kind == rowset.File && !rs.Damaged && !rs.Merged() && rs.FileBytes <= p.GoalBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
+	return rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && !rs.Merged() && rs.FileBytes <= p.GoalBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
 }

@@ -1,0 +1,94 @@
+package be
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"dorisgo/block/parquet"
+	"dorisgo/storage"
+)
+
+// fileMerge is the merge of one compaction.
+type fileMerge struct {
+	fileCodec
+	spec *storage.FileSpec
+	// path is that of the output.
+	path  string
+	files []*os.File
+}
+
+// mergeGroups is how many row groups of the largest size a merge may hold.
+const mergeGroups = 16
+
+func (m *fileMerge) close() {
+	for _, f := range m.files {
+		_ = f.Close() // it was only read, or nobody needs what it has
+	}
+}
+
+func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, err error) {
+	inputs := make([]parquet.Input, len(m.spec.Files))
+	for i, f := range m.spec.Files {
+		if inputs[i], err = m.input(ctx, f); err != nil {
+			return parquet.Info{}, err
+		}
+	}
+	return m.merge(ctx, out, inputs)
+}
+
+// input opens a file. One of an older release, or of other keys, is first written anew.
+func (m *fileMerge) input(ctx context.Context, f storage.MergedFile) (parquet.Input, error) {
+	file, r, err := openParquet(f.File)
+	if err == nil {
+		if m.files = append(m.files, file); r.SortedBy(m.spec.Columns) {
+			return parquet.Input{Reader: r, Keep: f.Keep}, nil
+		}
+	} else if !errors.Is(err, parquet.ErrForeign) {
+		return parquet.Input{}, err
+	}
+	return m.temporary(func(out io.Writer) (parquet.Info, error) {
+		return m.db.WriteParquet(ctx, out, m.spec.Columns, f.Kept(ctx, m.fileCodec), m.spec.SortKey)
+	})
+}
+
+// merge takes several passes if too many of the inputs' row groups overlap for the memory.
+func (m *fileMerge) merge(ctx context.Context, out io.Writer, inputs []parquet.Input) (_ parquet.Info, err error) {
+	w := parquet.NewWriter(out, m.spec.Columns, m.db.GroupBytes())
+	if len(inputs) > 2 && w.MergeMemory(inputs) > mergeGroups*m.db.GroupBytes() {
+		halves := make([]parquet.Input, 2)
+		for i, half := range [][]parquet.Input{inputs[:len(inputs)/2], inputs[len(inputs)/2:]} {
+			if halves[i] = half[0]; len(half) == 1 {
+				continue
+			}
+			if halves[i], err = m.temporary(func(out io.Writer) (parquet.Info, error) { return m.merge(ctx, out, half) }); err != nil {
+				return parquet.Info{}, err
+			}
+		}
+		inputs = halves
+	}
+	if err := w.Merge(ctx, inputs); err != nil {
+		return parquet.Info{}, err
+	}
+	return w.Close()
+}
+
+// temporary returns what write writes, in a file beside the output that has no name. If a crash
+// leaves the name, the storage removes it as it would the output.
+func (m *fileMerge) temporary(write func(io.Writer) (parquet.Info, error)) (parquet.Input, error) {
+	file, err := os.CreateTemp(filepath.Dir(m.path), "*"+filepath.Ext(m.path))
+	if err != nil {
+		return parquet.Input{}, err
+	}
+	m.files = append(m.files, file)
+	if err := os.Remove(file.Name()); err != nil {
+		return parquet.Input{}, err
+	}
+	if _, err := write(file); err != nil {
+		return parquet.Input{}, err
+	}
+	r, err := readFooter(file, m.spec.Columns)
+	return parquet.Input{Reader: r}, err
+}

@@ -1,0 +1,158 @@
+package be
+
+import (
+	"bytes"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"dorisgo/block"
+	"dorisgo/block/blocktest"
+	"dorisgo/duck"
+	"dorisgo/storage"
+	"dorisgo/value"
+)
+
+// testFiles writes files with row groups of a megabyte.
+type testFiles struct {
+	*testing.T
+	codec fileCodec
+	dir   string
+	n     int
+}
+
+func newTestFiles(t *testing.T) *testFiles {
+	t.Helper()
+	dir := t.TempDir()
+	db, err := duck.Open(duck.Options{Dirs: []string{dir}, TempDir: t.TempDir(), MemoryLimitBytes: 64 << 20, Threads: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	return &testFiles{T: t, codec: fileCodec{db: db}, dir: dir}
+}
+
+func (t *testFiles) write(spec *storage.FileSpec) storage.File {
+	t.n++
+	path := filepath.Join(t.dir, fmt.Sprint(t.n, ".tmp"))
+	info, err := t.codec.WriteParquet(t.Context(), path, spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return storage.File{Path: path, Rows: info.Rows, Columns: spec.Columns}
+}
+
+func (t *testFiles) of(cols []value.Column, b *block.Block) storage.File {
+	return t.write(&storage.FileSpec{Columns: cols, SortKey: []int{0}, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }})
+}
+
+// disown makes a file one of another program, which only DuckDB reads.
+func (t *testFiles) disown(f storage.File) {
+	data, err := os.ReadFile(f.Path)
+	if err == nil {
+		err = os.WriteFile(f.Path, bytes.Replace(data, []byte("dorisgo version"), []byte("another version"), 1), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (t *testFiles) all(cols []value.Column, blocks iter.Seq2[*block.Block, error]) *block.Block {
+	out := block.New(value.Types(cols))
+	for b, err := range blocks {
+		if err != nil {
+			t.Fatal(err)
+		}
+		out.AppendBlock(b)
+	}
+	return out
+}
+
+// wideRows have a kilobyte each, and the keys first, first+step, …
+func wideRows(cols []value.Column, n, first, step int) *block.Block {
+	b := block.New(value.Types(cols))
+	for i := range n {
+		key := int64(first + i*step)
+		b.Col(0).AppendInt64(key)
+		b.Col(1).AppendBytes(fmt.Appendf(nil, "%01000d", key))
+		for c := 2; c < len(cols); c++ {
+			b.Col(c).AppendInt64(key % 1000 * int64(c))
+		}
+		b.EndRow()
+	}
+	return b
+}
+
+func keyedColumns(key value.Kind) []value.Column {
+	cols := blocktest.Columns(value.Type{Kind: key}, value.Type{Kind: value.String})
+	cols[0].Key = true
+	return cols
+}
+
+// TestMergeOfFilesOfEveryOrigin: of this release, of an older one and of an older schema, and more
+// of them than one pass has the memory for.
+func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
+	const files, rows = 20, 900
+	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
+	spec := &storage.FileSpec{Columns: cols, SortKey: []int{0}}
+	for i := range files {
+		var f storage.MergedFile
+		if narrow := keyedColumns(value.Int); i%7 == 1 {
+			f.File = tf.of(narrow, wideRows(narrow, rows, i, files))
+			f.Keep = func(b *block.Block, _ int) (*block.Block, error) { return b.Project(narrow, cols) }
+		} else {
+			f.File = tf.of(cols, wideRows(cols, rows, i, files))
+		}
+		if i%5 == 1 {
+			tf.disown(f.File)
+		}
+		spec.Files = append(spec.Files, f)
+	}
+	got := tf.all(cols, tf.codec.ReadParquet(t.Context(), tf.write(spec), cols))
+	if diff := blocktest.Diff(got.Gather(got.SortPermutation([]int{0})), wideRows(cols, files*rows, 0, 1)); diff != "" {
+		t.Error(diff)
+	}
+	if left, err := os.ReadDir(tf.dir); err != nil || len(left) != files+1 {
+		t.Errorf("%d files are left: %v", len(left), err)
+	}
+}
+
+// TestBothReadersAgree on all rows, on listed ones and on those that a DELETE leaves.
+func TestBothReadersAgree(t *testing.T) {
+	tf, r := newTestFiles(t), rand.New(rand.NewPCG(1, 0))
+	stored := slices.Concat(keyedColumns(value.Int), storage.AddressColumns)
+	rows := wideRows(stored, 3000, -100, 3)
+	for i := range rows.Rows() {
+		copy(rows.Col(3).Raw(i), rows.Col(0).Raw(i)) // no address twice
+	}
+	ours, theirs := tf.of(stored, rows), tf.of(stored, rows)
+	tf.disown(theirs)
+	listed := []int32{0, 1 + r.Int32N(900), 2000 + r.Int32N(900), 2999}
+	keys, _ := rows.Gather(listed).Project(stored, stored[:1])
+	addresses, _ := rows.Gather(listed).Project(stored, storage.AddressColumns)
+	bound := keys.Slice(2, 3)
+	cols := append(slices.Clone(stored[:2]), value.Column{UniqueID: 9, Name: "added", Type: stored[0].Type, Default: new("7")})
+	for name, tt := range map[string]struct {
+		storage.File
+		rows int
+	}{
+		"all":          {storage.File{}, 3000},
+		"by positions": {storage.File{Keys: keys, Deleted: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, 4},
+		"by addresses": {storage.File{Keys: keys, Dead: addresses}, 4},
+		"not deleted":  {storage.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, int(listed[2])},
+	} {
+		read := func(of storage.File) *block.Block {
+			tt.Path, tt.Rows, tt.Columns = of.Path, of.Rows, of.Columns
+			b := tf.all(cols, tf.codec.ReadParquet(t.Context(), tt.File, cols))
+			return b.Gather(b.SortPermutation([]int{0}))
+		}
+		got := read(ours)
+		if diff := blocktest.Diff(got, read(theirs)); diff != "" || got.Rows() != tt.rows {
+			t.Errorf("%s: %d rows, want %d; %s", name, got.Rows(), tt.rows, diff)
+		}
+	}
+}

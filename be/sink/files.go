@@ -1,0 +1,50 @@
+package sink
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+
+	"dorisgo/block"
+	"dorisgo/block/parquet"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+)
+
+// Files says how a large rowset becomes a Parquet file before it is sent: it is then encoded once
+// and not by each replica, and has a fifth of the size. The zero value sends rows.
+type Files struct {
+	// From is the size of the smallest such rowset, in bytes of rows.
+	From int64
+	// GroupBytes is the size of a row group.
+	GroupBytes int
+}
+
+// filesLevel is the feature level from which all backends take finished files.
+const filesLevel = 2
+
+// SetFeatureLevel tells the sink the feature level of the cluster.
+func (s *Sink) SetFeatureLevel(level uint32) { s.level.Store(level) }
+
+// encoder returns what makes the rowsets of rows with the columns cols.
+func (s *Sink) encoder(cols []*bepb.ColumnDesc) encoder {
+	f := s.Files
+	if f.From == 0 || s.level.Load() < filesLevel {
+		return encode
+	}
+	return func(r *bepb.Rowset, b *block.Block, idx []int32) error {
+		size := int64(b.Bytes()) * int64(len(idx)) / int64(b.Rows())
+		if size < f.From {
+			return encode(r, b, idx)
+		}
+		file := bytes.NewBuffer(make([]byte, 0, size/5))
+		w := parquet.NewWriter(file, schema.FromPB(cols), f.GroupBytes)
+		_ = w.WriteRows(b, idx) // Close returns the first error
+		info, err := w.Close()
+		if err != nil {
+			return fmt.Errorf("cannot make the file of a rowset: %w", err)
+		}
+		r.Data, r.RowBytes, r.Checksum = file.Bytes(), info.RowBytes, crc32.Checksum(file.Bytes(), castagnoli)
+		return nil
+	}
+}

@@ -1,0 +1,73 @@
+package sink
+
+import (
+	"bytes"
+	"context"
+	"hash/crc32"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/block/blocktest"
+	"dorisgo/block/parquet"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// TestLargeRowsetsTravelAsFiles, but not to backends that may be of an older release.
+func TestLargeRowsetsTravelAsFiles(t *testing.T) {
+	tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3})
+	b := blockOf(tb, row{key(2), "b"}, row{nil, "null"}, row{key(1), "a"})
+	for _, tt := range []struct {
+		level uint32
+		from  int64
+		file  bool
+	}{{0, 1, false}, {1, 1, false}, {2, 1, true}, {3, 1, true}, {2, 1000, false}, {2, 0, false}} {
+		w := &writer{}
+		s := newSink(nil, w)
+		s.Files = Files{From: tt.from, GroupBytes: 1 << 20}
+		s.SetFeatureLevel(tt.level)
+		written, err := s.Write(t.Context(), Txn{ID: 9}, tb, b, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rs := w.got[1].Rowsets[0]
+		sum := crc32.Checksum(rs.Data, castagnoli)
+		if tt.file != (rs.RowBytes > 0) || rs.Checksum != sum || written.Partitions[0].Tablets[0].Checksum != sum {
+			t.Fatalf("%+v: %v", tt, rs)
+		}
+		if !tt.file {
+			continue
+		}
+		r, err := parquet.Open(bytes.NewReader(rs.Data), int64(len(rs.Data)), tb.Stored())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := blockOf(tb)
+		if err := r.ReadGroup(got, 0, tb.Stored()); err != nil {
+			t.Fatal(err)
+		}
+		if diff := blocktest.Diff(got, b.Gather([]int32{1, 2, 0})); diff != "" {
+			t.Error(diff)
+		}
+	}
+}
+
+// behind asks for a wait of as many seconds as a backend's id.
+type behind struct{}
+
+func (behind) WriteRowsets(_ context.Context, id int64, _ *bepb.WriteRowsetsRequest) (time.Duration, error) {
+	return time.Duration(id) * time.Second, nil
+}
+
+func TestALoadWaitsForTheSlowestCompaction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 3, 2})
+		start := time.Now()
+		written, err := New(Identity{}, nil, behind{}, slog.New(slog.DiscardHandler)).Write(t.Context(), Txn{ID: 9}, tb, blockOf(tb, row{key(1), "a"}), false)
+		if err != nil || time.Since(start) != 3*time.Second || len(written.Partitions[0].Tablets[0].Backends) != 3 {
+			t.Errorf("%v after %v: %v", written, time.Since(start), err)
+		}
+	})
+}

@@ -1,0 +1,127 @@
+package storage
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/storage/tablet"
+)
+
+// compactor does the merges of some sizes, one at a time. A large merge takes minutes, in which
+// the files of new loads must not pile up.
+type compactor struct {
+	sizes tablet.Sizes
+	due   *wanted
+}
+
+type compactors []compactor
+
+// smallMerges are those that take seconds.
+var smallMerges = tablet.Sizes{Through: 1 << 30}
+
+func newCompactors() compactors {
+	return compactors{
+		{smallMerges, newWanted()},
+		{tablet.Sizes{Above: smallMerges.Through, Through: 8 << 30}, newWanted()},
+		{tablet.Sizes{Above: 8 << 30}, newWanted()},
+	}
+}
+
+// want says that a tablet may have files to merge.
+func (all compactors) want(id int64) {
+	for _, c := range all {
+		c.due.want(id)
+	}
+}
+
+const (
+	// compactPause is the longest pause after a compaction.
+	compactPause = 10 * time.Second
+	// compactRetry is how long a tablet waits after a failed compaction; the
+	// others continue meanwhile.
+	compactRetry = 5 * time.Minute
+)
+
+// runCompact is a compactor's work. It yields to loads: after each merge it rests for as long
+// as that took, unless the tablet has enough files for another.
+func (e *Engine) runCompact(ctx context.Context, c compactor) error {
+	failed := map[int64]time.Time{} // when they may be tried again
+	for {
+		id, ok := c.due.next(ctx, e.rowsets)
+		if !ok {
+			return nil
+		}
+		start := time.Now()
+		if start.Before(failed[id]) {
+			continue // it is asked for again then
+		}
+		delete(failed, id)
+		late := e.backlog(e.tablet(id)) > 0
+		did, err := e.compactSizes(ctx, id, c.sizes)
+		switch {
+		case err != nil && ctx.Err() == nil:
+			e.opts.Logger.Warn("compaction failed, will retry later", "tablet_id", id, "err", err)
+			failed[id] = time.Now().Add(compactRetry)
+			time.AfterFunc(compactRetry, func() { c.due.want(id) })
+		case did:
+			e.compact.want(id) // what came out may be part of the next run
+		}
+		if err := e.rootsErr(); err != nil {
+			return err
+		}
+		urgent := did && (late || e.backlog(e.tablet(id)) >= 0 || e.rowsets(id) > e.opts.MaxVersions/2)
+		if (did || err != nil) && !urgent && !sleep(ctx, min(time.Since(start), compactPause)) {
+			return nil
+		}
+	}
+}
+
+// backlog is by how many the files that a tablet has still to merge exceed those of one merge.
+// A time series has none: its files wait on purpose.
+func (e *Engine) backlog(t *tabletState) int {
+	if t == nil {
+		return -1
+	}
+	if _, series := e.policyOf(t); series {
+		return -1
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := e.compactPolicy(t)
+	return t.graph.Waiting(p) - p.MinFiles
+}
+
+// rowsets is how many rowsets a tablet has.
+func (e *Engine) rowsets(id int64) int {
+	t := e.tablet(id)
+	if t == nil {
+		return 0
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.graph.Len()
+}
+
+const (
+	// slowBacklog is the backlog beyond which loads are slowed.
+	slowBacklog = 8
+	// slowStep is the wait for a mebibyte of rows and each file beyond that.
+	slowStep = 4 * time.Millisecond
+	// maxSlowDown bounds the wait of one write.
+	maxSlowDown = 3 * time.Second
+)
+
+// SlowDown is how long the writer of rowsets should wait so that compaction catches up. It grows
+// with their size and with the backlog, so loads settle at the rate that can be merged, and small
+// ones hardly notice. The writer waits, not the replica, which would only be left behind.
+func (e *Engine) SlowDown(rowsets []PendingRowset) (wait time.Duration) {
+	for i := range rowsets {
+		// Less than a millisecond is not worth a look.
+		if bytes := rowsets[i].Bytes; bytes >= 16<<10 {
+			wait += time.Duration(int64(max(e.backlog(e.tablet(rowsets[i].TabletID))-slowBacklog, 0))*bytes) * slowStep >> 20
+		}
+	}
+	wait = min(wait, maxSlowDown)
+	e.stats.slowedDown.Add(int64(wait))
+	return wait
+}

@@ -1,0 +1,133 @@
+package storage_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/doriserr"
+	"dorisgo/storage"
+)
+
+// finished is the rowset of a version in tablet 11, as a file whose one row counts as so many
+// bytes. The files of the test codec are in the block codec.
+func finished(version, bytes int64) storage.PendingRowset {
+	rs := rows(version, version, 11, version)
+	rs.File, rs.Bytes = true, bytes
+	return rs
+}
+
+func TestFinishedFileIsStoredAsItIs(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	o := options(fs)
+	e := opened(t, o)
+	damaged := finished(2, 10)
+	damaged.Checksum++
+	if err := e.WritePending(t.Context(), 2, 1, []storage.PendingRowset{damaged}); !doriserr.Is(err, doriserr.Corrupt) {
+		t.Errorf("a file with another checksum: %v", err)
+	}
+	rs := finished(2, 10)
+	write(t, e, 2, rs)
+
+	crashed := fs.CrashClone(vfs.CrashCloneCfg{})
+	e = opened(t, options(crashed))
+	publish(t, e, order(2, 2, rs))
+	wantRows(t, crashed, e, 11, 2, 2)
+	if f := files(t, e, 11, 2); len(f) != 1 || f[0].Bytes != int64(len(rs.Data)) || f[0].RowBytes != 10 {
+		t.Errorf("the tablet has %+v", f)
+	}
+}
+
+// stuckMerges never ends a merge of large files by itself.
+type stuckMerges struct{ storage.Codec }
+
+func (c stuckMerges) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	if slices.ContainsFunc(spec.Files, func(f storage.MergedFile) bool { return f.RowBytes > 1<<30 }) {
+		<-ctx.Done()
+		return storage.FileInfo{}, ctx.Err()
+	}
+	return c.Codec.WriteParquet(ctx, path, spec)
+}
+
+// TestALargeMergeHoldsUpNothing: neither the merges of new files nor the removal of its tablet.
+func TestALargeMergeHoldsUpNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(vfs.NewMem())
+		o.Now, o.Codec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, stuckMerges{o.Codec}, 3, 1<<40
+		e := opened(t, o)
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error)
+		go func() { done <- e.Run(ctx) }()
+		for i, bytes := range []int64{2 << 30, 2 << 30, 2 << 30, 100, 100, 100} {
+			v := int64(i) + 2
+			load(t, e, v, v, finished(v, bytes))
+			time.Sleep(time.Minute)
+		}
+		if n := len(files(t, e, 11, 7)); n != 4 {
+			t.Errorf("%d files, want the 3 large ones and 1 of the others", n)
+		}
+		if err := e.RemoveReplica(t.Context(), 11, 0); err != nil {
+			t.Error(err)
+		}
+		time.Sleep(time.Minute)
+		if failures := e.Failures(); len(failures) > 0 || e.Stats().Files > 0 {
+			t.Errorf("after the removal: %v, %+v", failures, e.Stats())
+		}
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// TestInlineRowsetsDoNotKeepFilesApart: small loads between large ones are flushed early.
+func TestInlineRowsetsDoNotKeepFilesApart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(vfs.NewMem())
+		o.Now = time.Now
+		e := opened(t, o)
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error)
+		go func() { done <- e.Run(ctx) }()
+		for v := int64(2); v < 100; v += 2 {
+			load(t, e, v, v, finished(v, 1000))
+			load(t, e, v+1, v+1, rows(v+1, v+1, 11, v+1))
+			time.Sleep(time.Minute)
+			if n := e.Stats().MostFiles; n > 15 {
+				t.Errorf("%d files at version %d", n, v)
+			}
+		}
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestSlowDownGrowsWithTheBacklog(t *testing.T) {
+	e := opened(t, options(vfs.NewMem()))
+	version, total := int64(1), time.Duration(0)
+	for _, tt := range []struct {
+		files, bytes int64
+		want         time.Duration
+	}{
+		{16, 64 << 20, 0}, {17, 64 << 20, 256 * time.Millisecond}, {17, 1 << 20, 4 * time.Millisecond}, {20, 64 << 20, 1024 * time.Millisecond},
+		{20, 1000, 0}, {40, 64 << 20, 3 * time.Second},
+	} {
+		for ; version <= tt.files; version++ {
+			load(t, e, version+1, version+1, finished(version+1, 1<<20))
+		}
+		if got := e.SlowDown([]storage.PendingRowset{finished(99, tt.bytes)}); got != tt.want {
+			t.Errorf("%d bytes behind %d files: %v, want %v", tt.bytes, tt.files, got, tt.want)
+		}
+		total += tt.want
+	}
+	compact(t, e, 11)
+	if got := e.SlowDown([]storage.PendingRowset{finished(99, 64<<20)}); got != 0 || e.Stats().SlowedDown != total {
+		t.Errorf("%v after the compaction; %v in all, want %v", got, e.Stats().SlowedDown, total)
+	}
+}
