@@ -4,5 +4,5 @@
 // log. Whoever decodes rows asks it ([Filler]) before they are written or acknowledged, and
 // names the highest id that they bring themselves. No other node keeps ids in stock: it
 // would not learn that a client has used one of them, and in a UNIQUE KEY table the
-// automatic id would replace that row (docs/protocol.md, H90).
+// automatic id would replace that row.
 package autoid

@@ -40,7 +40,8 @@ func (l *loads) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadIte
 	}
 }
 
-// writeDelete adds to w the partitions that it has not considered yet (docs/protocol.md, H95).
+// writeDelete adds to w the partitions that it has not considered yet: a load may have made some
+// since the DELETE began, and must not be deleted by half.
 func (l *loads) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, w *sink.Written) error {
 	if err := l.catchUp(ctx); err != nil {
 		return doriserr.New(doriserr.Timeout, "nothing was deleted: the catalog of backend %d is late: %s", l.id, err)

@@ -146,7 +146,7 @@ const settleEvery = 30 * time.Second
 
 // settlePending removes the rowsets of transactions that are definitely
 // aborted, and what attempts of a visible one left behind, forgotten ones too.
-// Nothing else ever removes them (docs/protocol.md, rule 2).
+// Nothing else ever removes them.
 func (n *Node) settlePending() func(ctx context.Context) error {
 	seen := map[int64]bool{}
 	return func(ctx context.Context) error {

@@ -20,8 +20,7 @@ import (
 )
 
 // identityFile is in every storage root: who this BE is and which cluster it
-// belongs to (docs/protocol.md, rule 6). The roots have identities of their own
-// beside it.
+// belongs to. The roots have identities of their own beside it.
 const identityFile = "BACKEND"
 
 // identityVersion is the newest form of the file.
@@ -119,7 +118,7 @@ const countEvery = time.Minute
 // count has the directories count the boot epoch on, once in each minute in which
 // this BE wrote. They remember it before a heartbeat tells the log: so a directory
 // that remembers less than the log was put back to an older copy, also to one of
-// this life (docs/protocol.md, H13).
+// this life.
 func (n *Node) count(ctx context.Context) {
 	ticker := time.NewTicker(countEvery)
 	defer ticker.Stop()

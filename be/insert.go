@@ -29,7 +29,7 @@ const (
 // queryFunc is exec.Executor.Query.
 type queryFunc func(context.Context, *bepb.QueryRequest, func(*bepb.QueryChunk) error) error
 
-// inserter runs INSERT ... SELECT (docs/protocol.md, H72 to H74). It is safe for
+// inserter runs INSERT ... SELECT (docs/internals/protocol/changes.md#commit-on-order). It is safe for
 // concurrent use.
 type inserter struct {
 	*loads

@@ -10,7 +10,8 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// loadData runs LOAD DATA LOCAL INFILE as a Stream Load (docs/protocol.md, H76).
+// loadData runs LOAD DATA LOCAL INFILE as a Stream Load. Only the FE's explicit mark ends the body:
+// a stream that just breaks must not commit half a file.
 func (n *Node) loadData(stream bepb.Backend_LoadDataServer) error {
 	server := n.streamLoads.Load()
 	if server == nil || !n.inflight.admit() {

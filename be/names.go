@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// namesFile lies in a storage root (docs/format/storage.md).
+	// namesFile lies in a storage root (docs/internals/format/storage.md).
 	namesFile   = "NAMES"
 	namesFormat = 1
 	// namesRetry is the pause after the file could not be written.

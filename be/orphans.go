@@ -18,7 +18,7 @@ import (
 )
 
 // orphans are the partitions here that the metadata forgot when they went back. Nothing erases
-// them but an operator (docs/protocol.md, H17). It implements behttp.Orphans.
+// them but an operator. It implements behttp.Orphans.
 type orphans struct {
 	n *Node
 	// forgotten is nil until the leader has answered a heartbeat.

@@ -24,7 +24,7 @@ import (
 const copyKeys = 1 << 14
 
 // checkFits refuses rows for a group that the table's schema change could not convert. Later
-// they would fail the whole group (docs/protocol.md, H122).
+// they would fail the whole group.
 func checkFits(t *meta.Table, encoded []byte) error {
 	if t.Rewrite == nil {
 		return nil

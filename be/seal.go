@@ -7,9 +7,8 @@ import (
 )
 
 // sealer seals a table's open groups when its epoch or schema changes: whoever
-// changed it waits until the groups of before are decided (docs/protocol.md,
-// rules 10 and 11), and should not wait for their interval. Nor should their rows,
-// when the interval becomes shorter.
+// changed it waits until the groups of before are decided, and should not wait for their interval.
+// Nor should their rows, when the interval becomes shorter.
 type sealer struct {
 	catalog *catalog.Catalog
 	seal    func(tableID int64)

@@ -14,8 +14,8 @@ import (
 // client or its FE went away, or the time was up, while the FE was asked. Left
 // alone they stay open for their time-out, hours, with their label and their
 // place in the quota. Whoever waited for such a load was told that its outcome
-// is not known, so an abort is as true as a commit that came first
-// (docs/protocol.md, rule 5). It is safe for concurrent use.
+// is not known, so an abort is as true as a commit that came first.
+// It is safe for concurrent use.
 type settler struct {
 	sink *sink.Sink
 	log  *slog.Logger

@@ -13,8 +13,7 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// In a turn a backend only writes. The frontend begins and decides the transaction
-// (docs/protocol.md, rule 16).
+// In a turn a backend only writes. The frontend begins and decides the transaction.
 
 func turnTxn(t *bepb.Turn) sink.Txn { return sink.Txn{ID: t.TxnId, OwnerEpoch: t.Attempt} }
 

@@ -9,7 +9,7 @@
 //     see to it, callers of the other appenders do.
 //   - The slot of a NULL is zero bytes or empty, so that equal rows have equal
 //     bytes: replicas are compared by checksum.
-//   - A block has exactly one encoding (docs/format/block.md), and its bytes
+//   - A block has exactly one encoding (docs/internals/format/block.md), and its bytes
 //     are its only identity.
 //   - A column holds at most 2 GiB of strings (ErrFull).
 //

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// The flag byte of an encoded column (docs/format/block.md).
+// The flag byte of an encoded column (docs/internals/format/block.md).
 const (
 	flagNoNulls  = 0
 	flagValidity = 1
@@ -21,7 +21,7 @@ const rowsPerByte = 8
 const manyRows = 64
 
 // AppendEncoded appends the block's rows in the format of
-// docs/format/block.md. Types are not part of it: the reader knows them. One
+// docs/internals/format/block.md. Types are not part of it: the reader knows them. One
 // block has one encoding.
 func AppendEncoded(dst []byte, b *Block) []byte {
 	rows := b.rows

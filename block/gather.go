@@ -49,7 +49,7 @@ func (c *Column) gather(src *Column, idx []int32) {
 }
 
 // Buckets appends to dst the bucket, 0 to n-1, of every row by the hash of the
-// columns distCols (docs/format/bucket.md).
+// columns distCols (docs/internals/format/bucket.md).
 func (b *Block) Buckets(distCols []int, n int, dst []int32) []int32 {
 	for i := range b.rows {
 		dst = append(dst, b.Bucket(distCols, n, i))

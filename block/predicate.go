@@ -93,7 +93,7 @@ func Tested(predicates []Predicate) (cols []value.Column) {
 // termHead is the length of the fixed fields of an encoded term.
 const termHead = 16
 
-// AppendPredicate appends the encoding of a predicate (docs/format/block.md).
+// AppendPredicate appends the encoding of a predicate (docs/internals/format/block.md).
 func AppendPredicate(dst []byte, p Predicate) []byte {
 	for _, t := range p {
 		c := &t.Column

@@ -47,8 +47,7 @@ const (
 	NotLeader
 	StaleEpoch
 	// Unknown means that the outcome is not known: it may have happened. The
-	// caller asks again and never tells a client that it failed
-	// (docs/protocol.md, rule 5).
+	// caller asks again and never tells a client that it failed.
 	Unknown
 	Timeout
 	Canceled
@@ -102,7 +101,7 @@ type row struct {
 	load string
 	// decision says that the error settles a request: whoever got it knows that
 	// nothing will come of it, and may delete what it kept for that case or call a load
-	// failed (docs/protocol.md, rule 5). After any other error the question is open.
+	// failed. After any other error the question is open.
 	decision bool
 }
 

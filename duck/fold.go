@@ -29,7 +29,7 @@ type Run struct {
 	Rank int64
 }
 
-// The ids of the columns in which folded files keep ranks (docs/format/rowset.md): the row's,
+// The ids of the columns in which folded files keep ranks (docs/internals/format/rowset.md): the row's,
 // and one for each REPLACE_IF_NOT_NULL column, whose value may be older than its row.
 const (
 	rowRankID   = 1<<30 + 3

@@ -16,7 +16,7 @@ import (
 
 // changer has the commands of statements decided, here or by the leader, and waits
 // until this FE shows them. Each is sent again until its outcome is known or the
-// caller's context ends, and takes effect once (docs/protocol.md, rule 5).
+// caller's context ends, and takes effect once.
 type changer struct {
 	node   proposer
 	leader *peer.Leader

@@ -10,7 +10,7 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// comparer finds frontends whose metadata differ, on the leader (docs/protocol.md, H64).
+// comparer finds frontends whose metadata differ, on the leader.
 type comparer struct {
 	node interface {
 		Propose(ctx context.Context, c meta.Command) (meta.Result, error)

@@ -345,7 +345,7 @@ func (n *Node) duties() {
 }
 
 // compareConfig says which keys this node's configuration sets in vain: a new leader must
-// not bring back what ADMIN SET has changed (docs/protocol.md, H63).
+// not bring back what ADMIN SET has changed.
 func (n *Node) compareConfig() {
 	var now map[string]string
 	n.Raft.View(func(st *meta.State) { now = st.Config() })

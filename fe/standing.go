@@ -21,8 +21,8 @@ const (
 )
 
 // standing is whether a frontend may serve clients. One that hears from no leader may
-// be cut off, or dropped from its cluster: it does not learn who has lost his rights
-// (docs/protocol.md, scenario H65). It is safe for concurrent use.
+// be cut off, or dropped from its cluster: it does not learn who has lost his rights.
+// It is safe for concurrent use.
 type standing struct {
 	// leaderless is how long no leader was heard from.
 	leaderless func() time.Duration

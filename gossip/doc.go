@@ -1,7 +1,6 @@
 // Package gossip finds the nodes of a cluster by memberlist. What it says is a
 // hint: an address to try, a node that may be down. It never aborts, registers,
-// drops or moves anything (docs/protocol.md, rule 15); those follow heartbeats
-// and the raft log.
+// drops or moves anything; those follow heartbeats and the raft log.
 //
 // A node's memberlist name is its UUID and a nonce of this boot, so that a
 // node that comes back under another address is a new name and never fights

@@ -179,7 +179,7 @@ func (t *table) repeat(l *Load) (joined, error) {
 }
 
 // orphaned reports whether j is a repeat that has to take the place of its first try, which
-// failed (docs/protocol.md, H155). With a token that is safe even if the outcome is unknown.
+// failed. With a token that is safe even if the outcome is unknown.
 func (j *joined) orphaned() bool {
 	return j.repeat && j.g.settled() && j.g.err != nil && (j.key != 0 || !doriserr.Is(j.g.err, doriserr.Unknown))
 }

@@ -12,9 +12,9 @@ import (
 )
 
 // AddAlone gives a load a group of its own, in sync mode: for one that is larger
-// than its table's DataBytes (docs/protocol.md, rule 9). The rows are those of l,
-// or the blocks of next if it is not nil, whose memory the caller bounds; l.Rows
-// then need not be known. ctx is the deadline of the load and of its writing.
+// than its table's DataBytes. The rows are those of l, or the blocks of next if it
+// is not nil, whose memory the caller bounds; l.Rows then need not be known. ctx is
+// the deadline of the load and of its writing.
 func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, error) {
 	t := m.table(l.Table.DBID, l.Table.ID, l.Table.Name)
 	if err := t.awaitRecovery(ctx); err != nil {

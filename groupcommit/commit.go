@@ -52,7 +52,7 @@ func (h *held) free(t *table) {
 }
 
 // logDied runs in the WAL's goroutine before its waiters hear of the error: the
-// group is sealed at once and committed from memory (docs/protocol.md, rule 7).
+// group is sealed at once and committed from memory, which has the only sure copy.
 func (b *batch) logDied(err error) {
 	b.t.mu.Lock()
 	for q := range b.t.queues() {
@@ -203,7 +203,7 @@ func writeError(err error) error {
 // group of an earlier life is not decided, is tried before it counts as refused.
 const blockedPatience = 10 * time.Second
 
-// askCommit asks until there is a decision (docs/protocol.md, rule 5).
+// askCommit asks until there is a decision: after any other answer the commit may still take effect.
 func (g *group) askCommit(t Txn, w Written, rows int64) (Outcome, error) {
 	m := g.t.m
 	maybe, begin := false, time.Now() // whether an earlier call may have committed

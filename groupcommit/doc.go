@@ -13,9 +13,8 @@
 // (group.go).
 //
 // Where to start: Manager.Add (add.go) is a load's way. The package sees only a Sink,
-// the WAL and blocks. Every table has one mutex, table.mu: it is the queue lock of
-// docs/protocol.md, under which a load gets its place in the block and in the WAL
-// together.
+// the WAL and blocks. Every table has one mutex, table.mu: under it a load gets its place in the
+// block and in the WAL together.
 //
 // # Invariants
 //

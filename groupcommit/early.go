@@ -6,7 +6,8 @@ import (
 )
 
 // A group is sealed before its interval ends if a reader waits for it, or if the interval
-// is automatic. This file keeps that from costing the writers much (docs/protocol.md, rule 18).
+// is automatic. This file keeps that from costing the writers much
+// (docs/internals/protocol/groups.md#early-seals).
 
 const (
 	// A backend seals one group in sealSpacing for readers, and one for automatic
@@ -180,7 +181,7 @@ func (r *ration) take(now, due time.Time) time.Time {
 }
 
 // commitTime is the smoothed duration of a backend's commit calls. It leaves out the
-// write of the rows: that grows with the interval, and would drive it up (H131).
+// write of the rows: that grows with the interval, and would drive it up.
 type commitTime struct {
 	mu   sync.Mutex
 	mean time.Duration

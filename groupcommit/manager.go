@@ -24,7 +24,7 @@ type Options struct {
 	// how long after its seal. It must return soon.
 	Committed func(sealed SealReason, took time.Duration)
 
-	// What goes into every WAL's header (docs/protocol.md, rule 8).
+	// What goes into every WAL's header.
 	ClusterID   string
 	MetaEpoch   uint64
 	BackendUUID string
@@ -190,9 +190,8 @@ func (m *Manager) Seal(tableID int64) {
 	}
 }
 
-// relieve seals the largest open queue because a load waits for memory
-// (docs/protocol.md, H42). What is released later calls it again if it was not
-// enough.
+// relieve seals the largest open queue because a load waits for memory, which would otherwise take
+// a whole interval. What is released later calls it again if it was not enough.
 func (m *Manager) relieve() {
 	var largest *queue
 	var most int64

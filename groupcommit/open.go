@@ -29,7 +29,7 @@ type opening struct {
 	// request makes repeats of its begin one begin.
 	request [16]byte
 	// closes is when the group's life ends: a TRUNCATE counts on it that no load
-	// joins later (docs/protocol.md, rule 11).
+	// joins later.
 	closes time.Time
 	// unsure: a begin got no answer, it may have taken effect.
 	unsure bool
@@ -83,7 +83,7 @@ func (t *table) launch(tb *meta.Table, k key) *opening {
 }
 
 // begin makes the WAL file and begins the transaction, in this order: a group that
-// the cluster knows without a WAL has lost it (docs/protocol.md, H28).
+// the cluster knows without a WAL has lost it.
 func (o *opening) begin() error {
 	defer close(o.turn.begun)
 	if o.async {

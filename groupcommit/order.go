@@ -14,8 +14,7 @@ import (
 // committed now.
 var errEarlier = doriserr.New(doriserr.ExceededLimit, "an earlier group of the table waits for the replay of its WAL, try again later")
 
-// errElsewhere sends async loads the sync way, which needs no single backend
-// (docs/protocol.md, H34).
+// errElsewhere sends async loads the sync way, which needs no single backend.
 var errElsewhere = errors.New("another backend orders the async loads of the table")
 
 // hurriedInterval is how long a sync group stays open for a load that asked for async.

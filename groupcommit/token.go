@@ -14,7 +14,7 @@ import (
 const maxTokens = 8192
 
 // TokensTaken is how a Sink's Commit refuses tokens that other transactions have. The
-// transaction stays open, and can be committed without those loads (docs/protocol.md, rule 19).
+// transaction stays open, and can be committed without those loads.
 type TokensTaken struct{ Holders []txn.Holder }
 
 // Error implements error.
@@ -24,7 +24,7 @@ func (e *TokensTaken) Error() string { return txn.ErrTokensTaken.Error() }
 func (e *TokensTaken) Unwrap() error { return txn.ErrTokensTaken }
 
 // Admits refuses a load with a token that had to be in a transaction by the FSM time
-// beginBy, unless that is 0: its token may be stored and forgotten by now (H152).
+// beginBy, unless that is 0: its token may be stored and forgotten by now.
 func (t *Txn) Admits(beginBy int64) error {
 	if beginBy == 0 || t.BeginFSM <= beginBy {
 		return nil

@@ -18,10 +18,9 @@ type Load struct {
 	Table *meta.Table
 	// Async asks for an ack after the WAL's fsync instead of VISIBLE.
 	Async bool
-	// RequestID is the same on every repeat of one request and on no other
-	// (docs/protocol.md, rule 5).
+	// RequestID is the same on every repeat of one request and on no other.
 	RequestID [16]byte
-	// Token, unless it is zero, takes the place of RequestID, on all backends (rule 19).
+	// Token, unless it is zero, takes the place of RequestID, on all backends.
 	// That of a stream lacks its Sum until the stream has ended; then Sum returns it.
 	// BeginBy is for Txn.Admits.
 	Token   txn.Token

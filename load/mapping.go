@@ -237,7 +237,7 @@ func (m *Mapping) fillDefault(col int) error {
 }
 
 // evaluate fills the templates: defaults belong to the request, not to the
-// group that carries it later (docs/protocol.md, rule 14).
+// group that carries it later.
 func (m *Mapping) evaluate(now time.Time) error {
 	m.templates.Reset()
 	now = now.In(m.opts.Loc)

@@ -149,7 +149,7 @@ func (t *Table) PlacedAs(now *Table) *Table {
 }
 
 // CheckReadable refuses a read that was planned with a column which has been dropped or widened
-// since. Rows at the present versions may lack it, or not fit it (docs/protocol.md, H93).
+// since. Rows at the present versions may lack it, or not fit it.
 func (t *Table) CheckReadable(planned value.Column) error {
 	if i := t.ColumnByID(planned.UniqueID); i < 0 || t.Columns[i].Type != planned.Type || t.Columns[i].Nullable != planned.Nullable {
 		return doriserr.New(doriserr.SchemaChanged, "column %s of table %s changed while the statement was planned: run it again", planned.Name, t.Name)
@@ -158,7 +158,7 @@ func (t *Table) CheckReadable(planned value.Column) error {
 }
 
 // hasPredicate reports whether a commit is a DELETE by predicate, whose rowsets alone have no
-// rows. It must not follow rows of a later schema (docs/protocol.md, H94).
+// rows. It must not follow rows of a later schema, whose merge may drop a column that it tests.
 func hasPredicate(parts []txn.PartitionCommit) bool {
 	return slices.ContainsFunc(parts, func(p txn.PartitionCommit) bool {
 		return slices.ContainsFunc(p.Tablets, func(t txn.TabletCommit) bool { return t.Rows == 0 })
@@ -238,7 +238,7 @@ func widens(from, to value.Type) bool {
 }
 
 // sameKeyBytes reports whether a widened value keeps its encoding in the index of keys
-// (docs/format/storage.md).
+// (docs/internals/format/storage.md).
 func sameKeyBytes(from, to value.Type) bool {
 	return from.Kind != value.Date && (from.Kind != value.Decimal || from.Scale == to.Scale)
 }

@@ -71,8 +71,8 @@ func (s *State) registerBackend(c *RegisterBackend) (Result, error) {
 }
 
 // leaveAddress takes a BE's address, at which another one has shown its UUID: an
-// address is not an identity (docs/protocol.md, H56). It has none until it registers
-// again, and counts as dead.
+// address is not an identity. It has none until it registers again, and counts as
+// dead.
 func (s *State) leaveAddress(holder *Backend, to int64) {
 	next := *holder
 	if next.Alive {
@@ -94,7 +94,7 @@ func (s *State) BackendAt(host string, port int) *Backend {
 }
 
 // checkIdentity refuses a BE whose directories are not all those it had, or
-// older than they were (rule 6), unless that is accepted: walLost is what was in a
+// older than they were, unless that is accepted: walLost is what was in a
 // WAL directory, older says that a storage root was put back to an older copy.
 func checkIdentity(old *Backend, c *RegisterBackend) (walLost, older bool, err error) {
 	// Its own UUID stands for all its directories.
@@ -144,7 +144,7 @@ func (s *State) backend(id int64) (*Backend, error) {
 	return nil, doriserr.New(doriserr.NoBackend, "Backend [%d] does not exist", id)
 }
 
-// checkBoot refuses commands of another life than a BE's present one (rule 4).
+// checkBoot refuses commands of another life than a BE's present one.
 func (s *State) checkBoot(id int64, bootEpoch uint64) error {
 	b := s.backends[id]
 	if b == nil {

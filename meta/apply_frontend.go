@@ -30,8 +30,8 @@ func (s *State) registerFrontend(c *RegisterFrontend) (Result, error) {
 			fe.Observer = other.Observer
 			delete(s.frontends, id)
 		default:
-			// An address is not an identity (docs/protocol.md, H56): whoever shows up
-			// there has it, and the other one has none until it registers again.
+			// An address is not an identity: whoever shows up there has it, and the other
+			// one has none until it registers again.
 			next := *other
 			next.Host, next.RaftAddr, next.RPCAddr = "", "", ""
 			s.frontends[id] = &next

@@ -80,7 +80,7 @@ func (s *State) addPartitions(c *AddPartitions) (Result, error) {
 	if err != nil || len(parts) == 0 {
 		return Result{}, err
 	}
-	// A load of any epoch may have asked for them (docs/protocol.md, H101).
+	// A load of any epoch may have asked for them.
 	next.Partitions = slices.Concat(t.Partitions, s.newPartitions(parts, 0))
 	slices.SortFunc(next.Partitions, ByBounds)
 	next.ModIndex = s.index

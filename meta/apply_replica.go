@@ -141,7 +141,7 @@ func (s *State) dropReplica(c *DropReplica) (Result, error) {
 
 // replaceReplicas puts new replicas, which lack everything, in the place of a
 // BE's replicas that are not among those that it still has: it lost a storage
-// root (docs/protocol.md, H13). Whether a version is VISIBLE now is looked at when all are replaced: until then those that
+// root. Whether a version is VISIBLE now is looked at when all are replaced: until then those that
 // are left count for what is lost.
 func (s *State) replaceReplicas(backendID int64, left []int64, wallMs int64) {
 	var changed []int64
@@ -167,7 +167,7 @@ func (s *State) replaceReplicas(backendID int64, left []int64, wallMs int64) {
 }
 
 // takeBack notes that a BE came back with an older copy of its storage, in which
-// partitions are published through the given versions (docs/protocol.md, H13).
+// partitions are published through the given versions.
 func (s *State) takeBack(backendID int64, durable []DurableVersion) {
 	through := map[int64]int64{}
 	for _, v := range durable {

@@ -57,7 +57,7 @@ const defaultRewriteMs = 30 * 24 * 3600 * 1000
 var errNotDue = doriserr.New(doriserr.Conflict, "this step of the schema change is not due")
 
 // beginRewrite raises the schema version, so that only loads that were checked against to
-// join the groups from Since on (docs/protocol.md, H122).
+// join the groups from Since on.
 func (s *State) beginRewrite(t, to *Table, c *AlterTable) (Result, error) {
 	if c.Table.Name != t.Name {
 		return Result{}, doriserr.New(doriserr.Unsupported, "a change that rewrites the table cannot also rename it: use two statements")
@@ -150,7 +150,7 @@ func (s *State) MayCut(t *Table, sh *Shadow) bool {
 func (s *State) cutAwaits(t *Table, sh *Shadow) []*txn.Txn {
 	return s.undecidedIn(t, func(x *txn.Txn) bool {
 		if x.HasWAL() && (x.ID < t.Rewrite.Since || x.CountsAs(sh.Source) != 0) {
-			return true // dead backends included (H122, H123)
+			return true // dead backends included: their WALs will be replayed
 		}
 		owner := s.backends[x.Owner.BackendID]
 		return x.ID < sh.Since && (x.State == txn.Precommitted || owner == nil || owner.Alive)
@@ -158,7 +158,7 @@ func (s *State) cutAwaits(t *Table, sh *Shadow) []*txn.Txn {
 }
 
 // switchAwaits are the transactions that could not commit after the switch, although their
-// clients rely on it (H122, H124).
+// clients rely on it.
 func (s *State) switchAwaits(t *Table) []*txn.Txn {
 	return s.undecidedIn(t, func(x *txn.Txn) bool {
 		return x.HasWAL() && x.ID < t.Rewrite.Since || slices.ContainsFunc(x.Partitions, func(pc txn.PartitionCommit) bool {

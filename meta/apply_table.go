@@ -135,7 +135,7 @@ func (s *State) dropTable(c *DropTable) (Result, error) {
 
 // recycle takes a table out of its database. Its partitions live on until it
 // is erased, so that committed versions are still published and RECOVER finds
-// them (docs/protocol.md, scenarios H27 and H38).
+// them.
 func (s *State) recycle(t *Table, dbName string, force bool, wallMs int64) {
 	if t.Rewrite != nil {
 		t = new(*t)
@@ -291,7 +291,7 @@ func (s *State) truncateTable(c *TruncateTable) (Result, error) {
 }
 
 // CheckOpenGroups refuses while a group of t from before an epoch may still take
-// loads: it is undecided, and its life is not over (rule 11). One that was taken over
+// loads: it is undecided, and its life is not over. One that was taken over
 // for its replay takes none.
 func (s *State) CheckOpenGroups(t *Table, epoch uint64) error {
 	for _, g := range s.book.OpenGroups(t.ID) {

@@ -109,7 +109,7 @@ func (s *State) commitTxn(c *CommitTxn) (Result, error) {
 }
 
 // checkConsidered refuses a DELETE by predicate that would miss the rows of a partition
-// which is newer than it (docs/protocol.md, H95).
+// which is newer than it.
 func (s *State) checkConsidered(x *txn.Txn, bases []txn.Base) error {
 	considered := map[int64]bool{}
 	for _, b := range bases {
@@ -125,8 +125,7 @@ func (s *State) checkConsidered(x *txn.Txn, bases []txn.Base) error {
 }
 
 // present leaves of what a load wrote the replicas that are still there: one of
-// the same backend that took another's place has none of it (docs/protocol.md,
-// H23).
+// the same backend that took another's place has none of it.
 func (s *State) present(parts []txn.PartitionCommit) []txn.PartitionCommit {
 	out := slices.Clone(parts)
 	for i := range out {

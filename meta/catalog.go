@@ -44,7 +44,7 @@ type Table struct {
 	// RANDOM distribution.
 	DistCols []int
 	Buckets  int
-	// HashVersion names the bucket hash (docs/format/bucket.md).
+	// HashVersion names the bucket hash (docs/internals/format/bucket.md).
 	HashVersion  uint8
 	Partitioning Partitioning
 	// Partitions are sorted ByBounds. A partitioned table may have none, and each has its own
@@ -53,8 +53,7 @@ type Table struct {
 	// Dropped are in the order of their drops.
 	Dropped       []*DroppedPartition
 	SchemaVersion int32
-	// Epoch is the table epoch (docs/protocol.md): raised by TRUNCATE and DROP
-	// PARTITION.
+	// Epoch is the table epoch: raised by TRUNCATE and DROP PARTITION.
 	Epoch uint64
 	// Emptied is the epoch that the last TRUNCATE of all partitions began, 0 before the first.
 	Emptied uint64
@@ -237,7 +236,7 @@ type Replica struct {
 	BackendID int64
 	// Cloning says that the replica was added later than its tablet was made and
 	// has not been filled from another one yet: it gets new rows and counts for no
-	// majority (docs/protocol.md, rule 10).
+	// majority.
 	Cloning bool
 }
 
@@ -311,8 +310,8 @@ type RecycledTable struct {
 	Erased                bool
 }
 
-// BackendDir is a directory with an identity of its own (docs/protocol.md,
-// rule 6).
+// BackendDir is a directory with an identity of its own, by which an empty or exchanged disk is
+// noticed.
 type BackendDir struct {
 	UUID string
 	Path string

@@ -13,8 +13,7 @@ import (
 )
 
 // ErrUnknownCommand means that a log entry was written by a newer build. The
-// node must stop: to skip it would let the states of the FEs diverge
-// (docs/protocol.md, scenario H45).
+// node must stop: to skip it would let the states of the FEs diverge.
 var ErrUnknownCommand = errors.New("command of unknown type or newer version")
 
 // EncodeCommand is a command as a raft log entry of a cluster with the feature level: no

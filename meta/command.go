@@ -109,7 +109,7 @@ type AlterTableProps struct {
 }
 
 // RaiseTableEpoch makes new groups of a table use a new epoch, the first step
-// of TRUNCATE (docs/protocol.md, rule 11). Result.Epoch is the new epoch.
+// of TRUNCATE (docs/internals/protocol/tables.md#table-epochs). Result.Epoch is the new epoch.
 type RaiseTableEpoch struct {
 	RequestID [16]byte
 	TableID   int64
@@ -215,7 +215,7 @@ type RegisterBackend struct {
 	Version       string
 	// Dirs are the storage roots and WAL directories that the BE found. A
 	// registered one that is not among them stops the start unless its UUID
-	// is in AcceptLoss (docs/protocol.md, rule 6).
+	// is in AcceptLoss.
 	Dirs       []BackendDir
 	AcceptLoss []string
 	// LastBootEpoch is the highest one that the BE's directories remember. Commands of
@@ -480,17 +480,15 @@ type AddReplica struct {
 
 // DropReplica takes a replica out of its tablet. It is refused (Blocked) unless
 // a majority of those that stay holds every committed version, and what is
-// PRECOMMITTED (docs/protocol.md, rule 10); one that is Cloning may go unless it
-// is the last.
+// PRECOMMITTED; one that is Cloning may go unless it is the last.
 type DropReplica struct {
 	TabletID  int64
 	ReplicaID int64
 	WallMs    int64
 }
 
-// Tick advances the FSM clock (docs/protocol.md, rule 15) and expires what is
-// due. DeltaMs is what the leader of Term measured by its monotonic clock
-// since its last tick in that term.
+// Tick advances the FSM clock and expires what is due. DeltaMs is what the leader
+// of Term measured by its monotonic clock since its last tick in that term.
 type Tick struct {
 	DeltaMs int64
 	Term    uint64

@@ -31,7 +31,7 @@ func (s *State) rewriteOf(partitionID int64) *Rewrite {
 func (s *State) ForgottenDeletes(partitionID int64) int64 { return s.book.Forgotten(partitionID) }
 
 // choose leaves of the rows that a load wrote twice those that count now: the source's
-// until the switch, and the shadow's from the cut on (docs/protocol.md, H120 and H124).
+// until the switch, and the shadow's from the cut on.
 func (s *State) choose(parts []txn.PartitionCommit, precommit bool) []txn.PartitionCommit {
 	var omit []int64
 	for _, pc := range parts {
@@ -52,7 +52,7 @@ func (s *State) choose(parts []txn.PartitionCommit, precommit bool) []txn.Partit
 }
 
 // commitShadowed commits an undecided transaction, and notes which shadows miss it. That
-// alone keeps them true, whatever a backend knew of the job (H121).
+// alone keeps them true, whatever a backend knew of the job.
 func (s *State) commitShadowed(t *txn.Txn, c *txn.Commit) (*txn.Txn, error) {
 	c.Choose = func(parts []txn.PartitionCommit) []txn.PartitionCommit { return s.choose(parts, c.TwoPhase) }
 	c.KeepDeletes = slices.ContainsFunc(t.Tables(), func(u txn.Use) bool { return s.GroupTable(u.TableID).Rewrite != nil })
@@ -66,7 +66,7 @@ func (s *State) commitShadowed(t *txn.Txn, c *txn.Commit) (*txn.Txn, error) {
 		if !sh.follows() {
 			continue
 		}
-		// Copied rows count as the first version too, and would win if they came later (H123).
+		// Copied rows count as the first version too, and would win if they came later.
 		if tied := t.CountsAs(sh.ID) == txn.FirstVersion && !sh.Whole(); tied || !names(t.Partitions, sh.ID) {
 			j := s.noteInRewrite(s.PartitionTable(sh.ID))
 			j.Shadow(sh.ID).Spoiled = true
@@ -85,7 +85,7 @@ func (s *State) noteInRewrite(t *Table) *Rewrite {
 	return next.ownRewrite()
 }
 
-// commitCopy takes each tablet's older rows once (H120).
+// commitCopy takes each tablet's older rows once.
 func (s *State) commitCopy(t *txn.Txn, c *CommitTxn) (*txn.Txn, error) {
 	sh := s.rewriteOf(c.Copied.ShadowID).Shadow(c.Copied.ShadowID)
 	if !sh.follows() || !slices.Contains(sh.Left, c.Copied.TabletID) {

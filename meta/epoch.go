@@ -18,9 +18,9 @@ const idLeap = 1 << 36
 type leap struct{ id, nextID, nextTxn int64 }
 
 // StartEpoch makes metadata go on that went back to an earlier state: a copy was put
-// back, or the frontends that were further are lost (docs/protocol.md, H17). What was
-// done since is unknown, and found out from the backends as far as they know it. The FE
-// with this id is the only one left; the others join again as new ones.
+// back, or the frontends that were further are lost. What was done since is unknown,
+// and found out from the backends as far as they know it. The FE with this id is the
+// only one left; the others join again as new ones.
 func (s *State) StartEpoch(frontend string) {
 	l := leap{id: s.nextID, nextID: s.nextID + idLeap, nextTxn: s.book.NextID() + idLeap}
 	s.leaps = append(s.leaps, l)

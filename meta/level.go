@@ -9,8 +9,8 @@ import (
 // FeatureLevel is the newest feature level that this build knows.
 //
 // Frontends of two builds apply the same log, so what Apply answers, and what it does to
-// the State, depends on the State's feature level and never on the build (docs/protocol.md,
-// H45 and H64). To change it, to correct a mistake as well:
+// the State, depends on the State's feature level and never on the build. To change it, to correct
+// a mistake as well:
 //
 //  1. raise FeatureLevel and say here what the new level brings;
 //  2. do it the new way only `if s.featureLevel >= N`, and keep the old way beside it;

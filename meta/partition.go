@@ -130,8 +130,7 @@ func ByBounds(a, b *Partition) int {
 // trace without tablets stays as long as transactions from before the drop are undecided.
 type DroppedPartition struct {
 	*Partition
-	// Until is the table epoch that the drop began. Rows of earlier ones belong here
-	// (docs/protocol.md, H101).
+	// Until is the table epoch that the drop began. Rows of earlier ones belong here.
 	Until uint64
 	// DroppedMs is the wall clock of the drop, DroppedFSM the FSM's.
 	DroppedMs, DroppedFSM int64

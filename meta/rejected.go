@@ -11,7 +11,7 @@ import (
 
 // The rows that loads filter out of a table t may be kept in t$rejected (docs/contract.md).
 // That is a table like any other, except that no command names it to create, rename, drop or
-// recover it: it follows its owner within the same Apply (docs/protocol.md, H143).
+// recover it: it follows its owner within the same Apply.
 
 // RejectedSuffix ends the name of a table of bad rows. No other name can have a $.
 const RejectedSuffix = "$rejected"

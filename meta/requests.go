@@ -9,7 +9,7 @@ import (
 // Statement is the command of a client's statement, as an FE has it decided. Its
 // attempts may arrive late, often and in any order: it takes effect once at most, and
 // not at all after the FE has stopped to wait for its answer and said so by the Done
-// of another one (docs/protocol.md, rule 5).
+// of another one.
 type Statement struct {
 	// Frontend is the FE's raft server id, BootEpoch that of its registration.
 	Frontend  string

@@ -6,9 +6,9 @@ import (
 	"dorisgo/doriserr"
 )
 
-// Rewrite is a heavy schema change under way (docs/protocol.md, rule 17). Each partition
-// gets a shadow of the new form. Loads write their rows into both, and backends copy the
-// older ones. Then the shadows take the partitions' place.
+// Rewrite is a heavy schema change under way (docs/internals/protocol/tables.md#shadow-partitions).
+// Each partition gets a shadow of the new form. Loads write their rows into both, and backends copy
+// the older ones. Then the shadows take the partitions' place.
 type Rewrite struct {
 	// ID is the log index of the ALTER.
 	ID int64
@@ -124,7 +124,7 @@ func (t *Table) checkNoRewrite() error {
 }
 
 // CheckLayout refuses a read that was planned before a heavy change: it would look for
-// keys in the wrong buckets (docs/protocol.md, H125).
+// keys in the wrong buckets.
 func (t *Table) CheckLayout(planned *Table) error {
 	if planned.SchemaVersion < t.Rewritten {
 		return doriserr.New(doriserr.SchemaChanged, "table %s was rewritten while the statement was planned: run it again", t.Name)

@@ -13,7 +13,7 @@ import (
 	"dorisgo/rpc/metapb"
 )
 
-// The snapshot format (docs/format/snapshot.md): a magic, a version, then
+// The snapshot format (docs/internals/format/snapshot.md): a magic, a version, then
 // framed records, the last of which counts them.
 const (
 	snapshotMagic   = "DGOMETA"

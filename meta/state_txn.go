@@ -60,7 +60,7 @@ func (s *State) UndecidedTxns() []*txn.Txn { return s.book.Undecided() }
 func (s *State) RunningTxns(dbID int64) int { return s.book.Running(dbID) }
 
 // Groups are the unreleased groups with WAL of a BE, dead or alive, by id.
-// Their number is what decommission and DROP BACKEND wait for (rule 10).
+// Their number is what decommission and DROP BACKEND wait for.
 func (s *State) Groups(backendID int64) []*txn.Txn { return s.book.Groups(backendID) }
 
 // LostCount is the number of groups whose loss no operator has acknowledged. Those that have
@@ -107,14 +107,13 @@ func (s *State) DurableThrough(partitionID, backendID int64) int64 {
 	return s.book.Durable(partitionID, backendID)
 }
 
-// GapFree is the version through which a replica holds every committed version
-// (rule 1).
+// GapFree is the version through which a replica holds every committed version.
 func (s *State) GapFree(partitionID, tabletID, backendID int64) int64 {
 	return s.book.GapFree(partitionID, tabletID, backendID)
 }
 
 // LogBase is the version after which a partition's publish log begins: a BE that
-// is behind it needs a clone (rule 2).
+// is behind it needs a clone.
 func (s *State) LogBase(partitionID int64) int64 { return s.book.LogBase(partitionID) }
 
 // BehindLog reports whether a BE is not known to have what a partition's publish

@@ -29,9 +29,8 @@ func (t *Table) GroupInterval() time.Duration {
 	return time.Duration(t.Props.GroupCommitIntervalMs) * time.Millisecond
 }
 
-// Ordered reports whether the order of writes decides between the rows of a key
-// (docs/protocol.md, rule 14). It never changes, so it includes AGGREGATE KEY tables
-// that do not Replace yet.
+// Ordered reports whether the order of writes decides between the rows of a key. It
+// never changes, so it includes AGGREGATE KEY tables that do not Replace yet.
 func (t *Table) Ordered() bool { return t.Keys != DuplicateKeys && t.Sequence() == "" }
 
 // Replaces reports whether the table has a REPLACE or REPLACE_IF_NOT_NULL column.

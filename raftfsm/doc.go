@@ -1,11 +1,10 @@
 // Package raftfsm replicates the state in package meta through Raft: it proposes
 // commands, applies them to the State and keeps log and snapshots on disk.
 //
-// Where to start: node.go (Config, Open), propose.go (the three answers of
-// docs/protocol.md, rule 5), read.go (who may answer for the cluster, rule 15),
-// fsm.go (what raft calls), transport.go (what members say to each other),
-// leader.go (terms and duties), watch.go (the watchdog of the store, scenario H43),
-// identity.go (what a data directory remembers of itself, rule 6).
+// Where to start: node.go (Config, Open), propose.go (the three answers), read.go (who may answer
+// for the cluster), fsm.go (what raft calls), transport.go (what members say to each other),
+// leader.go (terms and duties), watch.go (the watchdog of the store), identity.go (what a data
+// directory remembers of itself).
 //
 // What holds:
 //
@@ -13,13 +12,12 @@
 //     is surely not in the log, or with Unknown. Only the first two are
 //     final.
 //   - Apply touches the State alone and wakes watchers through channels that
-//     never block it (scenario H44).
-//   - A leader's duties start after a Barrier in its term and end with it
-//     (scenario H15).
+//     never block it.
+//   - A leader's duties start after a Barrier in its term and end with it.
 //   - Every wait has a bound: the caller's context or one of Config.
 //   - A leader whose disk hangs falls silent, so that another one is elected
 //     (mute.go, TestFailover); what living members need stays in its log
 //     (progress.go).
 //   - An error or an over-bound call of the store, and a log entry of a newer
-//     build, end the process through Config.Fatal (scenarios H43, H45).
+//     build, end the process through Config.Fatal.
 package raftfsm

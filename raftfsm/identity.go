@@ -13,7 +13,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// The files of a data directory (docs/format/fe-dir.md).
+// The files of a data directory (docs/internals/format/fe-dir.md).
 const (
 	identityFile  = "identity.json"
 	logFile       = "raft.db"
@@ -21,7 +21,7 @@ const (
 )
 
 // identity is what a directory remembers of itself: who it is, never by name
-// or address, and which cluster it belongs to (docs/protocol.md, rule 6).
+// or address, and which cluster it belongs to.
 type identity struct {
 	Format   int    `json:"format"`
 	ServerID string `json:"server_id"`

@@ -29,7 +29,7 @@ func (n *Node) Members() []Member {
 }
 
 // AddNonvoter adds a server that receives the log and does not vote. A server
-// joins so first (docs/protocol.md, scenario H14). Errors are those of Propose.
+// joins so first, since it must not vote before it has the log. Errors are those of Propose.
 func (n *Node) AddNonvoter(ctx context.Context, id string) error {
 	return n.change(ctx, "add_nonvoter", n.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(id), 0, n.enqueueBound(ctx)))
 }

@@ -18,8 +18,7 @@ const (
 )
 
 // mute has a leader fall silent while its disk hangs, so that the others elect one that
-// can store what it is sent (docs/protocol.md, scenario H43). It is safe for concurrent
-// use.
+// can store what it is sent. It is safe for concurrent use.
 type mute struct {
 	// leads reports whether this node leads others. Both are set before use.
 	leads  func() bool

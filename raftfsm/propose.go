@@ -14,7 +14,7 @@ import (
 )
 
 // Propose has a command decided by the group. Its wall clock is filled in. The
-// answer is one of three (docs/protocol.md, rule 5):
+// answer is one of three:
 //
 //   - the FSM's decision: a Result, or an Error with the Result beside it;
 //   - NotLeader: surely not in the log, ask the leader (Leader);

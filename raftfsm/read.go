@@ -12,7 +12,8 @@ import (
 // ReadIndex is the index from which on a State, on whatever node, shows all that was
 // acknowledged before the call. The leader knows it; on others the error is NotLeader.
 // It answers by its lease. If that has lapsed, and always if strong, the terms of a
-// majority prove that it leads, whatever the clocks do (docs/protocol.md, rule 15).
+// majority prove that it leads, whatever the clocks do
+// (docs/internals/protocol/cluster.md#linearizable-reads).
 func (n *Node) ReadIndex(ctx context.Context, strong bool) (uint64, error) {
 	term, index, ok := n.ledAt()
 	switch {

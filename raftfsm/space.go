@@ -28,8 +28,8 @@ func diskUsage(dir string) (free, total uint64, err error) {
 }
 
 // watchSpace refuses proposals while the disk has too little space, so that the
-// log store does not meet a full one (docs/protocol.md, scenario H43), and hands
-// the lead to a member that may have more.
+// log store does not meet a full one, and hands the lead to a member that may have
+// more.
 func (n *Node) watchSpace() {
 	if n.cfg.InMemory {
 		return

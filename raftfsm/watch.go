@@ -20,9 +20,8 @@ type store interface {
 
 // watchedStore watches each call of the store. Raft calls it on its main loop
 // while heartbeats continue beside, so a leader with a hung disk would keep the
-// lead (docs/protocol.md, scenario H43): a call that lasts mutes the node, one that
-// fails or takes longer than the bound ends the process. A failed fsync is never
-// retried.
+// lead: a call that lasts mutes the node, one that fails or takes longer than the
+// bound ends the process. A failed fsync is never retried.
 //
 // A write that found no space is not such a failure: nothing was synced, and
 // ending the process would not make room. Raft gives up the lead when it cannot

@@ -4,5 +4,5 @@
 // Every FE ranks the BEs of a table by the same hash, so that FEs agree
 // without asking each other. A table spreads over the next BEs in its rank only
 // while the leader's hints say that one BE is saturated (Pressure), and never if the
-// order of its groups matters (docs/protocol.md, H34).
+// order of its groups matters.
 package router

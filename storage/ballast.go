@@ -16,8 +16,7 @@ import (
 // (Options.MinFreeBytes) holds back what this engine writes; the ballast is for
 // the rest, other programs and what was begun above the floor. When a root comes
 // to the last of its space, or Pebble finds none, the ballast goes, so that
-// Pebble can continue; it is made again when there is room for it above the floor
-// (docs/protocol.md, H41).
+// Pebble can continue; it is made again when there is room for it above the floor.
 
 const (
 	ballastFile  = "BALLAST"

@@ -19,7 +19,7 @@ import (
 // index of a UNIQUE tablet, with its delete marks; it comes last.
 type CloneRowset struct {
 	// Record is the source's record and Columns its column list, both as
-	// docs/format/rowset.md has them.
+	// docs/internals/format/rowset.md has them.
 	Record, Columns []byte
 	// Bytes is the length of the data: rows in the block codec, or the file.
 	Bytes int64
@@ -44,12 +44,11 @@ type CloneSource struct {
 
 // OpenClone pins what a BE lacks of a tablet whose rowsets can be cut after any
 // of the versions ends, which are ascending and begin with 1. It goes through
-// the version through which the tablet is gap-free here, visible or not
-// (docs/protocol.md, H30), and keeps as much as can be: through a version that ends a
-// rowset here as well, since a replica that comes late after the metadata went back may
-// have versions that no other one has (H69). doriserr.VersionGone
-// says that this is less than least, or that the tablet cannot be told apart from
-// one whose rows are lost, so that another source is needed.
+// the version through which the tablet is gap-free here, visible or not, and keeps as
+// much as can be: through a version that ends a rowset here as well, since a replica
+// that comes late after the metadata went back may have versions that no other one has.
+// doriserr.VersionGone says that this is less than least, or that the tablet cannot be
+// told apart from one whose rows are lost, so that another source is needed.
 //
 // A UNIQUE tablet is cloned whole: what the other BE has may hold dead rows whose
 // marks were swept here.

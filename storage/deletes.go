@@ -14,7 +14,7 @@ import (
 
 // A DELETE in a DUPLICATE or AGGREGATE tablet is an inline rowset with a predicate and no rows.
 // Readers and merges apply it to older rowsets. Compaction visits each older file for it,
-// and then a flush drops it (docs/protocol.md, H82).
+// and then a flush drops it.
 
 // hidden are the predicates that hide rows of rowsets.
 type hidden map[*tablet.Rowset][]block.Predicate

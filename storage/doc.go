@@ -2,7 +2,7 @@
 //
 // A BE has storage roots; each is a directory with an identity, a lock, one
 // Pebble and Parquet files, and a tablet lives in one root. The byte formats are
-// docs/format/storage.md and docs/format/rowset.md.
+// docs/internals/format/storage.md and docs/internals/format/rowset.md.
 //
 // The life of a rowset, what one transaction wrote into one tablet:
 //
@@ -15,41 +15,39 @@
 //	Checksum       rows are summed up, to be compared with other replicas'
 //	Sweep          what was replaced goes, once no reader can need it
 //
-// Invariants, with the rules of docs/protocol.md behind them and the test that
-// fails without each:
+// Invariants, with the test that fails without each (docs/internals/protocol/commit.md has the
+// reasons):
 //
 //   - What WritePending returned is there after a crash; what was published is
 //     there as published or as pending, never half, and DurableVersion never
-//     says more than what survives (rules 1, 2; TestCrash).
+//     says more than what survives (TestCrash).
 //   - Nothing pending is removed but by Abort, by a publish that decided against
-//     it, by a later owner, or by a drop (rules 2, 4; TestOwnerEpochs).
+//     it, by a later owner, or by a drop (TestOwnerEpochs).
 //   - A partition's versions are published without holes, each with an entry
 //     that says which tablets got which rowsets; the same version with other
-//     rowsets is a conflict (rules 1, 12; TestPublish).
+//     rowsets is a conflict (TestPublish).
 //   - Each tablet stands for itself: one that lacks a version has a hole there,
 //     publishes nothing above it and serves no read at or above it; the others
-//     continue (rules 1, 2; TestHoles, TestModel).
-//   - A clone switches in by one batch what was verified, or nothing (rules 2, 13;
-//     TestCloneRefuses, TestCloneCrash).
+//     continue (TestHoles, TestModel).
+//   - A clone switches in by one batch what was verified, or nothing (TestCloneRefuses,
+//     TestCloneCrash).
 //   - A tablet whose replica was removed is not taken for one that never had rows
-//     (rule 12; TestRemoveReplica).
+//     (TestRemoveReplica).
 //   - A rowset whose data does not match its record is never read again once that
 //     was noticed (TestDamage).
-//   - A snapshot reads the same rows as long as it is open (rule 13; TestModel).
+//   - A snapshot reads the same rows as long as it is open (TestModel).
 //   - A file is durable before a record names it, is removed only after a
-//     durable decision, and an unknown one goes to the trash (rule 12;
-//     TestTrace, TestUnknownFiles).
-//   - A root whose Pebble is new or foreign is not opened (rule 12;
-//     TestOpenRefuses).
+//     durable decision, and an unknown one goes to the trash (TestTrace, TestUnknownFiles).
+//   - A root whose Pebble is new or foreign is not opened (TestOpenRefuses).
 //   - After a failed fsync nothing is tried again: a root whose Pebble met one
-//     is out of service (rule 7; TestFaults).
+//     is out of service (TestFaults).
 //   - A root that goes out of service is left while there is another; of what
-//     several roots claim the newest counts (rule 6; TestLoseRoot).
+//     several roots claim the newest counts (TestLoseRoot).
 //   - A UNIQUE tablet shows the same rows at a version on every replica, whatever each
-//     has merged, swept or cloned (H22; TestUniqueModel, TestUniqueCrash).
+//     has merged, swept or cloned (TestUniqueModel, TestUniqueCrash).
 //   - Damage in Pebble costs the replicas that it touches, never a wrong answer or a
 //     Parquet file (repair.go, gaps.go, reindex.go; TestDamagedPebble, TestRepairCrash).
-//   - Pebble never meets a full disk (H41; TestDiskFull).
+//   - Pebble never meets a full disk (TestDiskFull).
 //
 // Start with Engine, then pending.go, replica.go, publish.go, fill.go,
 // snapshot.go, flush.go, compact.go, clonesource.go and clonetarget.go. UNIQUE

@@ -210,8 +210,7 @@ func (e *Engine) Roots() []RootInfo {
 }
 
 // SetBootEpoch records, durably in every root that was not left, the boot epoch that
-// this BE registered with, or to which it has counted on since (docs/protocol.md,
-// rule 6). It refuses to go back.
+// this BE registered with, or to which it has counted on since. It refuses to go back.
 func (e *Engine) SetBootEpoch(_ context.Context, epoch uint64) error {
 	for _, r := range e.roots {
 		if r.left.Load() {

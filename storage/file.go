@@ -15,8 +15,7 @@ import (
 // writeFile makes a rowset's Parquet file, durably: the codec writes it under a
 // temporary name, then come fsync, rename and the directory's fsync. The caller
 // records it afterwards. A failed fsync is never repeated: the file goes and the
-// write fails (docs/protocol.md, section 3). It sets the record's fields that
-// describe the file.
+// write fails. It sets the record's fields that describe the file.
 func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Record, spec *FileSpec) error {
 	return e.makeFile(t, rec.ID, func(tmp string) error {
 		info, err := e.opts.Codec.WriteParquet(ctx, tmp, spec)

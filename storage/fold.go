@@ -16,7 +16,7 @@ import (
 )
 
 // An AGGREGATE tablet stores the rows of loads as they came. Readers and merges fold them:
-// they make one row of all that have the same key (docs/protocol.md, H160).
+// they make one row of all that have the same key.
 
 // Run is a rowset of an AGGREGATE tablet, to be folded with its neighbours.
 type Run struct {

@@ -36,7 +36,7 @@ const (
 	FormatVersion = 1
 )
 
-// identity is the content of a root's IDENTITY file (docs/format/storage.md).
+// identity is the content of a root's IDENTITY file (docs/internals/format/storage.md).
 type identity struct {
 	uuid UUID
 	// bootEpoch is the last one that the BE registered with, 0 before its

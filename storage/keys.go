@@ -6,7 +6,7 @@ import (
 	"dorisgo/storage/rowset"
 )
 
-// The key space of a root's Pebble (docs/format/storage.md). Numbers are
+// The key space of a root's Pebble (docs/internals/format/storage.md). Numbers are
 // big-endian, so that keys sort by them.
 const (
 	keyIdentity  = 'i' // the root's UUID and format version

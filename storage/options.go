@@ -33,11 +33,11 @@ type Options struct {
 	// Now is the wall clock, which ages replaced rowsets and trash.
 	Now func() time.Time
 	// Fatal is told that a root's Pebble met an I/O error, after which nothing
-	// that it acknowledged later could be believed (docs/protocol.md, rule 7).
-	// It is called for the last root in service, and for any during Open: with
-	// others left the engine continues without the root (see Run). The default writes
-	// to standard error and ends the process with code 3. If Fatal returns, the root
-	// stays out of service: each call that needs it fails.
+	// that it acknowledged later could be believed. It is called for the last root in
+	// service, and for any during Open: with others left the engine continues without
+	// the root (see Run). The default writes to standard error and ends the process
+	// with code 3. If Fatal returns, the root stays out of service: each call that
+	// needs it fails.
 	Fatal func(root, msg string)
 
 	// InlineLimitBytes is the size from which a rowset becomes a Parquet file
@@ -89,8 +89,8 @@ type Options struct {
 	MaxVersions int
 	// SyncInterval is how long a publish may wait for its fsync; default 200 ms.
 	SyncInterval time.Duration
-	// StaleSweep is tablet_rowset_stale_sweep_time_sec: how long replaced
-	// rowsets stay readable; default 300 s, negative for not at all.
+	// StaleSweep is how long replaced rowsets stay readable; default 300 s, negative
+	// for not at all.
 	StaleSweep time.Duration
 	// TrashExpire is trash_file_expire_time_sec; default 3 days, negative for
 	// at once.

@@ -20,8 +20,8 @@ import (
 )
 
 // completion turns the pending rowsets of a partial update into whole ones, which are
-// published in their place (docs/protocol.md, H83). Nothing names them before that, so a
-// publish that is cut off starts over.
+// published in their place. Nothing names them before that, so a publish that is cut
+// off starts over.
 type completion struct {
 	e *Engine
 	t *tabletState

@@ -32,11 +32,11 @@ type PendingRowset struct {
 // touches. After an error some may be stored, which Abort removes.
 //
 // A higher owner epoch discards what earlier owners wrote, and their later
-// calls are refused with doriserr.StaleEpoch (docs/protocol.md, rule 4). A
-// rowset that is already there is not written again. doriserr.Conflict says that
-// this BE has another replica of a tablet than the call names. Below the floor of free
-// space the call is refused with doriserr.ExceededLimit, and a tablet that has
-// Options.MaxVersions rowsets takes no more until it was compacted.
+// calls are refused with doriserr.StaleEpoch. A rowset that is already there is not
+// written again. doriserr.Conflict says that this BE has another replica of a tablet
+// than the call names. Below the floor of free space the call is refused with
+// doriserr.ExceededLimit, and a tablet that has Options.MaxVersions rowsets takes no
+// more until it was compacted.
 //
 // A write may come after the publish that names its rowsets: what it brings to a
 // tablet with a hole is then published, in order, before the call returns.

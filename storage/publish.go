@@ -49,9 +49,8 @@ type PublishTablet struct {
 // A repeated publish is not an error. A *HoleError says that an earlier version was
 // not published here; doriserr.Conflict that the version was published with
 // another transaction or other rowsets, so that this replica follows another
-// history (docs/protocol.md, rules 1 and 12); doriserr.StaleEpoch that the
-// partition was dropped, or that the version is so far behind that its entry is
-// no longer kept.
+// history; doriserr.StaleEpoch that the partition was dropped, or that the version
+// is so far behind that its entry is no longer kept.
 func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

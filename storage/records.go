@@ -83,7 +83,7 @@ func decodePartition(b []byte) (r partitionRecord, err error) {
 }
 
 // entryRecord says what one version of a partition brought to one root. No
-// rowsets is as definite an answer as some (docs/protocol.md, rule 1).
+// rowsets is as definite an answer as some.
 type entryRecord struct {
 	txnID   int64
 	rowsets []PublishTablet

@@ -7,13 +7,12 @@ import (
 	"strconv"
 )
 
-// RemoveReplica removes a replica by a decision that is in the metadata log
-// (docs/protocol.md, rule 12). It waits for a flush or compaction of the tablet
-// that is under way. When it returns nothing of it is left in memory or in
-// Pebble, durably, and its files are in the trash, those that a snapshot holds
-// as soon as it lets go; the tablet may come here again as another replica. A
-// replica that is not here is not an error. A call that was cut off is completed by
-// the next start.
+// RemoveReplica removes a replica by a decision that is in the metadata log. It
+// waits for a flush or compaction of the tablet that is under way. When it returns
+// nothing of it is left in memory or in Pebble, durably, and its files are in the
+// trash, those that a snapshot holds as soon as it lets go; the tablet may come
+// here again as another replica. A replica that is not here is not an error. A call
+// that was cut off is completed by the next start.
 //
 // That the replica was here stays known while the partition is, so that no one
 // takes the tablet for one that never had rows.

@@ -17,7 +17,7 @@ type TabletReplica struct {
 	// rows: before a clone it lacks everything.
 	FromClone bool
 	// Whole says that it has everything through the base of a Jump, since that is
-	// where the metadata go on after they went back (docs/protocol.md, H17).
+	// where the metadata go on after they went back.
 	Whole bool
 }
 

@@ -14,7 +14,7 @@ import (
 // one root only: the newest replica has it (replica ids grow), of one replica
 // the higher generation, since what is rebuilt for a lost tablet has a higher
 // one; else the root that the others did not note. What another root claims goes
-// to its trash. (docs/protocol.md, rule 6.)
+// to its trash.
 
 // claim is what a root says of a tablet.
 type claim struct {

@@ -166,8 +166,8 @@ func (e *Engine) openPebble(r *root, create bool) error {
 	return nil
 }
 
-// checkPebble compares Pebble's identity with the directory's (docs/protocol.md,
-// rule 12).
+// checkPebble compares Pebble's identity with the directory's: with an empty or foreign Pebble
+// every file would look unknown.
 func (r *root) checkPebble() error {
 	v, err := r.get(key(keyIdentity))
 	if err != nil {

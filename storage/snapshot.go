@@ -17,8 +17,8 @@ import (
 
 // Snapshot is a tablet at one version. Until Close it pins a Pebble snapshot
 // and its files: what it names stays readable whatever is flushed, replaced or
-// dropped meanwhile (docs/protocol.md, rule 13). It may be read by several
-// goroutines; Close is called once, when they are done.
+// dropped meanwhile. It may be read by several goroutines; Close is called once,
+// when they are done.
 type Snapshot struct {
 	TabletID, PartitionID, Version int64
 

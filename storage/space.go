@@ -48,7 +48,7 @@ func (e *Engine) room(r *root) (free uint64, roomy bool) {
 
 // checkSpace refuses to add bytes to a root if that would take its free space
 // below the floor. reserve allows three quarters of what lies below: commits of
-// acknowledged rows, which free more than they take (docs/protocol.md, H41).
+// acknowledged rows, which free more than they take.
 func (e *Engine) checkSpace(r *root, bytes int64, reserve bool) error {
 	if e.opts.MinFreeBytes < 0 {
 		return nil

@@ -18,7 +18,7 @@ func tabletOfDir(name string) (int64, bool) {
 }
 
 // toTrash moves dir/name into the root's trash, where it stays for TrashExpire:
-// nothing is removed because no record names it (docs/protocol.md, rule 12).
+// nothing is removed because no record names it.
 func (e *Engine) toTrash(r *root, dir, name, why string) error {
 	trash := r.fs.PathJoin(r.path, dirTrash)
 	target := fmt.Sprintf("%d-%s-%s", e.opts.Now().UnixMilli(), why, name)

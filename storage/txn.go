@@ -78,7 +78,7 @@ func (tx *txn) named(t *tabletState, list []PublishTablet) (rowsets []*pendingRo
 
 // PendingTxns are the undecided transactions of which this BE holds something,
 // in order. A starting BE asks for the outcome of each and then publishes or
-// aborts it; nothing else ever removes them (docs/protocol.md, rule 2).
+// aborts it; nothing else ever removes them.
 func (e *Engine) PendingTxns() []int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -19,8 +19,7 @@ func (e *Engine) PublishedVersion(partitionID int64) int64 {
 }
 
 // DurableVersion is the version through which a partition's publishes survive a
-// power failure; the FE keeps the lists of those above it, to send them again
-// (docs/protocol.md, rule 2).
+// power failure; the FE keeps the lists of those above it, to send them again.
 func (e *Engine) DurableVersion(partitionID int64) int64 {
 	e.mu.Lock()
 	p := e.partitions[partitionID]

@@ -6,9 +6,8 @@
 //
 // It decides nothing about data. A replica is added and dropped by a command
 // that the log may refuse, and a clone counts only as far as the BE
-// reports it (docs/protocol.md, rules 1, 2 and 10). A step that is lost
-// is found again in the state: there is nothing to recover after a change of the
-// leader.
+// reports it. A step that is lost is found again in the state: there is nothing to
+// recover after a change of the leader.
 //
 // Start with plan.go, the pure choice of steps, and Scheduler.Lead.
 package tabletsched

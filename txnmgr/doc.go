@@ -1,8 +1,7 @@
 // Package txnmgr drives transactions on the leading FE: it proposes commits to
 // the log, orders the BEs to publish them in version order, records in the log
 // which ones did, and advances the FSM's clock. It decides nothing itself: every
-// step is a command, and only the FSM's answer counts
-// (docs/protocol.md, rules 2, 5, 12).
+// step is a command, and only the FSM's answer counts.
 //
 // Lead runs these duties for one term: it begins after a Barrier in that term
 // and ends with it. What an earlier leader left undone is found in the state,

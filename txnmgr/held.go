@@ -71,7 +71,7 @@ type heldPartition struct {
 	ranks  map[int64]rank
 }
 
-// rank is what a version was published with. All replicas must use the same (rule 14).
+// rank is what a version was published with. All replicas must use the same.
 type rank struct{ countsAs, forget int64 }
 
 func (h *held) of(p unsettled) *heldPartition {

@@ -29,7 +29,7 @@ const (
 //
 // A partition is in one order at a time; what is committed meanwhile goes with its next one,
 // so that orders grow with the load. Partitions share an order only if they wait for the same
-// transactions, so one that is slow or fails holds up no other (docs/protocol.md, rule 2).
+// transactions, so one that is slow or fails holds up no other.
 type publisher struct {
 	m         *Manager
 	backendID int64
@@ -378,7 +378,7 @@ func (p *publisher) report(ctx context.Context, o *order, reply *bepb.PublishRep
 }
 
 // confirmedAll reports whether the BE has published all partitions of t that have rows for it:
-// they may go in different orders (docs/protocol.md, H81). p.mu is held.
+// they may go in different orders. p.mu is held.
 func (p *publisher) confirmedAll(s *meta.State, t *txn.Txn) bool {
 	return !slices.ContainsFunc(t.Partitions, func(pc txn.PartitionCommit) bool {
 		return p.through[pc.PartitionID] < pc.Version && slices.ContainsFunc(pc.Tablets, func(tc txn.TabletCommit) bool {

@@ -28,8 +28,8 @@ const (
 	rewritePause, rewriteBackoff = 50 * time.Millisecond, 10 * time.Second
 )
 
-// Rewriter drives heavy schema changes on the leader (docs/protocol.md, rule 17). All
-// progress is in the log, which also refuses a step that is not due.
+// Rewriter drives heavy schema changes on the leader. All progress is in the log,
+// which also refuses a step that is not due.
 type Rewriter struct {
 	Txns *Manager
 	// Place chooses the backends for an empty partition of a table.

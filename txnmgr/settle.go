@@ -19,7 +19,8 @@ type Held interface {
 }
 
 // Settler lets partitions take rows again whose metadata went back to an earlier state
-// (docs/protocol.md, H17): what was published since is only known to their replicas.
+// (docs/internals/protocol/cluster.md#reconciling-partitions): what was published since is only
+// known to their replicas.
 type Settler struct {
 	Node   Node
 	Held   Held

@@ -25,8 +25,8 @@ const (
 type waiter struct{ uses []txn.Use }
 
 // BeginTurn begins a turn after those who asked before, or renews the turn that the request
-// began (docs/protocol.md, rule 16). It waits up to patience in all for earlier async groups. The
-// state must show all that was acknowledged before the call.
+// began. It waits up to patience in all for earlier async groups. The state must show all
+// that was acknowledged before the call.
 func (m *Manager) BeginTurn(ctx context.Context, c *meta.BeginTxn, patience time.Duration) (meta.Result, error) {
 	ended := m.termEnd()
 	var t *txn.Txn
@@ -96,7 +96,7 @@ func (m *Manager) Abort(ctx context.Context, c *meta.AbortTxn) error {
 }
 
 // proposeInOrder proposes a commit, and again after the turns and the async groups that must
-// precede it (docs/protocol.md, H34). Their lives bound the wait.
+// precede it. Their lives bound the wait.
 func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-chan struct{}) (meta.Result, error) {
 	for {
 		res, err := m.cfg.Node.Propose(ctx, c)

@@ -15,8 +15,8 @@ const (
 )
 
 // proposeSettled is proposeInOrder for a commit that may come between a recovery of the metadata
-// and the settling of its partitions (docs/protocol.md, H17). That is a matter of seconds, so it
-// waits, for at most patience. What it wrote stays meanwhile, since the log knows its transaction.
+// and the settling of its partitions. That is a matter of seconds, so it waits, for at most
+// patience. What it wrote stays meanwhile, since the log knows its transaction.
 func (m *Manager) proposeSettled(ctx context.Context, c meta.Command, ended <-chan struct{}, patience time.Duration) (meta.Result, error) {
 	res, err := m.proposeInOrder(ctx, c, ended)
 	if _, commit := c.(*meta.CommitTxn); !commit || !refusedUnsettled(res, err) {

@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-// HashVersion is the version of the bucket hash (docs/format/bucket.md), kept
+// HashVersion is the version of the bucket hash (docs/internals/format/bucket.md), kept
 // with each table. A change of HashValue or Bucket needs a new version.
 const HashVersion = 1
 
@@ -18,7 +18,7 @@ var (
 	nanBytes8 = binary.LittleEndian.AppendUint64(nil, 0x7ff8000000000000)
 )
 
-// HashValue adds one value to the bucket hash of a row, as docs/format/bucket.md
+// HashValue adds one value to the bucket hash of a row, as docs/internals/format/bucket.md
 // specifies it. The seed is 0 for the first distribution column and the result
 // of the column before for the next.
 func HashValue(seed uint32, t Type, raw []byte, null bool) uint32 {

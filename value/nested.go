@@ -49,7 +49,7 @@ type NestedOptions struct {
 	Lenient bool
 }
 
-// Append appends the canonical token of the value that a text spells (docs/format/block.md).
+// Append appends the canonical token of the value that a text spells (docs/internals/format/block.md).
 // That of a nested type is the stored value. On error, a *ConvError, dst comes back unchanged.
 func (s *Shape) Append(dst, text []byte, o NestedOptions) ([]byte, error) {
 	if !utf8.Valid(text) {

@@ -24,7 +24,7 @@ const (
 
 // leased runs work unless another owner holds a lease on the snapshot, which is
 // doriserr.Blocked. Everybody writes a lease before looking for others, so of two at least
-// one sees the other, even across clusters (docs/protocol.md, H112).
+// one sees the other, even across clusters.
 func (r Repository) leased(ctx context.Context, snapshot, owner string, work func(context.Context) error) (err error) {
 	end := time.Now().Add(leaseWork)
 	ctx, cancel := context.WithDeadline(ctx, end)

@@ -1,5 +1,5 @@
 // Package backup is a backend's part of backups: it reads and writes repositories
-// (docs/format/backup.md). Package fe/backup gives the orders.
+// (docs/internals/format/backup.md). Package fe/backup gives the orders.
 //
 // Invariants:
 //   - An object's name stands for its content, so snapshots share objects.

@@ -36,8 +36,8 @@ func (s *source) checkKept() error {
 }
 
 // keepBadRows stores the bad rows of a load that has passed its checks, or the row of a load
-// that has no other. They go first, and under the load's own request id
-// (docs/protocol.md, H140 and H141).
+// that has no other. They go first, and under the load's own request id: a client that hears of
+// success keeps no copy, and a repeat must not store them twice.
 func (l *request) keepBadRows(ctx context.Context, src *source, async bool) error {
 	bad := src.bad
 	if bad == nil || bad.Len() == 0 && bad.Omitted() == 0 {

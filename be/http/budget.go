@@ -15,9 +15,8 @@ import (
 const smallShare = 64 << 10
 
 // budget is the memory that the bodies of all loads of this node may take while
-// they wait to become complete, in bytes (docs/protocol.md, rule 9). A quarter of
-// it is for small loads alone: however many senders of large bodies take their
-// time, small loads find room.
+// they wait to become complete, in bytes. A quarter of it is for small loads alone:
+// however many senders of large bodies take their time, small loads find room.
 type budget struct {
 	small, bulk pool
 	total       int64

@@ -10,7 +10,7 @@
 // Invariants:
 //   - No transaction is begun and no group joined before every header was
 //     checked and the client authenticated.
-//   - A load joins a group whole or not at all (docs/protocol.md, rule 9).
+//   - A load joins a group whole or not at all, since a group cannot take half of one back.
 //   - Total = loaded + filtered + unselected in every reply of a load that
 //     succeeded; a failed load reports no loaded row.
 //   - No password is ever logged or sent back.

@@ -210,8 +210,8 @@ func setMode(h *head, _, v string, _ Limits) error {
 	return invalid("group_commit can only be [async_mode, sync_mode, off_mode], found: %s", v)
 }
 
-// reservedPrefix starts the labels of groups; clients may not use it
-// (docs/protocol.md, rule 3).
+// reservedPrefix starts the labels of groups; clients may not use it, or a replay could take their
+// load for its group.
 const reservedPrefix = "group_commit_"
 
 var labelRule = regexp.MustCompile(`^[\-_A-Za-z0-9:]{1,128}$`)

@@ -86,8 +86,7 @@ type Blocks interface {
 // GroupLoad is one load for group commit, already filtered.
 type GroupLoad struct {
 	Plan *Plan
-	// RequestID is the same over every hop and retry of this request
-	// (docs/protocol.md, rule 5).
+	// RequestID is the same over every hop and retry of this request.
 	RequestID [16]byte
 	Token     Token
 	// Async asks for async_mode. The callee may run the load as sync (disk
@@ -98,7 +97,7 @@ type GroupLoad struct {
 	// Own is set instead of Block for a load that outgrew
 	// group_commit_data_bytes: it runs as sync in a group of its own, streamed
 	// into pending rowsets, and never joins another group. An error of Own.Next
-	// aborts that group (docs/protocol.md, rule 9).
+	// aborts that group.
 	Own Blocks
 	// ContentLength is the announced body size in bytes, -1 for a chunked body:
 	// the hint for WAL space.

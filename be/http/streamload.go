@@ -145,7 +145,7 @@ func (l *request) loadBy(ctx context.Context, deadline time.Time) {
 	if err := l.load(ctx); err != nil {
 		switch {
 		case doriserr.Is(err, doriserr.Unknown):
-			// It may have happened: never Fail (docs/protocol.md, rule 5).
+			// It may have happened: never Fail, or the client would load it again.
 			l.out.fail(err)
 			l.out.status = statusUnknown
 		case !time.Now().Before(deadline) && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)):

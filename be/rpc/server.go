@@ -52,9 +52,8 @@ type Server struct {
 	orders orders
 }
 
-// orders refuses what a deposed leader sends (docs/protocol.md, rule 12).
-// Publish needs no memory across restarts: the storage compares transaction
-// and rowsets of each version.
+// orders refuses what a deposed leader sends. Publish needs no memory across
+// restarts: the storage compares transaction and rowsets of each version.
 type orders struct {
 	mu        sync.Mutex
 	metaEpoch uint64

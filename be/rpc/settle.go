@@ -9,7 +9,7 @@ import (
 )
 
 // Settle removes what the storage holds of a transaction for nothing, as the
-// leader's word about its outcome allows (docs/protocol.md, rule 2).
+// leader's word about its outcome allows.
 func Settle(ctx context.Context, e *storage.Engine, o *fepb.Outcome) error {
 	gone := o.Gone
 	switch txn.State(o.State) {

@@ -10,7 +10,7 @@ import (
 )
 
 // During a heavy schema change a transaction writes its rows in both forms, and the log
-// chooses at the commit (docs/protocol.md, rule 17).
+// chooses at the commit.
 
 // ShadowTable is a table whose rows all go into a shadow.
 func ShadowTable(job *meta.Rewrite, shadow *meta.Shadow) *meta.Table {
@@ -20,7 +20,7 @@ func ShadowTable(job *meta.Rewrite, shadow *meta.Shadow) *meta.Table {
 }
 
 // withoutMirror is for a partial update or a predicate, which cannot be applied to a shadow
-// that lacks the older rows. Its commit makes the job start the partition over (H121).
+// that lacks the older rows. Its commit makes the job start the partition over.
 func (w *write) withoutMirror() error {
 	if w.job.Blocks() {
 		return doriserr.New(doriserr.Blocked, "insert table %d is blocked on schema change", w.t.ID)
@@ -80,7 +80,7 @@ func (w *write) writeShadows(ctx context.Context, rows *block.Block, sources []b
 }
 
 // buildShadow makes a rowset even if Convert has left no row, or the commit would seem to
-// have missed the shadow (H121).
+// have missed the shadow.
 func (w *write) buildShadow(ctx context.Context, t *meta.Table, rows *block.Block) ([]builtRowset, error) {
 	if rows.Rows() > 0 {
 		return w.build(ctx, t, rows)
@@ -99,7 +99,7 @@ func (w *write) switched(ctx context.Context) bool {
 	return w.t.Successor != nil
 }
 
-// forward writes rows of the old form into a table that has the new one (H124).
+// forward writes rows of the old form into a table that has the new one.
 func (w *write) forward(ctx context.Context, rows *block.Block) error {
 	if w.mirror == nil {
 		w.mirror = newWrite(w.s, w.tx, w.t.Successor, w.replay, w.stream)

@@ -19,9 +19,8 @@ const (
 	coverTries = 5
 )
 
-// Cover returns t, or a later state of it, with a partition for each row (docs/protocol.md,
-// H100). epoch is that of the rows' transaction, or 0 for the epoch of the table returned.
-// An error is definite.
+// Cover returns t, or a later state of it, with a partition for each row. epoch is that of the
+// rows' transaction, or 0 for the epoch of the table returned. An error is definite.
 func (s *Sink) Cover(ctx context.Context, t *meta.Table, epoch uint64, rows *block.Block) (*meta.Table, error) {
 	for try := 0; t.Partitioned(); try++ {
 		needed, err := partition.Needed(t, epochOf(t, epoch), rows)
@@ -66,7 +65,7 @@ func (s *Sink) grown(ctx context.Context, t *meta.Table, parts []*meta.Partition
 	return s.Catalog.Placed(ctx, t, 0), err
 }
 
-// Each tablet of a commit takes room in the log, which all tables share (docs/protocol.md, H106).
+// Each tablet of a commit takes room in the log, which all tables share.
 const (
 	freeTablets   = 256
 	pacePerTablet = 100 * time.Microsecond

@@ -17,7 +17,7 @@ const (
 	// what the majority took.
 	graceLeast, graceMost = 100 * time.Millisecond, 5 * time.Second
 	// lateLimit is how long a write that is late may continue. One that ends in
-	// this time closes the hole that its commit noted (docs/protocol.md, H33).
+	// this time closes the hole that its commit noted.
 	lateLimit = 60 * time.Second
 	// lateBytes bounds what is kept in memory for late writes to one backend:
 	// beyond it the backend gets nothing and needs a clone.

@@ -175,7 +175,7 @@ func (w *write) partID(tablet int64) (rowset.ID, error) {
 	if _, err := io.ReadFull(w.s.random, id[:]); err != nil {
 		return id, fmt.Errorf("cannot create a rowset id: %w", err)
 	}
-	// Replicas can tell what they have of a group that the metadata forgot (docs/protocol.md, H70).
+	// Replicas can tell what they have of a group that the metadata forgot.
 	if group, ok := txn.GroupID(w.tx.Label); ok {
 		copy(id[:8], group[:])
 	}

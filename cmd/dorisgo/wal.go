@@ -22,7 +22,7 @@ func walCommand() *cobra.Command {
 	}, func(_ *cobra.Command, files []string) (any, error) { return salvageWAL(files[0], accept) })
 	salvage.Flags().BoolVar(&accept, "accept-loss", false, "give up what is lost, and let the backend commit the rest")
 	c.AddCommand(walListCommand(), walExportCommand(), output.Result(&cobra.Command{
-		Use: "inspect FILE…", Short: "Print header, frames and records as docs/format/wal.md describes them", Args: cobra.MinimumNArgs(1),
+		Use: "inspect FILE…", Short: "Print header, frames and records as docs/internals/format/wal.md describes them", Args: cobra.MinimumNArgs(1),
 		Example: "  dorisgo wal inspect /data/be/wal/tmp/*.damaged",
 	}, func(_ *cobra.Command, files []string) (any, error) { return inspectWALs(files) }), salvage)
 	return c

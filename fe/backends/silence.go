@@ -22,7 +22,7 @@ const (
 
 // Silence finds backends that give this frontend no sign of life. A process that stands
 // still, a machine without power and a cut link break no connection, and loads that went
-// there would wait until the backend counts as dead (docs/protocol.md, H71).
+// there would wait until the backend counts as dead.
 type Silence struct {
 	// Ask returns without an error if a backend has answered.
 	Ask func(ctx context.Context, be *meta.Backend) error

@@ -3,7 +3,7 @@
 //
 // A job is a series of attempts, each of which starts from the beginning and takes effect in
 // one step: a backup by writing its manifest, a restore by meta.CommitRestore. So nothing has
-// to be resumed or undone after a crash (docs/protocol.md, H110 to H114).
+// to be resumed or undone after a crash.
 package backup
 
 import (

@@ -86,8 +86,7 @@ func (s *Session) rename(from, to ddl.TableName) (meta.Rename, error) {
 const catalogWait = 5 * time.Second
 
 // answerAltered answers once the backends know of a change. They plan Stream Loads by their
-// own copies of the catalog, and would drop a field for a column that they do not know yet
-// (docs/protocol.md, H92).
+// own copies of the catalog, and would drop a field for a column that they do not know yet.
 func (s *Session) answerAltered(ctx context.Context, w *mysql.ResultWriter) error {
 	var index uint64
 	var backends []*meta.Backend

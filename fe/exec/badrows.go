@@ -74,7 +74,8 @@ func (s *Session) warnOfLosses(res *insert.Result) {
 }
 
 // keepBadRows stores the bad rows of an INSERT that has passed its checks. They go first, and
-// under the statement's own request id (docs/protocol.md, H140 and H141).
+// under the statement's own request id: a client that hears of success keeps no copy, and a repeat
+// must not store them twice.
 func (s *Session) keepBadRows(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, bad *badrows.List) error {
 	if bad == nil {
 		return nil
@@ -146,7 +147,7 @@ func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
 }
 
 // trim erases the days that are too old, then the oldest past ones while r is too large. If
-// that is not enough, r takes no more rows (docs/protocol.md, H144).
+// that is not enough, r takes no more rows.
 func (s *Server) trim(ctx context.Context, r *meta.Table, limits meta.BadRows, now time.Time) error {
 	old, errOld := partition.Ended(r, now.AddDate(0, 0, -int(limits.Days())))
 	past, errPast := partition.Ended(r, now)

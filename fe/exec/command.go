@@ -184,8 +184,8 @@ func (s *Session) change(ctx context.Context, w *mysql.ResultWriter, c meta.Comm
 }
 
 // truncate empties partitions. The new epoch makes BEs seal the groups of before;
-// when those are decided the partitions are replaced (docs/protocol.md, rule
-// 11). Until then it is asked again, each time as a new request.
+// when those are decided the partitions are replaced. Until then it is asked again, each time as a
+// new request.
 func (s *Session) truncate(ctx context.Context, st *ddl.TruncateTable, w *mysql.ResultWriter) error {
 	_, t, err := s.tableOf(st.Name)
 	if err != nil {

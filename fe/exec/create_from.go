@@ -43,8 +43,8 @@ func (s *Session) createTableLike(st *ddl.CreateTableLike) (meta.Command, error)
 	return s.createTable(def)
 }
 
-// createTableAs creates a table, fills it, and drops it if that fails
-// (docs/protocol.md, H75).
+// createTableAs creates a table, fills it, and drops it if that fails. It drops by id, since the
+// name may be another table's by then.
 func (s *Session) createTableAs(ctx context.Context, id [16]byte, st *ddl.CreateTableAs, w *mysql.ResultWriter) error {
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
 	defer cancel()

@@ -7,7 +7,7 @@ import (
 )
 
 // catchUp comes before the session reads the state, privileges included, so that it sees
-// what was acknowledged before, on whatever FE (docs/protocol.md, rule 15).
+// what was acknowledged before, on whatever FE.
 func (s *Session) catchUp(ctx context.Context) error {
 	return s.srv.Node.CatchUp(ctx, s.vars.Bool("enable_strong_consistency_read"))
 }

@@ -356,7 +356,7 @@ func (s *Session) mode(t *meta.Table, h *insert.Header, expressions bool) meta.C
 }
 
 // send gives a load to a BE. It goes to another BE only while it is certain
-// that none has taken it (docs/protocol.md, rule 5).
+// that none has taken it: one that died may still replay it from its WAL.
 func (s *Session) send(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	if deadline, ok := ctx.Deadline(); ok {
 		item.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)

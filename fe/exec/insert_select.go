@@ -78,8 +78,7 @@ func notStored(err error) error {
 	return err
 }
 
-// commitError words the failure of a load that may have been committed
-// (docs/protocol.md, rule 5).
+// commitError words the failure of a load that may have been committed.
 func commitError(err error, db, label string) error {
 	switch doriserr.KindOf(err) {
 	case doriserr.Unknown, doriserr.Timeout, doriserr.Canceled:
@@ -118,8 +117,7 @@ func (c *collector) block(b *block.Block) error {
 func (c *collector) end() error { return nil }
 
 // backendInsert has the coordinator of a query write the result into a table. Each
-// attempt is a transaction of its own, and only one is ever ordered to commit
-// (docs/protocol.md, H72).
+// attempt is a transaction of its own, and only one is ever ordered to commit.
 type backendInsert struct {
 	session *Session
 	target  *cachedTarget

@@ -16,8 +16,7 @@ import (
 // filePiece is how many bytes of a client's file go to the BE in one message.
 const filePiece = 256 << 10
 
-// loadData passes a client's file to a BE as the body of a Stream Load
-// (docs/protocol.md, H76).
+// loadData passes a client's file to a BE as the body of a Stream Load.
 func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w *mysql.ResultWriter) error {
 	if s.txn != nil {
 		return doriserr.New(doriserr.Unsupported, "LOAD DATA is not supported inside a transaction: COMMIT or ROLLBACK first")

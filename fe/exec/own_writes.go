@@ -14,7 +14,7 @@ import (
 )
 
 // ownWrites are a session's transactions that it has not seen visible. The last one does not
-// stand for the others: a later group may be visible first (docs/protocol.md, H133).
+// stand for the others: a later group may be visible first.
 type ownWrites struct {
 	list []ownWrite
 	// pruneAt is the length at which those that are visible are dropped.
@@ -99,7 +99,7 @@ func (s *Session) unseen(r *session.Reads, tables ...*meta.Table) (ids []int64) 
 }
 
 // awaitWrites comes between catching up and reading tables: it waits until the writes that
-// read_own_writes and read_after_txn name are visible here (docs/protocol.md, rule 18).
+// read_own_writes and read_after_txn name are visible here.
 func (s *Session) awaitWrites(ctx context.Context, tables ...*meta.Table) error {
 	r, err := s.reads()
 	if err != nil {

@@ -39,8 +39,8 @@ func (s *Session) alterBy(ctx context.Context, c meta.Command, w *mysql.ResultWr
 	return s.answerAltered(ctx, w)
 }
 
-// dropPartitions answers once no group takes rows for the partitions any more
-// (docs/protocol.md, H102).
+// dropPartitions answers once no group takes rows for the partitions any more, so that rows sent
+// afterwards cannot end up in the recycle bin.
 func (s *Session) dropPartitions(ctx context.Context, st *ddl.DropPartitions, w *mysql.ResultWriter) error {
 	_, t, err := s.tableOf(st.Name)
 	if err != nil {

@@ -153,7 +153,7 @@ func (s *Session) findLoad(ctx context.Context, id int64, find func(*meta.State)
 
 // findToken lists the transactions that have a token, in any table. For tables without one it
 // lists those that may have it, since "not stored" would invite the client to load again under
-// a new one (H156).
+// a new one.
 func (s *Session) findToken(ctx context.Context, db *meta.Database, key uint64) ([]*loadStatus, error) {
 	mine := s.rights()
 	look := func() (stored, open []*loadStatus) {

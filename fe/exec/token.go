@@ -19,8 +19,8 @@ func (s *Session) tokenKey(comment uint64) uint64 {
 	return s.vars.NextToken()
 }
 
-// checkToken takes the first look at a statement's token (docs/protocol.md, rule 19). It
-// returns the answer to a repeat whose rows are visible, and otherwise nil.
+// checkToken takes the first look at a statement's token. It returns the answer to
+// a repeat whose rows are visible, and otherwise nil.
 func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMode) (*bepb.LoadReply, error) {
 	if st.token.Key == 0 {
 		return nil, nil

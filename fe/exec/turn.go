@@ -47,7 +47,7 @@ type turnRequest struct {
 }
 
 // turn is one attempt at a change: a transaction during which nobody else commits into the
-// tables that it reads (docs/protocol.md, rule 16). It belongs to one goroutine.
+// tables that it reads. It belongs to one goroutine.
 type turn struct {
 	srv     *Server
 	request *fepb.BeginRequest
@@ -323,7 +323,7 @@ func (t *turn) note(replies ...*bepb.LoadReply) error {
 }
 
 // decide commits the turn. Only an abort proves a failure: a commit that was refused or not
-// answered may have another attempt on its way (docs/protocol.md, H80).
+// answered may have another attempt on its way.
 func (t *turn) decide(ctx context.Context) (*fepb.CommitReply, error) {
 	out, err := peer.Ask(ctx, t.srv.Leader(), fepb.FrontendClient.Commit, &t.commit)
 	if err == nil {

@@ -110,7 +110,8 @@ func (s *Server) dropExpired(ctx context.Context, table int64, now time.Time) er
 // clockSlack is how far the leader's clock may be ahead of a backend's last heartbeat.
 const clockSlack = time.Minute
 
-// checkClock refuses a time that most backends have not reached (docs/protocol.md, H105).
+// checkClock refuses a time that most backends have not reached: a leader whose clock is ahead
+// would drop partitions early.
 func (s *Server) checkClock(now time.Time) error {
 	all, agree := 0, 0
 	s.Node.View(func(st *meta.State) { all = len(st.Backends()) })

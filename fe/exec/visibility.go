@@ -13,7 +13,7 @@ import (
 
 // holdsUp is the transaction that a reader of transaction id still has to wait for, nil if
 // it sees all that it ever will. An error means that waiting is pointless: for now if its kind
-// is Blocked, and otherwise for good (docs/protocol.md, rule 18).
+// is Blocked, and otherwise for good.
 func holdsUp(st *meta.State, id int64) (*txn.Txn, error) {
 	t := st.Txn(id)
 	switch {

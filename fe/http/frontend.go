@@ -48,7 +48,7 @@ type Frontend interface {
 	// WalSizes are the numbers of WAL files for each BE. An empty list asks for
 	// all BEs; an unknown BE is an error with the text
 	// `Backend does not exist[host:port]`. A BE that does not answer is an error,
-	// never a zero (docs/protocol.md, rule 10).
+	// never a zero, since it may hold acknowledged rows.
 	WalSizes(ctx context.Context, backends []HostPort) ([]WalSize, error)
 	// CheckDecommission says why BEs cannot all be decommissioned; an unknown one is
 	// the same error as for WalSizes.

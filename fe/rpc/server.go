@@ -137,8 +137,8 @@ func (s *Server) notLeader() error {
 
 // lead refuses what only the leader may answer. An FE that was elected and has
 // not passed the barrier of its term would answer from an old or empty state: a
-// BE would hear that its life is over, or that its cluster is another one
-// (docs/protocol.md, rule 12, H15). It asks again.
+// BE would hear that its life is over, or that its cluster is another one.
+// It asks again.
 func (s *Server) lead() error {
 	if _, ready := s.node.Ready(); ready {
 		return nil
@@ -147,7 +147,7 @@ func (s *Server) lead() error {
 }
 
 // current refuses to say what a BE acts upon for good, unless this FE has passed the
-// barrier of its term and proved that it still leads (docs/protocol.md, H15).
+// barrier of its term and proved that it still leads.
 func (s *Server) current(ctx context.Context) error {
 	if _, err := s.node.ReadIndex(ctx, true); err != nil {
 		return s.fail(err)

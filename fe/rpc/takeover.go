@@ -43,7 +43,8 @@ func (s *Server) TakeOver(ctx context.Context, r *fepb.TakeOverRequest) (*fepb.T
 
 // group is the transaction of a group whose WAL a backend has, nil if there is none. One
 // that began after the moment to which the metadata went back begins again under its label,
-// or is VISIBLE, without an id, if replicas had published it (docs/protocol.md, H70).
+// or is VISIBLE, without an id, if replicas had published it
+// (docs/internals/protocol/cluster.md#forgotten-groups).
 func (s *Server) group(ctx context.Context, r *fepb.TakeOverRequest) (t *txn.Txn, err error) {
 	id, isGroup := txn.GroupID(r.Label)
 	var table *meta.Table

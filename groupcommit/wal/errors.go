@@ -8,7 +8,7 @@ import (
 // The decisions that a caller makes by an error.
 var (
 	// ErrDead: a write or fsync of this file failed once; it takes nothing any
-	// more (docs/protocol.md, rule 7).
+	// more, since a later fsync may succeed on lost pages.
 	ErrDead = errors.New("wal: file is closed for ever after a failed write")
 	// ErrClosed: the file was sealed.
 	ErrClosed = errors.New("wal: file is sealed")

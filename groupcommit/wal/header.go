@@ -29,8 +29,8 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Header is everything that a replay must know about a file without asking
-// anybody (docs/protocol.md, rule 8). The FSM knows the group by its label, which
-// is random and refused from clients.
+// anybody. The FSM knows the group by its label, which is random and refused from
+// clients.
 type Header struct {
 	ClusterID   string
 	MetaEpoch   uint64
@@ -45,14 +45,12 @@ type Header struct {
 	TableID       int64
 	TableEpoch    uint64
 	SchemaVersion int32
-	// Ordered says that the table's groups commit in opening order
-	// (docs/protocol.md, rule 14), in replay too.
+	// Ordered says that the table's groups commit in opening order, in replay too.
 	Ordered bool
 	// Columns are the table's columns as the blocks of this file hold them. The file
 	// keeps neither Key nor Default.
 	Columns []value.Column
-	// Facts are settings that the rows were made under (time_zone, ...), for
-	// the converter and for people.
+	// Facts are named notes about the file. Only a salvaged one has any: what it lost.
 	Facts []Fact
 	// CreatedMs is the wall clock at creation, for ages in metrics.
 	CreatedMs int64

@@ -44,7 +44,7 @@ type identity struct {
 	bootEpoch uint64
 }
 
-// DirInfo is a directory's identity (docs/protocol.md, rule 6).
+// DirInfo is a directory's identity, by which an empty or exchanged disk is noticed.
 type DirInfo struct {
 	UUID      string
 	Path      string

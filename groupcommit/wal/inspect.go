@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Inspection is what a file holds in the terms of docs/format/wal.md. Offsets are in bytes.
+// Inspection is what a file holds in the terms of docs/internals/format/wal.md. Offsets are in bytes.
 type Inspection struct {
 	File string `json:"file"`
 	// Header is nil if it cannot be read.

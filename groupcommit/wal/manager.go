@@ -86,9 +86,8 @@ func (m *Manager) Counters() Counters {
 }
 
 // Open opens the directories, makes those that do not exist, and gives an
-// identity to those that are empty and have none (docs/protocol.md, rule 6:
-// whether a new identity may be used is the FSM's decision, see Dirs). Each
-// directory is locked until Close.
+// identity to those that are empty and have none (whether a new identity may be
+// used is the FSM's decision, see Dirs). Each directory is locked until Close.
 func Open(fs vfs.FS, paths []string, opts Options) (*Manager, error) {
 	if len(paths) == 0 {
 		return nil, errors.New("no wal directory is configured")
@@ -225,8 +224,8 @@ func (m *Manager) RemoveTable(dbID, tableID int64) {
 }
 
 // Remove unlinks a file and makes that durable: only then may its group be
-// released (docs/protocol.md, rule 3). A file that is gone already is no error.
-// The caller has the FSM's word that the group is COMMITTED, VISIBLE or empty.
+// released. A file that is gone already is no error. The caller has the FSM's word
+// that the group is COMMITTED, VISIBLE or empty.
 func (m *Manager) Remove(path string) error {
 	if err := m.fs.Remove(path); err != nil && !oserror.IsNotExist(err) {
 		return fmt.Errorf("cannot remove wal file: %w", err)

@@ -267,8 +267,7 @@ func (m *Manager) Restore(ctx context.Context) (files []FileInfo, err error) {
 
 // Groups are the labels of the groups whose rows may be in a file here, in place
 // or set aside. A file is made before its group begins, so one of this backend that
-// is not decided and not among them has lost what was acknowledged from it
-// (docs/protocol.md, H28).
+// is not decided and not among them has lost what was acknowledged from it.
 func (m *Manager) Groups(ctx context.Context) ([]string, error) {
 	files, err := m.Scan(ctx)
 	if err != nil {

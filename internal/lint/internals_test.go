@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -70,5 +72,36 @@ func TestMutationsNameRules(t *testing.T) {
 				t.Errorf("mutation %q: docs/internals/protocol has no rule %s", m.rule, name)
 			}
 		}
+	}
+}
+
+var (
+	numberedRule = regexp.MustCompile(`(?://|#) .*(?:(?:\(|, |[Ss]cenarios? )H\d+[).,:]|(?:\(|, )rules? \d+[).,;])`)
+	citedPage    = regexp.MustCompile(`(docs/(?:internals|format|protocol)[\w/-]*(?:\.md)?)(?:#([\w-]+))?`)
+)
+
+// A comment gives its reason in place. It may also point to a page or to a rule's name, but not
+// to a rule's number, which tells the reader nothing.
+func TestSourcesCiteWhatExists(t *testing.T) {
+	rules := protocolRules(t)
+	err := fs.WalkDir(repository, ".", func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !slices.Contains([]string{".go", ".proto", ".sh"}, path.Ext(file)) {
+			return err
+		}
+		source := read(t, file)
+		for _, comment := range numberedRule.FindAllString(source, -1) {
+			t.Errorf("%s cites a number; give the reason or the rule's name: %s", file, comment)
+		}
+		for _, c := range citedPage.FindAllStringSubmatch(source, -1) {
+			page, anchor := path.Clean(c[1]), c[2]
+			_, err := fs.Stat(repository, page)
+			if err != nil || path.Base(path.Dir(page)) == "protocol" && anchor != "" && rules[anchor] == "" {
+				t.Errorf("%s cites %s, which does not exist", file, c[0])
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -20,15 +20,15 @@ type Commit struct {
 	TwoPhase           bool
 	PrecommitTimeoutMs int64
 	// Ordered is set for UNIQUE KEY tables without a sequence column, Sequenced for those
-	// with one (rule 14).
+	// with one.
 	Ordered, Sequenced bool
 	// Targets take their place in a turn, by partition id. The caller has checked that
 	// the partitions exist.
 	Targets map[int64]Target
-	// Choose, if set, returns those of the written partitions that count (rule 17).
+	// Choose, if set, returns those of the written partitions that count.
 	Choose func([]PartitionCommit) []PartitionCommit
 	// Oldest ranks the rows before all others. KeepDeletes forgets no more deletes, since
-	// such rows may still come (H123).
+	// such rows may still come.
 	Oldest, KeepDeletes bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
@@ -56,15 +56,15 @@ type CommitPlacement interface {
 }
 
 // Commit decides COMMITTED and gives each partition that got rows its next
-// version. It demands a gap-free majority of every tablet's present replicas
-// (rule 1); without one the transaction stays as it is and may be committed
+// version. It demands a gap-free majority of every tablet's present replicas;
+// without one the transaction stays as it is and may be committed
 // later. A repeat gets the decision again. A transaction without rows is
 // VISIBLE at once.
 //
 // Rows of partitions that were truncated after the load began are left out and
-// counted (rule 11). Any other partition that is gone is SchemaChanged: the rows may
-// belong into one that is there now, so the owner builds them again. On errors the transaction, if it is
-// known, is returned beside the error.
+// counted. Any other partition that is gone is SchemaChanged: the rows may belong into one that is
+// there now, so the owner builds them again. On errors the transaction, if it is known, is returned
+// beside the error.
 //
 // Once a transaction is PRECOMMITTED its client decides, whoever wrote it: a
 // commit that a backend sends is refused. Its rows count all or not at all: if

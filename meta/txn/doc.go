@@ -10,19 +10,19 @@
 // window.go how long it is kept.
 //
 // What holds after every call (each is checked by the model test of package meta,
-// meta/model_test.go; the rules are those of docs/protocol.md):
+// meta/model_test.go; docs/internals/protocol has the reasons):
 //
-//   - A decision is final and repeated to whoever asks again (rule 5).
+//   - A decision is final and repeated to whoever asks again.
 //   - A label belongs to at most one transaction that is not ABORTED.
 //   - A group with a WAL is never aborted by time-out, lost heartbeat or a
-//     restart, and outlives labels until it is released (rules 3 and 4).
+//     restart, and outlives labels until it is released.
 //   - A PRECOMMITTED transaction is decided by its client or by time-out, never
 //     by the backend that wrote it.
-//   - Commands of an older boot or owner epoch change nothing (rule 4).
+//   - Commands of an older boot or owner epoch change nothing.
 //   - A partition's versions are given without a hole and become visible in
-//     order; all partitions of a transaction in one call (rule 1).
+//     order; all partitions of a transaction in one call.
 //   - A replica counts for a majority only while it holds every committed
-//     version of its tablet (rule 1).
+//     version of its tablet.
 //
 // A Book is not safe for concurrent use. The Txn objects in it are immutable:
 // a change puts a new object in the old one's place, so that a reader may keep

@@ -11,9 +11,9 @@ import (
 // as many since.
 const versionLeap = 1 << 20
 
-// StartEpoch makes a Book that went back to an earlier state go on (docs/protocol.md,
-// H17). Ids leap to next, and no transaction is committed into a partition until Settle
-// says what its replicas have. One that waits for that already goes on waiting.
+// StartEpoch makes a Book that went back to an earlier state go on. Ids leap to next, and no
+// transaction is committed into a partition until Settle says what its replicas have. One that
+// waits for that already goes on waiting.
 func (b *Book) StartEpoch(next int64) {
 	b.nextID = max(b.nextID, next)
 	for _, p := range b.parts {

@@ -8,8 +8,8 @@ import (
 	"dorisgo/doriserr"
 )
 
-// GroupLabelPrefix starts the labels of groups. Clients may not use it
-// (docs/protocol.md, rule 3).
+// GroupLabelPrefix starts the labels of groups. Clients may not use it, or a replay could take
+// their load for its group.
 const GroupLabelPrefix = "group_commit_"
 
 // GroupID is the id of a group, which its label has.

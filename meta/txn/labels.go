@@ -25,7 +25,7 @@ func (b *Book) expireLabels(d *dbBook, lim *Limits) {
 
 // CleanLabel gives up the finished transactions of a database with a label, or
 // all if the label is empty, and returns their number. Undecided and committed
-// transactions and groups whose WAL is not released keep theirs (rule 3).
+// transactions and groups whose WAL is not released keep theirs.
 func (b *Book) CleanLabel(dbID int64, label string) int {
 	d := b.dbs[dbID]
 	if d == nil {

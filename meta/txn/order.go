@@ -7,8 +7,8 @@ import (
 )
 
 // Only async groups acknowledge rows before they have a version, so only they can bring
-// the writes to a key out of order. This file keeps them in line (docs/protocol.md,
-// rule 14 and H34).
+// the writes to a key out of order. This file keeps them in line
+// (docs/internals/protocol/changes.md#write-order).
 
 // Passed is a partition's last version before a later write overtook a group.
 type Passed struct{ PartitionID, Version int64 }
@@ -93,7 +93,7 @@ func (b *Book) checkOrder(t *Txn, r *Commit) (*Txn, error) {
 }
 
 // checkTies refuses a group while an earlier one counts as the same version of one of its
-// partitions: between those the later commit wins (H104).
+// partitions: between those the later commit wins.
 func (b *Book) checkTies(t *Txn, place CommitPlacement) error {
 	for _, pc := range t.Partitions {
 		version := t.CountsAs(pc.PartitionID)

@@ -5,7 +5,7 @@ import "slices"
 // partition is the version state of one partition.
 //
 // The publish log keeps which transaction made each version above base, until
-// every backend that holds a replica reported the version durable (rule 2).
+// every backend that holds a replica reported the version durable.
 type partition struct {
 	// visible <= committed = base + len(log).
 	visible, committed int64
@@ -58,7 +58,7 @@ func (b *Book) AddPartition(id int64, holders []int64) {
 
 // DropPartition forgets a partition and voids its pending versions: a
 // transaction that waited for them becomes VISIBLE when its other partitions
-// are (rule 11).
+// are.
 func (b *Book) DropPartition(id, wallMs int64, place Placement) {
 	p := b.parts[id]
 	if p == nil {
@@ -93,7 +93,7 @@ func (b *Book) Versions(partitionID int64) (visible, committed, visibleMs int64,
 }
 
 // GapFree is the version through which a replica holds every committed version
-// of its tablet (rule 1); 0 if the partition is unknown.
+// of its tablet; 0 if the partition is unknown.
 func (b *Book) GapFree(partitionID, tabletID, backendID int64) int64 {
 	p := b.parts[partitionID]
 	if p == nil {

@@ -8,7 +8,7 @@ import (
 
 // Publish records that backends published a transaction's rowsets, and makes
 // it VISIBLE, and those that waited behind it, when a majority of true holders
-// of each tablet did (rule 1). wallMs is for SHOW.
+// of each tablet did. wallMs is for SHOW.
 func (b *Book) Publish(txnID int64, backends []int64, wallMs int64, place Placement) (*Txn, error) {
 	t := b.txns[txnID]
 	if t == nil {
@@ -110,7 +110,7 @@ func (p *partition) published(t *Txn, tc *TabletCommit, version int64, holders [
 }
 
 // ReportDurable records the version through which a backend holds a partition
-// durably published, and trims the publish log by it (rule 2).
+// durably published, and trims the publish log by it.
 func (b *Book) ReportDurable(backendID, partitionID, version int64) {
 	p := b.parts[partitionID]
 	if p == nil || version <= p.durable[backendID] {
@@ -124,8 +124,8 @@ func (b *Book) ReportDurable(backendID, partitionID, version int64) {
 }
 
 // ReportWritten records that a backend ended a write of a committed
-// transaction after the majority did: the hole that its replica had closes
-// (rule 2). Only the rowset that the commit named counts.
+// transaction after the majority did: the hole that its replica had closes.
+// Only the rowset that the commit named counts.
 func (b *Book) ReportWritten(txnID, partitionID, tabletID, backendID int64, rowset [16]byte, wallMs int64, place Placement) error {
 	t := b.txns[txnID]
 	if t == nil {
@@ -163,7 +163,7 @@ func (b *Book) ReportMissing(partitionID, tabletID, backendID, version int64) {
 }
 
 // ReportRepaired records that a replica was cloned and holds every version
-// through the given one, visible or not (rule 2).
+// through the given one, visible or not.
 func (b *Book) ReportRepaired(partitionID, tabletID, backendID, through, wallMs int64, place Placement) {
 	p := b.parts[partitionID]
 	if p == nil {

@@ -59,7 +59,7 @@ func (b *Book) dropHolder(t *Txn, partitionID, tabletID, backendID int64) {
 
 // CheckDrop refuses (Blocked) to take a replica that counts for majorities away
 // unless a majority of those that stay holds every committed version, and every
-// PRECOMMITTED transaction has its majority among them (rule 10).
+// PRECOMMITTED transaction has its majority among them.
 func (b *Book) CheckDrop(partitionID, tabletID, backendID int64, place Placement) error {
 	p := b.parts[partitionID]
 	if p == nil {
@@ -151,7 +151,7 @@ func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wa
 
 // TrimLagging keeps the publish logs bounded: holders that hold up one that is
 // longer than its limit need a clone from then on, those that are not alive at
-// once, the others when it has grown four times as long (rule 2). But a holder
+// once, the others when it has grown four times as long. But a holder
 // that has the last whole replica of a tablet needs the log, however long it is:
 // there is no one to clone from. tablets are those of a partition with a replica
 // on a backend.

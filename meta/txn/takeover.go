@@ -7,11 +7,10 @@ import (
 )
 
 // TakeOver gives a group to a later life of its backend, or to one more attempt of
-// the same life, which replays the WAL under the same transaction and label (rule 4).
-// It raises the owner epoch, so that what is written then replaces what was written
-// before. A group that is
-// decided is answered as it is. An unknown transaction is TxnNotFound: the WAL
-// is set aside, never replayed (rule 3).
+// the same life, which replays the WAL under the same transaction and label. It
+// raises the owner epoch, so that what is written then replaces what was written
+// before. A group that is decided is answered as it is. An unknown transaction is
+// TxnNotFound: the WAL is set aside, never replayed.
 func (b *Book) TakeOver(txnID, backendID int64, bootEpoch uint64, attempt bool) (*Txn, error) {
 	t := b.Get(txnID)
 	if t == nil {

@@ -3,7 +3,7 @@ package txn
 // Tick adds the milliseconds that the leader of a term measured by its
 // monotonic clock since its last tick. Only turns expire before the ticks of a
 // term sum up to the grace period: a new leader has had no time to hear from
-// owners (rule 15). Ticks of an older term count for nothing.
+// owners. Ticks of an older term count for nothing.
 func (b *Book) Tick(deltaMs int64, term uint64, wallMs int64, lim *Limits) {
 	if term < b.term || deltaMs < 0 {
 		return

@@ -12,8 +12,8 @@ import (
 // MaxTokenText is the length of the longest group_commit_token, in bytes.
 const MaxTokenText = 128
 
-// Token identifies a load across the retries of its client (rule 19). The zero Token is none.
-// docs/format/wal.md specifies both numbers, since they are stored.
+// Token identifies a load across the retries of its client. The zero Token is none.
+// docs/internals/format/wal.md specifies both numbers, since they are stored.
 type Token struct {
 	// Key stands for the client's text and number.
 	Key uint64

@@ -8,7 +8,8 @@ import (
 )
 
 // A turn is a frontend's transaction that names its tables when it begins. Until it is
-// decided, nobody else commits into those that it reads (docs/protocol.md, rule 16).
+// decided, nobody else commits into those that it reads
+// (docs/internals/protocol/changes.md#table-leases).
 
 // Use is a table of a turn.
 type Use struct {

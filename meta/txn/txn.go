@@ -5,7 +5,7 @@ type Txn struct {
 	ID, DBID, TableID int64
 	Label             string
 	// RequestID is that of the begin: the same request gets the same
-	// transaction (docs/protocol.md, rule 5).
+	// transaction.
 	RequestID [16]byte
 	State     State
 	Source    Source
@@ -20,7 +20,7 @@ type Txn struct {
 	// there was no such step.
 	PrepareMs, PrecommitMs, CommitMs, FinishMs int64
 	// DeadlineFSM is when an undecided transaction without WAL is aborted, in
-	// milliseconds of the FSM's clock (rule 15).
+	// milliseconds of the FSM's clock.
 	DeadlineFSM int64
 	// FinishFSM is when it became VISIBLE or ABORTED, by the same clock.
 	FinishFSM int64
@@ -34,12 +34,12 @@ type Txn struct {
 	// Partitions are.
 	Published []int64
 	// LoadedRows counts what the load gave; DroppedRows are those of them
-	// whose partition was truncated or dropped before the commit (rule 11).
+	// whose partition was truncated or dropped before the commit.
 	LoadedRows, FilteredRows, DroppedRows int64
 	// CoordinatorText is the Coordinator column of SHOW TRANSACTION.
 	CoordinatorText string
 	// Forgotten is set when the label is given up but a replica still needs
-	// the publish list (rule 2); only PublishList finds such a transaction.
+	// the publish list; only PublishList finds such a transaction.
 	Forgotten bool
 	// Barrier was the next transaction id when the commit into an ordered table was
 	// first requested: the rows come after those of all async groups below it.
@@ -51,7 +51,7 @@ type Txn struct {
 	Versions []Base
 	// Repeats counts the loads that the commit left out because others had their tokens.
 	// Awaits are those of them that were not VISIBLE then. Reused counts the loads that it
-	// stored although their tokens had come with other rows (rule 19).
+	// stored although their tokens had come with other rows.
 	Repeats, Reused int64
 	Awaits          []int64
 }
@@ -67,7 +67,7 @@ type Owner struct {
 }
 
 // GroupRecord is what outlives labels until the group's WAL is gone
-// (docs/protocol.md, rule 3).
+// (docs/internals/protocol/groups.md#group-record).
 type GroupRecord struct {
 	// Async groups have a WAL; sync groups have none.
 	Async bool
@@ -87,7 +87,7 @@ type GroupRecord struct {
 	LostRows string
 	// Passed names the partitions in which later writes were committed before this group.
 	Passed []Passed
-	// Restored is set if the group began again for a WAL that the metadata had forgotten (H70).
+	// Restored is set if the group began again for a WAL that the metadata had forgotten.
 	Restored bool
 }
 
@@ -97,9 +97,9 @@ type PartitionCommit struct {
 	// Version is given by the commit; 0 before.
 	Version int64
 	// In a UNIQUE KEY or AGGREGATE KEY table the rows rank just above those of version CountsAs, if it is
-	// not 0, and deletes through version Forget no longer keep rows out (rule 14).
+	// not 0, and deletes through version Forget no longer keep rows out.
 	CountsAs, Forget int64
-	// Mirrors is the partition of which this one was the shadow when the rows were written, or 0 (rule 17).
+	// Mirrors is the partition of which this one was the shadow when the rows were written, or 0.
 	Mirrors int64
 	// Tablets are those with rows, sorted by tablet id. A tablet that is not
 	// named got none.

@@ -6,7 +6,7 @@ import (
 )
 
 // TokenDelayMs is how long after the arrival of a load with a token its transaction may
-// begin, by the FSM's clock (H152). It exceeds the minute by which an idle cluster's clock lags.
+// begin, by the FSM's clock. It exceeds the minute by which an idle cluster's clock lags.
 const TokenDelayMs = 120_000
 
 // Held are the tokens of one committed transaction, which they outlive. It is immutable.
@@ -119,7 +119,7 @@ func (b *Book) HeldBy(tableID int64, key uint64) (out []*Held) {
 }
 
 // Taken lists the holders of those tokens that t cannot commit. A group with a WAL has
-// acknowledged its loads, so it gives up only those whose rows are in the table (H153).
+// acknowledged its loads, so it gives up only those whose rows are in the table.
 func (b *Book) Taken(t *Txn, tokens Tokens, place CommitPlacement) (taken []Holder) {
 	for token := range tokens.All() {
 		if h := b.Holder(t.TableID, token, place); h != nil && (h.Match == SameRows || !t.HasWAL()) {
@@ -146,7 +146,7 @@ func (b *Book) claim(t *Txn, c *Claim) {
 }
 
 // Unshown is the transaction that keeps readers from seeing all loads of t: t itself, or one to
-// which it left rows (H154). It is nil if there is none.
+// which it left rows. It is nil if there is none.
 func (b *Book) Unshown(t *Txn) *Txn {
 	if t.State != Visible {
 		return t
@@ -184,7 +184,7 @@ func (w *window) expired(clock int64, lim *Limits) int {
 }
 
 // expireTokens forgets the tokens that no load can come with any more, and that no
-// undecided transaction may hold a copy of (H151).
+// undecided transaction may hold a copy of.
 func (b *Book) expireTokens(lim *Limits) {
 	for table, w := range b.windows {
 		n := w.expired(b.clock, lim)

@@ -2,9 +2,9 @@
 // fragments for other coordinators. Start at Executor.Query.
 //
 // Before the first row each fragment pins its tablets at the versions that the
-// FE took: a Pebble snapshot and the files (docs/protocol.md, rule 13). Rows
-// that are still inline become private tables or files of the query, stored files are
-// scanned in place, rows of other BEs come as a stream.
+// FE took: a Pebble snapshot and the files. Rows that are still inline become private
+// tables or files of the query, stored files are scanned in place, rows of other BEs
+// come as a stream.
 //
 // An error of reading a tablet says on which backend (doriserr.Place), so that the
 // FE can plan the query again with another replica.

@@ -17,7 +17,7 @@ import (
 // hold the rows of any table. A repository owns everything below its folder, unless that is the
 // top of a bucket or of user_files_secure_path, where it owns repositoryFolders alone.
 
-// repositoryFolders are those of docs/format/backup.md.
+// repositoryFolders are those of docs/internals/format/backup.md.
 var repositoryFolders = []string{"objects", "snapshots", "leases"}
 
 func inRepository(where string) error {

@@ -2939,7 +2939,7 @@ func (x *FetchTabletChunk) GetData() []byte {
 	return nil
 }
 
-// FetchTabletPlan is stored in backups too (docs/format/backup.md).
+// FetchTabletPlan is stored in backups too (docs/internals/format/backup.md).
 type FetchTabletPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keep          int64                  `protobuf:"varint,1,opt,name=keep,proto3" json:"keep,omitempty"`

@@ -22,8 +22,8 @@ const RegisterService = "register"
 // Leader calls the leading FE of a cluster: it starts at any of the known
 // addresses, follows the NotLeader answers, and asks again elsewhere when a
 // connection breaks or another FE leads, until the caller's context ends. Every
-// call of the Frontend service is idempotent, so asking again is safe
-// (docs/protocol.md, rule 5). It is safe for concurrent use.
+// call of the Frontend service is idempotent, so asking again is safe.
+// It is safe for concurrent use.
 type Leader struct {
 	pool *Pool
 	// Find, if it is set before use, names further FEs. Without any address calls wait

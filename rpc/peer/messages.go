@@ -32,7 +32,7 @@ const (
 
 // Messages is a connection that carries messages both ways and nothing else. It is
 // for what every small commit sends: there HTTP/2 and the goroutines of a gRPC
-// transport cost more than the work (docs/design.md). Everything else between nodes
+// transport cost more than the work (docs/internals/design.md). Everything else between nodes
 // is gRPC, on the same port.
 //
 // A message is a length of 4 bytes, little endian, and as many bytes; length 0 is a

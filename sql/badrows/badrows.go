@@ -1,6 +1,6 @@
 // Package badrows collects the rows that a load filters, and turns them into rows of
 // t$rejected (docs/contract.md). INSERT and Stream Load both use it, and each hands the
-// result over as a load of its own, before the good rows (docs/protocol.md, H140).
+// result over as a load of its own, before the good rows.
 package badrows
 
 import (
@@ -94,7 +94,7 @@ func (l *List) Numbers() []int64 {
 }
 
 // CheckWhole fails if rows found no room. It is for loads whose client has not agreed to
-// lose any (docs/protocol.md, H142).
+// lose any.
 func (l *List) CheckWhole() error {
 	switch {
 	case l.omitted == 0:

@@ -33,7 +33,8 @@ func NewLocator(t *meta.Table, epoch uint64) *Locator {
 }
 
 // Find is the partition of a row, nil if it has none. If that was dropped since the epoch
-// it is still the one (docs/protocol.md, H101), and has no tablets once it is erased.
+// it is still the one (docs/internals/protocol/tables.md#rows-follow-partitions), and has no
+// tablets once it is erased.
 func (l *Locator) Find(b *block.Block, row int) *meta.Partition {
 	if !l.table.Partitioned() {
 		return l.live[0]

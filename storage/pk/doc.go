@@ -1,5 +1,5 @@
 // Package pk decides which row of a key is alive in a tablet of a UNIQUE KEY table.
-// It keeps an index, delete marks and the row store in Pebble (docs/format/storage.md)
+// It keeps an index, delete marks and the row store in Pebble (docs/internals/format/storage.md)
 // and has no lock, clock, goroutine or file of its own.
 //
 // Invariants:

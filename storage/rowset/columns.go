@@ -31,7 +31,7 @@ const (
 	flagAggregation
 )
 
-// AppendColumns appends the encoding of a column list (docs/format/rowset.md).
+// AppendColumns appends the encoding of a column list (docs/internals/format/rowset.md).
 func AppendColumns(dst []byte, cols []value.Column) []byte {
 	dst = append(dst, columnsVersion)
 	dst = binary.AppendUvarint(dst, uint64(len(cols)))

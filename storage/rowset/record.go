@@ -30,7 +30,7 @@ type Record struct {
 	FileBytes    int64
 	FileChecksum uint32
 	// OwnerEpoch is the owner of the transaction that wrote it: a later owner
-	// discards what earlier ones wrote (docs/protocol.md, rule 4).
+	// discards what earlier ones wrote.
 	OwnerEpoch uint64
 	// Merges is how often compactions rewrote the rows, at most; 0 for what a load
 	// or a flush made.
@@ -69,7 +69,7 @@ func (r *Record) DiskBytes() int64 {
 // version 5 only with CountsAs.
 const recordVersion = 5
 
-// AppendRecord appends the encoding of a record (docs/format/rowset.md).
+// AppendRecord appends the encoding of a record (docs/internals/format/rowset.md).
 func AppendRecord(dst []byte, r *Record) []byte {
 	version := byte(2)
 	switch {

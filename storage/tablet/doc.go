@@ -2,7 +2,7 @@
 // each version. It does no I/O, has no clock and no lock; the storage engine
 // keeps its records in step with a Graph and guards it with the tablet's lock.
 //
-// Invariants (docs/protocol.md, rule 13):
+// Invariants:
 //
 //   - Live rowsets cover ranges of versions in order; two neighbours share at
 //     most one version, when its transaction wrote several rowsets here. A

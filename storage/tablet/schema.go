@@ -4,7 +4,7 @@ package tablet
 // the last one: a load that began before a schema change may commit after it.
 //
 // Rows of any older schema can be read with its columns, and a merge takes them on. So all
-// replicas find the same columns at a version, however they have merged (docs/protocol.md, H91).
+// replicas find the same columns at a version, however they have merged.
 func Newest(rowsets []*Rowset) *Rowset {
 	newest := rowsets[0]
 	for _, rs := range rowsets {
