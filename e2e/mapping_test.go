@@ -68,11 +68,13 @@ func TestMapping(t *testing.T) {
 	}
 }
 
-// TestLoadZone: without a header a load has the cluster's time zone, by offset
-// too; with one it has its own.
+// TestLoadZone: without a header a load has the cluster's time zone, which is
+// the machine's until it is set; with one it has its own.
 func TestLoadZone(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := newAlone(t)
+	a.env = []string{"TZ=Europe/Berlin"}
+	a.start()
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run(`CREATE TABLE db.t (id INT, at DATETIME) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ("replication_num" = "1")`)
@@ -82,8 +84,14 @@ func TestLoadZone(t *testing.T) {
 		mustLoad(t, a.beHTTP, "db", "t", strings.NewReader(fmt.Sprintf("%d,2023-06-15T10:00:00Z\n", id)), append([]string{"column_separator", ","}, headers...)...)
 		return s.value(fmt.Sprintf("SELECT at FROM db.t WHERE id = %d", id))
 	}
-	for _, zone := range []struct{ name, want string }{{"+08:00", "2023-06-15 18:00:00"}, {"Africa/Abidjan", "2023-06-15 10:00:00"}, {"-03:30", "2023-06-15 06:30:00"}} {
-		s.run("SET GLOBAL time_zone = '" + zone.name + "'")
+	const inBerlin = "2023-06-15 12:00:00"
+	if got := stored(); got != inBerlin {
+		t.Errorf("a load stores %s on a machine in Berlin, want %s", got, inBerlin)
+	}
+	for _, zone := range []struct{ name, want string }{
+		{"'+08:00'", "2023-06-15 18:00:00"}, {"'Africa/Abidjan'", "2023-06-15 10:00:00"}, {"'-03:30'", "2023-06-15 06:30:00"}, {"DEFAULT", inBerlin},
+	} {
+		s.run("SET GLOBAL time_zone = " + zone.name)
 		eventually(t, statementTime, "loads in the zone "+zone.name, func() (bool, string) {
 			got := stored()
 			return got == zone.want, got

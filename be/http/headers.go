@@ -103,7 +103,7 @@ var headerRules = []headerRule{
 	{"Content-Encoding", "", setEncoding},
 	{"max_filter_ratio", "share of rows, from 0 to 1, that may be bad without failing the load. Default: 0, unless the table [keeps its bad rows](contract.md#bad-rows-are-kept)", setRatio},
 	{"strict_mode", "`true` treats a value that cannot be converted as a bad row, and not as NULL with a warning", setStrict},
-	{"timezone", "of times without one, as `+08:00` or `Europe/Paris`", setZone},
+	{"timezone", "such as `+08:00` or `Europe/Paris`: for `now()`, and what times with a zone are converted to. Default: the global `time_zone`", setZone},
 	{"time_zone", "", setZone},
 	{"exec_mem_limit", "", setMemLimit},
 	{"read_json_by_line", "`true`: one object on each line (default)", setByLine},

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"sync"
 
+	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -125,12 +126,13 @@ func (f *feed) follow(view func(func(*meta.State))) error {
 	var backends []*meta.Backend
 	var users []*meta.User
 	var roles []*meta.Role
-	var globals map[string]string
+	// Until time_zone is set, loads take the zone that sessions start with.
+	globals := map[string]string{"time_zone": session.SystemZone()}
 	view(func(st *meta.State) {
 		index, changed = st.Index(), st.CatalogIndex()
 		if f.objects == nil || changed != f.changed {
 			dbs, tables, backends, users, roles = st.Databases(), st.Tables(0), st.Backends(), st.Users(), st.Roles()
-			globals = maps.Clone(st.GlobalVars())
+			maps.Copy(globals, st.GlobalVars())
 		}
 	})
 	if f.objects != nil && changed == f.changed {

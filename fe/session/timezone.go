@@ -9,8 +9,8 @@ import (
 	"dorisgo/value"
 )
 
-// systemZone is the name of the process's time zone.
-var systemZone = sync.OnceValue(func() string {
+// SystemZone is the name of the process's time zone.
+var SystemZone = sync.OnceValue(func() string {
 	name := time.Local.String()
 	if name == "Local" {
 		if target, err := os.Readlink("/etc/localtime"); err == nil {
@@ -30,7 +30,7 @@ var systemZone = sync.OnceValue(func() string {
 func LoadLocation(text string) (*time.Location, string, error) {
 	name := text
 	if strings.EqualFold(strings.TrimSpace(text), "SYSTEM") {
-		name = systemZone()
+		name = SystemZone()
 	}
 	loc, err := value.ParseZone(name)
 	if err != nil {

@@ -19,8 +19,8 @@ const (
 var driverVars = []*Variable{
 	onOff("autocommit", true),
 	checked("sql_mode", "ONLY_FULL_GROUP_BY", checkSQLMode),
-	checked("time_zone", systemZone(), checkTimeZone),
-	readOnly(text("system_time_zone", systemZone())),
+	checked("time_zone", SystemZone(), checkTimeZone),
+	readOnly(text("system_time_zone", SystemZone())),
 	nullable(checked("character_set_client", Charset, checkCharset)),
 	nullable(checked("character_set_connection", Charset, checkCharset)),
 	nullable(checked("character_set_results", Charset, checkCharset)),
