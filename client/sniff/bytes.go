@@ -32,6 +32,9 @@ var otherKinds = []struct{ magic, what string }{
 	{"Obj\x01", "an Avro file: convert it to Parquet, JSON or CSV"},
 	{"ARROW1\x00", "an Arrow file: convert it to Parquet, JSON or CSV"},
 	{"SQLite format 3\x00", "an SQLite database: export a table as CSV"},
+	{"%PDF-", "a PDF document: export its table as CSV"},
+	{"\x89PNG\r\n", "a picture: choose a CSV, JSON or Parquet file"},
+	{"\xff\xd8\xff", "a picture: choose a CSV, JSON or Parquet file"},
 }
 
 func compressionOf(b []byte) string {

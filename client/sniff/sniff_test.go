@@ -127,6 +127,8 @@ func TestInto(t *testing.T) {
 		{"a preview of bad rows", head + "1,a,soon,\n2,b\n3,c,,\n", Options{}, `line 3 has the wrong number of fields: 2, not 4: the server will refuse such rows column born cannot hold "soon" on line 2`},
 		{"rows under a key", `{"data":[{"id":1}]}`, Options{}, "-H 'json_root: $.data'"},
 		{"a workbook", "PK\x03\x04", Options{}, "save the sheet as CSV"},
+		{"a picture", "\x89PNG\r\n\x1a\n", Options{}, "a picture: choose a CSV"},
+		{"a PDF", "%PDF-1.7\n", Options{}, "a PDF document"},
 	} {
 		if got := outcome(t, tt.text, tt.o, people); !strings.Contains(got, tt.want) {
 			t.Errorf("%s:\n%q, want\n%q", tt.name, got, tt.want)
