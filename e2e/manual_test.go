@@ -20,7 +20,8 @@ var guides = []string{
 var example = regexp.MustCompile("(?ms)^```(sql|sh)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?")
 
 // TestManual runs the examples of all guides in one database, so that none needs a name that another
-// has taken. In what a page shows as output, … stands for any text.
+// has taken. The README's run twice, as by a reader who starts over. In what a page shows as output,
+// … stands for any text.
 func TestManual(t *testing.T) {
 	t.Parallel()
 	a := newAloneAt(t, "standalone", t.TempDir(), filepath.Join(t.TempDir(), "dorisgo-data"))
@@ -29,7 +30,7 @@ func TestManual(t *testing.T) {
 	tool := fmt.Sprintf(`dorisgo() { %q "$@" --host 127.0.0.1 --port %d; }; `, binary, a.mysql)
 	ports := strings.NewReplacer("127.0.0.1:8030", fmt.Sprint("127.0.0.1:", a.feHTTP))
 	database := "" // until the README has made it
-	for _, page := range guides {
+	for i, page := range append([]string{"README.md"}, guides...) {
 		examples := example.FindAllStringSubmatch(read(t, "..", page), -1)
 		if len(examples) == 0 {
 			t.Errorf("%s has no examples", page)
@@ -42,7 +43,7 @@ func TestManual(t *testing.T) {
 			c := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", tool+ports.Replace(text))
 			if language == "sql" {
 				c = exec.CommandContext(t.Context(), "bash", "-c", tool+"dorisgo sql "+database)
-				if page == "README.md" {
+				if i == 0 {
 					text = strings.ReplaceAll(text, ";\n", "; SHOW WARNINGS;\n")
 				}
 				c.Stdin = strings.NewReader(text)
@@ -56,7 +57,7 @@ func TestManual(t *testing.T) {
 				t.Fatalf("%s:\n%sfails (%v):\n%s", page, text, err, got)
 			case shown != "" && !want.MatchString(got):
 				t.Errorf("%s:\n%sprints\n%s\nand the page shows\n%s", page, text, got, shown)
-			case page == "README.md" && strings.Contains(strings.ToLower(got), "warning"):
+			case i == 0 && strings.Contains(strings.ToLower(got), "warning"):
 				t.Errorf("%s:\n%sgreets a newcomer with a warning:\n%s", page, text, got)
 			}
 		}
