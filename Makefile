@@ -105,12 +105,17 @@ pages: build
 ## bench: the benchmarks behind docs/benchmarks.md.
 bench: build
 	go test -run '^$$' -bench . -benchtime 1s ./value/... ./block/... ./sql/insert/... ./load/... ./groupcommit/... ./storage/... ./fe/mysql/... ./bench/
+	$(MAKE) bench-peers
 	$(MAKE) bench-figures
 	$(MAKE) bench-queries
 
-.PHONY: bench-figures bench-small
+.PHONY: bench-peers bench-figures bench-small
+## bench-peers: ours beside the peers that are installed, as Markdown; ARGS go to `dorisgo bench peers`.
+bench-peers: build
+	@./bin/dorisgo bench peers --result-dir bin/peers $(ARGS)
+
 ## bench-figures: ours beside published figures, as Markdown; PART=kv measures one part.
-## Needs Debian's mariadb-server, sysbench and rocksdb-tools.
+## Needs Debian's mariadb-server and sysbench.
 bench-figures: build
 	@go run ./bench/figures $(PART)
 

@@ -18,12 +18,20 @@ const (
 	JSON     Format = "json"
 )
 
+// postgresParams are the parameters of PostgreSQL's Bind.
+const postgresParams Format = "postgres"
+
 func (f Format) append(b []byte, t *Table, r Row) []byte {
 	switch f {
 	case Text:
 		return appendLiterals(b, t, r)
 	case Prepared:
 		return appendParams(b, t, r)
+	case postgresParams:
+		for i, c := range t.columns {
+			b = appendPostgresParam(b, c.kind, r[i])
+		}
+		return b
 	case CSV:
 		return appendCSV(b, t, r)
 	default:

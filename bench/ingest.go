@@ -15,6 +15,8 @@ type Ingest struct {
 	Table *Table
 	// Unique takes a UNIQUE KEY table, and has every second row replace an earlier one.
 	Unique bool
+	// RandomKeys scatters the first column, which otherwise rises.
+	RandomKeys bool
 	// Tokens gives each request a group_commit_token: a number of the session's for a prepared
 	// statement, and otherwise a text of its own.
 	Tokens bool
@@ -35,6 +37,9 @@ func (c Ingest) names() (test, variant string) {
 	test += ", " + string(c.Format)
 	if c.Unique {
 		test += ", unique"
+	}
+	if c.RandomKeys {
+		test += ", random keys"
 	}
 	if c.Tokens {
 		test += ", tokens"
@@ -63,21 +68,23 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 	return err
 }
 
+func scratchName() string { return fmt.Sprint("t", time.Now().UnixNano()) }
+
 // ingest sends at most so many requests, or any number for 0, and returns the loop that counted them.
 func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int64) (*loop, error) {
-	name := fmt.Sprint("t", time.Now().UnixNano())
-	if err := s.create(name, c.Table, model{unique: c.Unique, interval: c.Interval}, false); err != nil {
+	name := scratchName()
+	if err := s.driver.create(ctx, name, c.Table, model{unique: c.Unique, interval: c.Interval}); err != nil {
 		return nil, err
 	}
-	rows := &pool{g: NewGenerator(c.Table, s.Seed), size: poolRows}
+	rows := &pool{g: NewGenerator(c.Table, s.Seed), size: poolRows, random: c.RandomKeys}
 	if c.Unique {
 		rows.again = s.random()
 	}
 	var l loop
 	defer l.close()
-	w := writer{name: name, table: c.Table, unique: c.Unique, tokens: c.Tokens, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
+	w := writer{name: name, table: c.Table, unique: c.Unique, tokens: c.Tokens, randomKeys: c.RandomKeys, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
 	w.limit = requests * int64(w.batch)
-	if err := w.connect(ctx, s, &l, c.Connections); err != nil {
+	if err := s.driver.writers(ctx, &w, &l, c.Connections); err != nil {
 		return nil, err
 	}
 	// Before the clock starts. Beside a small request, encoding its rows costs next to nothing.
@@ -87,7 +94,8 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 		if c.Unique {
 			lo, hi = rows.distinct-(rows.sent-l.acknowledged), rows.distinct
 		}
-		return s.verify(ctx, r, "SELECT COUNT(*) FROM "+s.path(name), lo, hi, wait)
+		count := func() (int64, error) { return s.driver.count(ctx, name) }
+		return s.expect(ctx, r, "SELECT COUNT(*) FROM "+s.path(name), count, lo, hi, wait)
 	}
 	if c.Mode == Async && s.Doris {
 		// In a short run the WAL can get far ahead of the commits, which are part of the cost.
@@ -96,8 +104,15 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
 		return nil, err
 	}
-	if err := verify(0); err != nil {
+	var wait time.Duration
+	if s.Target.driver != nil {
+		wait = s.Timeout // some peers keep rows in a buffer first
+	}
+	if err := verify(wait); err != nil {
 		return nil, err
 	}
-	return &l, s.drop(name)
+	if err := s.weigh(ctx, r, name); err != nil {
+		return nil, err
+	}
+	return &l, s.driver.drop(name)
 }

@@ -149,6 +149,9 @@ func (c kvPut) run(ctx context.Context, s *session, r *Result) error {
 	}
 	written := fmt.Sprintf("SELECT COUNT(*) FROM %s WHERE id <= %d AND name%d = CONCAT('%s', id)", path, w.sent, columns-1, mark)
 	err = s.verify(ctx, r, written, l.acknowledged, l.acknowledged+l.unanswered, 0)
+	if err == nil && c.put.create {
+		err = s.weigh(ctx, r, c.put.table)
+	}
 	if err == nil && c.partial() {
 		err = s.verify(ctx, r, countLast, filled, filled, 0) // the other columns keep their values
 	}

@@ -38,6 +38,8 @@ type loop struct {
 	pass  *pass
 	// drain, if set, waits for the work that the server does after its answers.
 	drain func() error
+	// watcher, if set, is shown the pass a few times a second.
+	watcher func(*pass)
 
 	// Totals of all passes. The first two add up the counts of requests.
 	acknowledged, unanswered, retries int64

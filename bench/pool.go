@@ -3,6 +3,7 @@ package bench
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"math/rand/v2"
 	"strconv"
 )
@@ -11,11 +12,14 @@ import (
 const poolRows = 100_000
 
 // pool is a cheap source: it encodes a generator's first rows and then goes round them. The
-// first column, a rising number, keeps rising from lap to lap, so keys do not repeat.
+// first column, a rising number, keeps rising from lap to lap, so keys do not repeat. It is an
+// INT, and begins again at 0 behind the largest: after two billion rows at the earliest.
 type pool struct {
 	g    *Generator
 	size int64
 	rows []pooled
+	// random scatters the first column over all INTs from 0 up. Equal values stay equal, others apart.
+	random bool
 	// again, if set, makes every second row a repetition of a random earlier one.
 	again *rand.Rand
 	// sent counts all rows, distinct those that were no repetition.
@@ -39,10 +43,25 @@ func (p *pool) appendRow(b []byte, f Format) []byte {
 	}
 	r := &p.rows[n%p.size]
 	first := r.first + n/p.size*(p.rows[len(p.rows)-1].first-p.rows[0].first+1)
-	if f == Prepared {
+	if first &= math.MaxInt32; p.random {
+		first = scatter(first)
+	}
+	switch f {
+	case Prepared:
 		return append(binary.LittleEndian.AppendUint32(b, uint32(first)), r.after...)
+	case postgresParams:
+		return append(appendPostgresParam(b, kindInt, Value{num: first}), r.after...)
 	}
 	return append(strconv.AppendInt(append(b, r.before...), first, 10), r.after...)
+}
+
+// scatter permutes the numbers of 31 bits: each of its steps can be undone.
+func scatter(n int64) int64 {
+	for range 2 {
+		n = n * 0x45d9f3b & math.MaxInt32
+		n ^= n >> 15
+	}
+	return n
 }
 
 // fill encodes the first n rows, unless it has them.
@@ -56,8 +75,11 @@ func (p *pool) encode(f Format) pooled {
 	r := p.g.Next()
 	p.buf = f.append(p.buf[:0], p.g.t, r)
 	b := bytes.Clone(p.buf)
-	if f == Prepared {
+	switch f {
+	case Prepared:
 		return pooled{first: r[0].num, after: b[4:]}
+	case postgresParams:
+		return pooled{first: r[0].num, after: b[4+binary.BigEndian.Uint32(b):]}
 	}
 	before, after, _ := bytes.Cut(b, strconv.AppendInt(nil, r[0].num, 10))
 	return pooled{r[0].num, before, after}

@@ -77,6 +77,34 @@ func loadReply(b []byte) (size int, rows int64, err error) {
 	return size, rows, nil
 }
 
+// httpReply reads the answer of a peer, whose status says all.
+func httpReply(b []byte) (size int, rows int64, err error) {
+	head, body, found := bytes.Cut(b, []byte("\r\n\r\n"))
+	if len(b) > 1<<20 {
+		return 0, 0, errReply
+	}
+	n := 0
+	switch {
+	case !found:
+		return 0, 0, nil
+	case bytes.Contains(head, []byte("chunked")):
+		// Nothing follows an answer, so it is enough to look at the end.
+		if !bytes.HasSuffix(b, []byte("\r\n0\r\n\r\n")) {
+			return 0, 0, nil
+		}
+		n = len(body)
+	case !bytes.HasPrefix(head, []byte("HTTP/1.1 204")):
+		if n, err = contentLength(head); err != nil || len(body) < n {
+			return 0, 0, err
+		}
+	}
+	if !bytes.HasPrefix(head, []byte("HTTP/1.1 2")) {
+		status, _, _ := bytes.Cut(head, []byte("\r\n"))
+		err = &ServerError{Text: fmt.Sprintf("%s: %s", status, bytes.TrimSpace(body[:n]))}
+	}
+	return len(head) + 4 + n, 0, err
+}
+
 func contentLength(head []byte) (int, error) {
 	for line := range bytes.SplitSeq(head, []byte("\r\n")) {
 		name, v, _ := bytes.Cut(line, []byte(":"))

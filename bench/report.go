@@ -63,7 +63,7 @@ func (rep *Report) Err() (err error) {
 	return err
 }
 
-// WriteText writes the medians as a table.
+// WriteText writes the medians as a table, and what they cost the servers as another.
 func (rep *Report) WriteText(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	fmt.Fprintf(t, "%s\n\ntest\tvariant\tserver\t%s/s\tper core\tMB/s\tp50 ms\tp99 ms\tcores: server, client, others\tcheck\n", rep.Title, rep.Unit)
@@ -76,7 +76,30 @@ func (rep *Report) WriteText(w io.Writer) error {
 			r.Test, r.Variant, r.Server, commas(r.Rate), perCore, Figure(r.MBPerSecond), Figure(r.P50), Figure(r.P99), cores, r.verdict(),
 		}, "\t"))
 	}
+	if slices.ContainsFunc(rep.Results, func(r *Result) bool { return r.CPUMicros > 0 || r.MostFiles > 0 }) {
+		unit := strings.TrimSuffix(strings.Replace(rep.Unit, "queries", "query", 1), "s")
+		fmt.Fprintf(t, "\ntest\tvariant\tserver\t%s\n", strings.Join(costHead(unit), "\t"))
+		for _, r := range rep.Medians() {
+			fmt.Fprintln(t, strings.Join(append([]string{r.Test, r.Variant, r.Server}, r.costs()...), "\t"))
+		}
+	}
 	return t.Flush()
+}
+
+// costHead names the cells of costs.
+func costHead(unit string) []string {
+	return []string{"CPU µs/" + unit, "idle after s", "files: end, most", "disk B/row", "peak RSS MB", "Go B/" + unit}
+}
+
+func (r *Result) costs() []string {
+	cpu, idle, files := Figure(r.CPUMicros), Figure(r.IdleAfter/1e3), "-"
+	if r.StillBusy {
+		cpu, idle = "over "+cpu, "over "+idle
+	}
+	if r.MostFiles > 0 {
+		files = fmt.Sprintf("%d, %d", r.Files, r.MostFiles)
+	}
+	return []string{cpu, idle, files, Figure(r.DiskBytes), Figure(float64(r.PeakRSS) / 1e6), Figure(r.Allocated)}
 }
 
 func (r *Result) verdict() string {

@@ -29,13 +29,13 @@ type Result struct {
 	Connections int     `json:"connections"`
 	Round       int     `json:"round"`
 	Rate        float64 `json:"rate"`
-	// VisibleRate includes the time until the last async row could be read, as do the CPU times.
+	// VisibleRate includes the time until the last async row could be read, as do the busy cores.
 	VisibleRate float64 `json:"visibleRate"`
 	// MBPerSecond counts both directions.
 	MBPerSecond float64 `json:"mbPerSecond"`
 	P50         float64 `json:"latencyP50"`
 	Max         float64 `json:"latencyMax"`
-	// PerCore is Count per second of the server's CPU time. Like ServerCores and OtherCores
+	// PerCore is Count per second of the server's CPU time until it was idle. Like ServerCores and OtherCores
 	// it is 0 if the server's processes are unknown.
 	PerCore float64 `json:"ratePerCore"`
 	// These say how many cores were busy, on average, and for whom.
@@ -48,6 +48,22 @@ type Result struct {
 	Errors Problems `json:"errors,omitempty"`
 	// Mismatches are answers and tables that lack rows or have too many.
 	Mismatches Problems `json:"mismatches,omitempty"`
+
+	// What follows is 0 if it is unknown. CPUMicros is the server's time for each of Count, until it was idle.
+	CPUMicros float64 `json:"cpuMicros"`
+	// IdleAfter is how long it worked after its last answer; if StillBusy, it had not finished by then.
+	IdleAfter float64 `json:"idleAfter"`
+	StillBusy bool    `json:"stillBusy"`
+	// These are the files of the tablet that had most: when the last row was visible, at any time, and once idle.
+	Files     int64 `json:"files"`
+	MostFiles int64 `json:"mostFiles"`
+	FilesIdle int64 `json:"filesIdle"`
+	// DiskBytes are for each row of the table, with all replicas and without logs.
+	DiskBytes float64 `json:"diskBytesPerRow"`
+	// PeakRSS is in bytes, of all the server's processes.
+	PeakRSS int64 `json:"peakRSS"`
+	// Allocated is how many bytes Go allocated in the server for each of Count.
+	Allocated float64 `json:"allocatedBytes"`
 
 	// counted is what the last check of the table found.
 	counted int64
@@ -64,8 +80,15 @@ func (r *Result) record(p *pass, u usage) {
 	r.Mean, r.P50, r.P99, r.P999, r.Max = ms(h.Mean()), ms(h.Quantile(0.5)), ms(h.Quantile(0.99)), ms(h.Quantile(0.999)), ms(h.Max())
 	r.ClientCores = u.client.Seconds() / seconds
 	if u.server > 0 {
-		r.PerCore = float64(p.count) / u.server.Seconds()
+		r.charge(u.server)
 		r.ServerCores, r.OtherCores = u.server.Seconds()/seconds, max(0, u.busy-u.client-u.server).Seconds()/seconds
+	}
+}
+
+// charge sets the server's CPU time.
+func (r *Result) charge(cpu time.Duration) {
+	if cpu > 0 {
+		r.PerCore, r.CPUMicros = float64(r.Count)/cpu.Seconds(), per(cpu.Seconds()*1e6, r.Count)
 	}
 }
 

@@ -21,6 +21,10 @@ type Target struct {
 	HTTP string
 	// PIDs are the server's processes, if they run on this machine.
 	PIDs []int
+	// Metrics has host:port of the page /metrics of each of its processes, if they have one.
+	Metrics []string
+	// driver is nil for a server that speaks MySQL's protocol at Login.
+	driver driver
 }
 
 // Case is one measurement.
@@ -40,10 +44,15 @@ type Options struct {
 	Warmup, Duration time.Duration
 	// Timeout is how long the server may stay silent, and rows invisible.
 	Timeout time.Duration
-	Rounds  int
-	Seed    uint64
+	// IdleWait is how long a server's CPU time may count on after a measurement, until it is idle.
+	IdleWait time.Duration
+	Rounds   int
+	Seed     uint64
 	// Progress is told what is going on a few times a second, and of each result as done.
 	Progress func(line string, done bool)
+	// Watch is told rate, memory and files after each WatchEvery of a measurement, unless that is 0.
+	Watch      func(line string)
+	WatchEvery time.Duration
 	// Profile, if set, runs beside each measurement of duration d and ends by itself.
 	Profile func(ctx context.Context, t Target, d time.Duration)
 }
@@ -86,7 +95,9 @@ type session struct {
 	// servers are the processes of all targets.
 	servers []int
 	// admin is open while a case runs.
-	admin   *Conn
+	admin *Conn
+	// driver is the target's, or MySQL's.
+	driver  driver
 	heading string
 	// scratch are the tables to drop when the run ends, however it ends.
 	scratch []string
@@ -94,15 +105,17 @@ type session struct {
 }
 
 func (s *session) run(ctx context.Context, c Case, r *Result) (err error) {
-	if s.admin, err = Dial(ctx, s.Login); err != nil {
-		return err
+	if s.driver = s.Target.driver; s.driver == nil {
+		if s.admin, err = Dial(ctx, s.Login); err != nil {
+			return err
+		}
+		admin := s.admin
+		defer admin.Close()
+		defer context.AfterFunc(ctx, func() { admin.Close() })()
+		admin.timeout, s.driver = s.Timeout, mysqlDriver{s}
 	}
-	admin := s.admin
-	defer admin.Close()
-	defer context.AfterFunc(ctx, func() { admin.Close() })()
-	admin.timeout = s.Timeout
 	s.say("preparing")
-	if r.Version, err = s.value("SELECT CONCAT(@@version, ' ', @@version_comment)"); err != nil {
+	if r.Version, err = s.driver.version(ctx); err != nil {
 		return err
 	}
 	if err = c.run(ctx, s, r); ctx.Err() != nil {
@@ -134,34 +147,45 @@ func (s *session) value(sql string) (string, error) {
 	return rows[0][0], nil
 }
 
-func (s *session) number(sql string) (int64, error) {
-	v, err := s.value(sql)
+func (s *session) number(sql string) (int64, error) { return parseNumber(s.value(sql)) }
+
+func parseNumber(v string, err error) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
 	return strconv.ParseInt(v, 10, 64)
 }
 
-// verify records a mismatch unless a query gives a number from lo to hi. While the number is
-// too low it asks again, for at most wait.
+// verify is expect for the number that a query gives.
 func (s *session) verify(ctx context.Context, r *Result, sql string, lo, hi int64, wait time.Duration) error {
+	return s.expect(ctx, r, sql, func() (int64, error) { return s.number(sql) }, lo, hi, wait)
+}
+
+// expect records a mismatch unless a number is from lo to hi. While it is too low it asks again,
+// for at most wait.
+func (s *session) expect(ctx context.Context, r *Result, what string, number func() (int64, error), lo, hi int64, wait time.Duration) error {
 	s.say("verifying")
 	for end := time.Now().Add(wait); ; {
-		n, err := s.number(sql)
+		n, err := number()
 		if err != nil {
 			return err
 		}
 		if n >= lo || !time.Now().Before(end) {
-			r.expect(sql, n, lo, hi)
+			r.expect(what, n, lo, hi)
 			r.counted = n
 			return nil
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
+		if !pause(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
 	}
+}
+
+// weigh notes the bytes on disk of each of the rows that a table was found to have.
+func (s *session) weigh(ctx context.Context, r *Result, table string) error {
+	bytes, err := s.driver.size(ctx, table)
+	r.DiskBytes = per(float64(bytes), r.counted)
+	return err
 }
 
 // settle keeps a measurement from paying for what any server still does about an earlier one.
@@ -180,19 +204,49 @@ func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d tim
 		if _, err := s.play(ctx, l, "warming up", warmup); err != nil {
 			return err
 		}
+		s.settle(ctx)
 	}
 	defer s.profile(ctx, d)()
-	before := readUsage(s.PIDs)
+	m := s.startMeter(ctx)
+	defer m.end()
+	if s.WatchEvery > 0 {
+		l.watcher = m.watch(s.WatchEvery, func(line string) { s.Watch(s.heading + ": " + line) })
+	}
 	p, err := s.play(ctx, l, "measuring", d)
 	if err != nil {
 		return err
 	}
-	r.record(p, readUsage(s.PIDs).since(before))
+	m.record(ctx, p, r)
 	r.Connections, r.Retries, r.Errors = len(l.lines), l.retries, l.errors
 	for text, n := range l.mismatches {
 		r.Mismatches.add(text, n)
 	}
 	return nil
+}
+
+// meter takes what a measurement costs the server.
+type meter struct {
+	*sampler
+	s      *session
+	before usage
+}
+
+func (s *session) startMeter(ctx context.Context) meter {
+	return meter{startSampler(ctx, func() gauges { return s.gauges(ctx) }), s, readUsage(s.PIDs)}
+}
+
+// record puts a pass into r. Its cost includes the flushes and compactions that follow it.
+func (m meter) record(ctx context.Context, p *pass, r *Result) {
+	s, u := m.s, readUsage(m.s.PIDs).since(m.before)
+	r.record(p, u)
+	r.Files = m.sample().files
+	if u.server > 0 && s.IdleWait > 0 {
+		s.say("waiting until the server is idle")
+		used, took, idle := payDebt(ctx, s.IdleWait, func() time.Duration { return readUsage(s.PIDs).server })
+		r.charge(used - m.before.server)
+		r.IdleAfter, r.StillBusy = float64((p.lag + took).Milliseconds()), !idle
+	}
+	m.finish(r)
 }
 
 // profile starts the profile of a measurement, if one is wanted; wait returns when it has ended.
@@ -208,6 +262,9 @@ func (s *session) profile(ctx context.Context, d time.Duration) (wait func()) {
 func (s *session) play(ctx context.Context, l *loop, what string, d time.Duration) (*pass, error) {
 	p, err := l.play(ctx, d, s.Timeout, func(p *pass) {
 		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
+		if l.watcher != nil {
+			l.watcher(p)
+		}
 	})
 	if err == nil && l.drain != nil {
 		err = l.drain()

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Server is a dorisgo of one or more processes that a measurement started
+// Server is a dorisgo or a peer, of one or more processes, that a measurement started
 // itself, on loopback, with data in a directory of its own.
 type Server struct {
 	Target Target
@@ -23,6 +23,8 @@ type Server struct {
 	Kind  string
 	dir   string
 	procs []*process
+	// account, if set, is whom a peer runs as.
+	account *syscall.SysProcAttr
 }
 
 const (
@@ -41,6 +43,7 @@ func StartStandalone(ctx context.Context, binary string, sets []string) (*Server
 		}
 		s.Target.Login.Addr = loopback(p.ready["mysql"])
 		s.Target.HTTP = loopback(p.ready["be_http"])
+		s.Target.Metrics = []string{s.Target.HTTP}
 		return nil
 	})
 }
@@ -61,6 +64,7 @@ func StartCluster(ctx context.Context, binary string, backends int, sets []strin
 			return err
 		}
 		s.Target.Login.Addr = loopback(fe.ready["mysql"])
+		s.Target.Metrics = []string{loopback(fe.ready["http"])}
 		for i := range backends {
 			// No two BEs of a host have the same heartbeat port.
 			node := "be"
@@ -76,6 +80,7 @@ func StartCluster(ctx context.Context, binary string, backends int, sets []strin
 				return err
 			}
 			s.Target.HTTP = loopback(be.ready["http"])
+			s.Target.Metrics = append(s.Target.Metrics, s.Target.HTTP)
 		}
 		return nil
 	})
@@ -125,10 +130,13 @@ func of(role string, sets []string) []string {
 	return mine
 }
 
-// process is a child that has printed its line `ready key=value …`.
+// process is a child.
 type process struct {
-	name   string
-	cmd    *exec.Cmd
+	name string
+	cmd  *exec.Cmd
+	// end asks it to stop.
+	end syscall.Signal
+	// ready is its line `ready key=value …`, if it prints one.
 	ready  map[string]string
 	exited chan error
 }
@@ -150,7 +158,7 @@ func (s *Server) start(ctx context.Context, binary, name string, args []string) 
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	p := &process{name: name, cmd: cmd, exited: make(chan error, 1)}
+	p := &process{name: name, cmd: cmd, end: syscall.SIGTERM, exited: make(chan error, 1)}
 	s.procs = append(s.procs, p)
 	ready := make(chan map[string]string, 1)
 	go func() {
@@ -198,7 +206,7 @@ func tail(path string) string {
 // stop asks the process to end, and kills it if it does not.
 func (p *process) stop() error {
 	// An error means that it has ended: Wait says how.
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
+	_ = p.cmd.Process.Signal(p.end)
 	select {
 	case err := <-p.exited:
 		if err != nil {

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 bench() { "${DORISGO:-bin/dorisgo}" bench "$@" --quiet --timeout 1m --result-dir "bin/bench-small/$1"; echo; }
-brief=(--warmup 0 --duration 100ms)
+brief=(--warmup 0 --duration 100ms --idle-wait 0)
 
 bench stream-load "${brief[@]}" --size 10KB,1MB --connections 10 --interval-ms 20 --format json,csv
 bench insert "${brief[@]}" --rows 1,1000 --connections 10 --interval-ms 20 --format prepared,text \
@@ -13,8 +13,11 @@ bench insert "${brief[@]}" --rows 1 --connections 4 --interval-ms auto --format 
 bench stream-load "${brief[@]}" --size 1KB --connections 4 --interval-ms auto --tokens true
 bench visible "${brief[@]}" --interval-ms auto,20 --rate 1000
 bench read-own-writes "${brief[@]}" --connections 1,8 --backends 3 --replicas 3
-small=(--key put.rowNumber=3000 --key get.testTime=100 --key holoClient.readThreadSize=4)
+small=(--idle-wait 0 --key put.rowNumber=3000 --key get.testTime=100 --key holoClient.readThreadSize=4)
 bench kv "${small[@]}" bench/testdata/kv.conf PREPARE_GET_DATA GET INSERT
 bench kv "${small[@]}" --columns 20
 bench oltp "${brief[@]}" --tables 2 --table-size 5000 --connections 8 --sysbench
-"${DORISGO:-bin/dorisgo}" bench ingest "${brief[@]}" --quiet --standalone --cluster --connections 4 --interval-ms 20 --protocol text,prepared,stream-load
+bench peers "${brief[@]}" --peer floor --case insert-1,load-1,load-1mb --keys random
+bench peers "${brief[@]}" --case insert-100,load-10kb,read
+bench insert --warmup 0 --duration 600ms --watch 250ms --rows 100 --connections 4 --mode async --interval-ms 20
+"${DORISGO:-bin/dorisgo}" bench ingest --warmup 0 --duration 100ms --quiet --standalone --cluster --connections 4 --interval-ms 20 --protocol text,prepared,stream-load

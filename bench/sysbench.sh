@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs stock sysbench against a standalone, against one FE and one BE as two processes, and
-# against MariaDB (set up as in compare_mariadb.sh), in alternation and all over TCP.
+# against MariaDB (set up as for --compare-mariadb), in alternation and all over TCP.
 #
 #   bench/sysbench.sh [workload ...]        default: oltp_point_select
 #
@@ -10,11 +10,18 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 command -v sysbench >/dev/null || { echo "sysbench is not installed (Debian: apt-get install sysbench)" >&2; exit 1; }
-. bench/mariadb.sh
+bin=${DORISGO:-bin/dorisgo}
+[ -x "$bin" ] || { echo "$bin is missing: run make build" >&2; exit 1; }
 . examples/cluster.sh
 
+dir=$(mktemp -d)
+exec {from_mariadb}< <(exec "$bin" bench mariadb)
+mariadb=$!
 pids=()
-trap 'kill -9 "${pids[@]}" || true; wait "${pids[@]}" 2>/dev/null || true; stop' EXIT
+trap 'kill -9 "${pids[@]}" 2>/dev/null || true; kill "$mariadb" 2>/dev/null || true; wait 2>/dev/null; rm -rf "$dir"' EXIT
+trap 'exit 130' INT TERM
+read -r -u "$from_mariadb" _ port pid # ready addr=HOST:PORT pid=PID
+port=${port##*:} pid=${pid#pid=}
 start() {
   "${@:2}" >"$dir/$1.log" 2>&1 &
   pids+=($!)

@@ -93,13 +93,17 @@ func (t *Table) createDoris(path string, m model, buckets, replicas int) string 
 		path, t.Definitions(), key, t.names(t.keys), t.names(1), buckets, props)
 }
 
-// createMySQL gives InnoDB no index that the model does not need, since each makes writes dearer.
 func (t *Table) createMySQL(path string, m model) string {
+	return t.createStandard(path, m) + " ENGINE=InnoDB"
+}
+
+// createStandard makes no index that the model does not need, since each makes writes dearer.
+func (t *Table) createStandard(path string, m model) string {
 	key := ""
 	if m.unique {
 		key = ", PRIMARY KEY (" + t.names(t.keys) + ")"
 	}
-	return fmt.Sprintf("CREATE TABLE %s (%s%s) ENGINE=InnoDB", path, t.Definitions(), key)
+	return fmt.Sprintf("CREATE TABLE %s (%s%s)", path, t.Definitions(), key)
 }
 
 // Definitions are the columns as CREATE TABLE lists them, separated by a comma and a

@@ -6,8 +6,10 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -79,25 +81,51 @@ func busy() time.Duration {
 	return sum
 }
 
-// cpuOf reads a process's CPU time from /proc.
+// children are those of a process' first thread. PostgreSQL has one for each connection.
+func children(pid int) (pids []int) {
+	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", pid)) // without the file there are none to be known
+	for f := range strings.FieldsSeq(string(b)) {
+		if child, err := strconv.Atoi(f); err == nil {
+			pids = append(pids, child)
+		}
+	}
+	return pids
+}
+
+// cpuOf reads the CPU time of a process and of its children, living or not.
 func cpuOf(pid int) (time.Duration, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
+	var ticks int
+	for _, member := range append([]int{pid}, children(pid)...) {
+		p, err := procfs.NewProc(member)
+		var stat procfs.ProcStat
+		if err == nil {
+			stat, err = p.Stat()
+		}
+		if err != nil && member == pid {
+			return 0, err
+		}
+		ticks += int(stat.UTime+stat.STime) + stat.CUTime + stat.CSTime
 	}
-	// The name, in brackets, may contain blanks; utime and stime are fields 14
-	// and 15 of the line, 12 and 13 behind it.
-	_, rest, _ := strings.Cut(string(b), ") ")
-	f := strings.Fields(rest)
-	if len(f) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat has %d fields", pid, len(f))
+	return time.Duration(ticks) * tick, nil
+}
+
+// rssOf reads the resident memory of a process and its children. Of what they may share, it
+// counts only the largest part that one of them has.
+func rssOf(pid int) int64 {
+	var own, shared uint64
+	for _, member := range append([]int{pid}, children(pid)...) {
+		if p, err := procfs.NewProc(member); err == nil {
+			status, _ := p.NewStatus() // one that has ended has no memory
+			own, shared = own+status.RssAnon, max(shared, status.RssFile+status.RssShmem)
+		}
 	}
-	var user, system int64
-	if _, err := fmt.Sscan(f[11], &user); err != nil {
-		return 0, err
+	return int64(own + shared)
+}
+
+// peakRSS is that of a process that has ended.
+func peakRSS(p *os.ProcessState) int64 {
+	if u, ok := p.SysUsage().(*syscall.Rusage); ok {
+		return u.Maxrss * maxRSSUnit
 	}
-	if _, err := fmt.Sscan(f[12], &system); err != nil {
-		return 0, err
-	}
-	return time.Duration(user+system) * tick, nil
+	return 0
 }

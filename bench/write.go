@@ -32,10 +32,12 @@ type writer struct {
 	unique, partial bool
 	// tokens gives each request a group_commit_token.
 	tokens bool
-	source source
-	format Format
-	mode   string
-	batch  int // rows per request
+	// randomKeys says that the source's first column does not rise.
+	randomKeys bool
+	source     source
+	format     Format
+	mode       string
+	batch      int // rows per request
 	// limit is the number of rows to send, 0 for no end. For prepared statements it is whole batches.
 	limit int64
 	sent  int64
@@ -75,8 +77,13 @@ func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error 
 			}), nil
 		}
 		st, err := prepare(c, head+w.table.placeholders(w.batch)+tail, bytes.Repeat(w.table.paramTypes(), w.batch))
-		return w.script(func(buf []byte, rows int) []byte { return seal(w.appendRows(st.execute(buf), rows)) }), err
+		return w.executes(st), err
 	})
+}
+
+// executes is the script of a prepared INSERT.
+func (w *writer) executes(st *statement) script {
+	return w.script(func(buf []byte, rows int) []byte { return seal(w.appendRows(st.execute(buf), rows)) })
 }
 
 // insert returns what stands before and after the rows of an INSERT.
@@ -102,6 +109,11 @@ func (w *writer) connectHTTP(ctx context.Context, s *session, l *loop, n int) er
 	if err != nil {
 		return err
 	}
+	return w.post(ctx, host, w.loadHead(host, path, login), l, n, loadReply)
+}
+
+// loadHead is the start of a Stream Load.
+func (w *writer) loadHead(host, path, login string) string {
 	head := fmt.Sprintf("PUT %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Basic %s\r\ngroup_commit: %s_mode\r\n", path, host, login, w.mode)
 	if w.format == JSON {
 		head += "format: json\r\nread_json_by_line: true\r\n"
@@ -111,6 +123,11 @@ func (w *writer) connectHTTP(ctx context.Context, s *session, l *loop, n int) er
 	if w.partial {
 		head += "partial_columns: true\r\ncolumns: " + w.table.names(w.table.Columns()) + "\r\n"
 	}
+	return head
+}
+
+// post adds n connections that send the rows as bodies. head has the first line and some headers.
+func (w *writer) post(ctx context.Context, host, head string, l *loop, n int, reply replyReader) error {
 	const gap = "            \r\n\r\n" // for the length, once it is known
 	const tokenGap = "                    \r\n"
 	if w.tokens {
@@ -126,16 +143,7 @@ func (w *writer) connectHTTP(ctx context.Context, s *session, l *loop, n int) er
 		}
 		return b
 	}
-	for i := range n {
-		nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, "tcp", host)
-		if err != nil {
-			return fmt.Errorf("connection %d: %w", i+1, err)
-		}
-		if err := l.add(nc, w.script(load), loadReply); err != nil {
-			return err
-		}
-	}
-	return nil
+	return dial(ctx, host, l, n, reply, func(net.Conn) (script, error) { return w.script(load), nil })
 }
 
 // script sends what build makes of the next rows, until the limit is reached.

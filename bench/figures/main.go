@@ -26,7 +26,7 @@ var parts = []struct {
 	name string
 	run  func(*page)
 }{
-	{"stream-load", streamLoad}, {"jdbc", jdbc}, {"sync", syncInserts}, {"durable", durable},
+	{"stream-load", streamLoad}, {"jdbc", jdbc}, {"sync", syncInserts},
 	{"upsert", upserts}, {"kv", kv}, {"point", pointReads}, {"oltp", oltp}, {"contract", contract},
 }
 
@@ -98,9 +98,9 @@ func (p *page) fail(err error) {
 	p.failed = true
 }
 
-// The two ways to run a benchmark, and the names of their servers.
+// How to run a benchmark, the flag that puts MariaDB beside it, and the names of the servers.
 const (
-	alone, beside = "bin/dorisgo bench ", "BINLOG=off bench/compare_mariadb.sh "
+	alone, beside = "bin/dorisgo bench ", " --compare-mariadb"
 	ours, mariadb = "dorisgo", "MariaDB"
 )
 

@@ -1,57 +1,10 @@
 package main
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"os"
-	"regexp"
-	"strconv"
 
 	"dorisgo/bench"
 )
-
-// durable compares writes that are acknowledged after an fsync.
-func durable(p *page) {
-	all := p.bench(beside + "insert --rows 1,100 --connections 32" + async + short)
-	rocks := map[int]*bench.Result{1: rocksDB(p, 1), 100: rocksDB(p, 100)}
-	head("rows/s (per busy core)", ours, mariadb, "RocksDB", coresHead)
-	for _, rows := range []int{1, 100} {
-		const test = "async 250 ms, prepared"
-		variant := insert(rows, 32)
-		r := all.of(ours, test, variant)
-		row(variant, withCore(r), withCore(all.of(mariadb, test, variant)), withCore(rocks[rows]), cores(r))
-	}
-	note("All three answer after an fsync, but dorisgo's rows become visible later. RocksDB runs inside its client, on random values of a row's size.")
-}
-
-var rocksDBTotals = regexp.MustCompile(`(\d+) ops/sec [\d.]+ seconds (\d+) operations`)
-
-// rocksDB writes as many bytes per key as a line of lineitem has: db_bench takes no rows of ours.
-func rocksDB(p *page, batch int) *bench.Result {
-	const sample, key = 1000, 16
-	var lines bytes.Buffer
-	lineitem, err := bench.TableByColumns(16)
-	if err == nil {
-		err = bench.NewGenerator(lineitem, 1).WriteCSV(&lines, sample)
-	}
-	dir, dirErr := os.MkdirTemp("", "dorisgo-bench-")
-	defer os.RemoveAll(dir)
-	if err = errors.Join(err, dirErr); err != nil {
-		p.fail(err)
-		return &bench.Result{}
-	}
-	out, cpu := p.shell(fmt.Sprintf("db_bench --benchmarks=fillrandom --sync=1 --threads=32 --batch_size=%d --key_size=%d --value_size=%d --num=100000000 --duration=2",
-		batch, key, lines.Len()/sample-key), fmt.Sprintf("--ops_between_duration_checks=10 --progress_reports=0 --db=%q", dir))
-	m := rocksDBTotals.FindStringSubmatch(string(out))
-	if m == nil {
-		p.fail(errors.New("db_bench (Debian: rocksdb-tools) printed no totals"))
-		return &bench.Result{}
-	}
-	rate, _ := strconv.ParseFloat(m[1], 64) // both are digits
-	rows, _ := strconv.ParseFloat(m[2], 64)
-	return &bench.Result{Rate: rate, PerCore: ratio(rows, cpu.Seconds())}
-}
 
 func upserts(p *page) {
 	all := p.bench(alone + "insert --model duplicate,unique --rows 1 --connections 32 --rounds 3" + async + short)
@@ -95,7 +48,7 @@ func kv(p *page) {
 
 // pointReads are on data that fits in memory.
 func pointReads(p *page) {
-	all := p.bench(beside + "oltp --shape read-point --tables 1 --table-size 100000 --connections 1,64 --rounds 3" + short)
+	all := p.bench(alone + "oltp --shape read-point --tables 1 --table-size 100000 --connections 1,64 --rounds 3" + beside + short)
 	of := func(server, variant string) *bench.Result { return all.of(server, "read-point", variant) }
 	const one, many = "1 connection", "64 connections"
 	head("reads/s (per busy core)", ours, mariadb, coresHead)
@@ -109,7 +62,8 @@ func pointReads(p *page) {
 // oltp compares with TDSQL-C for MySQL's results for large data sets, on 2 cores and 4 GB.
 // Data of twice that memory would take many minutes to load.
 func oltp(p *page) {
-	all := p.bench("BUFFER_POOL=256M " + beside + "oltp --memory 4GiB --tables 4 --table-size 722000 --set be:storage_page_cache_limit=256M --sysbench" + short)
+	all := p.bench(alone + "oltp --memory 4GiB --tables 4 --table-size 722000 --set be:storage_page_cache_limit=256M --sysbench" +
+		beside + " --set mariadb:innodb-buffer-pool-size=256M" + short)
 	published := []float64{24318.73, 42429.03, 24053.5, 30303.09, 28911.06}
 	head("queries/s (per busy core)", "connections", "TDSQL-C", ours, "with sysbench", mariadb, "with sysbench", coresHead)
 	for i, s := range bench.Shapes {

@@ -22,7 +22,7 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand(), benchIngestCommand())
+	c.AddCommand(benchPeersCommand(), benchFloorCommand(), benchMariaDBCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand(), benchIngestCommand())
 	return c
 }
 
@@ -36,6 +36,8 @@ type benchFlags struct {
 	sets         []string
 	dir, profile string
 	quiet        bool
+	// mariaDB starts one as theirs.
+	mariaDB bool
 }
 
 // benchPlan is what a benchmark makes of its own flags.
@@ -55,11 +57,11 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 	p.StringVar(&f.ours.HTTP, "http", "", "its HTTP host:port, of a frontend or backend (default: port 8030 at --addr)")
 	p.StringVar(&f.ours.Login.User, "user", "root", "its user; the password is the environment variable DORISGO_PASSWORD")
 	p.IntSliceVar(&f.ours.PIDs, "server-pid", nil, "its processes, if they run here, for the rate per core")
-	p.IntVar(&f.backends, "backends", 0, "start a frontend and so many backends instead of a standalone")
-	p.StringArrayVar(&f.sets, "set", nil, "fe:key=value or be:key=value for the started server; may be repeated")
+	p.StringSliceVar(&f.ours.Metrics, "server-metrics", nil, "the HTTP host:port of each of its processes, for files, bytes on disk and allocations")
 	p.StringVar(&f.Database, "database", benchDatabase, "database for the tables")
-	p.DurationVar(&f.Timeout, "timeout", 5*time.Minute, "how long to wait for an answer, and for rows to become visible")
-	p.StringVar(&f.dir, "result-dir", ".", "where to write result.csv and result.svg")
+	f.addStarted(c)
+	p.BoolVar(&f.mariaDB, "compare-mariadb", false, "start the installed MariaDB in a temporary directory, and measure it as --compare-mysql does")
+	f.addCompare(c)
 	f.addCommon(c)
 	return output.Result(c, func(cmd *cobra.Command, args []string) (any, error) {
 		plan, err := plan(args)
@@ -78,13 +80,28 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 	}), f
 }
 
-// addCommon adds the flags that `bench ingest` has too.
-func (f *benchFlags) addCommon(c *cobra.Command) {
+// addStarted adds the flags of all benchmarks but `bench ingest`.
+func (f *benchFlags) addStarted(c *cobra.Command) {
+	p := c.Flags()
+	p.IntVar(&f.backends, "backends", 0, "start a frontend and so many backends instead of a standalone")
+	p.StringArrayVar(&f.sets, "set", nil, "fe:key=value or be:key=value for the started server, mariadb:option=value for MariaDB; may be repeated")
+	p.DurationVar(&f.Timeout, "timeout", 5*time.Minute, "how long to wait for an answer, and for rows to become visible")
+	p.DurationVar(&f.IdleWait, "idle-wait", 5*time.Minute, "how long at most the server's CPU time counts on after a case, until flush and compaction are idle")
+	p.DurationVar(&f.WatchEvery, "watch", 0, "print rate, memory and files at this interval, on standard error")
+	p.StringVar(&f.dir, "result-dir", ".", "where to write result.csv and result.svg")
+}
+
+func (f *benchFlags) addCompare(c *cobra.Command) {
 	p := c.Flags()
 	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
 	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
 	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
 	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
+}
+
+// addCommon adds the flags that all benchmarks have.
+func (f *benchFlags) addCommon(c *cobra.Command) {
+	p := c.Flags()
 	p.IntVar(&f.Buckets, "buckets", 1, "buckets of the tables")
 	p.IntVar(&f.Replicas, "replicas", 1, "replication_num of the tables")
 	p.IntVar(&f.Rounds, "rounds", 1, "how often to measure everything; table and chart show the median")
@@ -102,16 +119,28 @@ func timed(c *cobra.Command, f *benchFlags) *cobra.Command {
 
 func (f *benchFlags) check(cmd *cobra.Command) error {
 	given, running := cmd.Flags().Changed, f.ours.Login.Addr != ""
+	setsOurs := false
 	for _, s := range f.sets {
-		if !strings.HasPrefix(s, "fe:") && !strings.HasPrefix(s, "be:") {
+		switch role, _, _ := strings.Cut(s, ":"); {
+		case role == "mariadb" && cmd.Flags().Lookup("compare-mariadb") != nil && !f.mariaDB:
+			return fmt.Errorf("--set %s needs --compare-mariadb", s)
+		case role == s || role != "fe" && role != "be" && role != "mariadb":
 			return fmt.Errorf("--set %s: put fe: or be: before the key", s)
+		case role != "mariadb":
+			setsOurs = true
 		}
 	}
 	switch {
-	case running && (given("backends") || given("set")):
+	case running && (given("backends") || setsOurs):
 		return errors.New("--backends and --set are for a server that is started here, not for one at --addr")
 	case !running && (given("http") || given("user") || given("server-pid")):
 		return errors.New("--http, --user and --server-pid need --addr")
+	case !running && given("server-metrics"):
+		return errors.New("--server-metrics needs --addr")
+	case f.mariaDB && given("compare-mysql"):
+		return errors.New("give --compare-mariadb or --compare-mysql, not both")
+	case f.IdleWait < 0 || f.WatchEvery < 0:
+		return errors.New("--idle-wait and --watch must not be negative")
 	case given("duration") && f.Duration <= 0 || f.Timeout <= 0 || f.Warmup < 0 || f.backends < 0:
 		return errors.New("--duration and --timeout must be positive, --warmup and --backends not negative")
 	case f.theirs.Name == f.ours.Name:
@@ -136,6 +165,14 @@ func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ 
 		return nil, usageError{fmt.Errorf("--addr: %w", err)}
 	}
 	ours.HTTP = cmp.Or(ours.HTTP, net.JoinHostPort(host, "8030"))
+	if f.mariaDB {
+		var s *bench.Server
+		if s, err = startMariaDB(ctx, f.sets); err != nil {
+			return nil, err
+		}
+		defer func() { err = errors.Join(err, s.Stop()) }()
+		theirs = s.Target
+	}
 	targets := []bench.Target{ours}
 	if theirs.Login.Addr != "" {
 		targets = append(targets, theirs)
@@ -159,14 +196,24 @@ func (f *benchFlags) options(log io.Writer) bench.Options {
 	if o.Progress = progressLine(log); f.quiet {
 		o.Progress = progressLine(io.Discard)
 	}
+	o.Watch = func(line string) {
+		o.Progress("", false)
+		fmt.Fprintln(log, line)
+	}
 	return o
 }
 
 // startForBench starts a cluster, or without backends a standalone.
 func startForBench(ctx context.Context, backends int, sets []string) (*bench.Server, error) {
-	binary, err := os.Executable()
-	if err != nil {
-		return nil, err
+	return startBinary(ctx, "", backends, sets)
+}
+
+// startBinary is startForBench with another build, unless binary is empty.
+func startBinary(ctx context.Context, binary string, backends int, sets []string) (_ *bench.Server, err error) {
+	if binary == "" {
+		if binary, err = os.Executable(); err != nil {
+			return nil, err
+		}
 	}
 	// A temporary directory needs no reserve.
 	sets = append([]string{"be:storage_ballast_bytes=-1"}, sets...)

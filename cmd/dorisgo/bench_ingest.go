@@ -57,6 +57,7 @@ func benchIngestCommand() *cobra.Command {
 	p.DurationVar(&f.sweep.Pause, "pause", 0, "time between measurements")
 	p.DurationVar(&f.visibleWait, "visible-wait", time.Minute, "how long beyond the interval rows may take to become visible")
 	p.Int64Var(&f.sweep.MaxStatements, "max-statements", 100_000_000, "most statements of one measurement")
+	f.addCompare(c)
 	f.addCommon(c)
 	p.StringVarP(&f.output, "output", "o", "text", "json, markdown, text")
 	return c

@@ -45,12 +45,18 @@ func vary[T any](cases []bench.Ingest, values []T, set func(*bench.Ingest, T)) (
 // ingestFlags are what stream-load and insert share. Lists multiply.
 type ingestFlags struct {
 	modes, formats, models []string
-	intervals              []string
+	intervals, keys        []string
 	connections            []int
 	rows, bytes            []int
 	columns                int
 	tokens                 []bool
 }
+
+func addKeys(c *cobra.Command, keys *[]string) {
+	c.Flags().StringSliceVar(keys, "keys", []string{"rising"}, "orders of the first column: rising, random")
+}
+
+func checkKeys(keys []string) error { return among("keys", keys, "rising", "random") }
 
 func (f *ingestFlags) add(c *cobra.Command) {
 	p := c.Flags()
@@ -58,6 +64,7 @@ func (f *ingestFlags) add(c *cobra.Command) {
 	p.StringSliceVar(&f.modes, "mode", f.modes, "modes of group commit: async, sync, off")
 	p.StringSliceVar(&f.intervals, "interval-ms", nil, "values of group_commit_interval_ms, or auto (default 10 for sync, 1000 for async)")
 	p.BoolSliceVar(&f.tokens, "tokens", []bool{false}, "whether each load has a group_commit_token: false, true")
+	addKeys(c, &f.keys)
 	p.IntVar(&f.columns, "table-columns", f.columns, "3: (int, varchar, int); 5: a web log like httplogs; 16: like TPC-H's lineitem")
 }
 
@@ -65,7 +72,7 @@ func (f *ingestFlags) plan(how string) (benchPlan, error) {
 	table, err := bench.TableByColumns(f.columns)
 	given, badInterval := parseIntervals(f.intervals)
 	err = errors.Join(err, among("mode", f.modes, bench.Async, bench.Sync, bench.Off),
-		atLeast(1, "connections", f.connections...), badInterval)
+		atLeast(1, "connections", f.connections...), badInterval, checkKeys(f.keys))
 	if err != nil {
 		return benchPlan{}, err
 	}
@@ -82,6 +89,7 @@ func (f *ingestFlags) plan(how string) (benchPlan, error) {
 	}
 	cases = vary(cases, f.formats, func(c *bench.Ingest, v string) { c.Format = bench.Format(v) })
 	cases = vary(cases, f.models, func(c *bench.Ingest, v string) { c.Unique = v == "unique" })
+	cases = vary(cases, f.keys, func(c *bench.Ingest, v string) { c.RandomKeys = v == "random" })
 	cases = vary(cases, f.tokens, func(c *bench.Ingest, v bool) { c.Tokens = v })
 	cases = append(
 		vary(cases, f.rows, func(c *bench.Ingest, n int) { c.Rows = n }),

@@ -1,0 +1,137 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// Comparison holds dorisgo against its peers. Each measurement has a new server and the machine to itself.
+type Comparison struct {
+	Report
+	// Skipped names the peers that are not installed.
+	Skipped []string `json:"skipped,omitempty"`
+
+	peers []installed
+}
+
+type installed struct {
+	*Peer
+	path string
+}
+
+// Add has a peer take part, or notes that it is missing. path is as for Find; if it is wrong, that is an error.
+func (c *Comparison) Add(p *Peer, path string) error {
+	found, err := p.Find(path)
+	switch {
+	case err == nil:
+		c.peers = append(c.peers, installed{p, found})
+	case path == "":
+		c.Skipped = append(c.Skipped, fmt.Sprintf("%s (%v)", p.title, err))
+		return nil
+	}
+	return err
+}
+
+// turn is one measurement: of a peer, or without one of dorisgo.
+type turn struct {
+	Headline
+	peer  installed
+	round int
+}
+
+func (c *Comparison) turns(cases []Headline, rounds int) (turns []turn) {
+	servers := append([]installed{{}}, c.peers...)
+	for round := range rounds {
+		for _, h := range cases {
+			for _, p := range servers {
+				if p.Peer == nil || p.does&h.work != 0 {
+					turns = append(turns, turn{h, p, round + 1})
+				}
+			}
+		}
+		slices.Reverse(servers) // nobody is always first
+	}
+	return turns
+}
+
+// Run measures each case on the dorisgo that ours starts and on the peers that do such work, which get
+// their share of sets. A measurement that fails is a result with an error, and the others still run.
+func (c *Comparison) Run(ctx context.Context, ours func(context.Context) (*Server, error), cases []Headline, sets []string, o Options) error {
+	turns := c.turns(cases, o.Rounds)
+	for i, t := range turns {
+		r, start := &Result{Server: "dorisgo", Round: t.round}, ours
+		if t.peer.Peer != nil {
+			r.Server = t.peer.title
+			start = func(ctx context.Context) (*Server, error) { return t.peer.Start(ctx, t.peer.path, sets) }
+		}
+		r.Test, r.Variant = t.names()
+		s := &session{Options: o, heading: fmt.Sprintf("[%d/%d] %s", i+1, len(turns), r.name())}
+		s.say("starting")
+		var err error
+		if t.peer.Peer != nil && t.peer.measure != nil {
+			err = t.peer.measure(ctx, t.peer.path, t.Ingest, o, r)
+		} else {
+			err = s.runAlone(ctx, start, t.Headline, r)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			r.Errors.add(err.Error(), 1)
+		}
+		c.Results = append(c.Results, r)
+		o.Progress(fmt.Sprintf("%s: %s/s", s.heading, commas(r.Rate)), true)
+	}
+	return nil
+}
+
+// runAlone measures a server that lives for nothing else.
+func (s *session) runAlone(ctx context.Context, start func(context.Context) (*Server, error), c Case, r *Result) error {
+	server, err := start(ctx)
+	if err != nil {
+		return err
+	}
+	s.Target, s.servers = server.Target, server.Target.PIDs
+	return errors.Join(s.run(ctx, c, r), server.Stop())
+}
+
+// WriteText writes the medians as a table in Markdown, and what a reader has to know of the peers.
+func (c *Comparison) WriteText(w io.Writer) error {
+	var b strings.Builder
+	row := func(cells ...string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }
+	head := slices.Concat([]string{"case", "server", "rows/s", "dorisgo's rate", "p99 ms"}, costHead("row"), []string{"syncs", "check"})
+	row(head...)
+	fmt.Fprintf(&b, "|---|---|%s---|---|\n", strings.Repeat("--:|", len(head)-4))
+	var ours *Result
+	versions := map[string]string{}
+	for _, r := range c.Medians() {
+		title, ratio, syncs := "", "", "yes"
+		if i := slices.IndexFunc(c.peers, func(p installed) bool { return p.title == r.Server }); i < 0 {
+			ours, title = r, r.Test+", "+r.Variant
+		} else if !c.peers[i].syncs {
+			syncs = "no"
+		}
+		if r != ours && ours != nil && !ours.Failed() && !r.Failed() && r.Rate > 0 {
+			ratio = Figure(ours.Rate/r.Rate) + " ×"
+		}
+		row(slices.Concat([]string{title, r.Server, Figure(r.Rate), ratio, Figure(r.P99)}, r.costs(), []string{syncs, r.verdict()})...)
+		if versions[r.Server] == "" {
+			versions[r.Server] = strings.TrimSpace(r.Server + " " + strings.SplitN(r.Version, " ", 2)[0])
+		}
+	}
+	b.WriteString("\nA ratio above 1 favours dorisgo. A server that syncs has a write on disk before it answers.\n\n")
+	for _, p := range c.peers {
+		if name, ran := versions[p.title]; ran {
+			fmt.Fprintf(&b, "- %s %s\n", name, p.note)
+		}
+	}
+	for _, skipped := range c.Skipped {
+		fmt.Fprintf(&b, "- Skipped: %s.\n", skipped)
+	}
+	_, err := io.WriteString(w, strings.TrimRight(b.String(), "\n")+"\n")
+	return err
+}

@@ -1,0 +1,127 @@
+package bench
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+)
+
+// driver is what differs between kinds of server when a table is filled and checked.
+type driver interface {
+	version(context.Context) (string, error)
+	create(ctx context.Context, name string, t *Table, m model) error
+	// writers adds n connections that send w's rows, and may choose another format for them.
+	writers(ctx context.Context, w *writer, l *loop, n int) error
+	count(ctx context.Context, name string) (int64, error)
+	// size is the table's bytes on disk, without logs; 0 if they are unknown.
+	size(ctx context.Context, name string) (int64, error)
+	drop(name string) error
+}
+
+// keyDriver can also read rows by their key, the INT column id.
+type keyDriver interface {
+	driver
+	readers(ctx context.Context, name string, key func() uint32, l *loop, n int) error
+}
+
+// mysqlDriver is for dorisgo, Doris, MariaDB and MySQL.
+type mysqlDriver struct{ s *session }
+
+func (d mysqlDriver) version(context.Context) (string, error) {
+	return d.s.value("SELECT CONCAT(@@version, ' ', @@version_comment)")
+}
+
+func (d mysqlDriver) create(_ context.Context, name string, t *Table, m model) error {
+	return d.s.create(name, t, m, false)
+}
+
+func (d mysqlDriver) writers(ctx context.Context, w *writer, l *loop, n int) error {
+	return w.connect(ctx, d.s, l, n)
+}
+
+func (d mysqlDriver) readers(ctx context.Context, name string, key func() uint32, l *loop, n int) error {
+	return d.s.connect(ctx, l, n, func(c *Conn) (script, error) {
+		st, err := prepare(c, "SELECT * FROM "+d.s.path(name)+" WHERE id = ?", []byte{typeLong})
+		var b []byte
+		return func(bool) request {
+			b = seal(binary.LittleEndian.AppendUint32(st.execute(b), key()))
+			return request{bytes: b, count: 1, rows: 1}
+		}, err
+	})
+}
+
+func (d mysqlDriver) count(_ context.Context, name string) (int64, error) {
+	return d.s.number("SELECT COUNT(*) FROM " + d.s.path(name))
+}
+
+func (d mysqlDriver) size(ctx context.Context, name string) (int64, error) {
+	if d.s.Doris {
+		// What the frontend knows of a table is seconds old. A backend knows only the sum of all.
+		if g := d.s.gauges(ctx); g.tablets == int64(d.s.Buckets*d.s.Replicas) {
+			return g.diskBytes, nil
+		}
+		return 0, nil
+	}
+	n, err := d.s.number(fmt.Sprintf("SELECT COALESCE(SUM(file_size), 0) FROM information_schema.innodb_sys_tablespaces WHERE name = X'%x'", d.s.Database+"/"+name))
+	if _, refused := errors.AsType[*ServerError](err); refused {
+		return 0, nil // only MariaDB has that table
+	}
+	return n, err
+}
+
+func (d mysqlDriver) drop(name string) error { return d.s.drop(name) }
+
+// disposable is part of the drivers of servers that are removed with all their data.
+type disposable struct{}
+
+func (disposable) drop(string) error { return nil }
+
+// dial adds n connections to a loop. open sets each one up and gives it its script.
+func dial(ctx context.Context, addr string, l *loop, n int, reply replyReader, open func(net.Conn) (script, error)) error {
+	for i := range n {
+		nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, "tcp", addr)
+		if err != nil {
+			return fmt.Errorf("connection %d: %w", i+1, err)
+		}
+		next, err := open(nc)
+		if err != nil {
+			nc.Close()
+			return fmt.Errorf("connection %d: %w", i+1, err)
+		}
+		if err := l.add(nc, next, reply); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// directClient uses no proxy, and leaves no connection for a server to wait for when it stops.
+var directClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: setupTimeout}
+
+// fetch gets a short text, or posts body for it.
+func fetch(ctx context.Context, addr, path, body string) (string, error) {
+	method := http.MethodGet
+	if body != "" {
+		method = http.MethodPost
+	}
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+addr+path, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	req.Header.Set("Accept-Encoding", "identity") // compressing would be the server's CPU time
+	resp, err := directClient.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, 16<<20))
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s %s: %s: %.300s", path, body, resp.Status, text)
+	}
+	return strings.TrimSpace(string(text)), err
+}

@@ -1,0 +1,104 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// Headline is one of the cases in which dorisgo is held against its peers.
+type Headline struct {
+	// Name is for the command line.
+	Name, title string
+	work        work
+	// Ingest is the whole case, or what fills the table for a read.
+	Ingest Ingest
+}
+
+// work is what a case asks of a server.
+type work uint8
+
+const (
+	inserts work = 1 << iota
+	loads
+	reads
+)
+
+// Headlines are all of them, with groups of one second and rising keys.
+func Headlines() []Headline {
+	insert := func(t *Table, rows, connections int) Ingest {
+		return Ingest{Table: t, Format: Prepared, Mode: Async, Interval: time.Second, Rows: rows, Connections: connections}
+	}
+	load := func(bytes, connections int) Ingest {
+		return Ingest{Table: Tables[2], Format: JSON, Mode: Async, Interval: time.Second, Rows: 1, Bytes: bytes, Connections: connections}
+	}
+	return []Headline{
+		{"insert-1", "INSERT, 1 row", inserts, insert(Tables[1], 1, 32)},
+		{"insert-100", "INSERT, 100 rows", inserts, insert(Tables[1], 100, 32)},
+		{"load-1", "Stream Load, 1 JSON row", loads, load(0, 32)},
+		{"load-10kb", "Stream Load, 10 kB", loads, load(10_000, 32)},
+		{"load-1mb", "Stream Load, 1 MB", loads, load(1_000_000, 10)},
+		{"read", "read by key", reads, insert(Tables[0], 1000, 64)},
+	}
+}
+
+// WithKeys returns the case for each wanted order of keys. A read has only one.
+func (c Headline) WithKeys(rising, random bool) (cases []Headline) {
+	if rising || c.work == reads {
+		cases = append(cases, c)
+	}
+	if c.Ingest.RandomKeys = true; random && c.work != reads {
+		cases = append(cases, c)
+	}
+	return cases
+}
+
+func (c Headline) names() (test, variant string) {
+	if c.Ingest.RandomKeys {
+		return c.title + ", random keys", connections(c.Ingest.Connections)
+	}
+	return c.title, connections(c.Ingest.Connections)
+}
+
+func (c Headline) run(ctx context.Context, s *session, r *Result) error {
+	if c.work == reads {
+		return c.read(ctx, s, r)
+	}
+	return c.Ingest.run(ctx, s, r)
+}
+
+// readRows fit into every server's cache.
+const readRows = 100_000
+
+// read asks for random keys, each of which must have its row.
+func (c Headline) read(ctx context.Context, s *session, r *Result) error {
+	d, ok := s.driver.(keyDriver)
+	if !ok {
+		return fmt.Errorf("%s does not read by key", s.Name)
+	}
+	name, t := scratchName(), c.Ingest.Table
+	if err := d.create(ctx, name, t, model{unique: true, rowStore: true}); err != nil {
+		return err
+	}
+	var fill, l loop
+	defer fill.close()
+	defer l.close()
+	w := writer{name: name, table: t, source: NewGenerator(t, s.Seed), format: Prepared, mode: Off, batch: c.Ingest.Rows, limit: readRows}
+	if err := d.writers(ctx, &w, &fill, 1); err != nil {
+		return err
+	}
+	if _, err := s.play(ctx, &fill, "filling the table", 0); err != nil {
+		return err
+	}
+	if len(fill.errors) > 0 {
+		return fmt.Errorf("cannot fill the table: %s", fill.errors.lines()[0])
+	}
+	rng := s.random()
+	if err := d.readers(ctx, name, func() uint32 { return 1 + rng.Uint32N(readRows) }, &l, c.Ingest.Connections); err != nil {
+		return err
+	}
+	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
+		return err
+	}
+	return d.drop(name)
+}

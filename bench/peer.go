@@ -1,0 +1,187 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+)
+
+// Peer is a kind of server that dorisgo is held against. It must be installed: nothing here
+// fetches or builds one.
+type Peer struct {
+	// Name is for the command line.
+	Name, title string
+	// program is looked for in PATH, then by the patterns in places.
+	program string
+	places  []string
+	does    work
+	// syncs says that a write is on disk before it is answered.
+	syncs bool
+	// note says what makes its figures hard to compare.
+	note string
+	// start runs the program as a server on loopback. A peer that is no server has measure instead.
+	start   func(ctx context.Context, s *Server, program string, sets []string) error
+	measure func(ctx context.Context, program string, c Ingest, o Options, r *Result) error
+}
+
+// Peers are all that are known.
+var Peers = []*Peer{MariaDB, postgreSQL, rocksDB, clickHouse, victoriaLogs, Floor}
+
+// Find returns the path of the peer's program. given, unless it is empty, is where the user says it is.
+func (p *Peer) Find(given string) (string, error) {
+	if given != "" {
+		path, err := exec.LookPath(given)
+		if err != nil {
+			return "", err
+		}
+		return filepath.Abs(path)
+	}
+	if p.program == "" {
+		return os.Executable()
+	}
+	candidates := []string{p.program}
+	for _, pattern := range p.places {
+		dirs, _ := filepath.Glob(pattern) // the patterns are well-formed
+		for _, dir := range slices.Backward(dirs) {
+			candidates = append(candidates, filepath.Join(dir, p.program))
+		}
+	}
+	for _, c := range candidates {
+		if path, err := exec.LookPath(c); err == nil {
+			return path, nil
+		}
+	}
+	return "", fmt.Errorf("%s is not in PATH", p.program)
+}
+
+// Start runs the peer in a temporary directory. It gets those of sets that are prefixed with its name.
+func (p *Peer) Start(ctx context.Context, program string, sets []string) (*Server, error) {
+	return startServer(program, p.title, func(s *Server) error {
+		s.Target = Target{Name: p.title}
+		return p.start(ctx, s, program, of(p.Name+":", sets))
+	})
+}
+
+// dropRoot has the server's programs run as an account, if this process is root's.
+func (s *Server) dropRoot(account string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	u, err := user.Lookup(account)
+	if err != nil {
+		return fmt.Errorf("it does not run as root, so run this as another user: %w", err)
+	}
+	var uid, gid uint32
+	if _, err := fmt.Sscan(u.Uid+" "+u.Gid, &uid, &gid); err != nil {
+		return err
+	}
+	s.account = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: gid}}
+	return os.Chown(s.dir, int(uid), int(gid))
+}
+
+// prepare runs a tool that makes the server's data directory. It lies beside the server's program, or in PATH.
+func (s *Server) prepare(ctx context.Context, program, tool string, args ...string) error {
+	if beside, err := exec.LookPath(filepath.Join(filepath.Dir(program), tool)); err == nil {
+		tool = beside
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*startTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, tool, args...)
+	cmd.Dir, cmd.SysProcAttr, cmd.WaitDelay = s.dir, s.account, endTimeout
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", tool, err, out[max(0, len(out)-2000):])
+	}
+	return nil
+}
+
+// serve starts a program that does not say when it is ready, and asks until it is.
+func (s *Server) serve(ctx context.Context, end syscall.Signal, ready func(context.Context) error, program string, args ...string) error {
+	name := filepath.Base(program)
+	logs, err := os.Create(filepath.Join(s.dir, name+".log"))
+	if err != nil {
+		return err
+	}
+	defer logs.Close()
+	cmd := exec.Command(program, args...) //nolint:noctx // stopped by Stop
+	cmd.Dir, cmd.SysProcAttr, cmd.Stdout, cmd.Stderr = s.dir, s.account, logs, logs
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	p := &process{name: name, cmd: cmd, end: end, exited: make(chan error, 1)}
+	s.procs = append(s.procs, p)
+	go func() { p.exited <- cmd.Wait() }()
+	for deadline := time.Now().Add(startTimeout); pause(ctx, 50*time.Millisecond); {
+		if len(p.exited) > 0 {
+			return fmt.Errorf("%s ended: %s", name, tail(logs.Name()))
+		}
+		if err = ready(ctx); err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%s is not ready after %s (%w): %s", name, startTimeout, err, tail(logs.Name()))
+		}
+	}
+	return ctx.Err()
+}
+
+func listen(ctx context.Context) (_ net.Listener, port string, _ error) {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", loopback("0"))
+	if err != nil {
+		return nil, "", err
+	}
+	return l, strconv.Itoa(int(l.Addr().(*net.TCPAddr).AddrPort().Port())), nil
+}
+
+// freePort is for servers that cannot choose one and tell it.
+func freePort(ctx context.Context) (string, error) {
+	l, port, err := listen(ctx)
+	if err != nil {
+		return "", err
+	}
+	return port, l.Close()
+}
+
+// MariaDB syncs its redo log for each group of commits. It keeps no binary log, which a server
+// without replicas does not need to be durable, and like dorisgo reads through the page cache.
+var MariaDB = &Peer{
+	Name: "mariadb", title: "MariaDB", program: "mariadbd", places: []string{"/usr/sbin", "/usr/local/sbin"},
+	does: inserts | reads, syncs: true,
+	note: "has a buffer pool of 1 GB and no binary log. Pages that it writes at a later checkpoint are not counted.",
+	start: func(ctx context.Context, s *Server, program string, sets []string) error {
+		if err := s.dropRoot("mysql"); err != nil {
+			return err
+		}
+		data := "--datadir=" + filepath.Join(s.dir, "data")
+		err := s.prepare(ctx, program, "mariadb-install-db", "--no-defaults", data, "--auth-root-authentication-method=normal", "--skip-test-db")
+		port, noPort := freePort(ctx)
+		if err = errors.Join(err, noPort); err != nil {
+			return err
+		}
+		args := []string{
+			"--no-defaults", data, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"),
+			"--bind-address=127.0.0.1", "--port=" + port, "--skip-name-resolve", "--max-connections=1000", "--back-log=1000",
+			"--innodb-flush-log-at-trx-commit=1", "--innodb-buffer-pool-size=1G", "--innodb-log-file-size=1G",
+			"--innodb-fast-shutdown=2", "--innodb-flush-method=fsync", "--max-prepared-stmt-count=1000000",
+		}
+		for _, set := range sets {
+			args = append(args, "--"+set)
+		}
+		s.Target.Login = Login{Addr: loopback(port), User: "root"}
+		return s.serve(ctx, syscall.SIGTERM, func(ctx context.Context) error {
+			c, err := Dial(ctx, s.Target.Login)
+			if err != nil {
+				return err
+			}
+			return c.Close()
+		}, program, args...)
+	},
+}

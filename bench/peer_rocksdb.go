@@ -1,0 +1,94 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"time"
+)
+
+var rocksDB = &Peer{
+	Name: "rocksdb", title: "RocksDB", program: "db_bench", does: inserts, syncs: true, measure: measureRocksDB,
+	note: "runs inside db_bench, without a network, on random keys and values of a row's size. Its rows are not counted afterwards.",
+}
+
+var (
+	rocksDBTotals  = regexp.MustCompile(`fillrandom .* ([\d.]+ seconds \d+) operations`)
+	rocksDBVersion = regexp.MustCompile(`RocksDB: +version (\S+)`)
+)
+
+// measureRocksDB writes as many bytes for a key as a row has in CSV: db_bench takes no rows of ours.
+func measureRocksDB(ctx context.Context, program string, c Ingest, o Options, r *Result) (err error) {
+	dir, err := os.MkdirTemp("", "dorisgo-bench-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	const sample, key = 1000, 16
+	w := writer{source: NewGenerator(c.Table, o.Seed), format: CSV}
+	steps := "fillrandom"
+	if o.IdleWait > 0 {
+		steps += ",flush,waitforcompaction"
+	}
+	ctx, cancel := context.WithTimeout(ctx, o.Duration+o.IdleWait+o.Timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, "--benchmarks="+steps, "--db="+dir, "--sync=1", "--num=100000000",
+		fmt.Sprint("--threads=", c.Connections), fmt.Sprint("--batch_size=", c.Rows), fmt.Sprint("--seed=", o.Seed),
+		fmt.Sprint("--key_size=", key), fmt.Sprint("--value_size=", len(w.appendRows(nil, sample))/sample-key),
+		fmt.Sprint("--duration=", int(math.Ceil(o.Duration.Seconds()))), "--ops_between_duration_checks=10", "--progress_reports=0")
+	start := time.Now()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("db_bench: %w: %s", errors.Join(err, ctx.Err()), out[max(0, len(out)-2000):])
+	}
+	elapsed, err := parseRocksDB(out, r)
+	if err != nil {
+		return err
+	}
+	r.Start, r.End, r.Connections = start.UnixMilli(), start.Add(elapsed).UnixMilli(), c.Connections
+	r.charge(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime())
+	r.PeakRSS = peakRSS(cmd.ProcessState)
+	bytes, err := sizeOf(dir, ".sst")
+	if o.IdleWait > 0 { // otherwise rows are still in the log
+		r.DiskBytes = per(float64(bytes), r.Count)
+	}
+	return err
+}
+
+func parseRocksDB(out []byte, r *Result) (time.Duration, error) {
+	m := rocksDBTotals.FindSubmatch(out)
+	if m == nil {
+		return 0, fmt.Errorf("db_bench printed no totals; it may be too old: %s", out[max(0, len(out)-2000):])
+	}
+	var seconds float64
+	if _, err := fmt.Sscanf(string(m[1]), "%f seconds %d", &seconds, &r.Count); err != nil {
+		return 0, fmt.Errorf("db_bench printed %s: %w", m[0], err)
+	}
+	r.Rate = float64(r.Count) / seconds
+	r.VisibleRate = r.Rate
+	if m := rocksDBVersion.FindSubmatch(out); m != nil {
+		r.Version = string(m[1])
+	}
+	return time.Duration(seconds * float64(time.Second)), nil
+}
+
+// sizeOf adds up the files of one kind below a directory.
+func sizeOf(dir, extension string) (bytes int64, err error) {
+	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != extension {
+			return err
+		}
+		info, err := e.Info()
+		if err == nil {
+			bytes += info.Size()
+		}
+		return err
+	})
+	return bytes, err
+}

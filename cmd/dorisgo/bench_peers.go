@@ -1,0 +1,143 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dorisgo/bench"
+	"dorisgo/cmd/dorisgo/output"
+)
+
+// peersFlags are those of `bench peers`.
+type peersFlags struct {
+	benchFlags
+	cases, peers, keys []string
+	paths              map[string]string
+}
+
+func headlineNames() (names []string) {
+	for _, h := range bench.Headlines() {
+		names = append(names, h.Name)
+	}
+	return names
+}
+
+func peerNames() (names []string) {
+	for _, p := range bench.Peers {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+func benchPeersCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use: "peers", Short: "Measure dorisgo beside the other servers that are installed, as a table in Markdown", Args: cobra.NoArgs,
+		Long: `Measure dorisgo beside the other servers that are installed, as a table in Markdown.
+
+Each measurement starts a new server in a temporary directory, on 127.0.0.1, sends it the
+same rows from the same client, counts them and removes the server. The floor is a Go
+server that only appends each request to a shared log and syncs it. A peer whose program
+is not found (mariadbd, postgres, db_bench, clickhouse-server, victoria-logs) is skipped.`,
+		Example: `  dorisgo bench peers
+  dorisgo bench peers --case load-1mb --peer victorialogs --program victorialogs=./victoria-logs
+  dorisgo bench peers --case insert-100 --peer none --keys random --duration 30m --watch 1m`,
+	}
+	f := peersFlags{benchFlags: benchFlags{ours: bench.Target{Name: "dorisgo"}}}
+	f.Database = benchDatabase
+	p := c.Flags()
+	p.SortFlags = false
+	p.StringSliceVar(&f.cases, "case", headlineNames(), "cases")
+	p.StringSliceVar(&f.peers, "peer", peerNames(), "peers, or none")
+	p.StringToStringVar(&f.paths, "program", nil, "peer=path of a program that is not in PATH, or dorisgo=path of another build")
+	addKeys(c, &f.keys)
+	p.DurationVar(&f.Duration, "duration", 30*time.Second, "how long each case sends requests")
+	p.DurationVar(&f.Warmup, "warmup", time.Second, "unmeasured time before that")
+	f.addStarted(c)
+	f.addCommon(c)
+	return output.Result(c, func(cmd *cobra.Command, _ []string) (any, error) {
+		comparison, cases, err := f.plan()
+		if err = errors.Join(err, f.check(cmd)); err != nil {
+			return nil, usageError{err}
+		}
+		if err := os.MkdirAll(f.dir, 0o755); err != nil {
+			return nil, err
+		}
+		o := f.options(cmd.ErrOrStderr())
+		defer o.Progress("", false)
+		ours := func(ctx context.Context) (*bench.Server, error) {
+			return startBinary(ctx, f.paths["dorisgo"], f.backends, f.sets)
+		}
+		if err = comparison.Run(cmd.Context(), ours, cases, f.sets, o); len(comparison.Results) == 0 {
+			return nil, err
+		}
+		return comparison, errors.Join(err, comparison.Err(), comparison.Save(f.dir))
+	})
+}
+
+func (f *peersFlags) plan() (*bench.Comparison, []bench.Headline, error) {
+	err := errors.Join(among("case", f.cases, headlineNames()...), among("peer", f.peers, append(peerNames(), "none")...), checkKeys(f.keys))
+	if len(f.paths) > 0 {
+		err = errors.Join(err, among("program", slices.Sorted(maps.Keys(f.paths)), append(peerNames(), "dorisgo")...))
+	}
+	comparison := &bench.Comparison{Report: bench.Report{Title: "dorisgo and its peers", Unit: "rows"}}
+	for _, p := range bench.Peers {
+		if !slices.Contains(f.peers, p.Name) {
+			continue
+		}
+		if wrong := comparison.Add(p, f.paths[p.Name]); wrong != nil {
+			err = errors.Join(err, fmt.Errorf("--program %s: %w", p.Name, wrong))
+		}
+	}
+	var cases []bench.Headline
+	for _, h := range bench.Headlines() {
+		if slices.Contains(f.cases, h.Name) {
+			cases = append(cases, h.WithKeys(slices.Contains(f.keys, "rising"), slices.Contains(f.keys, "random"))...)
+		}
+	}
+	return comparison, cases, err
+}
+
+// benchFloorCommand is the process that `bench peers` starts as the floor.
+func benchFloorCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "floor DIR", Short: "Answer each request once it is synced to a log in DIR", Args: cobra.ExactArgs(1), Hidden: true,
+		Example: "  dorisgo bench floor /tmp/floor",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return bench.ServeFloor(cmd.Context(), args[0], func(mysql, http string) {
+				fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%s http=%s\n", mysql, http)
+			})
+		},
+	}
+}
+
+// benchMariaDBCommand lets bench/sysbench.sh have the same MariaDB as all other benchmarks.
+func benchMariaDBCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "mariadb", Short: "Run MariaDB in a temporary directory until interrupted", Args: cobra.NoArgs, Hidden: true,
+		Example: "  dorisgo bench mariadb",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			s, err := startMariaDB(cmd.Context(), nil)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "ready addr=%s pid=%d\n", s.Target.Login.Addr, s.Target.PIDs[0])
+			<-cmd.Context().Done()
+			return s.Stop()
+		},
+	}
+}
+
+func startMariaDB(ctx context.Context, sets []string) (*bench.Server, error) {
+	program, err := bench.MariaDB.Find("")
+	if err != nil {
+		return nil, fmt.Errorf("%w: install MariaDB's server", err)
+	}
+	return bench.MariaDB.Start(ctx, program, sets)
+}
