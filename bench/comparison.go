@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -99,6 +100,9 @@ func (s *session) runAlone(ctx context.Context, start func(context.Context) (*Se
 	return errors.Join(s.run(ctx, c, r), server.Stop())
 }
 
+// release is the number with which a server's version begins.
+var release = regexp.MustCompile(`^v?[\d.]+`)
+
 // WriteText writes the medians as a table in Markdown, and what a reader has to know of the peers.
 func (c *Comparison) WriteText(w io.Writer) error {
 	var b strings.Builder
@@ -120,7 +124,7 @@ func (c *Comparison) WriteText(w io.Writer) error {
 		}
 		row(slices.Concat([]string{title, r.Server, Figure(r.Rate), ratio, Figure(r.P99)}, r.costs(), []string{syncs, r.verdict()})...)
 		if versions[r.Server] == "" {
-			versions[r.Server] = strings.TrimSpace(r.Server + " " + strings.SplitN(r.Version, " ", 2)[0])
+			versions[r.Server] = strings.TrimSpace(r.Server + " " + release.FindString(r.Version))
 		}
 	}
 	b.WriteString("\nA ratio above 1 favours dorisgo. A server that syncs has a write on disk before it answers.\n\n")

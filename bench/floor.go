@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 )
@@ -39,7 +38,7 @@ type floorDriver struct {
 	batch       int64
 }
 
-func (*floorDriver) version(context.Context) (string, error)             { return runtime.Version(), nil }
+func (*floorDriver) version(context.Context) (string, error)             { return "", nil }
 func (*floorDriver) create(context.Context, string, *Table, model) error { return nil }
 func (*floorDriver) size(context.Context, string) (int64, error)         { return 0, nil }
 

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 
 var rocksDB = &Peer{
 	Name: "rocksdb", title: "RocksDB", program: "db_bench", does: inserts, syncs: true, measure: measureRocksDB,
-	note: "runs inside db_bench, without a network, on random keys and values of a row's size. Its rows are not counted afterwards.",
+	note: "runs inside db_bench, without a network, on random keys and values of a row's size.",
 }
 
 var (
@@ -42,8 +43,16 @@ func measureRocksDB(ctx context.Context, program string, c Ingest, o Options, r 
 		fmt.Sprint("--threads=", c.Connections), fmt.Sprint("--batch_size=", c.Rows), fmt.Sprint("--seed=", o.Seed),
 		fmt.Sprint("--key_size=", key), fmt.Sprint("--value_size=", len(w.appendRows(nil, sample))/sample-key),
 		fmt.Sprint("--duration=", int(math.Ceil(o.Duration.Seconds()))), "--ops_between_duration_checks=10", "--progress_reports=0")
+	var printed bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &printed, &printed
 	start := time.Now()
-	out, err := cmd.CombinedOutput()
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	memory := startSampler(ctx, func() gauges { return gauges{rss: rssOf(cmd.Process.Pid)} })
+	err = cmd.Wait()
+	memory.finish(r)
+	out := printed.Bytes()
 	if err != nil {
 		return fmt.Errorf("db_bench: %w: %s", errors.Join(err, ctx.Err()), out[max(0, len(out)-2000):])
 	}
@@ -53,10 +62,10 @@ func measureRocksDB(ctx context.Context, program string, c Ingest, o Options, r 
 	}
 	r.Start, r.End, r.Connections = start.UnixMilli(), start.Add(elapsed).UnixMilli(), c.Connections
 	r.charge(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime())
-	r.PeakRSS = peakRSS(cmd.ProcessState)
-	bytes, err := sizeOf(dir, ".sst")
+	r.unchecked = true
+	size, err := sizeOf(dir, ".sst")
 	if o.IdleWait > 0 { // otherwise rows are still in the log
-		r.DiskBytes = per(float64(bytes), r.Count)
+		r.DiskBytes = per(float64(size), r.Count)
 	}
 	return err
 }
@@ -79,16 +88,16 @@ func parseRocksDB(out []byte, r *Result) (time.Duration, error) {
 }
 
 // sizeOf adds up the files of one kind below a directory.
-func sizeOf(dir, extension string) (bytes int64, err error) {
+func sizeOf(dir, extension string) (size int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != extension {
 			return err
 		}
 		info, err := e.Info()
 		if err == nil {
-			bytes += info.Size()
+			size += info.Size()
 		}
 		return err
 	})
-	return bytes, err
+	return size, err
 }

@@ -67,6 +67,8 @@ type Result struct {
 
 	// counted is what the last check of the table found.
 	counted int64
+	// unchecked says that there was no table to check.
+	unchecked bool
 }
 
 func (r *Result) name() string { return r.Server + ", " + r.Test + ", " + r.Variant }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -120,12 +119,4 @@ func rssOf(pid int) int64 {
 		}
 	}
 	return int64(own + shared)
-}
-
-// peakRSS is that of a process that has ended.
-func peakRSS(p *os.ProcessState) int64 {
-	if u, ok := p.SysUsage().(*syscall.Rusage); ok {
-		return u.Maxrss * maxRSSUnit
-	}
-	return 0
 }

@@ -16,7 +16,7 @@ type Stats struct {
 	Tablets int
 	// Files and Inline are the live rowsets of all tablets.
 	Files, Inline int
-	// Bytes are theirs, by the path of the storage root.
+	// Bytes are theirs on disk, by the path of the storage root.
 	Bytes map[string]int64
 	// MostFiles and MostRowsets are those of the tablet that has most.
 	MostFiles, MostRowsets int
@@ -38,7 +38,7 @@ func (e *Engine) Stats() Stats {
 		t.mu.Lock()
 		all, files := t.graph.Count()
 		for rs := range t.graph.Live() {
-			s.Bytes[t.root.path] += rs.Bytes
+			s.Bytes[t.root.path] += rs.DiskBytes()
 		}
 		dropped := t.droppedMs != 0
 		t.mu.Unlock()
