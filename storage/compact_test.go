@@ -62,6 +62,11 @@ func TestCompact(t *testing.T) {
 	if s := e.Stats(); s.Compactions != 1 || s.Files != 1 || s.Inline != 1 || s.MostRowsets != 2 || s.CompactedBytes == 0 {
 		t.Errorf("stats %+v", s)
 	}
+	for path, got := range e.Stats().Bytes {
+		if want := e.Replicas()[0].Bytes; got != want {
+			t.Errorf("%s has %d bytes, its only replica %d", path, got, want)
+		}
+	}
 	c.advance(2 * time.Minute)
 	if err := e.Sweep(t.Context()); err != nil {
 		t.Fatal(err)
