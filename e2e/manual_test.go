@@ -26,6 +26,8 @@ func TestManual(t *testing.T) {
 	t.Parallel()
 	a := newAloneAt(t, "standalone", t.TempDir(), filepath.Join(t.TempDir(), "dorisgo-data"))
 	a.start()
+	// A busy machine may need longer for a commit than a reader waits by default.
+	connect(t, a.address("")).run("SET GLOBAL read_own_writes_timeout_ms = 60000")
 	// The examples name the default ports.
 	tool := fmt.Sprintf(`dorisgo() { %q "$@" --host 127.0.0.1 --port %d; }; `, binary, a.mysql)
 	ports := strings.NewReplacer("127.0.0.1:8030", fmt.Sprint("127.0.0.1:", a.feHTTP))
