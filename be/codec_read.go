@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"sync"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
@@ -51,11 +52,17 @@ func (c fileCodec) ReadParquet(ctx context.Context, f storage.File, cols []value
 	}
 }
 
+// listedGroups hold a row group while some of its rows are picked. A partial update reads one
+// after the other, each of megabytes.
+var listedGroups = sync.Pool{New: func() any { return new(block.Block) }}
+
 // listedRows reads the rows that f.Deleted or f.Dead list, from the row groups that may have their keys.
 func listedRows(r *parquet.Reader, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
 		l, end := newListing(f), 0
-		group := block.New(value.Types(cols))
+		group := listedGroups.Get().(*block.Block)
+		defer listedGroups.Put(group)
+		group.Reuse(value.Types(cols))
 		for i, g := range r.Groups() {
 			end += g.Rows
 			rows, err := l.in(r, i, end-g.Rows)

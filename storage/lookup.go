@@ -231,6 +231,9 @@ func (a *answer) finish(ctx context.Context) (*block.Block, error) {
 			return nil, err
 		}
 	}
+	if len(a.order) == a.rows.Rows() && slices.IsSorted(a.order) {
+		return a.rows, nil
+	}
 	return a.rows.Gather(a.order), nil
 }
 
@@ -285,10 +288,17 @@ func (a *answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 		if err != nil {
 			return err
 		}
+		first := a.rows.Rows()
+		a.rows.AppendBlock(wanted)
+		if err := a.checkSize(); err != nil {
+			return err
+		}
 		for i := range b.Rows() {
 			key = pk.AppendKey(key[:0], b, keyCols, i)
-			for _, place := range places[string(key)] {
-				if err := a.put(place, wanted, i); err != nil {
+			for n, place := range places[string(key)] {
+				if n == 0 {
+					a.order[place] = int32(first + i)
+				} else if err := a.put(place, wanted, i); err != nil {
 					return err
 				}
 			}

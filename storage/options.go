@@ -63,7 +63,8 @@ type Options struct {
 	FullPercent int
 	// CacheBytes is Pebble's block cache, shared by the roots; default 32 MiB.
 	CacheBytes int64
-	// MemTableBytes is each root's memtable; default 8 MiB.
+	// MemTableBytes is each root's memtable; by default 8 to 32 MiB, as CacheBytes and
+	// MinFreeBytes allow.
 	MemTableBytes uint64
 
 	// FlushRowsets and FlushBytes are how many inline rowsets, or bytes of
@@ -139,7 +140,7 @@ func (o Options) withDefaults() (Options, error) {
 	setDefault(&o.MinFreeBytes, 1<<30)
 	setDefault(&o.FullPercent, 90)
 	setDefault(&o.CacheBytes, 32<<20)
-	setDefault(&o.MemTableBytes, 8<<20)
+	setDefault(&o.MemTableBytes, o.memTableBytes())
 	setDefault(&o.FlushRowsets, 256)
 	setDefault(&o.FlushBytes, 8<<20)
 	setDefault(&o.FlushMaxBytes, 64<<20)
@@ -151,6 +152,14 @@ func (o Options) withDefaults() (Options, error) {
 	setDefault(&o.ScrubInterval, 7*24*time.Hour)
 	setDefault(&o.KeepEntries, 1024)
 	return o, nil
+}
+
+// memTableBytes is as large as there is room for, since Pebble then rewrites rows less often.
+// A root has up to three memtables, which it takes from the cache, and their logs and tables
+// must fit into the quarter of the floor that is kept for Pebble.
+func (o Options) memTableBytes() uint64 {
+	room := min(o.CacheBytes/int64(8*len(o.Roots)), o.MinFreeBytes/32)
+	return uint64(min(max(room, 8<<20), 32<<20))
 }
 
 func setDefault[T comparable](field *T, value T) {

@@ -89,7 +89,11 @@ func (c *completion) read(ctx context.Context, rs *tablet.Rowset) (*block.Block,
 		if err != nil {
 			return nil, err
 		}
-		rows.AppendBlock(b)
+		if rows.Rows() == 0 {
+			rows = b
+		} else {
+			rows.AppendBlock(b)
+		}
 	}
 	return rows, nil
 }
@@ -250,8 +254,10 @@ func (m *completer) complete(ctx context.Context) (*block.Block, error) {
 	if tight {
 		limit = *m.allowed
 	}
-	old := newAnswer(&m.before, m.cols, limit, nil)
-	whole, err := m.p.Complete(m.cols, m.rows.Slice(m.from, to), old.add, func() (*block.Block, error) { return old.finish(ctx) })
+	rows := m.rows.Slice(m.from, to)
+	kept := pk.Kept(m.cols, rows)
+	old := newAnswer(&m.before, kept, limit, nil)
+	whole, err := m.p.Complete(m.cols, kept, rows, old.add, func() (*block.Block, error) { return old.finish(ctx) })
 	if tight && doriserr.Is(err, doriserr.ExceededLimit) {
 		return nil, errOutgrown
 	}

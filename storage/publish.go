@@ -245,7 +245,7 @@ func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) err
 
 // publishOn commits one root's part in one batch without an fsync.
 func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish, u upserts) error {
-	b := s.root.db.NewBatch()
+	b := s.root.db.NewBatchWithSize(u.batchBytes(s.root))
 	defer b.Close()
 	var errs []error
 	if s.isNew {

@@ -266,7 +266,7 @@ func (r *root) keepPebble() error {
 	}
 	for _, name := range names {
 		keep := vfs.Copy
-		if strings.HasSuffix(name, ".sst") {
+		if isTable(name) {
 			keep = vfs.LinkOrCopy
 		}
 		// The repair needs none of them, and some cannot be read.

@@ -142,7 +142,7 @@ func (e *Engine) format(r *root) error {
 
 func (e *Engine) pebbleOptions(r *root) *pebble.Options {
 	o := &pebble.Options{
-		FS:                 mend.Strict(r.last),
+		FS:                 mend.Strict(bufferedTables{r.last}),
 		Cache:              e.cache,
 		MemTableSize:       e.opts.MemTableBytes,
 		FormatMajorVersion: pebbleFormat,

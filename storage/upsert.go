@@ -71,6 +71,16 @@ func (u upserts) rowBytes() (n int) {
 	return n
 }
 
+// batchBytes estimates what they add to the batch of a root.
+func (u upserts) batchBytes(r *root) (n int) {
+	for t, p := range u {
+		if t.root == r {
+			n += p.BatchBytes()
+		}
+	}
+	return n
+}
+
 func (u upserts) close() {
 	for _, p := range u {
 		if p.whole != nil {

@@ -25,12 +25,55 @@ type source struct {
 	row int
 }
 
+// stretch is consecutive values of a column.
+type stretch struct {
+	source
+	n int
+}
+
+// add takes the next value for dst, which gets it with a later call or with flush.
+func (s *stretch) add(dst *block.Column, next source) {
+	if next.col != s.col || next.row != s.row+s.n {
+		s.flush(dst)
+		*s = stretch{source: next}
+	}
+	s.n++
+}
+
+func (s *stretch) flush(dst *block.Column) {
+	if s.n > 0 && s.n == s.col.Len() {
+		dst.AppendColumn(s.col)
+		return
+	}
+	for i := range s.n {
+		dst.AppendFrom(s.col, s.row+i)
+	}
+}
+
+// Kept returns the columns whose old values some rows of a partial update keep, and the key's.
+func Kept(cols []value.Column, rows *block.Block) (kept []value.Column) {
+	omitted := make([]bool, len(cols))
+	for row := range rows.Rows() {
+		given := rows.Col(len(cols)).Raw(row)
+		for i := range omitted {
+			omitted[i] = omitted[i] || given[i] == rowset.Omitted
+		}
+	}
+	for i, c := range cols {
+		if omitted[i] || c.Key {
+			kept = append(kept, c)
+		}
+	}
+	return kept
+}
+
 // Complete applies rows of a partial update, in order, to what holds their keys so far, and
 // returns one whole row or delete for each key that changes. rows are sorted by key and
 // have cols, then rowset.GivenColumn. It changes nothing: that is for Add.
 //
 // It names each old row that it needs to want, and then gets them, in that order, from fetch.
-func (p *Publish) Complete(cols []value.Column, rows *block.Block, want func(Hit) error, fetch func() (*block.Block, error)) (*block.Block, error) {
+// They have the columns kept, which are those of Kept.
+func (p *Publish) Complete(cols, kept []value.Column, rows *block.Block, want func(Hit) error, fetch func() (*block.Block, error)) (*block.Block, error) {
 	updates, err := p.updates(rowset.KeyColumns(cols), rows, want)
 	if err != nil {
 		return nil, err
@@ -43,12 +86,18 @@ func (p *Publish) Complete(cols []value.Column, rows *block.Block, want func(Hit
 		rows: rows, cells: make([]source, len(cols)),
 		sign: slices.IndexFunc(cols, isSign), sequence: slices.IndexFunc(cols, func(c value.Column) bool { return c.Sequence }),
 	}
-	out, next := block.New(value.Types(cols)), 0
+	oldCols := make([]*block.Column, len(cols))
+	for i, n := 0, 0; n < len(kept); i++ {
+		if cols[i].UniqueID == kept[n].UniqueID {
+			oldCols[i], n = old.Col(n), n+1
+		}
+	}
+	out, stretches, next := block.New(value.Types(cols)), make([]stretch, len(cols)), 0
 	for _, u := range updates {
 		switch {
 		case u.holder.live():
 			for i := range cols {
-				m.cells[i] = source{old.Col(i), next}
+				m.cells[i] = source{oldCols[i], next}
 			}
 			next++
 		case u.holder.exists() && m.sequence >= 0:
@@ -56,10 +105,13 @@ func (p *Publish) Complete(cols []value.Column, rows *block.Block, want func(Hit
 		}
 		if m.apply(u) {
 			for i, c := range m.cells {
-				out.Col(i).AppendFrom(c.col, c.row)
+				stretches[i].add(out.Col(i), c)
 			}
 			out.EndRow()
 		}
+	}
+	for i := range stretches {
+		stretches[i].flush(out.Col(i))
 	}
 	return out, nil
 }

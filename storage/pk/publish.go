@@ -56,13 +56,16 @@ func (e entry) beats(old entry) bool {
 	return cmp.Or(bytes.Compare(e.sequence, old.sequence), cmp.Compare(e.countsAs, old.countsAs)) >= 0
 }
 
-func (e entry) encode() []byte {
-	if !e.exists() {
-		return nil
-	}
-	b := make([]byte, 1, 24+len(e.sequence)+len(e.stored))
-	if e.deleted {
-		b[0] = 1
+func (e entry) encode() []byte { return e.appendTo(nil) }
+
+func (e entry) appendTo(b []byte) []byte {
+	switch {
+	case !e.exists():
+		return b
+	case e.deleted:
+		b = append(b, 1)
+	default:
+		b = append(b, 0)
 	}
 	for _, v := range [...]int64{e.Version, e.N, e.Version - e.countsAs, int64(len(e.sequence))} {
 		b = binary.AppendUvarint(b, uint64(v))
@@ -214,13 +217,19 @@ func (p *Publish) EndPart() {
 // RowBytes is the size of the row store's rows among the changes that are in memory.
 func (p *Publish) RowBytes() int { return p.rowBytes }
 
+// BatchBytes estimates the batch that takes the changes in memory, which need not grow then.
+func (p *Publish) BatchBytes() int { return p.rowBytes + changeBytes*len(p.changes) }
+
+// changeBytes is about what a change with a short key and its history take beside their rows.
+const changeBytes = 128
+
 // WriteAhead moves the changes so far out of memory.
 func (p *Publish) WriteAhead() error {
 	if len(p.changes) == 0 {
 		return nil
 	}
 	p.ahead = true
-	b := p.x.DB.NewBatch()
+	b := p.x.DB.NewBatchWithSize(p.BatchBytes())
 	defer b.Close()
 	if err := errors.Join(p.writeChanges(b), p.x.setNumber(b, sectionUndo, p.v.Number)); err != nil {
 		return err
@@ -232,6 +241,7 @@ func (p *Publish) WriteAhead() error {
 // writeChanges goes section by section in key order, which Pebble inserts fastest.
 func (p *Publish) writeChanges(b *pebble.Batch) error {
 	keys := slices.Sorted(maps.Keys(p.changes))
+	var buf []byte
 	for _, key := range keys {
 		from := p.changes[key].from
 		if from.Version == p.v.Number {
@@ -240,13 +250,15 @@ func (p *Publish) writeChanges(b *pebble.Batch) error {
 		if !from.exists() && !p.ahead {
 			continue // only undo needs to know of new keys
 		}
-		if err := b.Set(p.x.historyKey(p.v.Number, []byte(key)), from.encode(), nil); err != nil {
+		buf = from.appendTo(buf[:0])
+		if err := b.Set(p.x.historyKey(p.v.Number, []byte(key)), buf, nil); err != nil {
 			return err
 		}
 	}
 	for _, key := range keys {
 		c := p.changes[key]
-		err := b.Set(p.x.key(sectionKeys, []byte(key)), c.to.encode(), nil)
+		buf = c.to.appendTo(buf[:0])
+		err := b.Set(p.x.key(sectionKeys, []byte(key)), buf, nil)
 		if err == nil && c.to.deleted {
 			err = b.Set(append(p.x.versionKey(sectionDeletes, p.v.Number), key...), nil, nil)
 		}
