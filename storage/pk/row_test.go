@@ -55,6 +55,24 @@ func TestRowReadsAsProjected(t *testing.T) {
 	}
 }
 
+func TestRowCutWithinAValueIsRefused(t *testing.T) {
+	cols, b := sampleRow(t)
+	stored := appendRow(nil, cols, b, 0)
+	var whole RowDecoder
+	if _, err := whole.split(stored); err != nil {
+		t.Fatal(err)
+	}
+	ends := map[int]bool{1: true} // the highest id alone is a row
+	for _, c := range whole.cells {
+		ends[c.to] = true
+	}
+	for n := range len(stored) {
+		if _, err := new(RowDecoder).split(stored[:n]); (err == nil) != ends[n] {
+			t.Errorf("the first %d of %d bytes: %v", n, len(stored), err)
+		}
+	}
+}
+
 func FuzzEntry(f *testing.F) {
 	cols, b := sampleRow(f)
 	f.Add(entry{Row: Row{2, 1}, sequence: []byte{0}, stored: appendRow(nil, cols, b, 0)}.encode())
