@@ -60,8 +60,9 @@ func (c *Comparison) turns(cases []Headline, rounds int) (turns []turn) {
 }
 
 // Run measures each case on the dorisgo that ours starts and on the peers that do such work, which get
-// their share of sets. A measurement that fails is a result with an error, and the others still run.
+// their share of sets. A measurement that fails has its row and its error, and the others still run.
 func (c *Comparison) Run(ctx context.Context, ours func(context.Context) (*Server, error), cases []Headline, sets []string, o Options) error {
+	var failures error
 	turns := c.turns(cases, o.Rounds)
 	for i, t := range turns {
 		r, start := &Result{Server: "dorisgo", Round: t.round}, ours
@@ -79,15 +80,16 @@ func (c *Comparison) Run(ctx context.Context, ours func(context.Context) (*Serve
 			err = s.runAlone(ctx, start, t.Headline, r)
 		}
 		if ctx.Err() != nil {
-			return ctx.Err()
+			return errors.Join(failures, ctx.Err())
 		}
 		if err != nil {
-			r.Errors.add(err.Error(), 1)
+			r.Errors.add("the measurement failed", 1)
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", r.name(), err))
 		}
 		c.Results = append(c.Results, r)
 		o.Progress(fmt.Sprintf("%s: %s/s", s.heading, commas(r.Rate)), true)
 	}
-	return nil
+	return failures
 }
 
 // runAlone measures a server that lives for nothing else.

@@ -152,13 +152,15 @@ const (
 // payDebt waits for the work that a server has put off. It returns the server's CPU time when that
 // ended, how long it took, and whether it did end within limit. Compaction rests as long as it
 // has worked, so each spell of work asks for a longer silence.
-func payDebt(ctx context.Context, limit time.Duration, cpu func() time.Duration) (used, took time.Duration, idle bool) {
+func payDebt(ctx context.Context, limit time.Duration, processes int, cpu func() time.Duration) (used, took time.Duration, idle bool) {
 	start := time.Now()
 	used = cpu()
+	// Each further process may just have completed a tick.
+	noise := idleStep/10 + time.Duration(processes-1)*tick
 	var worked, silent time.Duration
 	for last := used; time.Since(start) < limit+silent && pause(ctx, idleStep); {
 		now := cpu()
-		if now-last > idleStep/10 {
+		if now-last > noise {
 			if silent >= time.Second {
 				worked = 0
 			}

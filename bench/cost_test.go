@@ -30,7 +30,7 @@ func TestPayDebt(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
-			used, took, idle := payDebt(t.Context(), time.Minute, func() (cpu time.Duration) {
+			used, took, idle := payDebt(t.Context(), time.Minute, 1, func() (cpu time.Duration) {
 				for _, spell := range c.spells {
 					cpu += max(0, min(time.Since(start), spell[1])-spell[0])
 				}

@@ -61,9 +61,9 @@ func (d mysqlDriver) count(_ context.Context, name string) (int64, error) {
 
 func (d mysqlDriver) size(ctx context.Context, name string) (int64, error) {
 	if d.s.Doris {
-		// What the frontend knows of a table is seconds old. A backend knows only the sum of all.
-		if g := d.s.gauges(ctx); g.tablets == int64(d.s.Buckets*d.s.Replicas) {
-			return g.diskBytes, nil
+		// What the frontend knows of a table is seconds old, and a backend knows only the sum of all.
+		if d.s.wasEmpty {
+			return d.s.gauges(ctx).diskBytes, nil
 		}
 		return 0, nil
 	}

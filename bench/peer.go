@@ -160,14 +160,15 @@ var MariaDB = &Peer{
 		if err := s.dropRoot("mysql"); err != nil {
 			return err
 		}
-		data := "--datadir=" + filepath.Join(s.dir, "data")
-		err := s.prepare(ctx, program, "mariadb-install-db", "--no-defaults", data, "--auth-root-authentication-method=normal", "--skip-test-db")
+		// A MariaDB that starts removes the temporary tables in its tmpdir, even those of another.
+		data, temp := "--datadir="+filepath.Join(s.dir, "data"), "--tmpdir="+s.dir
+		err := s.prepare(ctx, program, "mariadb-install-db", "--no-defaults", data, temp, "--auth-root-authentication-method=normal", "--skip-test-db")
 		port, noPort := freePort(ctx)
 		if err = errors.Join(err, noPort); err != nil {
 			return err
 		}
 		args := []string{
-			"--no-defaults", data, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"),
+			"--no-defaults", data, temp, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"),
 			"--bind-address=127.0.0.1", "--port=" + port, "--skip-name-resolve", "--max-connections=1000", "--back-log=1000",
 			"--innodb-flush-log-at-trx-commit=1", "--innodb-buffer-pool-size=1G", "--innodb-log-file-size=1G",
 			"--innodb-fast-shutdown=2", "--innodb-flush-method=fsync", "--max-prepared-stmt-count=1000000",

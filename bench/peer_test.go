@@ -96,8 +96,8 @@ func TestComparison(t *testing.T) {
 	ours := func(context.Context) (*Server, error) {
 		return startServer("", "fake", func(s *Server) error { s.Target = (&fake{}).target(t); return nil })
 	}
-	wantError(t, c.Run(t.Context(), ours, []Headline{Headlines()[0], Headlines()[2]}, nil, once), "")
-	wantError(t, c.Err(), "no luck")
+	wantError(t, c.Run(t.Context(), ours, []Headline{Headlines()[0], Headlines()[2]}, nil, once), "no luck")
+	wantError(t, c.Err(), "Broken")
 	for _, r := range c.Results {
 		if r.Server == "dorisgo" {
 			r.Rate, r.P99, r.Files, r.MostFiles, r.IdleAfter, r.CPUMicros, r.StillBusy = 2500, 3, 7, 12, 4000, 8, r.Test == "INSERT, 1 row"

@@ -99,6 +99,8 @@ type session struct {
 	// driver is the target's, or MySQL's.
 	driver  driver
 	heading string
+	// wasEmpty says that the backends had no rows when the case began, not even those of a dropped table.
+	wasEmpty bool
 	// scratch are the tables to drop when the run ends, however it ends.
 	scratch []string
 	streams uint64 // of random numbers
@@ -115,6 +117,7 @@ func (s *session) run(ctx context.Context, c Case, r *Result) (err error) {
 		admin.timeout, s.driver = s.Timeout, mysqlDriver{s}
 	}
 	s.say("preparing")
+	s.wasEmpty = s.gauges(ctx).diskBytes == 0
 	if r.Version, err = s.driver.version(ctx); err != nil {
 		return err
 	}
@@ -242,7 +245,7 @@ func (m meter) record(ctx context.Context, p *pass, r *Result) {
 	r.Files = m.sample().files
 	if u.server > 0 && s.IdleWait > 0 {
 		s.say("waiting until the server is idle")
-		used, took, idle := payDebt(ctx, s.IdleWait, func() time.Duration { return readUsage(s.PIDs).server })
+		used, took, idle := payDebt(ctx, s.IdleWait, len(s.PIDs), func() time.Duration { return readUsage(s.PIDs).server })
 		r.charge(used - m.before.server)
 		r.IdleAfter, r.StillBusy = float64((p.lag + took).Milliseconds()), !idle
 	}

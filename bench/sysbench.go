@@ -36,15 +36,16 @@ func (c OLTP) sysbench(ctx context.Context, s *session, r *Result) error {
 		args = append(args, "--mysql-socket="+s.Login.Addr)
 	}
 	s.settle(ctx)
-	ctx, cancel := context.WithTimeout(ctx, s.Duration+s.Timeout)
+	bounded, cancel := context.WithTimeout(ctx, s.Duration+s.Timeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "sysbench", append(args, "run")...)
+	cmd := exec.CommandContext(bounded, "sysbench", append(args, "run")...)
 	if s.Login.Password != "" { // not in the arguments, which every user can see
 		cmd.Stdin = strings.NewReader(`mysql-password="` + s.Login.Password + "\"\n")
 	}
 	s.say("measuring")
-	var before usage
-	w := &sysbenchOutput{started: func() { before = readUsage(s.PIDs) }}
+	m := s.startMeter(ctx)
+	defer m.end()
+	w := &sysbenchOutput{started: func() { m.before = readUsage(s.PIDs) }}
 	cmd.Stdout, cmd.Stderr = w, w
 	err := cmd.Run()
 	out := w.text
@@ -55,8 +56,8 @@ func (c OLTP) sysbench(ctx context.Context, s *session, r *Result) error {
 	if err != nil {
 		return err
 	}
-	p.start = before.at
-	r.record(p, readUsage(s.PIDs).since(before))
+	p.start = m.before.at
+	m.record(ctx, p, r)
 	r.Connections, r.Retries = c.Connections, retries
 	if c.Shape.writes {
 		_, err = c.census(s, r)

@@ -273,12 +273,14 @@ func (s *session) paced(ctx context.Context, r *Result, m model, n int, settings
 	}
 	s.say("measuring")
 	defer s.profile(ctx, s.Duration)()
-	before, p := readUsage(s.PIDs), &pass{start: time.Now(), limit: s.Duration}
+	cost := s.startMeter(ctx)
+	defer cost.end()
+	p := &pass{start: time.Now(), limit: s.Duration}
 	if err := play(ctx, w, p); err != nil {
 		return err
 	}
 	p.lag = max(0, time.Since(p.start)-p.elapsed)
-	r.record(p, readUsage(s.PIDs).since(before))
+	cost.record(ctx, p, r)
 	r.Connections = n
 	if err := s.verify(ctx, r, "SELECT COUNT(*) FROM "+w.path, w.rows.Load(), w.rows.Load(), 0); err != nil {
 		return err
