@@ -156,10 +156,21 @@ func (f *File) lay(ctx context.Context, t *table) (text, error) {
 	if format := f.format(); format == "json" || format == "" && f.looksLikeJSON(t) {
 		return f.layJSON(ctx, t)
 	}
-	if start := bytes.TrimSpace(f.sample); t.fresh && bytes.HasPrefix(start, []byte("[")) && (json.Valid(start) || !f.whole && bytes.HasPrefix(start, []byte("[["))) {
+	if f.hasArraysAsRows(t) {
 		return nil, errors.New("this is a JSON array without objects, whose keys would name the columns: write each row as an object, or as a line of CSV")
 	}
 	return f.layCSV(ctx, t)
+}
+
+// hasArraysAsRows reports whether the text is one JSON array or one on each line, and these
+// cannot be the values of a table's only column.
+func (f *File) hasArraysAsRows(t *table) bool {
+	start := bytes.TrimSpace(f.sample)
+	line, _, _ := bytes.Cut(f.sample, []byte("\n"))
+	if !bytes.HasPrefix(start, []byte("[")) || bytes.Contains(line, []byte("\t")) || !t.fresh && (len(t.sources) < 2 || f.o.Headers["column_separator"] != "") {
+		return false
+	}
+	return json.Valid(start) || json.Valid(line) && bytes.Contains(line, []byte(",")) || !f.whole && bytes.HasPrefix(start, []byte("[["))
 }
 
 // Plan is how a file goes into a table.

@@ -111,6 +111,9 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 	header := s.findNames(sample, candidates, t)
 	if header == nil || given["skip_lines"] == "0" {
 		header, s.dialect = nil, pick(ctx, sample, skip, candidates, t)
+		if n, _ := width(s.records(sample, skip, topRows)); n < 2 && len(t.sources) > 1 && given["column_separator"] == "" && given["skip_lines"] != "0" {
+			header = s.findNames(sample, f.withSeparators(s.dialect, rareSeparators), t)
+		}
 	}
 	top := s.records(sample, 0, topRows+skip)
 	if i := slices.IndexFunc(top, t.tooWide); i >= 0 {
@@ -137,6 +140,10 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 	s.findPadding(sample)
 	// Where the headers leave nothing open, a script gets its load without a pass over the file.
 	_, enclose := given["enclose"]
+	if s.quote == '\'' && !enclose && s.rows.described && !s.rows.bare {
+		s.quote = '"'
+		s.rows.warn(`fields seem to be in single quotes, which are kept: -H "enclose: '" reads them as quotes`)
+	}
 	open := !s.rows.bare && !(s.rows.described && enclose)
 	all := open && f.rereadable()
 	c, err := s.settleQuotes(ctx, f, all)
@@ -186,10 +193,57 @@ func (f *File) dialects() (all []dialect, err error) {
 		}
 		separators = []string{sep}
 	}
+	return f.withSeparators(d, separators), nil
+}
+
+// rareSeparators are so common within values that only the table's names can prove them.
+var rareSeparators = []string{":", " ", "~", "^", "#", "\x1f"}
+
+// withSeparators is a dialect with each separator, and the quotes that the sample has then.
+func (f *File) withSeparators(d dialect, separators []string) (all []dialect) {
+	_, fixed := f.o.Headers["enclose"]
 	for _, d.separator = range separators {
-		all = append(all, d)
+		single := d
+		if single.quote = '\''; !fixed && single.provesQuotes(f.lines()) {
+			all = append(all, single)
+		} else {
+			all = append(all, d)
+		}
 	}
-	return all, nil
+	return all
+}
+
+// provesQuotes reports whether a sample leaves no doubt that the dialect's quotes are no
+// apostrophes: they enclose all values of a column, or one that needs them, and none is astray.
+func (d dialect) provesQuotes(sample []byte) bool {
+	if bytes.IndexByte(sample, d.quote) < 0 {
+		return false
+	}
+	records := d.records(sample, 0, topRows)
+	if slices.ContainsFunc(records, func(r record) bool {
+		return r.malformed && r.end != "" || slices.ContainsFunc(r.cells, func(c cell) bool { return strings.HasPrefix(c.raw, `"`) })
+	}) {
+		return false
+	}
+	n, _ := width(records)
+	rows := ofWidth(records, n)
+	for i := range n {
+		quoted, plain := 0, 0
+		for k, r := range rows {
+			switch c := r.cells[i]; {
+			case c.quoted && r.last == r.line:
+				if quoted++; len(rows) > 1 && (strings.Contains(c.text, d.separator) || strings.IndexByte(c.text, d.quote) >= 0) {
+					return true
+				}
+			case k > 0 && !c.quoted && !isNull(c.text):
+				plain++
+			}
+		}
+		if quoted > 1 && plain == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // pick chooses the dialect of a file without the table's names: the one whose rows are as wide

@@ -43,6 +43,9 @@ func (s *sheet) inspect(f *File, c *census, all bool) error {
 	for _, w := range c.clutter {
 		p.warn("line %d is %s: such lines are left out", w.line, w.text)
 	}
+	if all && len(c.top) == 0 && s.heads > 0 && p.tidy { // the server, which would say so, gets no header
+		p.warn("no row follows the header on line %d: if the file has rows, name their ends with -H 'line_delimiter: …'", s.heads)
+	}
 	if len(c.top) < 2 || s.header == nil || len(p.fields) < 2 {
 		return nil
 	}
