@@ -13,6 +13,7 @@ import (
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
 	"dorisgo/sql/translate"
+	"dorisgo/value"
 )
 
 // Env is what a statement depends on besides its text.
@@ -21,6 +22,8 @@ type Env struct {
 	SQL *translate.Env
 	// Engine is called, by any goroutine, for expressions that need it.
 	Engine func() (*duck.DB, error)
+	// Warn, if set, gets the statement's warnings while steps are made.
+	Warn func(text string)
 	// FoundRows counts rows as affected that keep their values (CLIENT_FOUND_ROWS).
 	FoundRows bool
 	// FirstID is the first automatic id in the rows of an INSERT, 0 for none. Explicit ones are lower.
@@ -56,6 +59,7 @@ func newTarget(env Env, db, alias string, t *meta.Table, set []dml.Assignment) (
 				return nil, nil, err
 			}
 		}
+		g.doubtDate(t.Columns[at].Type, a.Expr)
 	}
 	for i := range t.Columns {
 		if t.Columns[i].OnUpdate && assigned(list, i) < 0 {
@@ -63,6 +67,25 @@ func newTarget(env Env, db, alias string, t *meta.Table, set []dml.Assignment) (
 		}
 	}
 	return g, list, nil
+}
+
+// doubtDate warns of a string that is assigned to a date, if its writer may have meant another.
+func (g *target) doubtDate(typ value.Type, expr string) {
+	if typ.Kind != value.Date && typ.Kind != value.DateTime {
+		return
+	}
+	l := &token.Lexer{Src: []byte(strings.Trim(expr, "() "))}
+	if tok := l.Next(); tok.Kind == token.String && l.Next().Kind == token.EOF {
+		if date := token.Unquote(nil, l.Src[tok.Pos:tok.End], false); newCell(typ).col.Doubtful(date) {
+			g.warn(translate.ShortYearWarning(string(date)))
+		}
+	}
+}
+
+func (g *target) warn(text string) {
+	if g.Warn != nil {
+		g.Warn(text)
+	}
 }
 
 func columnIndex(t *meta.Table, name string) int {

@@ -47,9 +47,14 @@ func (g *target) newFormula(input *meta.Table, set []assignment, where string, c
 	env := *g.SQL
 	env.Catalog, env.Changed, env.AnyGrouped = translate.Tables{g.Name: input}, nil, false
 	var err error
-	f.query, err = translate.Select(sql, &env)
+	if f.query, err = translate.Select(sql, &env); err != nil {
+		return nil, err
+	}
+	for _, w := range f.query.Warnings {
+		g.warn(w)
+	}
 	f.size = TranslationFactor * len(sql)
-	return f, err
+	return f, nil
 }
 
 // apply computes what rows with distinct keys become: none, if they fail the condition.

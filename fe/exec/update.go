@@ -82,7 +82,11 @@ func (s *Session) translateFor(ctx context.Context, u *boundUpdate, query string
 func (s *Session) changeEnv() change.Env {
 	env := s.env()
 	env.AnyGrouped = false
-	return change.Env{SQL: env, Engine: func() (*duck.DB, error) { return s.srv.formulas.open(s.srv) }, FoundRows: s.info.FoundRows()}
+	return change.Env{
+		SQL: env, FoundRows: s.info.FoundRows(),
+		Engine: func() (*duck.DB, error) { return s.srv.formulas.open(s.srv) },
+		Warn:   func(text string) { s.warnOnce(errors.New(text)) },
+	}
 }
 
 // update runs an UPDATE or a DELETE, and returns the affected rows.

@@ -51,10 +51,12 @@ func TestDeleteWhereConverts(t *testing.T) {
 
 func TestShortYearWarns(t *testing.T) {
 	s := connect(t, start(t, 1, 1), 0)
-	created(s, "d", "id DATE, n INT", "UNIQUE KEY(id)"+byID+`, "store_row_column" = "true")`)
+	created(s, "d", "id DATE, n INT, seen DATETIME", "UNIQUE KEY(id)"+byID+`, "store_row_column" = "true")`)
 	s.exec("CREATE TABLE events (id DATE) DUPLICATE KEY(id)" + byID + ")")
 	for _, sql := range []string{
-		"INSERT INTO t VALUES ($, 1)", "INSERT INTO t VALUES (date($), 1)", "INSERT INTO t SELECT cast($ AS DATE), 1",
+		"INSERT INTO t VALUES ($, 1, NULL)", "INSERT INTO t VALUES (date($), 1, NULL)", "INSERT INTO t SELECT cast($ AS DATE), 1, NULL",
+		"UPDATE t SET seen = $", "UPDATE t SET seen = $ WHERE id = '2003-09-24'", "UPDATE t SET seen = date($) WHERE id = '2003-09-24'",
+		"INSERT INTO t VALUES ('2003-09-24', 1, NULL) ON DUPLICATE KEY UPDATE seen = $",
 		"SELECT date($)", "SELECT cast($ AS DATETIME), year($)", "SELECT n FROM t WHERE id = $",
 		"UPDATE t SET n = 2 WHERE id = $", "DELETE FROM t WHERE id = $", "DELETE FROM events WHERE id < $",
 	} {
