@@ -207,7 +207,7 @@ func (p *prober) of(op *operation) string {
 	if is, _ := op.conversion(); is {
 		return p.chain(op)
 	}
-	return firstOf(p.below(op), p.document(op))
+	return firstOf(p.below(op), p.extracted(op))
 }
 
 // below is the probe of an operation's arguments.
@@ -314,28 +314,54 @@ func hasValue(x expr) string {
 	return "NOT regexp_full_match(" + unquoted(x).sql + `, '\s*((?i:null)|\\N)?\s*')`
 }
 
-// lostMembers is the probe of a cast to an ARRAY or a MAP, which makes null of a member that it
-// cannot read. In a STRUCT a null may be a field that is left out.
+// lostMembers is the probe of a cast to a nested type, which makes null of a member that it
+// cannot read.
 func lostMembers(op *operation) string {
 	from := op.args[0].x
-	if op.x.class() != nested || op.x.typ == from.typ || strings.Contains(strings.ToLower(op.x.typ.String()), "struct<") {
+	if op.x.class() != nested || op.x.typ == from.typ {
 		return ""
+	}
+	given := from
+	if strings.Contains(strings.ToLower(op.x.typ.String()), "struct<") {
+		given.sql = tokenOf(from, withTexts(op.x.typ)) // a field that is left out is null here too
 	}
 	count := func(x expr, pattern string) string {
 		return "len(regexp_extract_all(" + x.sql + ", " + quote(pattern) + "))"
 	}
-	return when(count(op.x, "null")+" > "+count(from, `(?i:null)|\\N|""|''`), from.sql)
+	return when(count(op.x, "null")+" > "+count(given, `(?i:null)|\\N|""|''`), from.sql)
 }
 
-// document is the probe of a function that looks into a text, which must be JSON.
-func (p *prober) document(op *operation) string {
+// withTexts is a type of the same shape whose scalars are all strings.
+func withTexts(typ value.Type) value.Type {
+	if !typ.IsNested() {
+		return stringType
+	}
+	members := typ.Members()
+	for i := range members {
+		members[i].Type = withTexts(members[i].Type)
+	}
+	typ, _ = value.Nest(typ.Kind, members...) // as deep and as wide as one that is valid
+	return typ
+}
+
+// extracted is the probe of a function that takes a value out of JSON. A text must be JSON,
+// and what the path finds must be of the function's type.
+func (p *prober) extracted(op *operation) string {
 	name := op.name()
 	if !strings.Contains(name, "_extract") && !strings.HasPrefix(name, "get_json_") && (name != "json_unquote" || len(op.args) < 2) ||
-		jsonFuncs[name].build == nil || op.args[0].x.typ.Kind == value.JSON || op.args[0].x.class() != text {
+		jsonFuncs[name].build == nil || op.args[0].x.class() != text {
 		return ""
 	}
+	var malformed, mistyped string
 	x := op.args[0].x
-	return when(givesNull(op.x)+" AND "+hasValue(x)+" AND "+givesNull(asJSON(x)), x.sql)
+	if x.typ.Kind != value.JSON {
+		malformed = when(hasValue(x)+" AND "+givesNull(asJSON(x)), x.sql)
+	}
+	if op.x.class() != text && name != "json_extract_isnull" {
+		found, _ := jsonString(p.translator, []expr{x, op.args[1].x}) // the function has taken this path
+		mistyped = when(hasValue(found), found.sql)
+	}
+	return when(givesNull(op.x), firstOf(malformed, mistyped))
 }
 
 // retried reports whether some operations are attempts at the same inputs, such as two formats of
