@@ -18,6 +18,7 @@ void dorisgo_json_includes(void *, void *, void *);
 void dorisgo_json_compact(void *, void *, void *);
 void dorisgo_json_edit(void *, void *, void *);
 void dorisgo_nested_tokens(void *, void *, void *);
+void dorisgo_nested_json(void *, void *, void *);
 void dorisgo_nested_plain(void *, void *, void *);
 void dorisgo_nested_token(void *, void *, void *);
 void dorisgo_number_key(void *, void *, void *);
@@ -58,7 +59,7 @@ func textFunctions() []function {
 		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
 		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
 		{"time_micros", 2, C.dorisgo_time_micros}, {"json_compact", 1, C.dorisgo_json_compact}, {"json_edit", 4, C.dorisgo_json_edit},
-		{"number_key", 1, C.dorisgo_number_key},
+		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json},
 	} {
 		fn := function{
 			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),

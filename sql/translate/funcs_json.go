@@ -40,7 +40,10 @@ var jsonFuncs = map[string]function{
 		}
 		return result(intType, "CAST(CASE json_type(", s, ") WHEN 'ARRAY' THEN json_array_length(", s, ") WHEN 'OBJECT' THEN len(json_keys(", s, ")) ELSE CASE WHEN ", s, " IS NOT NULL THEN 1 END END AS INTEGER)")
 	}},
-	"json_valid": {1, 1, func(t *translator, a []expr) (expr, error) { return result(boolType, "json_valid(", t.text(a[0]), ")") }},
+	"json_valid": {1, 1, func(t *translator, a []expr) (expr, error) {
+		// The engine's own takes NaN and trailing commas, which a JSON column refuses.
+		return result(boolType, expand("(CASE WHEN $1 IS NOT NULL THEN json_compact($1) IS NOT NULL END)", t.text(a[0])))
+	}},
 
 	"json_extract_largeint": {2, 2, jsonCast(largeType)},
 	"json_extract_bool":     formula(boolType, "CASE WHEN json_type($1, $2) = 'BOOLEAN' THEN json_extract_string($1, $2) END", aDocument, aPath),
@@ -59,7 +62,7 @@ var jsonFuncs = map[string]function{
 	"json_insert":              {3, maxDepth, jsonEdit("insert")},
 	"json_replace":             {3, maxDepth, jsonEdit("replace")},
 	"json_remove":              {2, maxDepth, jsonEdit("remove")},
-	"json_array":               {0, many, func(t *translator, a []expr) (expr, error) { return jsonOf(t, "json_array", a) }},
+	"json_array":               {0, many, jsonArray},
 	"json_object":              {0, many, jsonObject},
 }
 
@@ -171,32 +174,33 @@ func (t *translator) jsonAggregate(a []expr) expr {
 	return expr{sql: expand("CAST('{' || list_aggr(list_transform("+once+", lambda __e: __e[1] || ':' || __e[2]), 'string_agg', ',') || '}' AS VARCHAR)", pairs), typ: jsonType}
 }
 
+func jsonArray(_ *translator, a []expr) (expr, error) {
+	members := make([]string, len(a))
+	for i, x := range a {
+		members[i] = jsonMember(x)
+	}
+	return jsonOf("[", members, "]")
+}
+
 func jsonObject(t *translator, a []expr) (expr, error) {
 	if len(a)%2 != 0 {
 		return expr{}, doriserr.New(doriserr.Analysis, "json_object needs a value for each key")
 	}
+	var pairs []string
 	for i := 0; i < len(a); i += 2 {
 		key := t.text(a[i])
 		if a[i].lit == nil && !t.oneRow {
-			// DuckDB would leave out the pair.
 			key = "COALESCE(" + key + ", error('a key of json_object is NULL'))"
 		}
-		a[i] = expr{sql: key, typ: stringType}
+		pairs = append(pairs, "CAST(to_json("+key+") AS VARCHAR) || ':' || "+jsonMember(a[i+1]))
 	}
-	return jsonOf(t, "json_object", a)
+	return jsonOf("{", pairs, "}")
 }
 
-// jsonOf builds a document. Documents nest instead of becoming strings, and integers keep all digits.
-func jsonOf(t *translator, fn string, a []expr) (expr, error) {
-	for i, x := range a {
-		switch x.typ.Kind {
-		case value.JSON, value.LargeInt, value.Array, value.Map, value.Struct:
-			a[i].sql = "CAST(" + t.text(x) + " AS JSON)"
-		case value.Date, value.DateTime, value.Time:
-			a[i].sql = t.text(x)
-		}
-	}
-	return result(jsonType, "CAST(", fn, "(", list(a), ") AS VARCHAR)")
+// jsonOf joins the entries of a document, without those that are NULL. The engine's own
+// functions would write every fraction as a DOUBLE.
+func jsonOf(opening string, entries []string, closing string) (expr, error) {
+	return result(jsonType, "('", opening, "' || concat_ws(',', ", strings.Join(append(entries, "NULL"), ", "), ") || '", closing, "')")
 }
 
 func jsonString(t *translator, a []expr) (expr, error) {

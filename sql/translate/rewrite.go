@@ -143,7 +143,7 @@ func (r *rewriter) cast(i int) error {
 }
 
 // call renames the functions of which the grammar lacks a form: date_add(d, days),
-// array(x) and regexp(s, pattern). toks[i] stands before a parenthesis.
+// array(x), trim(s, part) and regexp(s, pattern). toks[i] stands before a parenthesis.
 func (r *rewriter) call(i int) {
 	switch k := r.toks[i]; {
 	case k.is("DATE_ADD"):
@@ -152,11 +152,33 @@ func (r *rewriter) call(i int) {
 		r.period(i)
 	case k.is("ARRAY"):
 		r.replace(k.start, k.end, "`array`")
+	case k.is("TRIM") && r.hasComma(i+1):
+		r.replace(k.start, k.end, "`trim`")
 	case k.is("DATE_SUB"):
 		r.replace(k.start, k.end, "SUBDATE")
 	case k.is("REGEXP") && slices.ContainsFunc([]string{"SELECT", "WHERE", "WHEN", "AND", "OR", "(", ","}, r.toks[i-1].is):
 		r.replace(k.start, k.end, "REGEXP_LIKE")
 	}
+}
+
+// hasComma reports whether the parenthesis toks[open] holds a list.
+func (r *rewriter) hasComma(open int) bool {
+	depth := 0 // of the brackets of arrays, maps and structs
+	for j := open + 1; j < r.pairs[open]; j++ {
+		switch r.toks[j].text {
+		case "(":
+			j = max(j, r.pairs[j])
+		case "[", "{":
+			depth++
+		case "]", "}":
+			depth--
+		case ",":
+			if depth == 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // period has date_floor(d, INTERVAL n unit) become unit_floor(d, n), and so for date_ceil.
