@@ -76,6 +76,10 @@ func (e *Engine) runCompact(ctx context.Context, c compactor) error {
 	}
 }
 
+// largeFileBytes is the size above which older releases merged no file. A tablet may have
+// hundreds of them after an upgrade.
+const largeFileBytes = 128 << 20
+
 // backlog is by how many the files that a tablet has still to merge exceed those of one merge.
 // A time series has none: its files wait on purpose.
 func (e *Engine) backlog(t *tabletState) int {
@@ -88,7 +92,7 @@ func (e *Engine) backlog(t *tabletState) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := e.compactPolicy(t)
-	return t.graph.Waiting(p) - p.MinFiles
+	return t.graph.Behind(p, largeFileBytes) - p.MinFiles
 }
 
 // rowsets is how many rowsets a tablet has.

@@ -131,3 +131,48 @@ func TestSlowDownGrowsWithTheBacklog(t *testing.T) {
 		t.Errorf("%v after the compaction; %v in all, want %v", got, e.Stats().SlowedDown, total)
 	}
 }
+
+// TestStrandedFilesSlowNoLoad: a file between two full ones waits for no compactor. Purges leave
+// such files all over a large UNIQUE tablet.
+func TestStrandedFilesSlowNoLoad(t *testing.T) {
+	o := options(vfs.NewMem())
+	o.CompactMaxBytes = 256 << 20
+	e := opened(t, o)
+	version := int64(1)
+	add := func(times int, mebibytes ...int64) {
+		for _, n := range slices.Repeat(mebibytes, times) {
+			version++
+			load(t, e, version, version, finished(version, n<<20))
+		}
+	}
+	next := []storage.PendingRowset{finished(999, 1<<20)}
+	add(20, 110, 200, 100, 5, 200)
+	if did, err := e.Compact(t.Context(), 11); did || err != nil {
+		t.Fatalf("there is something to merge: %v, %v", did, err)
+	}
+	if got := e.SlowDown(next); got != 0 {
+		t.Errorf("a load waits %v for compactors that have nothing to do", got)
+	}
+	add(10, 1)
+	add(1, 200)
+	add(7, 1)
+	if got := e.SlowDown(next); got != 4*time.Millisecond {
+		t.Errorf("a load waits %v behind 17 files on both sides of a full one", got)
+	}
+}
+
+// TestLargeFilesAloneSlowNoLoad: older releases left any number of them, which take hours to merge.
+func TestLargeFilesAloneSlowNoLoad(t *testing.T) {
+	o := options(vfs.NewMem())
+	o.RowGroupBytes = 16 << 20
+	e := opened(t, o)
+	for i, bytes := range slices.Concat(slices.Repeat([]int64{200 << 20}, 100), slices.Repeat([]int64{1 << 20}, 9)) {
+		v, want := int64(i)+2, time.Duration(0)
+		if load(t, e, v, v, finished(v, bytes)); i == 108 {
+			want = 4 * time.Millisecond
+		}
+		if got := e.SlowDown([]storage.PendingRowset{finished(999, 1<<20)}); got != want {
+			t.Fatalf("a load waits %v behind %d files, want %v", got, i+1, want)
+		}
+	}
+}
