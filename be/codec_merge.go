@@ -16,20 +16,28 @@ type fileMerge struct {
 	fileCodec
 	spec *storage.FileSpec
 	// path is that of the output.
-	path  string
-	files []*os.File
+	path string
+	// files are the open inputs.
+	files map[*parquet.Reader]*os.File
 }
 
 // mergeGroups is how many row groups of the largest size a merge may hold.
 const mergeGroups = 16
 
 func (m *fileMerge) close() {
-	for _, f := range m.files {
-		_ = f.Close() // it was only read, or nobody needs what it has
+	for r := range m.files {
+		m.release(r)
 	}
 }
 
+// release closes an input, which gives the space of a temporary one back.
+func (m *fileMerge) release(r *parquet.Reader) {
+	_ = m.files[r].Close() // it was only read, or nobody needs what it has
+	delete(m.files, r)
+}
+
 func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, err error) {
+	m.files = map[*parquet.Reader]*os.File{}
 	inputs := make([]parquet.Input, len(m.spec.Files))
 	for i, f := range m.spec.Files {
 		if inputs[i], err = m.input(ctx, f); err != nil {
@@ -43,9 +51,10 @@ func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, e
 func (m *fileMerge) input(ctx context.Context, f storage.MergedFile) (parquet.Input, error) {
 	file, r, err := openParquet(f.File)
 	if err == nil {
-		if m.files = append(m.files, file); r.SortedBy(m.spec.Columns) {
+		if m.files[r] = file; r.SortedBy(m.spec.Columns) {
 			return parquet.Input{Reader: r, Keep: f.Keep}, nil
 		}
+		m.release(r)
 	} else if !errors.Is(err, parquet.ErrForeign) {
 		return parquet.Input{}, err
 	}
@@ -72,6 +81,9 @@ func (m *fileMerge) merge(ctx context.Context, out io.Writer, inputs []parquet.I
 	if err := w.Merge(ctx, inputs); err != nil {
 		return parquet.Info{}, err
 	}
+	for _, in := range inputs {
+		m.release(in.Reader)
+	}
 	return w.Close()
 }
 
@@ -82,13 +94,16 @@ func (m *fileMerge) temporary(write func(io.Writer) (parquet.Info, error)) (parq
 	if err != nil {
 		return parquet.Input{}, err
 	}
-	m.files = append(m.files, file)
-	if err := os.Remove(file.Name()); err != nil {
-		return parquet.Input{}, err
+	var r *parquet.Reader
+	if err = os.Remove(file.Name()); err == nil {
+		_, err = write(file)
 	}
-	if _, err := write(file); err != nil {
-		return parquet.Input{}, err
+	if err == nil {
+		r, err = readFooter(file, m.spec.Columns)
 	}
-	r, err := readFooter(file, m.spec.Columns)
-	return parquet.Input{Reader: r}, err
+	if err != nil {
+		return parquet.Input{}, errors.Join(err, file.Close())
+	}
+	m.files[r] = file
+	return parquet.Input{Reader: r}, nil
 }

@@ -156,3 +156,26 @@ func TestBothReadersAgree(t *testing.T) {
 		}
 	}
 }
+
+type writerFunc func(p []byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// TestMergeGivesUpTheFilesOfEarlierPasses: each pass takes as much of the disk as the inputs do.
+func TestMergeGivesUpTheFilesOfEarlierPasses(t *testing.T) {
+	const files = 20
+	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
+	m := &fileMerge{fileCodec: tf.codec, spec: &storage.FileSpec{Columns: cols, SortKey: []int{0}}, path: filepath.Join(tf.dir, "out.tmp")}
+	defer m.close()
+	for i := range files {
+		m.spec.Files = append(m.spec.Files, storage.MergedFile{File: tf.of(cols, wideRows(cols, 900, i, files))})
+	}
+	open := 0
+	_, err := m.write(t.Context(), writerFunc(func(p []byte) (int, error) {
+		open = max(open, len(m.files))
+		return len(p), nil
+	}))
+	if err != nil || open > 2 {
+		t.Errorf("%d files are open in the last pass: %v", open, err)
+	}
+}

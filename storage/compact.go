@@ -105,7 +105,8 @@ func (t *tabletState) beginMerge(inputs []*tablet.Rowset, cancel context.CancelF
 }
 
 // mergeRoom is how large the files of a merge that is not small may be. Such a merge can wait, so
-// it leaves half of the space above the floor to loads.
+// it leaves half of the space above the floor to loads. One of several passes takes twice the
+// space of its files.
 func (e *Engine) mergeRoom(r *root, sizes tablet.Sizes) int64 {
 	if sizes == smallMerges || e.opts.MinFreeBytes < 0 {
 		return math.MaxInt64
@@ -114,7 +115,7 @@ func (e *Engine) mergeRoom(r *root, sizes tablet.Sizes) int64 {
 	if err != nil {
 		return math.MaxInt64 // checkSpace reports it
 	}
-	return (int64(usage.AvailBytes) - e.opts.MinFreeBytes) / 2
+	return (int64(usage.AvailBytes) - e.opts.MinFreeBytes) / 4
 }
 
 func fileBytes(rowsets []*tablet.Rowset) (n int64) {
