@@ -37,9 +37,7 @@ func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.
 	inputs, run := e.nextMerge(t, policy, series, sizes)
 	if inputs == nil || !smallMerges.Has(inputs) && fileBytes(inputs) > room {
 		t.mu.Unlock()
-		if sizes.Above == 0 {
-			e.noteWork(ctx, Compacting, t, nil)
-		}
+		e.noteWork(ctx, Compacting, t, sizes.Above, nil)
 		return false, nil
 	}
 	release := t.beginMerge(inputs, cancel)
@@ -50,7 +48,7 @@ func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.
 	} else if err != nil {
 		err = fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), tabletID, err)
 	}
-	e.noteWork(ctx, Compacting, t, err)
+	e.noteWork(ctx, Compacting, t, sizes.Above, err)
 	return err == nil, err
 }
 

@@ -1,7 +1,9 @@
 package storage_test
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -42,13 +44,18 @@ func TestFinishedFileIsStoredAsItIs(t *testing.T) {
 	}
 }
 
-// stuckMerges never ends a merge of large files by itself.
-type stuckMerges struct{ storage.Codec }
+// largeMerges fails each merge of large files with err, and never ends it by itself if that is nil.
+type largeMerges struct {
+	storage.Codec
+	err error
+}
 
-func (c stuckMerges) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+func (c largeMerges) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
 	if slices.ContainsFunc(spec.Files, func(f storage.MergedFile) bool { return f.RowBytes > 1<<30 }) {
-		<-ctx.Done()
-		return storage.FileInfo{}, ctx.Err()
+		if c.err == nil {
+			<-ctx.Done()
+		}
+		return storage.FileInfo{}, cmp.Or(c.err, ctx.Err())
 	}
 	return c.Codec.WriteParquet(ctx, path, spec)
 }
@@ -57,7 +64,7 @@ func (c stuckMerges) WriteParquet(ctx context.Context, path string, spec *storag
 func TestALargeMergeHoldsUpNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options(vfs.NewMem())
-		o.Now, o.Codec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, stuckMerges{o.Codec}, 3, 1<<40
+		o.Now, o.Codec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, largeMerges{Codec: o.Codec}, 3, 1<<40
 		e := opened(t, o)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
@@ -76,6 +83,30 @@ func TestALargeMergeHoldsUpNothing(t *testing.T) {
 		time.Sleep(time.Minute)
 		if failures := e.Failures(); len(failures) > 0 || e.Stats().Files > 0 {
 			t.Errorf("after the removal: %v, %+v", failures, e.Stats())
+		}
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// TestSmallMergesHideNoFailureOfALargeOne, which would leave the backend looking healthy.
+func TestSmallMergesHideNoFailureOfALargeOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, broken := options(vfs.NewMem()), errors.New("broken")
+		o.Now, o.Codec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, largeMerges{o.Codec, broken}, 3, 1<<40
+		e := opened(t, o)
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error)
+		go func() { done <- e.Run(ctx) }()
+		for i, bytes := range []int64{2 << 30, 2 << 30, 2 << 30, 100, 100, 100} {
+			v := int64(i) + 2
+			load(t, e, v, v, finished(v, bytes))
+			time.Sleep(30 * time.Second)
+			if f := e.Failures(); i >= 2 && (len(f) != 1 || !errors.Is(f[0].Err, broken)) {
+				t.Errorf("the failures at version %d: %v", v, f)
+			}
 		}
 		cancel()
 		if err := <-done; err != nil {

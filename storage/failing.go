@@ -38,6 +38,8 @@ const publishGivenUp = 2 * time.Minute
 type failureKey struct {
 	work                  Work
 	partitionID, tabletID int64
+	// above tells the compactors apart (tablet.Sizes): the success of one says nothing of another.
+	above int64
 }
 
 // failures are safe for concurrent use; mu is taken under any other lock.
@@ -64,14 +66,14 @@ func (f *failures) note(ctx context.Context, k failureKey, err error) {
 	f.all[k] = Failure{k.work, k.partitionID, k.tabletID, cmp.Or(f.all[k].Since, now), err, now}
 }
 
-func (e *Engine) noteWork(ctx context.Context, w Work, t *tabletState, err error) {
-	e.failures.note(ctx, failureKey{w, t.partitionID, t.id}, err)
+func (e *Engine) noteWork(ctx context.Context, w Work, t *tabletState, above int64, err error) {
+	e.failures.note(ctx, failureKey{w, t.partitionID, t.id, above}, err)
 }
 
 // NotePublish takes down how an order ended for a partition. Publish cannot: a repeated order
 // begins with versions that succeed again.
 func (e *Engine) NotePublish(ctx context.Context, partitionID int64, err error) {
-	e.failures.note(ctx, failureKey{Publishing, partitionID, 0}, err)
+	e.failures.note(ctx, failureKey{Publishing, partitionID, 0, 0}, err)
 }
 
 // Failures are the work that has not succeeded since it failed and is still to do, by partition.

@@ -25,7 +25,7 @@ func (e *Engine) Flush(ctx context.Context, tabletID int64) (err error) {
 	}
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
-	defer func() { e.noteWork(ctx, Flushing, t, err) }()
+	defer func() { e.noteWork(ctx, Flushing, t, 0, err) }()
 	t.mu.Lock()
 	upTo := e.mergeLimit(t)
 	t.mu.Unlock()
