@@ -121,7 +121,7 @@ func (s *sheet) settleQuotes(ctx context.Context, f *File, all bool) (*census, e
 	given := f.o.Headers
 	_, fixed := given["enclose"]
 	if !fixed && (s.rows.bare || strings.EqualFold(given["trim_double_quotes"], "true")) {
-		s.quote, fixed = 0, true
+		s.quote, s.escape, fixed = 0, (given["escape"] + "\x00")[0], true
 	}
 	c, err := s.count(ctx, f, s.dialect, all)
 	if errors.Is(err, errLongRow) && !fixed {

@@ -141,7 +141,7 @@ func (f *File) layCSV(ctx context.Context, t *table) (text, error) {
 	// Where the headers leave nothing open, a script gets its load without a pass over the file.
 	_, enclose := given["enclose"]
 	if s.quote == '\'' && !enclose && s.rows.described && !s.rows.bare {
-		s.quote = '"'
+		s.quote, s.escape = '"', (given["escape"] + "\x00")[0]
 		s.rows.warn(`fields seem to be in single quotes, which are kept: -H "enclose: '" reads them as quotes`)
 	}
 	open := !s.rows.bare && !(s.rows.described && enclose)
@@ -201,16 +201,27 @@ var rareSeparators = []string{":", " ", "~", "^", "#", "\x1f"}
 
 // withSeparators is a dialect with each separator, and the quotes that the sample has then.
 func (f *File) withSeparators(d dialect, separators []string) (all []dialect) {
-	_, fixed := f.o.Headers["enclose"]
 	for _, d.separator = range separators {
-		single := d
-		if single.quote = '\''; !fixed && single.provesQuotes(f.lines()) {
-			all = append(all, single)
-		} else {
-			all = append(all, d)
-		}
+		all = append(all, f.withQuotes(d))
 	}
 	return all
+}
+
+// withQuotes is a dialect with single quotes, if the headers allow those and the sample proves them.
+func (f *File) withQuotes(d dialect) dialect {
+	if _, fixed := f.o.Headers["enclose"]; fixed {
+		return d
+	}
+	single := d
+	if single.quote = '\''; single.provesQuotes(f.lines()) {
+		return single
+	}
+	if _, fixed := f.o.Headers["escape"]; !fixed {
+		if single.escape = '\\'; single.provesQuotes(f.lines()) {
+			return single
+		}
+	}
+	return d
 }
 
 // provesQuotes reports whether a sample leaves no doubt that the dialect's quotes are no
@@ -226,7 +237,7 @@ func (d dialect) provesQuotes(sample []byte) bool {
 		return false
 	}
 	n, _ := width(records)
-	rows := ofWidth(records, n)
+	rows, inWholeColumns := ofWidth(records, n), 0
 	for i := range n {
 		quoted, plain := 0, 0
 		for k, r := range rows {
@@ -239,11 +250,11 @@ func (d dialect) provesQuotes(sample []byte) bool {
 				plain++
 			}
 		}
-		if quoted > 1 && plain == 0 {
-			return true
+		if plain == 0 {
+			inWholeColumns += quoted
 		}
 	}
-	return false
+	return inWholeColumns > 1
 }
 
 // pick chooses the dialect of a file without the table's names: the one whose rows are as wide
