@@ -179,3 +179,18 @@ func TestMergeGivesUpTheFilesOfEarlierPasses(t *testing.T) {
 		t.Errorf("%d files are open in the last pass: %v", open, err)
 	}
 }
+
+// TestMergeConvertsAWidenedColumn in a row group whose other columns are copied as they are.
+func TestMergeConvertsAWidenedColumn(t *testing.T) {
+	with := func(k value.Kind) []value.Column {
+		return append(keyedColumns(value.BigInt), value.Column{UniqueID: 9, Name: "n", Type: value.Type{Kind: k}})
+	}
+	tf, narrow, cols := newTestFiles(t), with(value.Int), with(value.BigInt)
+	merged := tf.write(&storage.FileSpec{Columns: cols, SortKey: []int{0}, Files: []storage.MergedFile{{
+		File: tf.of(narrow, wideRows(narrow, 900, 0, 1)),
+		Keep: func(b *block.Block, _ int) (*block.Block, error) { return b.Project(narrow, cols) },
+	}}})
+	if diff := blocktest.Diff(tf.all(cols, tf.codec.ReadParquet(t.Context(), merged, cols)), wideRows(cols, 900, 0, 1)); diff != "" {
+		t.Error(diff)
+	}
+}

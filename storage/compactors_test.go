@@ -207,3 +207,27 @@ func TestLargeFilesAloneSlowNoLoad(t *testing.T) {
 		}
 	}
 }
+
+// TestALargeMergeWaitsForRoom: four times the size of its files above the floor.
+func TestALargeMergeWaitsForRoom(t *testing.T) {
+	const floor = 1 << 20
+	fs := &unevenDisks{FS: vfs.NewMem(), usage: map[string]vfs.DiskUsage{}}
+	o := options(fs)
+	o.MinFreeBytes, o.BallastBytes, o.CompactMinFiles, o.CompactMaxBytes = floor, -1, 3, 1<<40
+	free := func(bytes int) {
+		fs.usage[o.Roots[0].Path] = vfs.DiskUsage{AvailBytes: uint64(floor + bytes), TotalBytes: 1 << 30}
+	}
+	free(1 << 20)
+	e, size := opened(t, o), 0
+	for v := int64(2); v < 5; v++ {
+		rs := finished(v, 2<<30)
+		load(t, e, v, v, rs)
+		size += len(rs.Data)
+	}
+	for times := 3; times <= 4; times++ {
+		free(times * size)
+		if did, err := e.Compact(t.Context(), 11); did != (times == 4) || err != nil {
+			t.Errorf("with room for %d times its files: %v, %v", times, did, err)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"dorisgo/block"
 	"dorisgo/storage/rowset"
 )
 
@@ -141,4 +142,19 @@ func simulate(t *testing.T, p CompactPolicy, loads int, size func() int64) (most
 		}
 	}
 	return most, float64(written) / float64(came)
+}
+
+func TestAFileThatIsBeingMergedIsNotCleaned(t *testing.T) {
+	g := graphOf(t, 1, 1, -1)
+	g.live[0].Rows, g.live[1].Rows, g.live[2].Delete = 1, 1, block.Predicate{{}}
+	for _, want := range []*Rowset{g.live[0], g.live[1], nil} {
+		if got := g.Unclean(4); got != want {
+			t.Fatalf("got %+v, want %+v", got, want)
+		} else if got != nil {
+			got.Merging = true
+		}
+	}
+	if run := g.InlineRun(4, 100); run != nil {
+		t.Error("the DELETE is dropped before the merges have applied it")
+	}
 }
