@@ -16,15 +16,24 @@ func (c *Column) AppendColumn(src *Column) {
 	if c.width == 0 {
 		base := int32(len(c.data))
 		n := len(c.offsets)
-		c.offsets = slices.Grow(c.offsets, src.rows)[:n+src.rows]
+		c.offsets = room(c.offsets, src.rows)[:n+src.rows]
 		tail := c.offsets[n:]
 		for i, o := range src.offsets[1:] {
 			tail[i] = base + o
 		}
 	}
-	c.data = append(c.data, src.data...)
+	c.data = append(room(c.data, len(src.data)), src.data...)
 	c.rows += src.rows
 	c.nulls += src.nulls
+}
+
+// room makes room for n more. append grows a large slice by a quarter, and so would copy a group's
+// vectors four times over while it fills.
+func room[T any](s []T, n int) []T {
+	if n <= cap(s)-len(s) {
+		return s
+	}
+	return append(make([]T, 0, max(len(s)+n, 2*len(s))), s...)
 }
 
 // appendValidity extends the bitmap by src's rows; the caller adds rows and

@@ -85,6 +85,8 @@ func TestDecodeRefuses(t *testing.T) {
 		{"string length in a long form", []value.Type{typ(value.String)}, "\x01\x00\x81\x00a"},
 		{"string too long", []value.Type{typ(value.VarChar, 3)}, "\x01\x00\x04abcd"},
 		{"bad UTF-8", []value.Type{typ(value.String)}, "\x01\x00\x02\xc0\xaf"},
+		{"a character cut in two", []value.Type{typ(value.String)}, "\x02\x00\x01\xc3\x01\xa9"},
+		{"time beyond 838 hours", []value.Type{typ(value.Time, 0)}, "\x01\x00\x00\x00\x00\x00\x00\x01\x01\x00"},
 		{"boolean of 2", []value.Type{typ(value.Boolean)}, "\x01\x00\x02"},
 		{"decimal of two digits", []value.Type{typ(value.Decimal, 1, 0)}, "\x01\x00\x0a" + strings.Repeat("\x00", 15)},
 		{"date after 9999", []value.Type{typ(value.Date)}, "\x01\x00\xff\xff\xff\x7f"},

@@ -1,15 +1,11 @@
 package block
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"math/bits"
 	"slices"
-	"unicode/utf8"
-
-	"dorisgo/value"
 )
 
 // ErrCorrupt is in the chain of every error of DecodeAppend and DecodeRows
@@ -119,39 +115,36 @@ func (c *Column) decodeFixed(src []byte, rows int, valid []byte) ([]byte, error)
 	if err := c.checkFixed(src[:n], valid); err != nil {
 		return nil, err
 	}
-	c.data = append(c.data, src[:n]...)
+	c.data = append(room(c.data, n), src[:n]...)
 	c.addRows(rows, valid)
 	return src[n:], nil
 }
 
 func (c *Column) decodeVar(src []byte, rows int, valid []byte) ([]byte, error) {
-	start := len(c.data)
-	c.offsets = slices.Grow(c.offsets, min(rows, len(src)))
-	if rows >= manyRows {
-		c.data = slices.Grow(c.data, varBytes(src, rows))
+	c.offsets = room(c.offsets, min(rows, len(src)))
+	if rows >= manyRows && cap(c.data)-len(c.data) < len(src) {
+		c.data = room(c.data, varBytes(src, rows))
 	}
-	rest := src
+	start, data, offsets := len(c.data), c.data, c.offsets
 	for i := range rows {
-		n, after, ok := uvarint(rest)
-		if !ok || n > uint64(len(after)) {
-			c.dropTail(start)
+		n, after, ok := uvarint(src)
+		switch {
+		case !ok || n > uint64(len(after)):
 			return nil, corrupt("length of value %d", i)
+		case n > 0 && valid != nil && valid[i>>3]&(1<<(i&7)) == 0:
+			return nil, corrupt("bytes in the slot of NULL %d", i)
+		case len(data)+int(n) > math.MaxInt32:
+			return nil, ErrFull
 		}
-		s := after[:n]
-		rest = after[n:]
-		err := c.checkVar(s, valid != nil && valid[i>>3]&(1<<(i&7)) == 0)
-		if err == nil && len(c.data)+len(s) > math.MaxInt32 {
-			err = ErrFull
-		}
-		if err != nil {
-			c.dropTail(start)
-			return nil, fmt.Errorf("value %d: %w", i, err)
-		}
-		c.data = append(c.data, s...)
-		c.offsets = append(c.offsets, int32(len(c.data)))
+		data, src = append(data, after[:n]...), after[n:]
+		offsets = append(offsets, int32(len(data)))
 	}
+	if err := checkTexts(c.typ, data, start, offsets[c.rows:]); err != nil {
+		return nil, err
+	}
+	c.data, c.offsets = data, offsets
 	c.addRows(rows, valid)
-	return rest, nil
+	return src, nil
 }
 
 // varBytes is the length in all of the values that src starts with.
@@ -166,12 +159,6 @@ func varBytes(src []byte, rows int) int {
 		src = after[n:]
 	}
 	return total
-}
-
-// dropTail undoes a decodeVar that has not counted its rows yet.
-func (c *Column) dropTail(start int) {
-	c.data = c.data[:start]
-	c.offsets = c.offsets[:c.rows+1]
 }
 
 // addRows counts values whose data was appended.
@@ -210,70 +197,4 @@ func (c *Column) appendNulls(n int) {
 	}
 	c.nulls += n
 	c.rows += n
-}
-
-// checkFixed refuses values that the column's type does not have, and slots
-// of NULLs that are not zero.
-func (c *Column) checkFixed(data, valid []byte) error {
-	w := c.width
-	checked := c.typ.Kind == value.Boolean || c.typ.Kind >= value.Decimal
-	if !checked && valid == nil {
-		return nil
-	}
-	for i := 0; i*w < len(data); i++ {
-		p := data[i*w : (i+1)*w]
-		if valid != nil && valid[i>>3]&(1<<(i&7)) == 0 {
-			if !allZero(p) {
-				return corrupt("slot of NULL %d is not zero", i)
-			}
-			continue
-		}
-		if checked && !fixedInRange(c.typ, p) {
-			return corrupt("value %d is out of range", i)
-		}
-	}
-	return nil
-}
-
-func allZero(p []byte) bool {
-	for _, x := range p {
-		if x != 0 {
-			return false
-		}
-	}
-	return true
-}
-
-func fixedInRange(t value.Type, p []byte) bool {
-	switch t.Kind {
-	case value.Boolean:
-		return p[0] <= 1
-	case value.Decimal:
-		return value.Int128FromBytes(p).FitsDecimal(t.Precision)
-	case value.Date:
-		v := int32(binary.LittleEndian.Uint32(p))
-		return value.MinDate <= v && v <= value.MaxDate
-	case value.DateTime:
-		v := int64(binary.LittleEndian.Uint64(p))
-		return value.MinDateTime <= v && v <= value.MaxDateTime
-	case value.Time:
-		v := int64(binary.LittleEndian.Uint64(p))
-		return -value.MaxTime <= v && v <= value.MaxTime
-	default:
-		return true
-	}
-}
-
-// checkVar refuses strings that are not UTF-8 or too long for CHAR and
-// VARCHAR. The contents of JSON and nested values are not parsed again.
-func (c *Column) checkVar(s []byte, null bool) error {
-	switch {
-	case null && len(s) > 0:
-		return corrupt("bytes in the slot of a NULL")
-	case c.typ.Length > 0 && len(s) > int(c.typ.Length):
-		return corrupt("%d bytes", len(s))
-	case !utf8.Valid(s):
-		return corrupt("invalid UTF-8")
-	}
-	return nil
 }

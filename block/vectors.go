@@ -46,7 +46,7 @@ func (c *Column) appendRange(src *Column, from, to int) {
 		c.AppendColumn(src)
 		return
 	case c.width > 0:
-		c.data = append(c.data, src.data[from*c.width:to*c.width]...)
+		c.data = append(room(c.data, (to-from)*c.width), src.data[from*c.width:to*c.width]...)
 	default:
 		text := src.data[src.offsets[from]:src.offsets[to]]
 		if !c.Fits(len(text)) {
@@ -56,7 +56,7 @@ func (c *Column) appendRange(src *Column, from, to int) {
 		for _, end := range src.offsets[from+1 : to+1] {
 			c.offsets = append(c.offsets, end+shift)
 		}
-		c.data = append(c.data, text...)
+		c.data = append(room(c.data, len(text)), text...)
 	}
 	if src.nulls == 0 {
 		c.addRows(to-from, nil)
