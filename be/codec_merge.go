@@ -47,7 +47,7 @@ func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, e
 	return m.merge(ctx, out, inputs)
 }
 
-// input opens a file. One of an older release, or of other keys, is first written anew.
+// input opens a file. One from an older release, or with other key columns, is rewritten first.
 func (m *fileMerge) input(ctx context.Context, f storage.MergedFile) (parquet.Input, error) {
 	file, r, err := openParquet(f.File)
 	if err == nil {

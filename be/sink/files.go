@@ -23,7 +23,7 @@ type Files struct {
 // filesLevel is the feature level from which all backends take finished files.
 const filesLevel = 2
 
-// SetFeatureLevel tells the sink the feature level of the cluster.
+// SetFeatureLevel records the feature level of the cluster.
 func (s *Sink) SetFeatureLevel(level uint32) { s.level.Store(level) }
 
 // encoder returns what makes the rowsets of rows with the columns cols.

@@ -189,7 +189,7 @@ func (e *encoder) integers(c *block.Column, t value.Type, rows []int32) {
 		return
 	}
 	e.wordDictionary(size)
-	// DuckDB asks the filters of plain integers only, and the bounds do as well if there are no gaps.
+	// DuckDB consults the filters of plain integers only. Without gaps, the bounds say as much.
 	if t.Kind < value.TinyInt || t.Kind > value.BigInt || uint64(most-least) < uint64(len(e.dict.words)) {
 		return
 	}

@@ -185,12 +185,12 @@ func (m *merge) copy(p *part) {
 }
 
 // copyChunk writes a chunk of a part, with its Bloom filter, as one of a column.
-func (w *Writer) copyChunk(p *part, place, column int) chunk {
-	if place < 0 {
+func (w *Writer) copyChunk(p *part, from, column int) chunk {
+	if from < 0 {
 		w.fail(corrupt("it lacks column %q", w.cols[column].Name))
 		return chunk{}
 	}
-	c := p.in.footer.Groups[p.group].Chunks[place]
+	c := p.in.footer.Groups[p.group].Chunks[from]
 	m := &c.Meta
 	start, size := m.start(), m.Size+int64(m.BloomLength)
 	for _, at := range []*int64{&m.WordsAt, &m.DataAt, &m.BloomAt} {

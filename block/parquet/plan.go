@@ -33,10 +33,13 @@ type part struct {
 // column is the place of c in the part's file, -1 if it is not stored there as it is or if there
 // is no part.
 func (p *part) column(c *value.Column) int {
-	if p == nil || !slices.ContainsFunc(p.in.cols, func(o value.Column) bool { return o.UniqueID == c.UniqueID && o.Type == c.Type }) {
+	if p == nil {
 		return -1
 	}
-	return p.in.place(c.UniqueID)
+	if at, ok := p.in.places[c.UniqueID]; ok && at.typ == c.Type {
+		return at.number
+	}
+	return -1
 }
 
 // point is a place in the order of the merged rows.

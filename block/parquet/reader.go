@@ -28,9 +28,16 @@ type Reader struct {
 	in io.ReaderAt
 	// cols are among those that the file was written with.
 	cols    []value.Column
+	places  map[int32]place
 	footer  footer
 	groups  []Group
 	sortKey string
+}
+
+// place is the number of a column in a file, and its type there.
+type place struct {
+	number int
+	typ    value.Type
 }
 
 // Open reads the footer of a file of size bytes. cols are the columns that it was written with;
@@ -69,7 +76,7 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 		return nil, err
 	}
 	r.sortKey = f.Entries[0].Value
-	return r, r.check(end)
+	return r, errors.Join(r.findColumns(), r.check(end))
 }
 
 // boundedLists keeps a damaged length from asking for memory out of proportion.
@@ -87,13 +94,8 @@ func (b boundedLists) ReadList() (thrift.List, error) {
 	return l, err
 }
 
-// check refuses a footer that does not fit the columns, or names bytes that do not lie before end.
+// check refuses a footer that names bytes that do not lie before end.
 func (r *Reader) check(end int64) error {
-	for i := range r.cols {
-		if at := r.place(r.cols[i].UniqueID); at < 0 || r.footer.Schema[at+1].Type.V != physical(r.cols[i].Type) {
-			return corrupt("it has no column %q of type %s", r.cols[i].Name, r.cols[i].Type)
-		}
-	}
 	rows := int64(0)
 	for _, g := range r.footer.Groups {
 		ok := len(g.Chunks) == len(r.footer.Schema)-1 && 0 < g.Rows && g.Rows <= scanGroupRows
@@ -119,9 +121,22 @@ func (r *Reader) read(p []byte, at int64) error {
 	return nil
 }
 
-// place is the number of a column in the file, -1 if it has none.
-func (r *Reader) place(id int32) int {
-	return max(slices.IndexFunc(r.footer.Schema, func(f field) bool { return f.ID == thrift.New(id) }), 0) - 1
+func (r *Reader) findColumns() error {
+	fields := make(map[int32]int, len(r.footer.Schema))
+	for i, f := range r.footer.Schema {
+		if f.ID.Valid {
+			fields[f.ID.V] = i
+		}
+	}
+	r.places = make(map[int32]place, len(r.cols))
+	for _, c := range r.cols {
+		at := fields[c.UniqueID] // the first field is the root
+		if at == 0 || r.footer.Schema[at].Type.V != physical(c.Type) {
+			return corrupt("it has no column %q of type %s", c.Name, c.Type)
+		}
+		r.places[c.UniqueID] = place{at - 1, c.Type}
+	}
+	return nil
 }
 
 // Groups describes the row groups, in the order of the file. The caller must not change them.
@@ -132,9 +147,11 @@ func (r *Reader) SortedBy(cols []value.Column) bool { return r.sortKey == sortKe
 
 // Stored returns the file's columns that have the unique ids of some of wanted.
 func (r *Reader) Stored(wanted []value.Column) []value.Column {
-	return slices.DeleteFunc(slices.Clone(r.cols), func(c value.Column) bool {
-		return !slices.ContainsFunc(wanted, func(w value.Column) bool { return w.UniqueID == c.UniqueID })
-	})
+	ids := make(map[int32]bool, len(wanted))
+	for i := range wanted {
+		ids[wanted[i].UniqueID] = true
+	}
+	return slices.DeleteFunc(slices.Clone(r.cols), func(c value.Column) bool { return !ids[c.UniqueID] })
 }
 
 // ReadGroup puts a row group into b, in place of what b had. cols are b's, and among the file's.
@@ -144,7 +161,11 @@ func (r *Reader) ReadGroup(b *block.Block, group int, cols []value.Column) error
 	b.Reset()
 	g := &r.footer.Groups[group]
 	for i := range cols {
-		m := &g.Chunks[r.place(cols[i].UniqueID)].Meta
+		at, ok := r.places[cols[i].UniqueID]
+		if !ok {
+			return fmt.Errorf("BUG: column %q is not one of the file's", cols[i].Name)
+		}
+		m := &g.Chunks[at.number].Meta
 		d.stored = resize(d.stored, int(m.Size)+slack)[:m.Size]
 		err := r.read(d.stored, m.start())
 		if err == nil {
