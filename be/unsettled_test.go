@@ -15,7 +15,7 @@ import (
 )
 
 // TestLoadsRightAfterARecovery: a load waits until its partition is settled. If that takes too
-// long it hears why, and not "not admitted", on which its frontend would take the request, and
+// long it gets the reason, and not "not admitted", on which its frontend would take the request, and
 // so this backend's transaction, to another backend.
 func TestLoadsRightAfterARecovery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -28,7 +28,7 @@ type Peer struct {
 	syncs bool
 	// note says what makes its figures hard to compare.
 	note string
-	// start runs the program as a server on loopback. A peer that is no server has measure instead.
+	// start runs the program as a server on loopback. A peer without a server has measure instead.
 	start   func(ctx context.Context, s *Server, program string, sets []string) error
 	measure func(ctx context.Context, program string, c Ingest, o Options, r *Result) error
 }
@@ -141,7 +141,7 @@ func listen(ctx context.Context) (_ net.Listener, port string, _ error) {
 	return l, strconv.Itoa(int(l.Addr().(*net.TCPAddr).AddrPort().Port())), nil
 }
 
-// freePort is for servers that cannot choose one and tell it.
+// freePort is for servers that cannot choose one and report it.
 func freePort(ctx context.Context) (string, error) {
 	l, port, err := listen(ctx)
 	if err != nil {

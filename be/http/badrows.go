@@ -36,7 +36,7 @@ func (s *source) checkKept() error {
 }
 
 // keepBadRows stores the bad rows of a load that has passed its checks, or the row of a load
-// that has no other. They go first, and under the load's own request id: a client that hears of
+// that has no other. They go first, and under the load's own request id: a client that gets a
 // success keeps no copy, and a repeat must not store them twice.
 func (l *request) keepBadRows(ctx context.Context, src *source, async bool) error {
 	bad := src.bad

@@ -43,7 +43,7 @@ type fakeLoader struct {
 	// finish answers the next second phases; finished are those that came.
 	finish   func(*TwoPhase) error
 	finished []TwoPhase
-	// sawToken hears of the token of each load into a group.
+	// sawToken is called with the token of each load into a group.
 	sawToken func(Token)
 	// hold keeps GroupCommit waiting; started hears of every call that waits.
 	hold    chan struct{}

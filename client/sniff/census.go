@@ -34,7 +34,7 @@ type census struct {
 	// backslash says that one stands before a quote in a malformed or ragged record; marked
 	// that a record begins with a byte order mark.
 	backslash, marked bool
-	// clutter is the first line of each kind that is no row.
+	// clutter is the first line of each kind that is not a row.
 	clutter []witness
 	// top are the first two rows, and bottom is the last.
 	top    []record

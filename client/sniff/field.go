@@ -23,7 +23,7 @@ type evidence struct {
 	number, date ballot
 	// pointed counts the ambiguous numbers that have a point.
 	pointed int
-	// currency is the first sign of one. Amounts with another are no numbers of this field.
+	// currency is the first currency sign seen. An amount with another one does not count as a number.
 	currency rune
 	// serials counts what may be a spreadsheet's count of days; serial is the first.
 	serials int

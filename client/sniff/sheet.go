@@ -73,7 +73,7 @@ func (s *sheet) inspect(f *File, c *census, all bool) error {
 	return nil
 }
 
-// clutter says what a record is that is no row, "" for a row.
+// clutter names the kind of a record that is not a row, and is "" for a row.
 func (s *sheet) clutter(r *record) string {
 	written := func(c cell) bool { return c.quoted || !c.empty() }
 	switch {
@@ -136,7 +136,7 @@ func (s *sheet) walk(r io.Reader, visit func(line int, values []item) bool) erro
 	})
 }
 
-// convert leaves a blank line for each that is no row, so that the others keep their numbers.
+// convert leaves a blank line for each record that is not a row, so that the others keep their numbers.
 func (s *sheet) convert(to io.Writer, from io.Reader, first bool) error {
 	w, heads := bufio.NewWriterSize(to, 64<<10), 0
 	if first {

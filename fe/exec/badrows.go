@@ -74,7 +74,7 @@ func (s *Session) warnOfLosses(res *insert.Result) {
 }
 
 // keepBadRows stores the bad rows of an INSERT that has passed its checks. They go first, and
-// under the statement's own request id: a client that hears of success keeps no copy, and a repeat
+// under the statement's own request id: a client that gets a success keeps no copy, and a repeat
 // must not store them twice.
 func (s *Session) keepBadRows(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, bad *badrows.List) error {
 	if bad == nil {
