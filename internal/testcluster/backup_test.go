@@ -274,7 +274,7 @@ func TestBackupJobsStartOver(t *testing.T) {
 	})
 	c, s := startForBackups(t, 3, 1, "")
 	created(s, "d", "k INT, v INT", "UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2")
-	s.refused("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file:///a'", "enable_outfile_to_local")
+	s.refused("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file:///a'", "user_files_secure_path")
 	s.exec(`CREATE REPOSITORY r WITH S3 ON LOCATION "s3://lake/vault" PROPERTIES ("s3.endpoint" = "http://` + bucket.Endpoint +
 		`", "s3.region" = "x", "s3.access_key" = "hush", "AWS_SECRET_KEY" = "hush", "s3.session_token" = "hush")`)
 	if text, _ := s.column("SHOW CREATE REPOSITORY FOR r", "CreateStmt"); strings.Count(text, `"***"`) != 3 || strings.Contains(text, "hush") {
