@@ -29,7 +29,7 @@ func TestCapProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	const room = 200 << 20
-	limit := memory(t, "VmRSS") + room
+	limit := memory(t, "RssAnon") + room
 	CapProcess(limit)
 	rows := "FROM range(2048) AS t(i)"
 	for _, sql := range []string{
@@ -42,7 +42,8 @@ func TestCapProcess(t *testing.T) {
 		if err := drain(t.Context(), d, sql); !doriserr.Is(err, doriserr.ExceededLimit) {
 			t.Errorf("%s: %v", sql, err)
 		}
-		if peak := memory(t, "VmHWM"); peak > limit+64<<20 {
+		// The cap leaves out the pages of files, such as this program.
+		if peak := memory(t, "VmHWM") - memory(t, "RssFile"); peak > limit+64<<20 {
 			t.Fatalf("%s: the process had %d MB of %d", sql, peak>>20, limit>>20)
 		}
 		if got := single(t, d, &Query{SQL: "SELECT sum(length(repeat('a', 10000 + i::INT)))::BIGINT " + rows}); got != 22576128 {
