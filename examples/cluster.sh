@@ -51,17 +51,17 @@ CONF
   done
 }
 
-# cluster_check: tablets of dt lie on every BE, queries read all of them, and a
+# cluster_check: a table's tablets lie on every BE, queries read all of them, and a
 # query names the tablet that cannot be read when a BE is down.
 cluster_check() {
   local client out i
   client=$(command -v mariadb || command -v mysql)
   q() { "$client" -h 127.0.0.1 -P "$CLUSTER_MYSQL_PORT" -u root -N -B db -e "$1"; }
-  out=$(q "SHOW TABLETS FROM dt" | cut -f3 | sort | uniq -c | awk '{print $1}' | tr '\n' ' ')
-  echo "tablets of dt on each backend: $out"
-  [ "$out" = "2 2 2 " ] || { echo "FAILED: six buckets should lie on three backends, two each" >&2; exit 1; }
   q "DROP TABLE IF EXISTS spread"
   q "CREATE TABLE spread (id INT, g INT, s VARCHAR(20)) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES (\"replication_num\" = \"1\", \"group_commit_interval_ms\" = \"200\")"
+  out=$(q "SHOW TABLETS FROM spread" | cut -f3 | sort | uniq -c | awk '{print $1}' | tr '\n' ' ')
+  echo "tablets of spread on each backend: $out"
+  [ "$out" = "2 2 2 " ] || { echo "FAILED: six buckets should lie on three backends, two each" >&2; exit 1; }
   q "SET group_commit = sync_mode; INSERT INTO spread VALUES $(for ((i = 0; i < 600; i++)); do printf '%s(%d,%d,"s%d")' "$([ $i = 0 ] || echo ,)" $i $((i % 3)) $i; done)"
   out=$(q "SELECT g, COUNT(*), MIN(id), MAX(id) FROM spread GROUP BY g ORDER BY g")
   [ "$out" = "0	200	0	597
