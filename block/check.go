@@ -67,7 +67,7 @@ func (c *Column) checkFixed(data, valid []byte) error {
 
 // outOfRange is the offset of the first value that the type does not have, len(data) if there is none.
 func outOfRange(t value.Type, data []byte) (at int) {
-	least, most := int64(value.MinDateTime), int64(value.MaxDateTime)
+	least, most := value.MinDateTime, value.MaxDateTime
 	switch t.Kind {
 	case value.Boolean:
 		for at < len(data) && data[at] <= 1 {
