@@ -280,8 +280,8 @@ func (c *cluster) stop(ctx context.Context, n, _ *node) (undo, error) {
 	if state.ExitCode == 0 {
 		return c.restart(n), nil
 	}
-	b, _ := c.logs(ctx, n.id)
-	if state.ExitCode == unstarted && !spokeSince(b, state.StartedAt) {
+	b, err := c.logs(ctx, n.id)
+	if err == nil && state.ExitCode == unstarted && !spokeSince(b, state.StartedAt) {
 		return c.restart(n), nil
 	}
 	return nil, fmt.Errorf("exit code %d after SIGTERM:\n%s", state.ExitCode, lastLines(b, 20))
@@ -298,6 +298,9 @@ func spokeSince(log []byte, start string) bool {
 	if err != nil {
 		return true
 	}
+	if len(log) == 0 {
+		return false // a new container, as after an upgrade
+	}
 	stamp, _, _ := strings.Cut(lastLines(log, 1), " ")
 	last, err := time.Parse(time.RFC3339Nano, strings.TrimSpace(stamp))
 	return err != nil || !last.Before(from)
@@ -311,6 +314,9 @@ func TestSpokeSince(t *testing.T) {
 		if got := spokeSince(log, start); got != want {
 			t.Errorf("since %q: %v, want %v", start, got, want)
 		}
+	}
+	if spokeSince(nil, "2026-11-30T17:35:21Z") {
+		t.Error("an empty log has a line")
 	}
 }
 
