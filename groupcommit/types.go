@@ -192,7 +192,7 @@ type Sink interface {
 	// present schema by column id.
 	Convert(ctx context.Context, h *wal.Header, rows *block.Block) (*meta.Table, *block.Block, error)
 	// Release reports that the WALs of groups are gone for good. A group that
-	// is unknown or released already is no error.
+	// is unknown or released already is not an error.
 	Release(ctx context.Context, txnIDs []int64) error
 }
 

@@ -45,7 +45,7 @@ func TestMessyBodies(t *testing.T) {
 			status:  statusSuccess, want: []string{"1 | a | NULL", "3 | b | NULL"}, total: 3, filtered: 1, log: []string{`src line [{"id":2,"s":"x\.y"}]`},
 		},
 		{
-			name: "elements that are no objects", body: `[{"id":1},7,null,[]]`, headers: []string{"format", "json", "strip_outer_array", "true", "max_filter_ratio", "1"},
+			name: "elements that are not objects", body: `[{"id":1},7,null,[]]`, headers: []string{"format", "json", "strip_outer_array", "true", "max_filter_ratio", "1"},
 			status: statusSuccess, want: []string{"1 | NULL | NULL"}, total: 4, filtered: 3,
 		},
 		{

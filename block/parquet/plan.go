@@ -30,8 +30,8 @@ type part struct {
 	copied bool
 }
 
-// column is the place of c in the part's file, -1 if it is not stored there as it is or if there
-// is no part.
+// column is the place of c in the part's file, -1 if it is not stored there as it is or if p
+// is nil.
 func (p *part) column(c *value.Column) int {
 	if p == nil {
 		return -1

@@ -176,7 +176,7 @@ func (o *objects) dropRemarks() {
 	}
 }
 
-// findKeys gives each key of a text its field, and notes the lines that are no objects. whole
+// findKeys gives each key of a text its field, and notes the lines that are not objects. whole
 // says that the text is not cut short.
 func (o *objects) findKeys(ctx context.Context, r io.Reader, whole bool) error {
 	p := &o.rows

@@ -24,7 +24,7 @@ func (r *record) total() int {
 	return -1
 }
 
-// inspect tells of the records that are no rows. all says that the census is of the whole file.
+// inspect reports the records that are not rows. all says that the census is of the whole file.
 func (s *sheet) inspect(f *File, c *census, all bool) error {
 	p := &s.rows
 	const flaw = "line %d has the wrong number of fields: %d, not %d"

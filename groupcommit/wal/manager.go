@@ -224,7 +224,7 @@ func (m *Manager) RemoveTable(dbID, tableID int64) {
 }
 
 // Remove unlinks a file and makes that durable: only then may its group be
-// released. A file that is gone already is no error. The caller has the FSM's word
+// released. A file that is gone already is not an error. The caller has the FSM's word
 // that the group is COMMITTED, VISIBLE or empty.
 func (m *Manager) Remove(path string) error {
 	if err := m.fs.Remove(path); err != nil && !oserror.IsNotExist(err) {

@@ -91,7 +91,7 @@ func TestDecode(t *testing.T) {
 		{name: "an empty body", table: id, series: true},
 		{name: "an empty body by line", table: id, body: "\n"},
 		{
-			name: "elements that are no objects", table: id, series: true, strip: true,
+			name: "elements that are not objects", table: id, series: true, strip: true,
 			body:   `[{"id":1},7,null,[]]`,
 			want:   []string{"1"},
 			errors: []string{notObject + ` <- "7"`, notObject + ` <- "null"`, notObject + ` <- "[]"`},
