@@ -13,6 +13,7 @@ type FE struct {
 	QueryPort     Int  `key:"query_port" default:"9030" range:"0..65535" doc:"port of the MySQL protocol"`
 	HTTPPort      Int  `key:"http_port" default:"8030" range:"0..65535" doc:"port of HTTP: Stream Load redirects, administration, metrics"`
 	HTTPSPort     Int  `key:"https_port" default:"8050" range:"0..65535" doc:"port of HTTPS, if enable_https is true"`
+	FlightPort    Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port of Arrow Flight SQL; -1 turns it off"`
 	RPCPort       Int  `key:"rpc_port" default:"9020" range:"0..65535" doc:"port of gRPC and messages between nodes"`
 	EditLogPort   Int  `key:"edit_log_port" default:"9010" range:"0..65535" doc:"port of raft between frontends"`
 	GossipPort    Int  `key:"fe_gossip_port" default:"9011" range:"0..65535" doc:"port of gossip, TCP and UDP"`

@@ -12,14 +12,14 @@ import (
 // are in the error.
 func (c *FE) Validate() error {
 	v := checker{role: "FE"}
-	order := []string{"query_port", "http_port", "rpc_port", "edit_log_port", "fe_gossip_port"}
+	order := []string{"query_port", "http_port", "rpc_port", "edit_log_port", "fe_gossip_port", "arrow_flight_sql_port"}
 	if c.HTTPS.Get() {
 		order = append(order, "https_port")
 		v.notEmpty("enable_https is true, but ssl_certificate_path", &c.Cert)
 	}
 	v.ports(map[string]*Int{
 		"https_port": &c.HTTPSPort, "query_port": &c.QueryPort, "http_port": &c.HTTPPort, "rpc_port": &c.RPCPort,
-		"edit_log_port": &c.EditLogPort, "fe_gossip_port": &c.GossipPort,
+		"edit_log_port": &c.EditLogPort, "fe_gossip_port": &c.GossipPort, "arrow_flight_sql_port": &c.FlightPort,
 	}, order...)
 	v.networks(&c.Priority)
 	v.frontends(&c.Frontends)
@@ -44,8 +44,8 @@ func (c *FE) Validate() error {
 func (c *BE) Validate() error {
 	v := checker{role: "BE"}
 	v.ports(map[string]*Int{
-		"webserver_port": &c.WebPort, "be_port": &c.Port, "be_gossip_port": &c.GossipPort,
-	}, "webserver_port", "be_port", "be_gossip_port")
+		"webserver_port": &c.WebPort, "be_port": &c.Port, "be_gossip_port": &c.GossipPort, "arrow_flight_sql_port": &c.FlightPort,
+	}, "webserver_port", "be_port", "be_gossip_port", "arrow_flight_sql_port")
 	v.networks(&c.Priority)
 	v.frontends(&c.Frontends)
 	if c.PeerCA.Get() != "" {
