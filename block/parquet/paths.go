@@ -110,6 +110,10 @@ func shreds(c *value.Column) bool {
 	return c.Type.Kind == value.Variant && c.Aggregation == value.NoAggregation
 }
 
+// OmitPaths leaves out the path columns, for a file that only other programs read. It is called
+// before the first row is written.
+func (w *Writer) OmitPaths() { w.pathsChosen = true }
+
 // choosePaths fixes the file's path columns, unless that is done. count says how many rows of a
 // column have each path that is worth one.
 func (w *Writer) choosePaths(count func(column int) map[value.Path]int64) {

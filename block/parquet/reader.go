@@ -47,20 +47,8 @@ type place struct {
 // any others that it has cannot be read.
 func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 	r := &Reader{in: in, cols: cols}
-	var tail [8]byte
-	if size < int64(len(magic)+len(tail)) {
-		return nil, corrupt("it has only %d bytes", size)
-	}
-	if err := r.read(tail[:], size-8); err != nil {
-		return nil, err
-	}
-	length := int64(binary.LittleEndian.Uint32(tail[:]))
-	end := size - 8 - length
-	if string(tail[4:]) != magic || end < int64(len(magic)) {
-		return nil, corrupt("it has no footer")
-	}
-	p := make([]byte, length)
-	if err := r.read(p, end); err != nil {
+	p, end, err := r.readFooter(size)
+	if err != nil {
 		return nil, err
 	}
 	// The footers of other programs have fields of other shapes, and need not be decoded.
@@ -74,7 +62,6 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 	if f.CreatedBy != createdBy || len(f.Entries) < 2 || f.Entries[0].Key != sortKeyEntry || f.Entries[1].Key != groupsEntry {
 		return nil, ErrForeign
 	}
-	var err error
 	if r.groups, err = decodeGroups(f.Entries[1].Value, f.Groups); err != nil {
 		return nil, err
 	}
@@ -86,6 +73,23 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 		}
 	}
 	return r, errors.Join(r.findColumns(), r.check(end))
+}
+
+// readFooter returns the bytes of the footer, and where they begin.
+func (r *Reader) readFooter(size int64) (p []byte, at int64, _ error) {
+	var tail [8]byte
+	if size < int64(len(magic)+len(tail)) {
+		return nil, 0, corrupt("it has only %d bytes", size)
+	}
+	if err := r.read(tail[:], size-8); err != nil {
+		return nil, 0, err
+	}
+	length := int64(binary.LittleEndian.Uint32(tail[:]))
+	if at = size - 8 - length; string(tail[4:]) != magic || at < int64(len(magic)) {
+		return nil, 0, corrupt("it has no footer")
+	}
+	p = make([]byte, length)
+	return p, at, r.read(p, at)
 }
 
 // boundedLists keeps a damaged length from asking for memory out of proportion.

@@ -29,33 +29,10 @@ type Run struct {
 	Rank int64
 }
 
-// The ids of the columns in which folded files keep ranks (docs/internals/format/rowset.md): the row's,
-// and one for each REPLACE_IF_NOT_NULL column, whose value may be older than its row.
-const (
-	rowRankID   = 1<<30 + 3
-	valueRankID = 1<<30 + 1<<29
-)
-
-func rankColumn(id int32) value.Column {
-	return value.Column{UniqueID: id, Name: fmt.Sprintf("__DORIS_RANK_%d__", id), Type: value.Type{Kind: value.BigInt}, Nullable: true}
-}
-
-// rankColumns follow cols in a folded file. The row's rank is there even if nothing
-// replaces yet, since ALTER TABLE may add such a column.
-func rankColumns(cols []value.Column) []value.Column {
-	ranks := []value.Column{rankColumn(rowRankID)}
-	for _, c := range cols {
-		if c.Aggregation == value.ReplaceIfNotNull {
-			ranks = append(ranks, rankColumn(valueRankID+c.UniqueID))
-		}
-	}
-	return ranks
-}
-
 // FoldParquet folds runs into a file, sorted by key, as WriteParquet does. cols are all
 // of the table's columns. RowBytes leaves out the ranks.
 func (d *DB) FoldParquet(ctx context.Context, out io.Writer, cols []value.Column, runs []Run) (parquet.Info, error) {
-	ranks := rankColumns(cols)
+	ranks := parquet.RankColumns(cols)
 	info, err := d.WriteParquet(ctx, out, slices.Concat(cols, ranks), d.foldRanked(ctx, cols, runs), keyColumns(cols))
 	info.RowBytes -= 8 * int64(len(ranks)) * info.Rows
 	return info, err
@@ -71,7 +48,7 @@ type folding struct {
 func innerName(c value.Column) string { return fmt.Sprint("c", c.UniqueID) }
 
 func newFolding(in *TableInput) *folding {
-	f := &folding{runs: in.Runs, ranks: rankColumns(in.Columns)}
+	f := &folding{runs: in.Runs, ranks: parquet.RankColumns(in.Columns)}
 	for _, col := range slices.Concat(in.Columns, in.Keys) {
 		if !slices.ContainsFunc(f.cols, func(o value.Column) bool { return o.UniqueID == col.UniqueID }) {
 			col.Name = innerName(col)
@@ -109,7 +86,7 @@ func (f *folding) query(in *TableInput, rows string, window bool) string {
 	for i := 0; in.withRanks && i < len(f.ranks); i++ {
 		rank := "max(runs." + f.ranks[i].Name + ")"
 		if i > 0 {
-			rank += fmt.Sprintf(" FILTER (WHERE runs.c%d IS NOT NULL)", f.ranks[i].UniqueID-valueRankID)
+			rank += fmt.Sprintf(" FILTER (WHERE runs.c%d IS NOT NULL)", f.ranks[i].UniqueID-parquet.ValueRankID)
 		}
 		list = append(list, rank+over+" AS "+f.ranks[i].Name)
 	}
@@ -137,7 +114,7 @@ func folded(col value.Column, over string) string {
 		if col.Type.Kind == value.Float {
 			v = "CAST(" + v + " AS DOUBLE)" // or -0 becomes 0
 		}
-		return fmt.Sprintf("%s(%s, CAST(%s AS HUGEINT) * %s + runs.place)", function, v, rankColumn(rank).Name, twoTo64) + over
+		return fmt.Sprintf("%s(%s, CAST(%s AS HUGEINT) * %s + runs.place)", function, v, parquet.RankColumn(rank).Name, twoTo64) + over
 	}
 	switch col.Aggregation {
 	case value.Sum:
@@ -148,9 +125,9 @@ func folded(col value.Column, over string) string {
 		}
 		return col.Aggregation.String() + "(" + v + ")" + over
 	case value.Replace:
-		return latest("arg_max_null", rowRankID)
+		return latest("arg_max_null", parquet.RowRankID)
 	case value.ReplaceIfNotNull:
-		return latest("arg_max", valueRankID+col.UniqueID)
+		return latest("arg_max", parquet.ValueRankID+col.UniqueID)
 	}
 	return v
 }

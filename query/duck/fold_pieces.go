@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/value"
 )
@@ -13,7 +14,7 @@ import (
 // Fold yields one row of cols for each key in runs, in any order. cols include all keys.
 func (d *DB) Fold(ctx context.Context, cols []value.Column, runs []Run) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
-		ranked := slices.Concat(cols, rankColumns(cols))
+		ranked := slices.Concat(cols, parquet.RankColumns(cols))
 		for b, err := range d.foldRanked(ctx, cols, runs) {
 			if err == nil {
 				b, err = b.Project(ranked, cols)
@@ -25,7 +26,7 @@ func (d *DB) Fold(ctx context.Context, cols []value.Column, runs []Run) iter.Seq
 	}
 }
 
-// foldRanked is Fold with the rankColumns. One SELECT does it if the memory allows.
+// foldRanked is Fold with the columns of ranks. One SELECT does it if the memory allows.
 func (d *DB) foldRanked(ctx context.Context, cols []value.Column, runs []Run) iter.Seq2[*block.Block, error] {
 	in := TableInput{Name: "t", Columns: cols, Runs: runs, withRanks: true}
 	for _, i := range keyColumns(cols) {

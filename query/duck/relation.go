@@ -59,7 +59,7 @@ type TableInput struct {
 	// The runs of a tablet are in version order.
 	Runs []Run
 	Keys []value.Column
-	// withRanks adds the rankColumns to Columns, for a relation that has only Runs.
+	// withRanks adds the columns of ranks to Columns, for a relation that has only Runs.
 	withRanks bool
 }
 

@@ -162,7 +162,7 @@ func TestFoldInPieces(t *testing.T) {
 	}
 	runs[1].Rows, runs[1].File = nil, file
 	fold := func() *block.Block {
-		out := block.New(value.Types(slices.Concat(cols, rankColumns(cols))))
+		out := block.New(value.Types(slices.Concat(cols, parquet.RankColumns(cols))))
 		for b, err := range d.foldRanked(t.Context(), cols, runs) {
 			if err != nil {
 				t.Fatal(err)
