@@ -5,7 +5,7 @@ package lint
 var tiers = [][]string{
 	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "internal/bin", "internal/buffer", "internal/retry", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "internal/trust", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "internal/gossip", "internal/filestore"},
-	2: {"internal/orphan", "internal/s3serve", "internal/autoid", "query/duck", "sql", "raftfsm", "groupcommit/wal"},
+	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "query/duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.
@@ -52,6 +52,8 @@ var doors = []door{
 		"there is one way to a TLS configuration", "trust.Open"},
 	{"github.com/minio/minio-go", []string{"internal/filestore"},
 		"one package decides which credentials are used and what errors reveal", "filestore.OpenS3"},
+	{"github.com/twmb/avro", []string{"internal/iceberg"},
+		"Iceberg's manifests have one home", "iceberg.NewManifests"},
 	{"github.com/spf13/cobra", []string{"cmd/dorisgo"},
 		"flags are the command line's", "conf"},
 	{"github.com/schollz/progressbar", []string{"cmd/dorisgo"},
