@@ -100,6 +100,15 @@ clients: build
 browser: build
 	cd test/browser && CGO_ENABLED=0 GOFLAGS=-trimpath go test -count=1 .
 
+.PHONY: lakehouse bench-lakehouse
+## lakehouse: Apache's clients of Iceberg and Flight SQL against real processes.
+lakehouse: build
+	cd test/lakehouse && go test -count=1 .
+
+## bench-lakehouse: how soon and at what cost to writers those clients read. BENCH=Writers runs one benchmark.
+bench-lakehouse: build
+	cd test/lakehouse && go test -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 30m .
+
 .PHONY: pages
 ## pages: what docs/compose.md and docs/three-machines.md have a reader type; needs root and Docker.
 pages: build
