@@ -3558,6 +3558,93 @@ func (x *ScanTablet) GetAlternatives() bool {
 	return false
 }
 
+type PinFilesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whose limits count.
+	User    string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	TableId int64  `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	// The index of the FEs' log at which the columns and the versions were read.
+	Moment  uint64        `protobuf:"varint,3,opt,name=moment,proto3" json:"moment,omitempty"`
+	Columns []*ColumnDesc `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	Tablets []*ScanTablet `protobuf:"bytes,5,rep,name=tablets,proto3" json:"tablets,omitempty"`
+	// By tablet, the digest of the files that the FE remembers from this BE.
+	Known         map[int64]uint64 `protobuf:"bytes,6,rep,name=known,proto3" json:"known,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PinFilesRequest) Reset() {
+	*x = PinFilesRequest{}
+	mi := &file_bepb_be_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PinFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PinFilesRequest) ProtoMessage() {}
+
+func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PinFilesRequest.ProtoReflect.Descriptor instead.
+func (*PinFilesRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *PinFilesRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *PinFilesRequest) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *PinFilesRequest) GetMoment() uint64 {
+	if x != nil {
+		return x.Moment
+	}
+	return 0
+}
+
+func (x *PinFilesRequest) GetColumns() []*ColumnDesc {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *PinFilesRequest) GetTablets() []*ScanTablet {
+	if x != nil {
+		return x.Tablets
+	}
+	return nil
+}
+
+func (x *PinFilesRequest) GetKnown() map[int64]uint64 {
+	if x != nil {
+		return x.Known
+	}
+	return nil
+}
+
 // LookupRequest asks for rows of UNIQUE KEY tables by key (peer.LookupService).
 type LookupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3570,7 +3657,7 @@ type LookupRequest struct {
 
 func (x *LookupRequest) Reset() {
 	*x = LookupRequest{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3669,7 @@ func (x *LookupRequest) String() string {
 func (*LookupRequest) ProtoMessage() {}
 
 func (x *LookupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3682,7 @@ func (x *LookupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
 func (*LookupRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LookupRequest) GetReads() []*TableLookup {
@@ -3631,7 +3718,7 @@ type TableLookup struct {
 
 func (x *TableLookup) Reset() {
 	*x = TableLookup{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +3730,7 @@ func (x *TableLookup) String() string {
 func (*TableLookup) ProtoMessage() {}
 
 func (x *TableLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +3743,7 @@ func (x *TableLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
 func (*TableLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TableLookup) GetColumns() []*ColumnDesc {
@@ -3725,7 +3812,7 @@ type TabletLookup struct {
 
 func (x *TabletLookup) Reset() {
 	*x = TabletLookup{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3737,7 +3824,7 @@ func (x *TabletLookup) String() string {
 func (*TabletLookup) ProtoMessage() {}
 
 func (x *TabletLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3750,7 +3837,7 @@ func (x *TabletLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
 func (*TabletLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TabletLookup) GetTablet() *ScanTablet {
@@ -3776,7 +3863,7 @@ type LookupReply struct {
 
 func (x *LookupReply) Reset() {
 	*x = LookupReply{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3788,7 +3875,7 @@ func (x *LookupReply) String() string {
 func (*LookupReply) ProtoMessage() {}
 
 func (x *LookupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3801,7 +3888,7 @@ func (x *LookupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
 func (*LookupReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LookupReply) GetReads() []*LookupRows {
@@ -3822,7 +3909,7 @@ type LookupRows struct {
 
 func (x *LookupRows) Reset() {
 	*x = LookupRows{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +3921,7 @@ func (x *LookupRows) String() string {
 func (*LookupRows) ProtoMessage() {}
 
 func (x *LookupRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +3934,7 @@ func (x *LookupRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
 func (*LookupRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LookupRows) GetBlocks() []byte {
@@ -3887,7 +3974,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3899,7 +3986,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3912,7 +3999,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *QueryTable) GetName() string {
@@ -3985,7 +4072,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3997,7 +4084,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4010,7 +4097,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -4060,7 +4147,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4072,7 +4159,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4085,7 +4172,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -4112,7 +4199,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4124,7 +4211,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4137,7 +4224,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -4182,7 +4269,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4281,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4294,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{57}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -4312,7 +4399,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4411,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4424,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{58}
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -4399,7 +4486,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4411,7 +4498,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4424,7 +4511,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Outfile) GetUri() string {
@@ -4474,7 +4561,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4573,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4586,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -4543,7 +4630,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4555,7 +4642,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4568,7 +4655,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -4647,7 +4734,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4659,7 +4746,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4672,7 +4759,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -4704,7 +4791,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4716,7 +4803,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4729,7 +4816,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 type AwaitCatalogRequest struct {
@@ -4741,7 +4828,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4753,7 +4840,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4766,7 +4853,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -4784,7 +4871,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4796,7 +4883,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4809,7 +4896,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 type StatusRequest struct {
@@ -4822,7 +4909,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4834,7 +4921,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4847,7 +4934,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -4871,7 +4958,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +4970,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +4983,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -4935,7 +5022,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4947,7 +5034,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4960,7 +5047,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -5014,7 +5101,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5026,7 +5113,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5039,7 +5126,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -5104,7 +5191,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5116,7 +5203,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5129,7 +5216,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -5174,7 +5261,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5186,7 +5273,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5199,7 +5286,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -5232,7 +5319,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5244,7 +5331,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5257,7 +5344,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -5295,7 +5382,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5307,7 +5394,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5320,7 +5407,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -5453,7 +5540,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\"\xcc\x04\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x10bepb/files.proto\"\xcc\x04\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -5757,7 +5844,18 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x04 \x01(\x03R\tbackendId\x12\"\n" +
-	"\falternatives\x18\x05 \x01(\bR\falternatives\"_\n" +
+	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xba\x02\n" +
+	"\x0fPinFilesRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x19\n" +
+	"\btable_id\x18\x02 \x01(\x03R\atableId\x12\x16\n" +
+	"\x06moment\x18\x03 \x01(\x04R\x06moment\x122\n" +
+	"\acolumns\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x122\n" +
+	"\atablets\x18\x05 \x03(\v2\x18.dorisgo.bepb.ScanTabletR\atablets\x12>\n" +
+	"\x05known\x18\x06 \x03(\v2(.dorisgo.bepb.PinFilesRequest.KnownEntryR\x05known\x1a8\n" +
+	"\n" +
+	"KnownEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x06R\x05value:\x028\x01\"_\n" +
 	"\rLookupRequest\x12/\n" +
 	"\x05reads\x18\x01 \x03(\v2\x19.dorisgo.bepb.TableLookupR\x05reads\x12\x1d\n" +
 	"\n" +
@@ -5928,7 +6026,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\x90\f\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\xa8\r\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -5952,7 +6050,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rRestoreTablet\x12\".dorisgo.bepb.RestoreTabletRequest\x1a .dorisgo.bepb.RestoreTabletReply\x12Q\n" +
 	"\vStreamLoads\x12 .dorisgo.bepb.StreamLoadsRequest\x1a\x1e.dorisgo.bepb.StreamLoadsReply0\x01\x12D\n" +
 	"\x06Insert\x12\x1b.dorisgo.bepb.InsertRequest\x1a\x19.dorisgo.bepb.InsertReply(\x010\x01\x12J\n" +
-	"\bLoadData\x12\x1d.dorisgo.bepb.LoadDataRequest\x1a\x1b.dorisgo.bepb.LoadDataReply(\x010\x01B\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	"\bLoadData\x12\x1d.dorisgo.bepb.LoadDataRequest\x1a\x1b.dorisgo.bepb.LoadDataReply(\x010\x01\x12H\n" +
+	"\bPinFiles\x12\x1d.dorisgo.bepb.PinFilesRequest\x1a\x1b.dorisgo.bepb.PinFilesReply0\x01\x12L\n" +
+	"\n" +
+	"RenewFiles\x12\x1f.dorisgo.bepb.RenewFilesRequest\x1a\x1d.dorisgo.bepb.RenewFilesReplyB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_be_proto_rawDescOnce sync.Once
@@ -5966,7 +6067,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Overwrite)(nil),              // 1: dorisgo.bepb.Overwrite
@@ -6016,44 +6117,49 @@ var file_bepb_be_proto_goTypes = []any{
 	(*DistrustReplicaRequest)(nil), // 45: dorisgo.bepb.DistrustReplicaRequest
 	(*DistrustReplicaReply)(nil),   // 46: dorisgo.bepb.DistrustReplicaReply
 	(*ScanTablet)(nil),             // 47: dorisgo.bepb.ScanTablet
-	(*LookupRequest)(nil),          // 48: dorisgo.bepb.LookupRequest
-	(*TableLookup)(nil),            // 49: dorisgo.bepb.TableLookup
-	(*TabletLookup)(nil),           // 50: dorisgo.bepb.TabletLookup
-	(*LookupReply)(nil),            // 51: dorisgo.bepb.LookupReply
-	(*LookupRows)(nil),             // 52: dorisgo.bepb.LookupRows
-	(*QueryTable)(nil),             // 53: dorisgo.bepb.QueryTable
-	(*WordCondition)(nil),          // 54: dorisgo.bepb.WordCondition
-	(*SharedQuery)(nil),            // 55: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 56: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 57: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 58: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 59: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 60: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 61: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 62: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 63: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 64: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 65: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 66: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 67: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 68: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 69: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 70: dorisgo.bepb.LoadSecond
-	(*StreamLoadsRequest)(nil),     // 71: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 72: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 73: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 74: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 75: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 76: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 77: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 78: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 79: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 80: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 81: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 82: dorisgo.bepb.RestoreTabletRequest
-	(*RepositoryReply)(nil),        // 83: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 84: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 85: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesRequest)(nil),        // 48: dorisgo.bepb.PinFilesRequest
+	(*LookupRequest)(nil),          // 49: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 50: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 51: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 52: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 53: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 54: dorisgo.bepb.QueryTable
+	(*WordCondition)(nil),          // 55: dorisgo.bepb.WordCondition
+	(*SharedQuery)(nil),            // 56: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 57: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 58: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 59: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 60: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 61: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 62: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 63: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 64: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 65: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 66: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 67: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 68: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 69: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 70: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 71: dorisgo.bepb.LoadSecond
+	(*StreamLoadsRequest)(nil),     // 72: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 73: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 74: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 75: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 76: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 77: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 78: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 79: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 80: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 81: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 82: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 83: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 84: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 85: dorisgo.bepb.RenewFilesRequest
+	(*RepositoryReply)(nil),        // 86: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 87: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 88: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 89: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 90: dorisgo.bepb.RenewFilesReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	15, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -6061,15 +6167,15 @@ var file_bepb_be_proto_depIdxs = []int32{
 	1,  // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	6,  // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	8,  // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	57, // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	58, // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	0,  // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	3,  // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	11, // 8: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	74, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	75, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	13, // 10: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	14, // 11: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	22, // 12: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	75, // 13: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	76, // 13: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	25, // 14: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	29, // 15: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	27, // 16: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -6079,85 +6185,92 @@ var file_bepb_be_proto_depIdxs = []int32{
 	23, // 20: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	32, // 21: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	30, // 22: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	76, // 23: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	77, // 23: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	31, // 24: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	22, // 25: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	30, // 26: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
 	39, // 27: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
 	40, // 28: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	49, // 29: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	13, // 30: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	50, // 31: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	47, // 32: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	52, // 33: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	13, // 34: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	47, // 35: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	56, // 36: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	13, // 37: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	54, // 38: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	54, // 39: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	57, // 40: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	57, // 41: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	55, // 42: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	53, // 43: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	13, // 44: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	58, // 45: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	59, // 46: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	77, // 47: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	13, // 48: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	78, // 49: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	13, // 50: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	61, // 51: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	79, // 52: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	68, // 53: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	70, // 54: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	69, // 55: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	73, // 56: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	20, // 57: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	57, // 58: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	66, // 59: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	4,  // 60: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	64, // 61: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	62, // 62: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	35, // 63: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	37, // 64: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	41, // 65: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	16, // 66: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	18, // 67: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	43, // 68: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	45, // 69: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	24, // 70: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	80, // 71: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	81, // 72: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	82, // 73: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	71, // 74: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	7,  // 75: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	10, // 76: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	21, // 77: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	60, // 78: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	67, // 79: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	5,  // 80: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	65, // 81: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	63, // 82: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	36, // 83: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	38, // 84: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	42, // 85: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	17, // 86: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	19, // 87: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	44, // 88: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	46, // 89: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	26, // 90: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	83, // 91: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	84, // 92: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	85, // 93: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	72, // 94: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	9,  // 95: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	12, // 96: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	77, // [77:97] is the sub-list for method output_type
-	57, // [57:77] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	13, // 29: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	47, // 30: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
+	78, // 31: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	50, // 32: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	13, // 33: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	51, // 34: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	47, // 35: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	53, // 36: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	13, // 37: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	47, // 38: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	57, // 39: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	13, // 40: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	55, // 41: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	55, // 42: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	58, // 43: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	58, // 44: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	56, // 45: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	54, // 46: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	13, // 47: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	59, // 48: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	60, // 49: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	79, // 50: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	13, // 51: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	80, // 52: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	13, // 53: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	62, // 54: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	81, // 55: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	69, // 56: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	71, // 57: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	70, // 58: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	74, // 59: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	20, // 60: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	58, // 61: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	67, // 62: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	4,  // 63: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	65, // 64: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	63, // 65: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	35, // 66: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	37, // 67: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	41, // 68: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	16, // 69: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	18, // 70: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	43, // 71: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	45, // 72: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	24, // 73: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	82, // 74: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	83, // 75: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	84, // 76: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	72, // 77: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	7,  // 78: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	10, // 79: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	48, // 80: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	85, // 81: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	21, // 82: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	61, // 83: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	68, // 84: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	5,  // 85: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	66, // 86: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	64, // 87: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	36, // 88: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	38, // 89: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	42, // 90: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	17, // 91: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	19, // 92: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	44, // 93: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	46, // 94: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	26, // 95: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	86, // 96: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	87, // 97: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	88, // 98: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	73, // 99: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	9,  // 100: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	12, // 101: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	89, // 102: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	90, // 103: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	82, // [82:104] is the sub-list for method output_type
+	60, // [60:82] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -6166,6 +6279,7 @@ func file_bepb_be_proto_init() {
 		return
 	}
 	file_bepb_backup_proto_init()
+	file_bepb_files_proto_init()
 	file_bepb_be_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -6173,7 +6287,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   80,
+			NumMessages:   82,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

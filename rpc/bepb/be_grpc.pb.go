@@ -41,6 +41,8 @@ const (
 	Backend_StreamLoads_FullMethodName     = "/dorisgo.bepb.Backend/StreamLoads"
 	Backend_Insert_FullMethodName          = "/dorisgo.bepb.Backend/Insert"
 	Backend_LoadData_FullMethodName        = "/dorisgo.bepb.Backend/LoadData"
+	Backend_PinFiles_FullMethodName        = "/dorisgo.bepb.Backend/PinFiles"
+	Backend_RenewFiles_FullMethodName      = "/dorisgo.bepb.Backend/RenewFiles"
 )
 
 // BackendClient is the client API for Backend service.
@@ -90,6 +92,11 @@ type BackendClient interface {
 	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
 	// BE asks for the body with an empty reply, and its second reply is the outcome.
 	LoadData(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply], error)
+	// PinFiles lists tablets as plain Parquet files, and keeps those readable for a while. Each
+	// tablet is in one reply or, with many files, in several. A BE of 0.2.0 lacks this call and the next.
+	PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error)
+	// RenewFiles keeps pinned files for longer.
+	RenewFiles(ctx context.Context, in *RenewFilesRequest, opts ...grpc.CallOption) (*RenewFilesReply, error)
 }
 
 type backendClient struct {
@@ -345,6 +352,35 @@ func (c *backendClient) LoadData(ctx context.Context, opts ...grpc.CallOption) (
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_LoadDataClient = grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply]
 
+func (c *backendClient) PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[7], Backend_PinFiles_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[PinFilesRequest, PinFilesReply]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_PinFilesClient = grpc.ServerStreamingClient[PinFilesReply]
+
+func (c *backendClient) RenewFiles(ctx context.Context, in *RenewFilesRequest, opts ...grpc.CallOption) (*RenewFilesReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RenewFilesReply)
+	err := c.cc.Invoke(ctx, Backend_RenewFiles_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BackendServer is the server API for Backend service.
 // All implementations must embed UnimplementedBackendServer
 // for forward compatibility.
@@ -392,6 +428,11 @@ type BackendServer interface {
 	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
 	// BE asks for the body with an empty reply, and its second reply is the outcome.
 	LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error
+	// PinFiles lists tablets as plain Parquet files, and keeps those readable for a while. Each
+	// tablet is in one reply or, with many files, in several. A BE of 0.2.0 lacks this call and the next.
+	PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error
+	// RenewFiles keeps pinned files for longer.
+	RenewFiles(context.Context, *RenewFilesRequest) (*RenewFilesReply, error)
 	mustEmbedUnimplementedBackendServer()
 }
 
@@ -461,6 +502,12 @@ func (UnimplementedBackendServer) Insert(grpc.BidiStreamingServer[InsertRequest,
 }
 func (UnimplementedBackendServer) LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error {
 	return status.Error(codes.Unimplemented, "method LoadData not implemented")
+}
+func (UnimplementedBackendServer) PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error {
+	return status.Error(codes.Unimplemented, "method PinFiles not implemented")
+}
+func (UnimplementedBackendServer) RenewFiles(context.Context, *RenewFilesRequest) (*RenewFilesReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method RenewFiles not implemented")
 }
 func (UnimplementedBackendServer) mustEmbedUnimplementedBackendServer() {}
 func (UnimplementedBackendServer) testEmbeddedByValue()                 {}
@@ -782,6 +829,35 @@ func _Backend_LoadData_Handler(srv interface{}, stream grpc.ServerStream) error 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_LoadDataServer = grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]
 
+func _Backend_PinFiles_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(PinFilesRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(BackendServer).PinFiles(m, &grpc.GenericServerStream[PinFilesRequest, PinFilesReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_PinFilesServer = grpc.ServerStreamingServer[PinFilesReply]
+
+func _Backend_RenewFiles_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RenewFilesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).RenewFiles(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_RenewFiles_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).RenewFiles(ctx, req.(*RenewFilesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Backend_ServiceDesc is the grpc.ServiceDesc for Backend service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -841,6 +917,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "RestoreTablet",
 			Handler:    _Backend_RestoreTablet_Handler,
 		},
+		{
+			MethodName: "RenewFiles",
+			Handler:    _Backend_RenewFiles_Handler,
+		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
@@ -879,6 +959,11 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 			Handler:       _Backend_LoadData_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
+		},
+		{
+			StreamName:    "PinFiles",
+			Handler:       _Backend_PinFiles_Handler,
+			ServerStreams: true,
 		},
 	},
 	Metadata: "bepb/be.proto",
