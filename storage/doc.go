@@ -52,5 +52,6 @@
 // Start with Engine, then pending.go, replica.go, publish.go, fill.go,
 // snapshot.go, flush.go, compact.go, clonesource.go and clonetarget.go. UNIQUE
 // tablets add package pk, upsert.go, dead.go, lookup.go, partial.go and cloneindex.go;
-// DUPLICATE ones add deletes.go, and AGGREGATE ones fold.go as well.
+// DUPLICATE ones add deletes.go, and AGGREGATE ones fold.go as well. plain.go offers tablets
+// to other programs.
 package storage

@@ -55,6 +55,7 @@ type Engine struct {
 	steps chan struct{}
 	// pools are those of publishes, the smallest first.
 	pools []publishPool
+	plain plainState
 
 	// open is set once Open is done; healthy counts the roots in service.
 	open     atomic.Bool
@@ -141,6 +142,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
 		flush: newWorkQueue(), compact: newCompactors(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes),
+		plain: plainState{turns: make(chan struct{}, maxLargeWork), caches: map[*tabletState]*plainCache{}},
 	}
 	defer func() {
 		if err != nil {
@@ -182,6 +184,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 // Close makes publishes durable and closes the roots. Nothing may be running,
 // and all Snapshots must be closed.
 func (e *Engine) Close() error {
+	e.stopPlain()
 	var errs []error
 	for _, r := range e.roots {
 		if r.err() == nil {

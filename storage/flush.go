@@ -140,9 +140,10 @@ func replaceRecord(b *pebble.Batch, gen uint32, rs *tablet.Rowset, by rowset.ID,
 
 // Sweep removes replaced rowsets that were replaced longer than StaleSweep ago
 // and that no snapshot holds, the delete marks of rows that went with them, and
-// entries of key indexes that were replaced as long ago.
+// entries of key indexes that were replaced as long ago. It also removes unused derived files.
 func (e *Engine) Sweep(context.Context) error {
 	cutoff := e.opts.Now().Add(-max(e.opts.StaleSweep, 0)).UnixMilli()
+	e.sweepPlain()
 	var errs []error
 	for _, t := range e.tabletsSorted() {
 		if t.root.err() == nil {

@@ -62,15 +62,23 @@ func (s *Snapshot) aggregated() bool {
 // Files need no folding: in another kind of tablet, or if all rows are in one merged file.
 // Errors are those of Inline.
 func (s *Snapshot) Runs(ctx context.Context) ([]Run, error) {
-	if !s.aggregated() {
+	if !s.needsFolding() {
 		return nil, nil
 	}
-	filled := slices.DeleteFunc(slices.Clone(s.rowsets), func(rs *tablet.Rowset) bool { return rs.Rows == 0 })
-	if len(filled) == 0 || len(filled) == 1 && !filled[0].Unfolded() {
-		return nil, nil
-	}
-	runs, err := runsOf(ctx, s.db, s.state, filled, s.hidden)
+	runs, err := runsOf(ctx, s.db, s.state, withRows(s.rowsets), s.hidden)
 	return runs, s.e.noteDamage(s.state, err)
+}
+
+func (s *Snapshot) needsFolding() bool {
+	if !s.aggregated() {
+		return false
+	}
+	filled := withRows(s.rowsets)
+	return len(filled) > 1 || len(filled) == 1 && filled[0].Unfolded()
+}
+
+func withRows(rowsets []*tablet.Rowset) []*tablet.Rowset {
+	return slices.DeleteFunc(slices.Clone(rowsets), func(rs *tablet.Rowset) bool { return rs.Rows == 0 })
 }
 
 // folded yields an AGGREGATE tablet as rows of cols, which include all keys.

@@ -3,12 +3,26 @@ package storage
 import (
 	"context"
 	"errors"
-	"io"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/block/parquet"
+	"dorisgo/doriserr"
+	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
+
+// Programs that know only Parquet and Iceberg's position deletes read a tablet as plain files. A
+// rowset's file is one as it is. For the rest there are derived files (derived.go): inline rows
+// and copies under newer columns (plainrows.go), position deletes (plaindead.go), and folded rows
+// (plainfold.go). They are kept for the next call, which then costs only what is new.
+//
+// A copy does not take its rowset's place, because replicas compare their checksums under the
+// columns of their newest rowset, and would no longer agree on those.
 
 // PlainRequest asks for a tablet at a version as plain files.
 type PlainRequest struct {
@@ -39,26 +53,273 @@ func (f PlainFile) Release() {
 	}
 }
 
-// Handle keeps a file readable until Release.
-type Handle struct {
-	// Name stands for the same bytes forever. It has only letters, digits, "-" and ".".
-	Name        string
-	Rows, Bytes int64
+// PreparingError answers a call of PlainFiles whose large work continues without it. Its kind is
+// doriserr.Blocked.
+type PreparingError struct {
+	TabletID int64
+	// Work says what is being done.
+	Work string
 }
 
-// OpenFile is a file that Handle.Open opened. It stays readable after Release.
-type OpenFile interface {
-	io.ReaderAt
-	io.Closer
+// Error says what takes the time.
+func (e *PreparingError) Error() string {
+	return fmt.Sprintf("the files of tablet %d are not ready: %s; this continues in the background, so try again shortly", e.TabletID, e.Work)
 }
 
-// Open opens the file.
-func (h *Handle) Open() (OpenFile, error) { return nil, errors.ErrUnsupported }
+// Unwrap makes it doriserr.Blocked.
+func (e *PreparingError) Unwrap() error { return doriserr.New(doriserr.Blocked, "%s", e.Error()) }
 
-// Release gives the file up. Further calls do nothing.
-func (h *Handle) Release() {}
+const (
+	// largeWorkBytes is the size of rows from which the work of a call is large: it waits for one
+	// of maxLargeWork turns, and its caller waits only for PlainRequest.Wait.
+	largeWorkBytes = 32 << 20
+	maxLargeWork   = 2
+	// What was derived of a tablet is kept so long after the last call, and longer after large work.
+	keepPlain      = 10 * time.Minute
+	keepLargePlain = 25 * time.Hour
+)
 
-// PlainFiles returns files whose rows, without those that are deleted, are the tablet's.
+// plainState is what an engine keeps for PlainFiles.
+type plainState struct {
+	turns chan struct{}
+	jobs  sync.WaitGroup
+	// indexBytes is the size of all addressIndexes.
+	indexBytes atomic.Int64
+
+	mu     sync.Mutex
+	caches map[*tabletState]*plainCache
+}
+
+// plainCache is what earlier calls found out about a tablet. It holds no rowset for reading.
+type plainCache struct {
+	// plainState.mu guards these.
+	job  *plainJob
+	used time.Time
+	keep time.Duration
+	// failed is the error of large work that its caller did not wait for. The next one gets it.
+	failed error
+
+	// These belong to the job while there is one.
+	pieces   []*piece
+	deadSets map[*tablet.Rowset]*deadSet
+	folds    []*foldedTablet
+	// derived are the files of which it has a reference, indexBytes its share of plainState's.
+	derived    []*derivedFile
+	indexBytes int64
+}
+
+// plainJob is the work of one call. A tablet has one at a time.
+type plainJob struct {
+	*Snapshot
+	*plainCache
+	req    PlainRequest
+	cancel context.CancelFunc
+	// worked counts the bytes of rows. large is closed when they become too many, and work says for what.
+	worked  int64
+	large   chan struct{}
+	work    string
+	hasTurn bool
+
+	// done is closed, under plainState.mu, once files and err are final.
+	done  chan struct{}
+	files []PlainFile
+	err   error
+	// abandoned says that the caller is gone. plainState.mu guards it.
+	abandoned bool
+}
+
+// PlainFiles returns files whose rows, without those that are deleted, are the tablet's. The caller
+// releases each. Errors are those of Snapshot, a *PreparingError, or doriserr.ExceededLimit if
+// the disk has no room.
 func (e *Engine) PlainFiles(ctx context.Context, req PlainRequest) ([]PlainFile, error) {
-	return nil, errors.ErrUnsupported
+	deadline := time.Now().Add(req.Wait)
+	for {
+		s, err := e.pin(ctx, req.PartitionID, req.TabletID, req.Version)
+		if err != nil {
+			return nil, err
+		}
+		if len(s.rowsets) == 0 {
+			return nil, s.Close()
+		}
+		j, started, err := e.startPlain(ctx, s, req)
+		if started {
+			return j.result(j.wait(ctx, deadline))
+		}
+		if err = errors.Join(err, s.Close()); err == nil {
+			err = j.wait(ctx, deadline)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// startPlain starts a job, which closes s, or returns the one that runs.
+func (e *Engine) startPlain(ctx context.Context, s *Snapshot, req PlainRequest) (_ *plainJob, started bool, err error) {
+	e.plain.mu.Lock()
+	defer e.plain.mu.Unlock()
+	c := e.plain.caches[s.state]
+	if c == nil {
+		c = &plainCache{keep: keepPlain}
+		e.plain.caches[s.state] = c
+	}
+	if err, c.failed = c.failed, nil; err != nil || c.job != nil {
+		return c.job, false, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	j := &plainJob{Snapshot: s, plainCache: c, req: req, cancel: cancel, large: make(chan struct{}), done: make(chan struct{})}
+	c.job = j
+	e.plain.jobs.Go(func() { j.run(ctx) })
+	return j, true, nil
+}
+
+func (j *plainJob) run(ctx context.Context) {
+	defer j.cancel()
+	offer := j.offerRowsets
+	if j.needsFolding() {
+		offer = j.offerFolded
+	}
+	err := j.e.noteDamage(j.state, offer(ctx))
+	if j.hasTurn {
+		<-j.e.plain.turns
+	}
+	j.prune(j.e)
+	if err = errors.Join(err, j.Close()); err != nil {
+		j.err = fmt.Errorf("cannot offer the files of tablet %d: %w", j.TabletID, err)
+	}
+
+	j.e.plain.mu.Lock()
+	if j.job, j.used = nil, j.e.opts.Now(); j.hasTurn {
+		j.keep = keepLargePlain
+	}
+	if j.abandoned && j.hasTurn {
+		j.failed = j.err
+	}
+	var unwanted []PlainFile
+	if j.abandoned || j.err != nil {
+		unwanted, j.files = j.files, nil
+	}
+	close(j.done)
+	j.e.plain.mu.Unlock()
+	for _, f := range unwanted {
+		f.Release()
+	}
+}
+
+// spend is called before the work on so many bytes of rows.
+func (j *plainJob) spend(ctx context.Context, bytes int64, work string) error {
+	if j.worked += bytes; j.worked <= largeWorkBytes || j.work != "" {
+		return ctx.Err()
+	}
+	j.work = work
+	close(j.large)
+	select {
+	case j.e.plain.turns <- struct{}{}:
+		j.hasTurn = true
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// wait returns nil when the job is done. The deadline holds for large work.
+func (j *plainJob) wait(ctx context.Context, deadline time.Time) error {
+	var late <-chan time.Time
+	for large := j.large; ; large = nil {
+		select {
+		case <-j.done:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-large:
+			late = time.After(time.Until(deadline))
+		case <-late:
+			return &PreparingError{TabletID: j.TabletID, Work: j.work}
+		}
+	}
+}
+
+// result is for the caller that started the job, after its wait.
+func (j *plainJob) result(waited error) ([]PlainFile, error) {
+	j.e.plain.mu.Lock()
+	defer j.e.plain.mu.Unlock()
+	select {
+	case <-j.done:
+		return j.files, j.err
+	default:
+		j.abandoned = true
+		return nil, waited
+	}
+}
+
+// prune gives up the derived files and the memory that the cache no longer refers to.
+func (c *plainCache) prune(e *Engine) {
+	needed := map[*derivedFile]bool{}
+	for _, p := range c.pieces {
+		needed[p.file], needed[p.deletes] = true, true
+	}
+	for _, f := range c.folds {
+		for _, l := range f.layers {
+			needed[l.file], needed[l.deletes] = true, true
+		}
+	}
+	c.derived = slices.DeleteFunc(c.derived, func(f *derivedFile) bool {
+		if !needed[f] {
+			f.unref()
+		}
+		return !needed[f]
+	})
+	before := c.indexBytes
+	c.indexBytes = 0
+	for _, d := range c.deadSets {
+		c.indexBytes += d.index.bytes()
+	}
+	e.plain.indexBytes.Add(c.indexBytes - before)
+}
+
+// sweepPlain forgets the tablets that are gone or were not asked for, and all on a root that is
+// short of space.
+func (e *Engine) sweepPlain() {
+	e.plain.mu.Lock()
+	tablets := slices.Collect(maps.Keys(e.plain.caches))
+	e.plain.mu.Unlock()
+	short := map[*root]bool{}
+	for _, r := range e.roots {
+		short[r] = r.derivedBytes.Load() > 0 && e.checkDerivedSpace(r, 0) != nil
+	}
+	for _, t := range tablets {
+		gone := t.isDropped() || t.root.err() != nil
+		e.forgetPlain(t, gone, func(c *plainCache) bool { return gone || short[t.root] || e.opts.Now().Sub(c.used) > c.keep })
+	}
+}
+
+// forgetPlain removes a tablet's cache if it has no job and is due. With stop, it cancels a job.
+func (e *Engine) forgetPlain(t *tabletState, stop bool, due func(*plainCache) bool) {
+	e.plain.mu.Lock()
+	c := e.plain.caches[t]
+	if c != nil && c.job != nil && stop {
+		c.job.cancel()
+	}
+	forget := c != nil && c.job == nil && due(c)
+	if forget {
+		delete(e.plain.caches, t)
+	}
+	e.plain.mu.Unlock()
+	if forget {
+		c.pieces, c.folds, c.deadSets = nil, nil, nil
+		c.prune(e)
+	}
+}
+
+// stopPlain ends the jobs, and removes the derived files that no Handle keeps.
+func (e *Engine) stopPlain() {
+	e.plain.mu.Lock()
+	tablets := slices.Collect(maps.Keys(e.plain.caches))
+	e.plain.mu.Unlock()
+	for range 2 { // a cache with a job stays the first time
+		for _, t := range tablets {
+			e.forgetPlain(t, true, func(*plainCache) bool { return true })
+		}
+		e.plain.jobs.Wait()
+	}
 }

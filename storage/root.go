@@ -55,6 +55,8 @@ type root struct {
 	cols map[rowset.ColumnsID][]value.Column
 
 	tablets atomic.Int64
+	// derivedBytes is the space of its derived files, with those that are being written.
+	derivedBytes atomic.Int64
 
 	dirMu sync.Mutex
 	// dirs are the tablets whose directories are durable.

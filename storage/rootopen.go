@@ -25,6 +25,7 @@ const (
 	dirMeta    = "meta"
 	dirData    = "data"
 	dirTrash   = "trash"
+	dirDerived = "derived"
 	fileSuffix = ".parquet"
 	tmpSuffix  = ".tmp"
 )
@@ -67,6 +68,7 @@ func (e *Engine) openRoot(ctx context.Context, index int, path string) (r *root,
 		err = e.begin(r)
 	}
 	if err == nil {
+		r.clearDerived()
 		err = e.openBallast(r)
 	}
 	if err == nil && !r.id.ready {

@@ -19,3 +19,26 @@ func (g *Graph) FoldRun(version int64) []*Rowset {
 	}
 	return nil
 }
+
+// Since returns what a tablet gained after a version, given its rowsets at a later one. It reports
+// false if that is no longer kept apart from older rows, or if it includes a DELETE.
+func Since(rowsets []*Rowset, version int64) (gained []*Rowset, ok bool) {
+	for _, rs := range rowsets {
+		switch {
+		case rs.Purged > version:
+			return nil, false
+		case rs.End <= version:
+		case rs.Delete != nil:
+			return nil, false
+		case rs.Start > version:
+			gained = append(gained, rs)
+		default:
+			inner, ok := Since(rs.inputs, version)
+			if !ok || rs.inputs == nil {
+				return nil, false
+			}
+			gained = append(gained, inner...)
+		}
+	}
+	return gained, true
+}

@@ -1,0 +1,158 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/block/parquet"
+	"dorisgo/doriserr"
+	"dorisgo/storage/tablet"
+)
+
+// Handle keeps a file readable until Release: through flushes, compactions and clones, and after
+// its tablet was dropped or removed. It does not outlast the engine or the file's root.
+type Handle struct {
+	// Name stands for the same bytes forever. It has only letters, digits, "-" and ".".
+	Name        string
+	Rows, Bytes int64
+
+	root     *root
+	path     string
+	release  func()
+	released atomic.Bool
+}
+
+// OpenFile is a file that Handle.Open opened. It stays readable after Release.
+type OpenFile interface {
+	io.ReaderAt
+	io.Closer
+}
+
+// Open opens the file. After Release that is doriserr.VersionGone.
+func (h *Handle) Open() (OpenFile, error) {
+	if err := h.root.err(); err != nil {
+		return nil, err
+	}
+	if h.released.Load() {
+		return nil, doriserr.New(doriserr.VersionGone, "file %s is no longer held", h.Name)
+	}
+	return h.root.fs.Open(h.path)
+}
+
+// Release gives the file up. Further calls do nothing.
+func (h *Handle) Release() {
+	if !h.released.Swap(true) {
+		h.release()
+	}
+}
+
+// handle is for a file that the caller holds.
+func (t *tabletState) handle(rs *tablet.Rowset) *Handle {
+	held := []*tablet.Rowset{rs}
+	t.mu.Lock()
+	t.ref(held)
+	t.mu.Unlock()
+	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
+	return &Handle{
+		Name: fmt.Sprintf("%d-%s-%08x%s", t.id, rs.ID, rs.FileChecksum, fileSuffix), Rows: rs.Rows, Bytes: rs.FileBytes,
+		root: t.root, path: t.root.file(t.id, rs.ID), release: func() { t.unref(held) },
+	}
+}
+
+// derivedFile is made of rowsets for PlainFiles. It has a random name, is never synced, and goes
+// with its last reference or with the next start.
+type derivedFile struct {
+	FileInfo
+	root       *root
+	name, path string
+	refs       atomic.Int64
+}
+
+func (f *derivedFile) handle() *Handle {
+	f.refs.Add(1)
+	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, release: f.unref}
+}
+
+func (f *derivedFile) unref() {
+	if f.refs.Add(-1) == 0 {
+		f.root.unlink(f.path)
+		f.root.derivedBytes.Add(-diskSpace(f.Bytes))
+	}
+}
+
+// diskSpace rounds up to whole blocks, since most derived files are tiny.
+func diskSpace(bytes int64) int64 { return (bytes + 4095) &^ 4095 }
+
+// derive has write create a file of about so many bytes, and gives the cache a reference of it.
+func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)) (*derivedFile, error) {
+	r := j.state.root
+	var id RowsetID
+	if err := errors.Join(j.e.newID(&id), j.e.checkDerivedSpace(r, bytes)); err != nil {
+		return nil, err
+	}
+	r.derivedBytes.Add(bytes)
+	defer r.derivedBytes.Add(-bytes)
+	dir := r.fs.PathJoin(r.path, dirDerived)
+	if err := r.fs.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	f := &derivedFile{root: r, name: fmt.Sprintf("%d-%s%s", j.TabletID, id, fileSuffix)}
+	f.path = r.fs.PathJoin(dir, f.name)
+	var err error
+	if f.FileInfo, err = write(f.path); err != nil {
+		r.unlink(f.path)
+		return nil, err
+	}
+	r.derivedBytes.Add(diskSpace(f.Bytes))
+	f.refs.Store(1)
+	j.derived = append(j.derived, f)
+	return f, nil
+}
+
+// deriveStream is derive for a file that is written as a stream.
+func (j *plainJob) deriveStream(bytes int64, write func(io.Writer) (parquet.Info, error)) (*derivedFile, error) {
+	return j.derive(bytes, func(path string) (FileInfo, error) {
+		f, err := j.e.fs.Create(path, vfs.WriteCategoryUnspecified)
+		if err != nil {
+			return FileInfo{}, err
+		}
+		info, err := write(f)
+		return FileInfo(info), errors.Join(err, f.Close())
+	})
+}
+
+// checkDerivedSpace leaves half of the space above the floor to loads.
+func (e *Engine) checkDerivedSpace(r *root, bytes int64) error {
+	if e.opts.MinFreeBytes < 0 {
+		return nil
+	}
+	usage, err := r.fs.GetDiskUsage(r.path)
+	if errors.Is(err, vfs.ErrUnsupported) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("cannot get the free space of storage root %s: %w", r.path, err)
+	}
+	need := e.opts.MinFreeBytes + r.ballast.owed() + r.derivedBytes.Load() + 2*bytes
+	if usage.AvailBytes < uint64(need) {
+		return doriserr.New(doriserr.ExceededLimit,
+			"storage root %s has %d MB free, and needs %d MB to write files for outside readers; free disk space, then try again",
+			r.path, usage.AvailBytes>>20, need>>20+1)
+	}
+	return nil
+}
+
+// clearDerived removes what an earlier process left.
+func (r *root) clearDerived() {
+	dir := r.fs.PathJoin(r.path, dirDerived)
+	if _, err := r.fs.Stat(dir); isNotExist(err) {
+		return
+	}
+	if err := r.fs.RemoveAll(dir); err != nil {
+		r.log.Warn("cannot remove derived files", "path", dir, "err", err)
+	}
+}

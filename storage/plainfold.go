@@ -1,0 +1,302 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/block/parquet"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// An AGGREGATE tablet is offered as layers of folded rows, in which each key is alive once. A later
+// version deletes the keys that it touches from them, and adds a layer with their new rows. Layers
+// keep the ranks of their values, so they fold with later loads as merged files do.
+
+// foldedTablet is an AGGREGATE tablet at a version. Its rows never change.
+type foldedTablet struct {
+	version int64
+	layers  []layer
+}
+
+// layer is a derived file. The first one may also be a merged file of the tablet.
+type layer struct {
+	*piece
+	reader *parquet.Reader
+	dead   bitmap
+}
+
+const (
+	// keptFolds is how many versions are kept, for callers that overtake each other.
+	keptFolds = 3
+	// maxTouchedKeys bounds the memory of a step. With more, the whole tablet is folded again.
+	maxTouchedKeys = 1 << 18
+	foldWork       = "the rows of an AGGREGATE KEY table are being folded"
+)
+
+// offerFolded offers a tablet that needsFolding.
+func (j *plainJob) offerFolded(ctx context.Context) error {
+	j.pieces, j.deadSets = nil, nil
+	j.folds = slices.DeleteFunc(j.folds, func(f *foldedTablet) bool {
+		base := f.layers[0]
+		return !value.SameColumns(base.columns, j.req.Columns) || base.file == nil && !slices.Contains(j.rowsets, base.sources[0])
+	})
+	f, err := j.fromEarlier(ctx)
+	if f == nil && err == nil {
+		j.folds = slices.DeleteFunc(j.folds, func(f *foldedTablet) bool { return f.version <= j.Version })
+		f, err = j.fromFirstFile(ctx)
+	}
+	if f == nil && err == nil {
+		f, err = j.fromAll(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(j.folds, f) {
+		j.folds = append(j.folds, f)
+		slices.SortFunc(j.folds, func(a, b *foldedTablet) int { return cmp.Compare(b.version, a.version) })
+		j.folds = j.folds[:min(len(j.folds), keptFolds)]
+	}
+	for _, l := range f.layers {
+		if err := j.offer(l.piece, l.dead.count, l.dead.all); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fromEarlier continues the result of an earlier call. It returns nil if it cannot.
+func (j *plainJob) fromEarlier(ctx context.Context) (*foldedTablet, error) {
+	i := slices.IndexFunc(j.folds, func(f *foldedTablet) bool { return f.version <= j.Version })
+	if i < 0 {
+		return nil, nil
+	}
+	t, earlier := j.state, j.folds[i]
+	t.mu.Lock()
+	gained, ok := tablet.Since(j.rowsets, earlier.version)
+	t.ref(gained)
+	t.mu.Unlock()
+	defer t.unref(gained)
+	switch rowsets := withRows(gained); {
+	case !ok:
+		return nil, nil
+	case len(rowsets) == 0:
+		return earlier, nil
+	default:
+		return j.step(ctx, earlier.layers, rowsets)
+	}
+}
+
+// fromFirstFile spares the copy of the tablet's oldest file, which is mostly its largest. It
+// returns nil if that is no layer as it is.
+func (j *plainJob) fromFirstFile(ctx context.Context) (*foldedTablet, error) {
+	rowsets := withRows(j.rowsets)
+	rs := rowsets[0]
+	if rs.Unfolded() || len(j.hidden[rs]) > 0 || !value.SameColumns(rs.Columns, j.req.Columns) {
+		return nil, nil
+	}
+	l, err := j.layerOf(&piece{sources: rowsets[:1:1], columns: rs.Columns, rowBytes: rs.Bytes})
+	if errors.Is(err, parquet.ErrForeign) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, j.blame(ctx, rs, err)
+	}
+	return j.step(ctx, []layer{l}, rowsets[1:])
+}
+
+// fromAll folds the whole tablet into one layer.
+func (j *plainJob) fromAll(ctx context.Context) (*foldedTablet, error) {
+	rowsets := withRows(j.rowsets)
+	if err := j.spend(ctx, rowBytes(rowsets), foldWork); err != nil {
+		return nil, err
+	}
+	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
+	if err != nil {
+		return nil, err
+	}
+	l, err := j.fold(ctx, runs, diskBytes(rowsets))
+	return &foldedTablet{j.Version, []layer{l}}, err
+}
+
+// fold makes a layer of runs that take so many bytes on disk.
+func (j *plainJob) fold(ctx context.Context, runs []Run, bytes int64) (layer, error) {
+	f, err := j.derive(bytes, func(path string) (FileInfo, error) {
+		return j.e.opts.Codec.WriteParquet(ctx, path, &FileSpec{PartitionID: j.PartitionID, Columns: j.req.Columns, Runs: runs})
+	})
+	if err != nil {
+		return layer{}, err
+	}
+	return j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes})
+}
+
+func ranked(cols []value.Column) []value.Column {
+	return slices.Concat(cols, parquet.RankColumns(cols))
+}
+
+func (j *plainJob) layerOf(p *piece) (layer, error) {
+	f, size, err := j.open(p)
+	if err != nil {
+		return layer{}, err
+	}
+	defer f.Close()
+	r, err := parquet.Open(f, size, ranked(p.columns))
+	if err != nil {
+		return layer{}, err
+	}
+	return layer{piece: p, reader: r}, j.summarize(p)
+}
+
+// step adds later rowsets to layers, which it leaves as they are. It returns nil if they touch
+// too many keys.
+func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.Rowset) (*foldedTablet, error) {
+	bytes := rowBytes(rowsets)
+	if err := j.spend(ctx, bytes, foldWork); err != nil {
+		return nil, err
+	}
+	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := j.keysOf(ctx, runs)
+	if keys == nil {
+		return nil, err
+	}
+	layers, kept := slices.Clone(layers), len(layers)
+	for ; kept > 0 && absorbs(bytes, layers[kept-1].liveBytes()); kept-- {
+		bytes += layers[kept-1].liveBytes()
+	}
+	cols := ranked(j.req.Columns)
+	taken, err := j.deriveRows(ctx, bytes, cols, func(yield func(*block.Block, error) bool) {
+		for i := range layers {
+			for b, err := range j.take(ctx, &layers[i], keys, i >= kept) {
+				if !yield(b, err) {
+					return
+				}
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	if taken.Rows > 0 {
+		file := File{Path: taken.path, Rows: taken.Rows, Bytes: taken.Bytes, RowBytes: taken.RowBytes, Columns: cols}
+		runs = slices.Insert(runs, 0, Run{File: file, Columns: j.req.Columns, Bytes: taken.RowBytes})
+	}
+	l, err := j.fold(ctx, runs, diskBytes(rowsets)+taken.Bytes)
+	layers = slices.DeleteFunc(layers[:kept], func(l layer) bool { return l.dead.count == l.summary.Rows })
+	return &foldedTablet{j.Version, append(layers, l)}, err
+}
+
+func (l *layer) liveBytes() int64 {
+	return int64(float64(l.rowBytes) * float64(l.summary.Rows-l.dead.count) / float64(max(l.summary.Rows, 1)))
+}
+
+// keySet has keys as parquet.Group has them.
+type keySet struct {
+	columns []value.Column
+	all     map[string]struct{}
+	sorted  []string
+	key     []byte
+}
+
+// of encodes a row of the key columns. It is valid until the next call.
+func (k *keySet) of(b *block.Block, row int) []byte {
+	k.key = k.key[:0]
+	for i := range k.columns {
+		k.key = b.Col(i).AppendKey(k.key, row)
+	}
+	return k.key
+}
+
+// meets reports whether a row group may have one of the keys.
+func (k *keySet) meets(g parquet.Group) bool {
+	i, _ := slices.BinarySearch(k.sorted, g.Low)
+	return i < len(k.sorted) && k.sorted[i] <= g.High
+}
+
+// keysOf returns nil if there are too many.
+func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
+	k := &keySet{all: map[string]struct{}{}}
+	for _, i := range rowset.KeyColumns(j.req.Columns) {
+		k.columns = append(k.columns, j.req.Columns[i])
+	}
+	for _, r := range runs {
+		blocks := func(yield func(*block.Block, error) bool) { yield(r.Rows.Project(r.Columns, k.columns)) }
+		if r.Rows == nil {
+			blocks = j.e.opts.Codec.ReadParquet(ctx, r.File, k.columns)
+		}
+		for b, err := range blocks {
+			if err != nil {
+				return nil, err
+			}
+			for i := range b.Rows() {
+				k.all[string(k.of(b, i))] = struct{}{}
+			}
+			if len(k.all) > maxTouchedKeys {
+				return nil, nil
+			}
+		}
+	}
+	k.sorted = slices.Sorted(maps.Keys(k.all))
+	return k, nil
+}
+
+// take yields the live rows of a layer that have one of the keys, or all of them, with their ranks.
+// It puts a layer in the place of l in which they are dead.
+func (j *plainJob) take(ctx context.Context, l *layer, keys *keySet, all bool) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		f, _, err := j.open(l.piece)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		defer f.Close()
+		r, cols, was := l.reader.From(f), ranked(j.req.Columns), *l
+		keyRows, rows := block.New(value.Types(keys.columns)), block.New(value.Types(cols))
+		var first, end int64
+		for n, g := range r.Groups() {
+			if first, end = end, end+int64(g.Rows); !all && !keys.meets(g) {
+				continue
+			}
+			if err = j.spend(ctx, int64(g.Bytes), foldWork); err == nil {
+				err = r.ReadGroup(keyRows, n, keys.columns)
+			}
+			var picked []int32
+			for i := 0; i < g.Rows && err == nil; i++ {
+				if _, ok := keys.all[string(keys.of(keyRows, i))]; (ok || all) && !was.dead.has(first+int64(i)) {
+					picked = append(picked, int32(i))
+				}
+			}
+			if len(picked) > 0 {
+				l.kill(was, first, picked)
+				err = r.ReadGroup(rows, n, cols)
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if len(picked) > 0 && !yield(rows.Gather(picked), nil) {
+				return
+			}
+		}
+	}
+}
+
+// kill marks rows of a group that begins at a position. It first copies what l shares with was.
+func (l *layer) kill(was layer, first int64, rows []int32) {
+	if l.piece == was.piece {
+		p := *was.piece
+		p.deletes = nil
+		l.piece, l.dead.words = &p, slices.Clone(was.dead.words)
+	}
+	for _, row := range rows {
+		l.dead.add(first + int64(row))
+	}
+}

@@ -1,0 +1,274 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/block/parquet"
+	"dorisgo/doriserr"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// piece is a data file of PlainFiles.
+type piece struct {
+	// sources are the rowsets whose rows it has, dead or not, in their order. Folded rows have none.
+	sources []*tablet.Rowset
+	// file is nil if it is the file of its one source.
+	file *derivedFile
+	// columns are those of the file, and of summary.
+	columns  []value.Column
+	summary  parquet.Summary
+	rowBytes int64
+
+	// deletes is its latest position delete file, which has the URL of prefix.
+	deletes *derivedFile
+	prefix  string
+}
+
+// smallPieceBytes is the size of rows below which a file costs its readers more than it costs to
+// write them again.
+const smallPieceBytes = 16 << 10
+
+// absorbs reports whether a new file takes in the rows of the one before it. So each file is more
+// than twice as large as the next, and a row is written a logarithmic number of times.
+func absorbs(newBytes, oldBytes int64) bool { return oldBytes <= max(2*newBytes, smallPieceBytes) }
+
+// offerRowsets offers a tablet that needs no folding.
+func (j *plainJob) offerRowsets(ctx context.Context) error {
+	j.folds = nil
+	var inline []*tablet.Rowset
+	for _, rs := range j.keepPieces() {
+		if rs.Kind == rowset.Inline {
+			inline = append(inline, rs)
+			continue
+		}
+		p, err := j.filePiece(ctx, rs)
+		if err != nil {
+			return err
+		}
+		j.pieces = slices.Insert(j.pieces, 0, p) // those of inline rowsets stay last
+	}
+	if err := j.addInline(ctx, inline); err != nil {
+		return err
+	}
+	if err := j.findDead(ctx); err != nil {
+		return err
+	}
+	for _, p := range j.pieces {
+		dead, positions := j.deadIn(p)
+		if err := j.offer(p, dead, positions); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepPieces drops the pieces that are of no use for this call, and returns the rowsets that lack one.
+func (j *plainJob) keepPieces() []*tablet.Rowset {
+	lacking := make(map[*tablet.Rowset]bool, len(j.rowsets))
+	for _, rs := range j.rowsets {
+		lacking[rs] = rs.Rows > 0
+	}
+	j.pieces = slices.DeleteFunc(j.pieces, func(p *piece) bool {
+		if slices.ContainsFunc(p.sources, func(rs *tablet.Rowset) bool { return !lacking[rs] }) || !p.serves(j.req.Columns) {
+			return true
+		}
+		for _, rs := range p.sources {
+			lacking[rs] = false
+		}
+		return false
+	})
+	return slices.DeleteFunc(slices.Clone(j.rowsets), func(rs *tablet.Rowset) bool { return !lacking[rs] })
+}
+
+// columnOf finds a column by its id, and looks first where it is if no column came or went.
+func columnOf(cols []value.Column, id int32, likely int) int {
+	if likely < len(cols) && cols[likely].UniqueID == id {
+		return likely
+	}
+	return slices.IndexFunc(cols, func(c value.Column) bool { return c.UniqueID == id })
+}
+
+// serves reports whether a reader that converts nothing gets the right values of cols. Iceberg
+// allows some wider types, but its readers differ in how they then use a file's statistics.
+func (p *piece) serves(cols []value.Column) bool {
+	for i := range cols {
+		c := &cols[i]
+		if at := columnOf(p.columns, c.UniqueID, i); at >= 0 {
+			if !parquet.ReadsAs(p.columns[at].Type, c.Type) {
+				return false
+			}
+		} else if c.Default != nil || slices.ContainsFunc(p.sources, func(rs *tablet.Rowset) bool { return columnOf(rs.Columns, c.UniqueID, i) >= 0 }) {
+			return false
+		}
+	}
+	return true
+}
+
+// filePiece is a rowset's file, or a copy of it with the columns that are asked for.
+func (j *plainJob) filePiece(ctx context.Context, rs *tablet.Rowset) (p *piece, err error) {
+	p = &piece{sources: []*tablet.Rowset{rs}, columns: rs.Columns, rowBytes: rs.Bytes}
+	if p.serves(j.req.Columns) {
+		err = j.summarize(p)
+	} else if err = j.spend(ctx, rs.Bytes, "files from before an ALTER TABLE are being copied with a default or a wider type"); err == nil {
+		p, err = j.writePiece(ctx, p.sources, j.e.blocks(ctx, j.db, j.state, rs, j.req.Columns))
+	}
+	return p, j.blame(ctx, rs, err)
+}
+
+// addInline writes one piece of inline rowsets, and of the pieces that it absorbs.
+func (j *plainJob) addInline(ctx context.Context, sources []*tablet.Rowset) error {
+	if len(sources) == 0 {
+		return nil
+	}
+	bytes, kept := rowBytes(sources), len(j.pieces)
+	for ; kept > 0; kept-- {
+		last := j.pieces[kept-1]
+		if last.sources[0].Kind != rowset.Inline || !absorbs(bytes, last.rowBytes) {
+			break
+		}
+		sources, bytes = slices.Concat(last.sources, sources), bytes+last.rowBytes
+	}
+	if err := j.spend(ctx, bytes, "rows that are in no file yet are being written to one"); err != nil {
+		return err
+	}
+	cols := j.req.Columns
+	p, err := j.writePiece(ctx, sources, keptInline(ctx, j.db, sources, value.Types(cols), func(rs *tablet.Rowset) rowFilter {
+		if value.SameColumns(rs.Columns, cols) {
+			return nil
+		}
+		return func(b *block.Block, _ int) (*block.Block, error) { return b.Project(rs.Columns, cols) }
+	}))
+	if err == nil {
+		j.pieces = append(j.pieces[:kept], p)
+	}
+	return err
+}
+
+func rowBytes(rowsets []*tablet.Rowset) (n int64) {
+	for _, rs := range rowsets {
+		n += rs.Bytes
+	}
+	return n
+}
+
+func diskBytes(rowsets []*tablet.Rowset) (n int64) {
+	for _, rs := range rowsets {
+		n += rs.DiskBytes()
+	}
+	return n
+}
+
+// writePiece writes blocks, which are all rows of sources with the columns of the request.
+func (j *plainJob) writePiece(ctx context.Context, sources []*tablet.Rowset, blocks iter.Seq2[*block.Block, error]) (_ *piece, err error) {
+	p := &piece{sources: sources, columns: j.req.Columns, rowBytes: rowBytes(sources)}
+	if p.file, err = j.deriveRows(ctx, diskBytes(sources), p.columns, blocks); err != nil {
+		return nil, err
+	}
+	return p, j.summarize(p)
+}
+
+// deriveRows writes rows of cols, in their order, to a file of about so many bytes.
+func (j *plainJob) deriveRows(ctx context.Context, bytes int64, cols []value.Column, blocks iter.Seq2[*block.Block, error]) (*derivedFile, error) {
+	return j.deriveStream(bytes, func(out io.Writer) (parquet.Info, error) {
+		w := parquet.NewWriter(out, cols, cmp.Or(int(j.e.opts.RowGroupBytes), parquet.GroupBytes(0)))
+		w.OmitPaths()
+		for b, err := range blocks {
+			if err = cmp.Or(err, ctx.Err()); err == nil {
+				err = w.Write(b)
+			}
+			if err != nil {
+				return parquet.Info{}, err
+			}
+		}
+		return w.Close()
+	})
+}
+
+// open opens a piece's file, and returns its size.
+func (j *plainJob) open(p *piece) (OpenFile, int64, error) {
+	if p.file != nil {
+		f, err := j.e.fs.Open(p.file.path)
+		return f, p.file.Bytes, err
+	}
+	f, err := j.e.fs.Open(j.state.root.file(j.TabletID, p.sources[0].ID))
+	return f, p.sources[0].FileBytes, err
+}
+
+func (j *plainJob) summarize(p *piece) error {
+	f, size, err := j.open(p)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if p.summary, err = parquet.Summarize(f, size, p.columns); err != nil {
+		return err
+	}
+	var rows int64
+	for _, rs := range p.sources {
+		rows += rs.Rows
+	}
+	if p.sources != nil && p.summary.Rows != rows {
+		return corrupt("a file has %d rows instead of %d", p.summary.Rows, rows)
+	}
+	return nil
+}
+
+// offer adds a piece to the result unless all of its rows are dead. Rows only die, so their
+// number tells whether the position deletes of an earlier call still hold.
+func (j *plainJob) offer(p *piece, dead int64, positions iter.Seq[int64]) (err error) {
+	if dead == p.summary.Rows {
+		p.deletes = nil
+		return nil
+	}
+	f := PlainFile{Columns: p.stats(j.req.Columns), SplitOffsets: p.summary.SplitOffsets}
+	if p.file != nil {
+		f.Data = p.file.handle()
+	} else {
+		f.Data = j.state.handle(p.sources[0])
+	}
+	if dead > 0 && (p.deletes == nil || p.deletes.Rows != dead || p.prefix != j.req.URLPrefix) {
+		p.prefix = j.req.URLPrefix
+		p.deletes, err = j.deriveStream(2*dead, func(out io.Writer) (parquet.Info, error) {
+			return parquet.WritePositionDeletes(out, p.prefix+f.Data.Name, positions)
+		})
+	}
+	if dead > 0 && err == nil {
+		f.Deletes = p.deletes.handle()
+	}
+	j.files = append(j.files, f)
+	if err != nil {
+		return fmt.Errorf("cannot write position deletes: %w", err)
+	}
+	return nil
+}
+
+// stats are those of cols, which the piece serves.
+func (p *piece) stats(cols []value.Column) []parquet.ColumnStats {
+	if value.SameColumns(p.columns, cols) {
+		return p.summary.Columns
+	}
+	stats := make([]parquet.ColumnStats, len(cols))
+	for i := range cols {
+		stats[i] = parquet.ColumnStats{UniqueID: cols[i].UniqueID, Nulls: p.summary.Rows, NaNs: -1}
+		if at := columnOf(p.columns, cols[i].UniqueID, i); at >= 0 {
+			stats[i] = p.summary.Columns[at]
+		}
+	}
+	return stats
+}
+
+// blame replaces an error from reading a rowset by the damage that explains it, if there is any.
+func (j *plainJob) blame(ctx context.Context, rs *tablet.Rowset, err error) error {
+	if err == nil || doriserr.Is(err, doriserr.ExceededLimit) {
+		return err
+	}
+	return cmp.Or(j.e.checkData(ctx, j.db, j.state, rs), err)
+}
