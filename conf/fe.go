@@ -45,8 +45,9 @@ type FE struct {
 	SSL           Bool `key:"enable_ssl" default:"false" doc:"let MySQL clients encrypt their connections by TLS"`
 	WebPage       Bool `key:"enable_web_page" default:"true" doc:"serve the [web page](page.md), with its SQL box, on the HTTP port"`
 	HTTPQuery     Bool `key:"enable_sql_over_http" default:"true" doc:"run statements that are sent to /api/query on the HTTP port; connectors change schemas this way"`
+	Iceberg       Bool `key:"enable_iceberg_catalog" default:"true" doc:"offer the tables to other engines, by an Iceberg REST catalog at /iceberg on the HTTP port"`
 	Tickets       Bool `key:"enable_redirect_ticket" default:"true" mutable:"true" doc:"put a short-lived [ticket](security.md#tickets) into the address to which a load is redirected, for clients that drop their login on the way"`
-	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse MySQL clients, users of the web page and SQL over HTTP if they do not encrypt their connection"`
+	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse MySQL clients, users of the web page and the Iceberg catalog, and SQL over HTTP if they do not encrypt their connection"`
 	HTTPS         Bool `key:"enable_https" default:"false" doc:"serve HTTPS on https_port; http_port then redirects there, but for health and metrics. Set it alike on every node"`
 	Cert          Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate for clients and its chain"`
 	CertKey       Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; empty if that has it too"`

@@ -5129,7 +5129,9 @@ type RedirectRequest struct {
 	RemoteAddr string                 `protobuf:"bytes,4,opt,name=remote_addr,json=remoteAddr,proto3" json:"remote_addr,omitempty"`
 	Headers    []*Header              `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty"`
 	// The client came by HTTPS.
-	Tls           bool `protobuf:"varint,6,opt,name=tls,proto3" json:"tls,omitempty"`
+	Tls bool `protobuf:"varint,6,opt,name=tls,proto3" json:"tls,omitempty"`
+	// That of a Stream Load stays where it is.
+	Body          []byte `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5204,6 +5206,13 @@ func (x *RedirectRequest) GetTls() bool {
 		return x.Tls
 	}
 	return false
+}
+
+func (x *RedirectRequest) GetBody() []byte {
+	if x != nil {
+		return x.Body
+	}
+	return nil
 }
 
 type Header struct {
@@ -5766,7 +5775,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05query\x18\x02 \x01(\bR\x05query\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\"!\n" +
 	"\tKillReply\x12\x14\n" +
-	"\x05found\x18\x01 \x01(\bR\x05found\"\xb2\x01\n" +
+	"\x05found\x18\x01 \x01(\bR\x05found\"\xc6\x01\n" +
 	"\x0fRedirectRequest\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03uri\x18\x02 \x01(\tR\x03uri\x12\x12\n" +
@@ -5774,7 +5783,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vremote_addr\x18\x04 \x01(\tR\n" +
 	"remoteAddr\x12.\n" +
 	"\aheaders\x18\x05 \x03(\v2\x14.dorisgo.fepb.HeaderR\aheaders\x12\x10\n" +
-	"\x03tls\x18\x06 \x01(\bR\x03tls\"2\n" +
+	"\x03tls\x18\x06 \x01(\bR\x03tls\x12\x12\n" +
+	"\x04body\x18\a \x01(\fR\x04body\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"k\n" +

@@ -102,7 +102,7 @@ type FrontendClient interface {
 	Processes(ctx context.Context, in *ProcessesRequest, opts ...grpc.CallOption) (*ProcessesReply, error)
 	// Kill ends one of them, or what it runs.
 	Kill(ctx context.Context, in *KillRequest, opts ...grpc.CallOption) (*KillReply, error)
-	// Redirect answers a Stream Load that another frontend got.
+	// Redirect answers an HTTP request that another frontend got: a Stream Load, or one to the Iceberg catalog.
 	Redirect(ctx context.Context, in *RedirectRequest, opts ...grpc.CallOption) (*RedirectReply, error)
 }
 
@@ -435,7 +435,7 @@ type FrontendServer interface {
 	Processes(context.Context, *ProcessesRequest) (*ProcessesReply, error)
 	// Kill ends one of them, or what it runs.
 	Kill(context.Context, *KillRequest) (*KillReply, error)
-	// Redirect answers a Stream Load that another frontend got.
+	// Redirect answers an HTTP request that another frontend got: a Stream Load, or one to the Iceberg catalog.
 	Redirect(context.Context, *RedirectRequest) (*RedirectReply, error)
 	mustEmbedUnimplementedFrontendServer()
 }
