@@ -17,6 +17,7 @@ import (
 	fehttp "dorisgo/fe/http"
 	"dorisgo/internal/metric"
 	"dorisgo/internal/route"
+	"dorisgo/internal/s3serve"
 	"dorisgo/meta/priv"
 )
 
@@ -60,7 +61,7 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are those of every Go pro
 	for _, part := range []struct {
 		title string
 		list  metric.List
-	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}} {
+	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"S3, on both", s3serve.Metrics}} {
 		fmt.Fprintf(&b, "\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", part.title)
 		for _, m := range part.list {
 			labels := ""

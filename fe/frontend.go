@@ -101,10 +101,14 @@ func (f frontend) RouteLoad(ctx context.Context, r fehttp.RouteRequest) (fehttp.
 	if err != nil {
 		return fehttp.Route{}, err
 	}
+	return routeTo(b), nil
+}
+
+func routeTo(b *meta.Backend) fehttp.Route {
 	return fehttp.Route{
 		Endpoint: fehttp.Endpoint{Host: b.Host, Port: b.HTTPPort},
 		Public:   taggedEndpoint(b, meta.TagPublicEndpoint), Private: taggedEndpoint(b, meta.TagPrivateEndpoint),
-	}, nil
+	}
 }
 
 // redirectTime bounds a follower's answer to a Stream Load that it is handed.

@@ -130,6 +130,6 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 // Metrics serves /metrics.
 func (n *Node) Metrics() http.Handler {
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{n}, n.doris, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(collector{n}, n.doris, n.s3.server, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

@@ -168,6 +168,7 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: port(n.cfg.HTTPS),
 			Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
+		o.S3, o.BackendRoutes = n.s3.server, n.backendRoutes
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.
 		needsCert := c.RequireTLS.Get() && c.ForceCert.Get()
 		if c.WebPage.Get() && !needsCert {

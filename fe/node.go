@@ -105,6 +105,7 @@ type Node struct {
 	router       router.Router
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
+	s3           *objects
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -247,6 +248,7 @@ func (n *Node) wire(members *member.Members) {
 	n.grpc = peer.NewServer(cfg.Pool.Self())
 	n.rpc.Offer(n.grpc, server{n.rpc, n})
 	members.Offer(n.grpc)
+	n.s3 = newObjects(n)
 	n.changer = &changer{node: n.Raft, leader: peer.NewLeader(cfg.Pool, nil), leaderAddr: members.LeaderAddr, self: n.registration()}
 	n.changer.leader.Find = members.Addrs
 	var variables map[string]string
@@ -488,6 +490,7 @@ func (n *Node) StopClients(ctx context.Context) error {
 	if err := n.MySQL.Stop(ctx); err != nil {
 		errs = append(errs, fmt.Errorf("MySQL: %w", err))
 	}
+	n.s3.server.Stop()
 	if n.http != nil {
 		if err := n.http.Shutdown(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("HTTP: %w", err), n.http.Close())

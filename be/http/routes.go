@@ -74,6 +74,8 @@ var paths = []path{
 		Example: "/api/health",
 		Answer:  `{"status": "OK","msg": "OK"}`,
 	}, (*Server).health},
+	{route.Doc{Pattern: "/dorisgo/", Does: "This backend's files of Iceberg tables, by S3's GET and HEAD with a key from the catalog."}, (*Server).s3},
+	{route.Doc{Pattern: "/dorisgo"}, (*Server).s3},
 	{route.Doc{Pattern: "GET /metrics", Does: "All [metrics](metrics.md), for Prometheus."}, (*Server).metrics},
 	{route.Doc{
 		Pattern: "GET /api/show_config",

@@ -34,6 +34,7 @@ type Options struct {
 	Settings          Settings
 	Orphans           Orphans
 	Metrics, Profiles http.Handler
+	S3                http.Handler
 }
 
 // Server answers a backend's HTTP requests. The http.Server around it should have ConnContext.

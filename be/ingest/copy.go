@@ -45,7 +45,7 @@ func (c *Copier) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (err
 		return ErrStopping
 	}
 	defer c.inflight.Leave()
-	if err := c.w.Tables.catchUp(ctx); err != nil {
+	if err := c.w.Tables.CatchUp(ctx); err != nil {
 		return err
 	}
 	t, ok := c.w.Tables.Catalog.TableByID(r.TableId)

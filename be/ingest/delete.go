@@ -39,7 +39,7 @@ func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 // writeDelete adds to written the partitions that it has not considered yet: a load may have made some
 // since the DELETE began, and must not be deleted by half.
 func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, written *sink.Written) error {
-	if err := w.Tables.catchUp(ctx); err != nil {
+	if err := w.Tables.CatchUp(ctx); err != nil {
 		return doriserr.New(doriserr.Timeout, "nothing was deleted: the catalog of backend %d is late: %s", w.BackendID, err)
 	}
 	t, err := w.Tables.table(ctx, item.TableId, item.SchemaVersion)

@@ -27,7 +27,7 @@ func (s *Service) plannedTable(ctx context.Context, item *bepb.LoadItem) (*meta.
 		}
 	}
 	if item.Temporary || item.Overwrite != nil { // the statement before it may have made the partitions
-		if err := s.w.Tables.catchUp(ctx); err != nil {
+		if err := s.w.Tables.CatchUp(ctx); err != nil {
 			return nil, doriserr.New(doriserr.Timeout, "the load was not stored: the catalog of backend %d is late: %s", s.w.BackendID, err)
 		}
 	}

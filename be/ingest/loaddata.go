@@ -41,7 +41,7 @@ func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
 		d.Kind = StreamLoad
 	}
 	// The statement often follows a TRUNCATE. If the copy stays behind, the load reports it.
-	_ = s.w.Tables.catchUp(ctx)
+	_ = s.w.Tables.CatchUp(ctx)
 	res := r.Pipeline.Run(ctx, d, User{Name: head.GetUser()}, &relayedBody{stream: stream, streamLoad: head.GetStreamLoad()})
 	if head.GetStreamLoad() {
 		return stream.Send(&bepb.LoadDataReply{Answer: r.AppendAnswer(nil, res)})

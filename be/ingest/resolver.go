@@ -88,8 +88,8 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	return p, nil
 }
 
-// catchUp waits until the copy has what the leader has now.
-func (r *Resolver) catchUp(ctx context.Context) error {
+// CatchUp waits until the copy has what the leader has now.
+func (r *Resolver) CatchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catalogWait)
 	defer cancel()
 	index, err := r.Sink.CatalogIndex(ctx)
@@ -104,7 +104,7 @@ func (r *Resolver) catchUp(ctx context.Context) error {
 // the leader's index.
 func (r *Resolver) upToDate(ctx context.Context, ask func() error) error {
 	err := ask()
-	if err == nil || r.catchUp(ctx) != nil {
+	if err == nil || r.CatchUp(ctx) != nil {
 		return err
 	}
 	return ask()
@@ -113,7 +113,7 @@ func (r *Resolver) upToDate(ctx context.Context, ask func() error) error {
 // table finds a table at the schema version that a frontend has planned a load on.
 func (r *Resolver) table(ctx context.Context, id int64, schema int32) (*meta.Table, error) {
 	t, ok := r.Catalog.TableByID(id)
-	if !ok && r.catchUp(ctx) == nil { // one that was replaced is not worth waiting for
+	if !ok && r.CatchUp(ctx) == nil { // one that was replaced is not worth waiting for
 		if t, ok = r.Catalog.TableByID(id); !ok {
 			return nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", id)
 		}
@@ -138,7 +138,7 @@ func (r *Resolver) table(ctx context.Context, id int64, schema int32) (*meta.Tab
 // newer is t as it is now, if err refused a load only because of a TRUNCATE or a schema
 // change since it was planned. Otherwise it is nil.
 func (r *Resolver) newer(ctx context.Context, t *meta.Table, err error) *meta.Table {
-	if doriserr.Is(err, doriserr.SchemaChanged) && r.catchUp(ctx) == nil {
+	if doriserr.Is(err, doriserr.SchemaChanged) && r.CatchUp(ctx) == nil {
 		if now, ok := r.Catalog.TableByID(t.ID); ok && (now.Epoch > t.Epoch || now.SchemaVersion > t.SchemaVersion) {
 			return now
 		}

@@ -71,7 +71,7 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (GroupResult, er
 	for now := w.Tables.newer(ctx, g.Plan.Table, err); now != nil && !taken; now = w.Tables.newer(ctx, now, err) {
 		ack, taken, err = w.addToGroup(ctx, now, g, beginBy)
 	}
-	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && w.Tables.catchUp(ctx) == nil && w.Tables.Catalog.Decommissioned(w.BackendID) {
+	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && w.Tables.CatchUp(ctx) == nil && w.Tables.Catalog.Decommissioned(w.BackendID) {
 		return w.ungrouped(ctx, g) // such a backend opens no groups
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
@@ -50,6 +51,11 @@ func (b *Backends) SetLocal(id int64, l Loader) { b.local.Store(&localBackend{id
 // wherever its address leads.
 func node(b *meta.Backend) peer.Node {
 	return peer.Node{UUID: b.UUID, Addr: net.JoinHostPort(b.Host, strconv.Itoa(b.RPCPort))}
+}
+
+// OpenObject opens one of a BE's S3 objects, which can be read while ctx lasts.
+func (b *Backends) OpenObject(ctx context.Context, be *meta.Backend, p s3serve.Path) (s3serve.Object, error) {
+	return s3serve.OpenRemote(ctx, b.pool, node(be), p)
 }
 
 // Dial returns a BE's plain client, whose errors need doriserr.FromStatus.

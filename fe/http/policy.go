@@ -46,10 +46,8 @@ func (s *Server) choose(r *http.Request, q RouteRequest) (address, be Endpoint, 
 	if policy == policyRandom {
 		q.GroupCommit = false
 	}
-	switch policy {
-	case policyAuto, policyDirect, policyRandom, policyPublic, policyPrivate, policyEither, policySameHost, policyProxy:
-	default:
-		return address, be, doriserr.New(doriserr.BadProperty, "Invalid redirect-policy: %s, must be direct, random-be, public, private, public-private, same-host or proxy", policy)
+	if err := checkPolicy(policy); err != nil {
+		return address, be, err
 	}
 	to, err := s.o.Frontend.RouteLoad(r.Context(), q)
 	if err != nil {
@@ -58,7 +56,19 @@ func (s *Server) choose(r *http.Request, q RouteRequest) (address, be Endpoint, 
 	if policy == policyProxy {
 		return to.Endpoint, to.Endpoint, nil
 	}
-	host := hostOf(r.Host)
+	return s.address(to, policy, hostOf(r.Host))
+}
+
+func checkPolicy(policy string) error {
+	switch policy {
+	case policyAuto, policyDirect, policyRandom, policyPublic, policyPrivate, policyEither, policySameHost, policyProxy:
+		return nil
+	}
+	return doriserr.New(doriserr.BadProperty, "Invalid redirect-policy: %s, must be direct, random-be, public, private, public-private, same-host or proxy", policy)
+}
+
+// address is choose for a given backend, and a client that named the frontend host.
+func (s *Server) address(to Route, policy, host string) (address, be Endpoint, err error) {
 	be = to.Endpoint
 	address, err = to.by(policy, host)
 	if policy == policySameHost && host != s.o.Host {

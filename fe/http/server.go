@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/s3serve"
 )
 
 // Options are what a Server is made of.
@@ -26,6 +27,10 @@ type Options struct {
 	Profiles http.Handler
 	// Page answers GET / and the paths below /ui/; nil is Not Found.
 	Page http.Handler
+	// S3 answers the paths below /dorisgo; nil is Not Found. BackendRoutes are the addresses of
+	// all backends, by id.
+	S3            *s3serve.Server
+	BackendRoutes func() map[int64]Route
 	// Limits is asked at every load; nil is DefaultLimits.
 	Limits func() Limits
 	Logger *slog.Logger

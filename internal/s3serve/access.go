@@ -2,8 +2,10 @@ package s3serve
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dorisgo/meta"
@@ -40,12 +42,27 @@ type Credential struct {
 
 // NewAccess describes a key for a table. The frontend's endpoint serves all objects; backends has
 // the endpoints of those that the client can reach by itself. Endpoints are URLs without a path.
+//
+// Without backends there is one credential. The answer to a refresh must be such a one: Iceberg
+// Java and Trino refuse more there.
 func NewAccess(k Key, table int64, frontend string, backends map[int64]string) Access {
-	a := Access{Config: k.properties(frontend), Credentials: []Credential{{Location(table), k.properties(frontend)}}}
+	// DuckDB takes each of several credentials for the table's location too. The slash makes this
+	// one the longest match for all objects that have no other.
+	whole := Location(table)
+	if len(backends) > 0 {
+		whole += "/"
+	}
+	a := Access{Config: k.properties(frontend), Credentials: []Credential{{whole, k.properties(frontend)}}}
 	for _, id := range slices.Sorted(maps.Keys(backends)) {
 		a.Credentials = append(a.Credentials, Credential{Path{Table: table, Node: BackendNode(id)}.String(), k.properties(backends[id])})
 	}
 	return a
+}
+
+// TakesOneCredential recognizes Iceberg Java 1.9, which fails to load a table that has several.
+// Releases before it ignore them, and later ones choose by prefix.
+func TakesOneCredential(r *http.Request) bool {
+	return strings.HasPrefix(r.Header.Get("X-Client-Version"), "Apache Iceberg 1.9.")
 }
 
 func (k Key) properties(endpoint string) map[string]string {

@@ -184,6 +184,8 @@ var rules = []Rule{
 	{"FE GET /api/_set_config", cluster, []Privilege{Admin}},
 	{"FE GET /api/show_proc", cluster, []Privilege{Admin, Node}},
 	{"FE GET /metrics", open, nil},
+	{"FE /dorisgo/", table, []Privilege{Select}}, // of the user whose key has signed
+	{"FE /dorisgo", table, []Privilege{Select}},
 	{"FE GET /debug/pprof/", cluster, []Privilege{Admin}},
 	{"FE GET /monitoring/{file}", open, nil},
 	{"FE GET /{$}", open, nil},
@@ -209,6 +211,8 @@ var rules = []Rule{
 	{"BE GET /api/orphans", cluster, []Privilege{Admin}},
 	{"BE GET /api/orphans/{partition}/{tablet}", cluster, []Privilege{Admin}},
 	{"BE DELETE /api/orphans/{partition}", cluster, []Privilege{Admin}},
+	{"BE /dorisgo/", table, []Privilege{Select}}, // of the user whose key has signed
+	{"BE /dorisgo", table, []Privilege{Select}},
 	{"BE GET /debug/pprof/", cluster, []Privilege{Admin}},
 	{"BE /", open, nil},
 }

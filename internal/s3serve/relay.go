@@ -1,0 +1,98 @@
+package s3serve
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/doriserr"
+	"dorisgo/rpc/objectpb"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	// relayService has a connection of its own, so that no commit waits behind a download.
+	relayService = "objects"
+	// relayWait bounds the wait for a piece from another node.
+	relayWait = 20 * time.Second
+)
+
+// Offer lets the frontends read a node's own objects. They have checked their clients' keys.
+func Offer(s *peer.Server, own Store) {
+	peer.HandleCalls(s, relayService, func(ctx context.Context, r *objectpb.ReadRequest) (proto.Message, error) {
+		reply, err := readPiece(ctx, own, r)
+		if errors.Is(err, fs.ErrNotExist) { // only kinds travel
+			err = doriserr.Wrap(doriserr.VersionGone, err, "cannot read %s", r.Url)
+		}
+		return reply, err
+	})
+}
+
+func readPiece(ctx context.Context, own Store, r *objectpb.ReadRequest) (*objectpb.ReadReply, error) {
+	p, ok := ParseURL(r.Url)
+	if !ok || r.Offset < 0 || r.Length < 0 || r.Length > pieceBytes {
+		return nil, doriserr.New(doriserr.Internal, "cannot read %d bytes at offset %d of %q", r.Length, r.Offset, r.Url)
+	}
+	o, err := own.Open(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	defer o.Close()
+	reply := &objectpb.ReadReply{Size: o.Size()}
+	if n := min(r.Length, reply.Size-r.Offset); n > 0 {
+		reply.Data = make([]byte, n)
+		err = readFull(o, reply.Data, r.Offset)
+	}
+	return reply, err
+}
+
+// OpenRemote opens an object that another node offers. It can be read while ctx lasts and that
+// node has it.
+func OpenRemote(ctx context.Context, pool *peer.Pool, node peer.Node, p Path) (Object, error) {
+	calls := pool.Calls(node, relayService)
+	o := &remote{read: func(offset, length int64) (*objectpb.ReadReply, error) {
+		ctx, cancel := context.WithTimeout(ctx, relayWait)
+		defer cancel()
+		reply := &objectpb.ReadReply{}
+		if err := calls.Call(ctx, &objectpb.ReadRequest{Url: p.String(), Offset: offset, Length: length}, reply); err != nil {
+			return nil, err
+		}
+		return reply, nil
+	}}
+	reply, err := o.read(0, 0)
+	if err != nil {
+		return nil, err
+	}
+	o.size = reply.Size
+	return o, nil
+}
+
+type remote struct {
+	read func(offset, length int64) (*objectpb.ReadReply, error)
+	size int64
+}
+
+// ReadAt implements Object.
+func (o *remote) ReadAt(b []byte, at int64) (n int, err error) {
+	for n < len(b) {
+		reply, err := o.read(at+int64(n), int64(min(len(b)-n, pieceBytes)))
+		if err != nil {
+			return n, err
+		}
+		if len(reply.Data) == 0 {
+			return n, io.EOF
+		}
+		n += copy(b[n:], reply.Data)
+	}
+	return n, nil
+}
+
+// Size implements Object.
+func (o *remote) Size() int64 { return o.size }
+
+// Close implements Object.
+func (o *remote) Close() error { return nil }
