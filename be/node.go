@@ -113,6 +113,7 @@ type Node struct {
 	executor         *exec.Executor
 	rpc              *peer.Server
 	http             *http.Server
+	s3               http.Handler
 	front            *health.Front
 	identity         identity
 	// term is that of the leader that registered this incarnation.
