@@ -237,6 +237,7 @@ func (f frontend) Health(context.Context) (h fehttp.Health, err error) {
 func (f frontend) Bootstrap(context.Context) (fehttp.Bootstrap, error) {
 	b := fehttp.Bootstrap{
 		Accepts: f.n.cfg.Pool.Self().Accepts, Ready: true, ReplayedJournalID: f.n.Raft.AppliedIndex(), QueryPort: port(f.n.cfg.MySQL), RPCPort: f.n.cfg.RPCPort, Version: f.n.cfg.Version,
+		FlightPort: port(f.n.cfg.Flight),
 	}
 	f.n.Raft.View(func(st *meta.State) { b.ClusterID = st.ClusterID() })
 	return b, nil

@@ -17,16 +17,19 @@ import (
 var MetricList metric.List
 
 var (
-	isLeader    = MetricList.Gauge("dorisgo_fe_is_leader", "0 or 1", "1 on the leader. The sum over all frontends is 1; 0 for more than a moment means that nothing can be committed.")
-	appliedAt   = MetricList.Gauge("dorisgo_fe_applied_index", "commands", "How far this frontend has followed the metadata. All frontends have nearly the same number; one that stays behind does not catch up.")
-	level       = MetricList.Gauge("dorisgo_fe_feature_level", "level", "What all nodes of the cluster know. It grows after an upgrade; builds that do not know it are refused from then on.")
-	snapshots   = MetricList.Counter("dorisgo_fe_snapshots_sent_total", "snapshots", "Snapshots of the metadata sent to another frontend, which was too far behind for the log. One that needs several in a row does not catch up.", "frontend")
-	connections = MetricList.Gauge("doris_fe_connection_total", "connections", "Open MySQL connections.")
-	again       = MetricList.Counter("dorisgo_fe_queries_planned_again_total", "queries", "Times that a query was started again with other replicas, because a backend failed.")
-	byKey       = MetricList.Counter("dorisgo_fe_short_circuit_queries_total", "queries", "SELECTs that were answered by key, past the planner and DuckDB.")
-	badRows     = MetricList.Counter("dorisgo_fe_insert_bad_rows_total", "rows", "Rows that INSERTs filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
-	unconverted = MetricList.Counter("dorisgo_fe_insert_unconverted_values_total", "values", "Values that INSERTs without `enable_insert_strict` stored as NULL or cut, because their columns could not hold them.")
-	alive       = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")
+	isLeader       = MetricList.Gauge("dorisgo_fe_is_leader", "0 or 1", "1 on the leader. The sum over all frontends is 1; 0 for more than a moment means that nothing can be committed.")
+	appliedAt      = MetricList.Gauge("dorisgo_fe_applied_index", "commands", "How far this frontend has followed the metadata. All frontends have nearly the same number; one that stays behind does not catch up.")
+	level          = MetricList.Gauge("dorisgo_fe_feature_level", "level", "What all nodes of the cluster know. It grows after an upgrade; builds that do not know it are refused from then on.")
+	snapshots      = MetricList.Counter("dorisgo_fe_snapshots_sent_total", "snapshots", "Snapshots of the metadata sent to another frontend, which was too far behind for the log. One that needs several in a row does not catch up.", "frontend")
+	connections    = MetricList.Gauge("doris_fe_connection_total", "connections", "Open MySQL connections.")
+	flightSessions = MetricList.Gauge("dorisgo_fe_flight_sessions", "sessions", "Open sessions of Arrow Flight SQL. They count as MySQL connections too.")
+	flightCalls    = MetricList.Counter("dorisgo_fe_flight_calls_total", "calls", "Calls of Arrow Flight SQL, by their gRPC status code.", "code")
+	flightBytes    = MetricList.Counter("dorisgo_fe_flight_sent_bytes_total", "bytes", "Record batches that the frontend has sent to clients of Arrow Flight SQL.")
+	again          = MetricList.Counter("dorisgo_fe_queries_planned_again_total", "queries", "Times that a query was started again with other replicas, because a backend failed.")
+	byKey          = MetricList.Counter("dorisgo_fe_short_circuit_queries_total", "queries", "SELECTs that were answered by key, past the planner and DuckDB.")
+	badRows        = MetricList.Counter("dorisgo_fe_insert_bad_rows_total", "rows", "Rows that INSERTs filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
+	unconverted    = MetricList.Counter("dorisgo_fe_insert_unconverted_values_total", "values", "Values that INSERTs without `enable_insert_strict` stored as NULL or cut, because their columns could not hold them.")
+	alive          = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")
 
 	undecided    = MetricList.Gauge("dorisgo_fe_undecided_txns", "transactions", "Transactions that are neither committed nor aborted: running loads, open groups, and loads in two phases that wait for their client.")
 	tokens       = MetricList.Gauge("dorisgo_fe_tokens", "tokens", "Tokens of loads that the cluster remembers. At group_commit_max_tokens it refuses new ones.")
@@ -79,6 +82,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		return 0
 	}
 	connections.Send(ch, float64(c.n.MySQL.Connections()))
+	c.n.collectFlight(ch)
 	isLeader.Send(ch, number(c.n.Raft.IsLeader()))
 	appliedAt.Send(ch, float64(c.n.Raft.AppliedIndex()))
 	s := c.n.sched.Stats()

@@ -42,7 +42,9 @@ type Place struct {
 	HTTP    net.Listener
 	// HTTPS is where TLS begins if enable_https is true, otherwise nil.
 	HTTPS net.Listener
-	Pool  *peer.Pool
+	// Flight is the listener of Arrow Flight SQL, or nil.
+	Flight net.Listener
+	Pool   *peer.Pool
 	// Heard is what gossip knows of clusters around, which ListenFirst waits for before
 	// a cluster is founded; NewCluster founds one in any case (member.Config).
 	Heard       func() (frontends []string, inUse string)

@@ -22,6 +22,7 @@ import (
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/exec"
+	"dorisgo/fe/flight"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
 	ferpc "dorisgo/fe/rpc"
@@ -79,12 +80,14 @@ type Config struct {
 
 // Node is one incarnation of a frontend.
 type Node struct {
-	cfg      Config
-	log      *slog.Logger
-	Raft     *raftfsm.Node
-	Exec     *exec.Server
-	Admin    *admin.Server
-	MySQL    *mysql.Server
+	cfg   Config
+	log   *slog.Logger
+	Raft  *raftfsm.Node
+	Exec  *exec.Server
+	Admin *admin.Server
+	MySQL *mysql.Server
+	// Flight is nil without a listener.
+	Flight   *flight.Server
 	Backends *backends.Backends
 
 	catalog      *access.Catalog
@@ -166,7 +169,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	members := member.New(member.Config{
 		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1),
-		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, Logger: n.log,
+		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: port(n.cfg.Flight), Logger: n.log,
 	})
 	n.members.Store(members)
 	close(known)
@@ -179,6 +182,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.run("MySQL", func() error { return n.MySQL.Serve(n.cfg.MySQL) })
+	if n.Flight != nil {
+		n.run("Arrow Flight SQL", func() error { return n.Flight.Serve(n.cfg.Flight) })
+	}
 	n.run("membership", func() error { return members.Run(n.ctx) })
 	n.wg.Go(n.followHints)
 	n.wg.Go(func() { n.prober().Run(n.ctx) })
@@ -282,6 +288,7 @@ func (n *Node) wire(members *member.Members) {
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL
+	n.Flight = n.newFlight()
 }
 
 // checks gives statements the comparison of replicas.
@@ -487,6 +494,11 @@ func (n *Node) StopClients(ctx context.Context) error {
 		n.log.Warn("cannot transfer leadership: the other frontends elect a leader", "err", err)
 	}
 	var errs []error
+	var flights sync.WaitGroup
+	defer flights.Wait()
+	if n.Flight != nil {
+		flights.Go(func() { n.Flight.Stop(ctx) })
+	}
 	if err := n.MySQL.Stop(ctx); err != nil {
 		errs = append(errs, fmt.Errorf("MySQL: %w", err))
 	}
@@ -512,6 +524,9 @@ func (n *Node) close() error {
 		cancel()
 		// The bounded stop came before; this one only closes what is left.
 		_ = n.MySQL.Stop(ctx)
+		if n.Flight != nil {
+			n.Flight.Stop(ctx)
+		}
 		errs = append(errs, n.Exec.Close())
 	}
 	if n.http != nil {

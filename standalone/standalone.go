@@ -30,6 +30,9 @@ type Config struct {
 	Host string
 	// Ports; 0 takes any free one.
 	MySQLPort, FEHTTPPort, BEHTTPPort int
+	// Flight opens FlightPort for Arrow Flight SQL. The frontend serves all results there.
+	Flight     bool
+	FlightPort int
 	// Audit takes the statements of clients; it may be nil.
 	Audit exec.Auditor
 	// AcceptLoss are UUIDs of directories whose loss is accepted.
@@ -59,6 +62,8 @@ type Ports struct {
 	MySQL  int `json:"mysql"`
 	FEHTTP int `json:"fe_http"`
 	BEHTTP int `json:"be_http"`
+	// Flight is 0 without Arrow Flight SQL.
+	Flight int `json:"flight,omitempty"`
 }
 
 // Standalone is a running FE and BE.
@@ -119,6 +124,13 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 		}
 	}
 	s.Ports = Ports{MySQL: portOf(my), FEHTTP: portOf(feHTTP), BEHTTP: portOf(beHTTP)}
+	var flight net.Listener
+	if cfg.Flight {
+		if flight, err = listen("Arrow Flight SQL", cfg.FlightPort); err != nil {
+			return nil, err
+		}
+		s.Ports.Flight = portOf(flight)
+	}
 
 	pipes := &peer.Pipes{}
 	tokens, err := trust.OpenTokens(cfg.FE.ClusterToken.Get(), cfg.FE.FileOf("cluster_token"), cfg.Logger)
@@ -137,7 +149,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	feListener, beListener := pipes.Listen(addr(feRPC)), pipes.Listen(addr(beRPC))
 	listeners = append(listeners, feListener, beListener)
 	s.FE, err = fe.New(ctx, cfg.FE, fe.Place{
-		Host: cfg.Host, RaftAddr: raftName, RaftListener: pipes.Listen(raftName), RPC: feListener, RPCPort: feRPC, MySQL: my, HTTP: feHTTP, HTTPS: feHTTPS,
+		Host: cfg.Host, RaftAddr: raftName, RaftListener: pipes.Listen(raftName), RPC: feListener, RPCPort: feRPC, MySQL: my, HTTP: feHTTP, HTTPS: feHTTPS, Flight: flight,
 		Pool: pool(), Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "fe"),
 	})
 	if err != nil {

@@ -82,6 +82,14 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if c.HTTPS.Get() {
 		httpsL = limited(open[4])
 	}
+	var flightL net.Listener
+	if c.FlightPort.Int() >= 0 {
+		l, err := listen(ctx, "Arrow Flight SQL (arrow_flight_sql_port)", c.ListenHost.Get(), c.FlightPort.Int())
+		if err != nil {
+			return err
+		}
+		open, flightL = append(open, l), limited(l)
+	}
 	seeds := c.GossipSeeds.List(",")
 	g, err := peers.gossip(gossip.FE, rpcL, c.GossipPort.Int(), seeds, log)
 	if err != nil {
@@ -98,7 +106,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	}
 	defer logClose(log, "the audit log", closeAudit)
 	n, err := fe.New(ctx, c, fe.Place{
-		Host: peers.host, RaftAddr: peers.address(raftL), RaftListener: raftL, RPC: rpcL, RPCPort: tcpPort(rpcL), MySQL: mysqlL, HTTP: httpL, HTTPS: httpsL,
+		Host: peers.host, RaftAddr: peers.address(raftL), RaftListener: raftL, RPC: rpcL, RPCPort: tcpPort(rpcL), MySQL: mysqlL, HTTP: httpL, HTTPS: httpsL, Flight: flightL,
 		Pool: pool, Heard: heard(g.Members), ListenFirst: listenFirst, NewCluster: newCluster,
 		Audit: auditor, Version: version.Version, Logger: log,
 	})

@@ -26,6 +26,7 @@ const defaultDataDir = "dorisgo-data"
 type standaloneFlags struct {
 	dir                 string
 	mysql, feHTTP, http int
+	flight              int
 	src                 *conf.Source
 	acceptLoss          []string
 	hints, greet        bool
@@ -33,10 +34,13 @@ type standaloneFlags struct {
 	opened *standalone.Ports
 }
 
-// ports are those of the flags that were given, and otherwise those of the keys.
+// ports are those of the flags that were given, and otherwise those of the keys. That of Flight is -1
+// if it stays closed.
 func (f *standaloneFlags) ports(cmd *cobra.Command, fc *conf.FE, bc *conf.BE) standalone.Ports {
 	if f.opened != nil {
-		return *f.opened
+		again := *f.opened
+		again.Flight = cmp.Or(again.Flight, -1)
+		return again
 	}
 	port := func(flag string, given int, key *conf.Int) int {
 		if cmd.Flags().Changed(flag) {
@@ -48,6 +52,7 @@ func (f *standaloneFlags) ports(cmd *cobra.Command, fc *conf.FE, bc *conf.BE) st
 		MySQL:  port("mysql-port", f.mysql, &fc.QueryPort),
 		FEHTTP: port("fe-http-port", f.feHTTP, &fc.HTTPPort),
 		BEHTTP: port("be-http-port", f.http, &bc.WebPort),
+		Flight: port("flight-port", f.flight, &fc.FlightPort),
 	}
 }
 
@@ -75,6 +80,7 @@ unless advertise_host names another address.`,
 	c.Flags().IntVar(&f.mysql, "mysql-port", 9030, "port of the MySQL protocol; 0 is any free one")
 	c.Flags().IntVar(&f.feHTTP, "fe-http-port", 8030, "port of the frontend's HTTP; 0 is any free one")
 	c.Flags().IntVar(&f.http, "be-http-port", 8040, "port of the backend's HTTP; 0 is any free one")
+	c.Flags().IntVar(&f.flight, "flight-port", -1, "port of Arrow Flight SQL; 0 is any free one, and -1 turns it off")
 	f.src = sourceFlags(c)
 	c.Flags().StringArrayVar(&f.acceptLoss, "accept-loss", nil, "UUID of a directory whose loss is accepted; may be repeated")
 	c.Flags().BoolVar(&f.hints, "hints", false, "print how to connect and what to try")
@@ -114,6 +120,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	ports := f.ports(cmd, fc, bc)
 	cfg := standalone.Config{
 		DataDir: dir, FE: fc, BE: bc, Host: host, MySQLPort: ports.MySQL, FEHTTPPort: ports.FEHTTP, BEHTTPPort: ports.BEHTTP,
+		Flight: ports.Flight >= 0, FlightPort: ports.Flight,
 		Audit: auditor, AcceptLoss: f.acceptLoss, Version: version.Version, Logger: log,
 	}
 	ctx := cmd.Context()

@@ -44,6 +44,9 @@ func greet(w io.Writer, dir, host string, p standalone.Ports) {
   SQL   %s
   Web   %s/ (user root, no password at first)
 `, version.Version, dir, sql, webAddress(host, p))
+	if p.Flight != 0 {
+		fmt.Fprintf(w, "  Arrow grpc://%s (Flight SQL)\n", net.JoinHostPort(reachable(host), strconv.Itoa(p.Flight)))
+	}
 }
 
 func printHints(w io.Writer, host, files string, p standalone.Ports) {

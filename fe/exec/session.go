@@ -127,6 +127,9 @@ func (s *Session) Status() mysql.Status {
 	return mysql.Status{Autocommit: s.vars.Autocommit(), InTransaction: s.txn != nil, NoBackslashEscapes: s.vars.NoBackslashEscapes()}
 }
 
+// User is the session's user, with its variables.
+func (s *Session) User() *access.User { return s.user }
+
 // DB implements mysql.Session.
 func (s *Session) DB() string { return s.vars.DB }
 

@@ -8,7 +8,6 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
 	"dorisgo/meta"
-	"dorisgo/query/duck"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
@@ -78,29 +77,13 @@ func (s *Session) translateStored(ctx context.Context, text string, env *transla
 	return s.translateTree(ctx, []byte(text), q, env)
 }
 
-// viewColumns asks the frontend's engine for the columns of a query over empty tables: the
-// translator does not know every type.
+// viewColumns are the columns of a view with a query.
 func (s *Session) viewColumns(ctx context.Context, tr *translate.Translated) ([]meta.Column, error) {
-	engine, err := s.srv.schema.open(s.srv)
-	if err != nil {
-		return nil, err
-	}
-	q := &duck.Query{SQL: "SELECT * FROM (" + tr.SQL + ") LIMIT 0"}
-	for _, c := range tr.Columns {
-		q.Types = append(q.Types, c.Type)
-	}
-	for _, ref := range tr.Tables {
-		q.Tables = append(q.Tables, duck.TableInput{Name: ref.Name, Columns: ref.Stored()})
-	}
-	types := q.Types
-	switch rows, err := engine.Query(ctx, q); {
-	case err == nil:
-		defer rows.Close()
-		types = value.Types(rows.Columns())
-	case doriserr.Is(err, doriserr.Analysis):
+	types, err := s.resultTypes(ctx, tr)
+	if doriserr.Is(err, doriserr.Analysis) {
 		// Not an error: a dump creates views over placeholders whose columns have no types yet.
 		s.user.Warn("the view cannot be read as its tables and views are now: " + err.Error())
-	default:
+	} else if err != nil {
 		return nil, err
 	}
 	columns := make([]meta.Column, len(types))

@@ -147,7 +147,9 @@ type Bootstrap struct {
 	ReplayedJournalID uint64
 	QueryPort         int
 	RPCPort           int
-	Version           string
+	// FlightPort is 0 without Arrow Flight SQL.
+	FlightPort int
+	Version    string
 }
 
 // BackendInfo is a BE in /api/backends.

@@ -89,8 +89,9 @@ func (s *Server) bootstrap(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		data.ReplayedJournalID, data.QueryPort, data.RPCPort, data.Version = b.ReplayedJournalID, b.QueryPort, b.RPCPort, b.Version
+		data.ArrowFlightSQLPort = b.FlightPort
 	} else if _, err := s.login(r); err == nil {
-		data.QueryPort = b.QueryPort
+		data.QueryPort, data.ArrowFlightSQLPort = b.QueryPort, b.FlightPort
 	}
 	ok(w, data)
 }

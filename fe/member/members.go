@@ -51,6 +51,8 @@ type Config struct {
 	Dial func(n peer.Node) (fepb.MembershipClient, error)
 	// Self is what this frontend registers with.
 	Self meta.Frontend
+	// FlightPort is its port of Arrow Flight SQL, 0 if it has none.
+	FlightPort int
 	// Seeds are addresses (host:port) of frontends of the cluster; a name may have
 	// several addresses. This one's may be among them.
 	Seeds []string
@@ -185,6 +187,7 @@ func (m *Members) dropped(id string) (dropped bool) {
 func (m *Members) self() *fepb.StatusReply {
 	return &fepb.StatusReply{
 		ServerId: m.cfg.Node.ID(), RaftAddr: m.cfg.Self.RaftAddr, RpcAddr: m.cfg.Self.RPCAddr, Applied: m.cfg.Node.AppliedIndex(), StartedMs: m.begun.UnixMilli(),
+		FlightPort: int32(m.cfg.FlightPort),
 	}
 }
 

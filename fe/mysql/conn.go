@@ -48,6 +48,8 @@ type conn struct {
 	// is what the client is told then.
 	closing  atomic.Bool
 	farewell atomic.Pointer[error]
+	// ending wakes the owner of a Local session, who has no socket to wait on.
+	ending chan struct{}
 
 	// count is the number of commands.
 	count  atomic.Uint64

@@ -24,7 +24,7 @@ type Login struct {
 
 // Local is a session for a caller in this process. It has no socket, but is otherwise a
 // connection like any other: it counts towards the limit, is in the process list and can be
-// killed. It belongs to one goroutine.
+// killed. It belongs to one goroutine at a time.
 type Local struct {
 	c *conn
 	// ctx is that of all its statements, and stop detaches it from the caller's.
@@ -60,6 +60,7 @@ func (s *Server) Run(ctx context.Context, who Login, sql string, w result.Writer
 // Open opens a session whose statements end with ctx. The caller closes it.
 func (s *Server) Open(ctx context.Context, who Login) (*Local, error) {
 	c := &conn{server: s, w: &wire{budget: &s.budget}, remote: who.Remote.String(), running: true, doing: proto.COM_QUERY, since: time.Now()}
+	c.ending = make(chan struct{}, 1)
 	c.ctx, c.cancel = context.WithCancel(s.ctx)
 	c.loggedIn(&login{user: who.User, db: who.DB})
 	c.count.Add(1)
@@ -101,6 +102,37 @@ func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 	c.session = session
 	return session.SetUser(ctx, who.User, who.DB)
 }
+
+// Command calls f as one command of a session that outlasts its caller's requests: the process
+// list shows the session asleep afterwards, and KILL QUERY ends this command alone. Its
+// statements end with ctx, as does the context that f gets.
+func (l *Local) Command(ctx context.Context, f func(context.Context) error) (err error) {
+	defer doriserr.Catch(l.c.server.opt.Logger, &err)
+	killed, err := l.c.enter(proto.COM_QUERY, nil)
+	if err != nil {
+		return doriserr.New(doriserr.Canceled, "the session is being closed")
+	}
+	defer l.c.leave()
+	l.c.count.Add(1)
+	var cancel context.CancelFunc
+	l.ctx, cancel = context.WithCancel(killed)
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	return f(l.ctx)
+}
+
+// Ending gets a value when KILL, Dismiss or Stop want the session closed, once its statement has ended.
+// Any goroutine may call it.
+func (l *Local) Ending() <-chan struct{} { return l.c.ending }
+
+// Closing reports whether the session runs no more statements. Any goroutine may call it.
+func (l *Local) Closing() bool { return l.c.closing.Load() }
+
+// Session is what the Handler has made.
+func (l *Local) Session() Session { return l.c.session }
+
+// Budget is the memory of all statements, for callers that hold results or texts beyond a command.
+func (s *Server) Budget() *Budget { return &s.budget }
 
 // Statements splits a script. Each statement is cut by the sql_mode that those before it left.
 func (l *Local) Statements(script string) iter.Seq[[]byte] {

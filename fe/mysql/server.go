@@ -325,10 +325,16 @@ func (s *Server) remove(c *conn) {
 	s.mu.Unlock()
 }
 
+func (c *conn) setClosing() {
+	if !c.closing.Swap(true) && c.ending != nil {
+		c.ending <- struct{}{}
+	}
+}
+
 // close ends the connection from any goroutine: its command's context ends
 // and its reads and writes fail.
 func (c *conn) close() {
-	c.closing.Store(true)
+	c.setClosing()
 	c.mu.Lock()
 	if c.nc != nil {
 		_ = c.nc.Close() // before its command ends by this: nothing more is sent
@@ -340,7 +346,7 @@ func (c *conn) close() {
 // finish ends the connection from any goroutine once its command is answered: it
 // wakes it from its wait for the next one.
 func (c *conn) finish() {
-	c.closing.Store(true)
+	c.setClosing()
 	c.mu.Lock()
 	if c.nc != nil {
 		_ = c.nc.SetReadDeadline(time.Unix(1, 0)) // a command at work has its own

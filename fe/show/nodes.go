@@ -167,7 +167,7 @@ func showFrontends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) 
 			}
 			host, raftPort, _ := net.SplitHostPort(f.RaftAddr) // either address may be empty
 			_, rpcPort, _ := net.SplitHostPort(f.RPCAddr)
-			r.Rows = append(r.Rows, []string{f.ID, cmp.Or(f.Host, host), raftPort, itoa(f.HTTPPort), itoa(f.MySQL), rpcPort, "-1", role,
+			r.Rows = append(r.Rows, []string{f.ID, cmp.Or(f.Host, host), raftPort, itoa(f.HTTPPort), itoa(f.MySQL), rpcPort, itoa(cmp.Or(seen.FlightPort, -1)), role,
 				strconv.FormatBool(f.ID == leader), st.ClusterID(), strconv.FormatBool(!f.Expected()), strconv.FormatBool(alive), journal, start, beat, strconv.FormatBool(!f.Observer), problem, nodeVersion(f.Version), yesNo(f.ID == s.Cluster.ID), live})
 		}
 	})

@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/fe/access"
+	"dorisgo/meta"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -20,6 +21,28 @@ type Schema struct {
 func (s *Server) Schema(user *access.User) Schema {
 	r := &request{s, user}
 	return Schema{r, r.visible()}
+}
+
+// Databases yields the names of the databases, each with its tables and views.
+func (sc Schema) Databases() iter.Seq2[string, []*meta.Table] {
+	return func(yield func(string, []*meta.Table) bool) {
+		for _, d := range sc.catalog.databases {
+			if !yield(d.name, d.tables) {
+				return
+			}
+		}
+	}
+}
+
+// Columns are those of a table that are not hidden, or those that a view has now.
+func (sc Schema) Columns(db string, t *meta.Table) []meta.Column {
+	return sc.s.retyped(db, t).Visible()
+}
+
+// TableType is the TABLE_TYPE of a table or view.
+func TableType(db string, t *meta.Table) string {
+	kind, _, _ := tableKind(db, t)
+	return kind
 }
 
 // schemaBlock is how many rows of a table are made at a time.

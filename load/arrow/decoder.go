@@ -173,7 +173,7 @@ func (d *Decoder) message() error {
 	meta.b = d.in.Bytes()[prefixBytes : prefixBytes+size] // the window may have moved
 	d.in.Advance(prefixBytes + len(meta.b) + len(body))
 	if err = d.apply(meta.root(), body); meta.damaged {
-		return damaged("the metadata of a message points outside itself")
+		return errMetadata
 	}
 	return err
 }
@@ -219,14 +219,10 @@ func (d *Decoder) peek(at, n int64) ([]byte, error) {
 }
 
 // apply makes a schema or a batch the current one.
-func (d *Decoder) apply(message table, body []byte) (err error) {
-	const slotVersion, slotHeaderType, slotHeader = 0, 1, 2
-	const schemaHeader, batchHeader = 1, 3
-	const version4, version5 = 3, 4
-	if v := message.number(slotVersion, 2, 0); v != version4 && v != version5 {
-		return doriserr.New(doriserr.Unsupported, "Arrow's metadata version V%d is not supported, only V4 and V5", v+1)
-	}
-	switch header, kind := message.child(slotHeader), message.number(slotHeaderType, 1, 0); {
+func (d *Decoder) apply(message table, body []byte) error {
+	header, kind, err := openMessage(message)
+	switch {
+	case err != nil:
 	case kind == schemaHeader:
 		if d.columns, err = readSchema(header); err != nil {
 			return err
@@ -240,7 +236,25 @@ func (d *Decoder) apply(message table, body []byte) (err error) {
 		d.row = 0
 		d.rows, err = readBatch(header, body, d.columns, &d.unpacker, d.in.MaxRow())
 	default:
-		err = damaged("a message is neither a schema nor a batch that follows one")
+		err = errMisplaced
 	}
 	return err
+}
+
+// The members of the union MessageHeader that are read.
+const schemaHeader, batchHeader = 1, 3
+
+var (
+	errMetadata  = damaged("the metadata of a message points outside itself")
+	errMisplaced = damaged("a message is neither a schema nor a batch that follows one")
+)
+
+// openMessage returns what a message is about, and which kind of header that is.
+func openMessage(message table) (header table, kind int64, _ error) {
+	const slotVersion, slotHeaderType, slotHeader = 0, 1, 2
+	const version4, version5 = 3, 4
+	if v := message.number(slotVersion, 2, 0); v != version4 && v != version5 {
+		return header, 0, doriserr.New(doriserr.Unsupported, "Arrow's metadata version V%d is not supported, only V4 and V5", v+1)
+	}
+	return message.child(slotHeader), message.number(slotHeaderType, 1, 0), nil
 }

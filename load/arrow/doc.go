@@ -7,5 +7,6 @@
 // is bounded by the input's longest row: for a message, for its unpacked buffers, and for the
 // text of a row. The tests write their bodies with that library.
 //
-// Start reading at decoder.go, then schema.go, batch.go and text.go.
+// Start reading at decoder.go, then schema.go, batch.go and text.go. parameters.go reads
+// the parameters of Flight SQL's prepared statements in the same way.
 package arrow

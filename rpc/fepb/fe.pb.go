@@ -462,6 +462,8 @@ type StatusReply struct {
 	// if this frontend has not asked it since it runs.
 	CallerTerm    uint64 `protobuf:"varint,15,opt,name=caller_term,json=callerTerm,proto3" json:"caller_term,omitempty"`
 	CallerApplied uint64 `protobuf:"varint,16,opt,name=caller_applied,json=callerApplied,proto3" json:"caller_applied,omitempty"`
+	// Its port of Arrow Flight SQL, 0 if it has none.
+	FlightPort    int32 `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -604,6 +606,13 @@ func (x *StatusReply) GetCallerTerm() uint64 {
 func (x *StatusReply) GetCallerApplied() uint64 {
 	if x != nil {
 		return x.CallerApplied
+	}
+	return 0
+}
+
+func (x *StatusReply) GetFlightPort() int32 {
+	if x != nil {
+		return x.FlightPort
 	}
 	return 0
 }
@@ -5343,7 +5352,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x12AddPartitionsReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\",\n" +
 	"\rStatusRequest\x12\x1b\n" +
-	"\tserver_id\x18\x01 \x01(\tR\bserverId\"\xd6\x03\n" +
+	"\tserver_id\x18\x01 \x01(\tR\bserverId\"\xf7\x03\n" +
 	"\vStatusReply\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x1d\n" +
 	"\n" +
@@ -5366,7 +5375,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"started_ms\x18\x0e \x01(\x03R\tstartedMs\x12\x1f\n" +
 	"\vcaller_term\x18\x0f \x01(\x04R\n" +
 	"callerTerm\x12%\n" +
-	"\x0ecaller_applied\x18\x10 \x01(\x04R\rcallerApplied\"I\n" +
+	"\x0ecaller_applied\x18\x10 \x01(\x04R\rcallerApplied\x12\x1f\n" +
+	"\vflight_port\x18\x11 \x01(\x05R\n" +
+	"flightPort\"I\n" +
 	"\x0ePromiseRequest\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x18\n" +

@@ -10,6 +10,9 @@ import (
 // SHOW statements.
 func Like(pattern, s string) bool { return like(strings.ToLower(pattern), strings.ToLower(s)) }
 
+// LikeExactly is Like where case matters.
+func LikeExactly(pattern, s string) bool { return like(pattern, s) }
+
 // like goes back only to the last %, hence takes at most len(p)*len(s) steps.
 func like(p, s string) bool {
 	var backP, backS string

@@ -1,0 +1,36 @@
+package fe
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dorisgo/fe/flight"
+	fehttp "dorisgo/fe/http"
+)
+
+// newFlight makes the server of Arrow Flight SQL, if it has a listener.
+func (n *Node) newFlight() *flight.Server {
+	if n.cfg.Flight == nil {
+		return nil
+	}
+	return flight.New(flight.Options{
+		Sessions: n.MySQL, MaxConnections: n.cfg.Protocol.MaxConnections, TLS: n.cfg.Protocol.TLS,
+		Authenticate: func(ctx context.Context, user, password string) error {
+			return frontend{n}.Authenticate(ctx, fehttp.Credentials{User: user, Password: password})
+		},
+		Show: n.show, Version: n.cfg.Version, Logger: n.log,
+	})
+}
+
+func (n *Node) collectFlight(ch chan<- prometheus.Metric) {
+	if n.Flight == nil {
+		return
+	}
+	stats := n.Flight.Stats()
+	flightSessions.Send(ch, float64(stats.Sessions))
+	flightBytes.Send(ch, float64(stats.SentBytes))
+	for code, calls := range stats.Calls {
+		flightCalls.Send(ch, float64(calls), code)
+	}
+}

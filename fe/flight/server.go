@@ -1,0 +1,226 @@
+package flight
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow/flight"
+	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
+	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
+	"dorisgo/fe/show"
+	"dorisgo/internal/retry"
+)
+
+// Limits of the transport.
+const (
+	maxMessageBytes = 64 << 20
+	maxHeaderBytes  = 32 << 10
+	// maxCalls is for one connection; further ones wait in the client.
+	maxCalls       = 256
+	connectTimeout = 10 * time.Second
+	// pingAfter is the silence after which a client has to show that it is still there.
+	pingAfter = 2 * time.Minute
+	// stopGrace is how long Stop waits for a client to come for its result.
+	stopGrace = 2 * time.Second
+)
+
+// Options are what a Server works with.
+type Options struct {
+	// Sessions opens the sessions, and MaxConnections is its limit; nil is none.
+	Sessions       *mysql.Server
+	MaxConnections func() int
+	// Authenticate refuses a wrong login.
+	Authenticate func(ctx context.Context, user, password string) error
+	// TLS, if set, lets clients encrypt. Sessions says whether they must.
+	TLS *tls.Config
+	// Show lists what a user sees of the catalog.
+	Show    *show.Server
+	Version string
+	Logger  *slog.Logger
+}
+
+// Server serves Arrow Flight SQL. It is safe for concurrent use.
+type Server struct {
+	opt  Options
+	grpc *grpc.Server
+	// ctx is the parent of every session's, and wg has the goroutines of sessions and statements.
+	ctx    context.Context
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+	sent   atomic.Int64
+
+	mu sync.Mutex
+	// sessions are by token, cursors by the handle in their ticket.
+	sessions map[string]*session
+	cursors  map[string]*cursor
+	calls    map[string]int64
+	stopping bool
+}
+
+// New makes a server. Serve starts it, Stop ends it.
+func New(opt Options) *Server {
+	s := &Server{opt: opt, sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.grpc = grpc.NewServer(
+		grpc.Creds(newTransport(opt.TLS)), grpc.StatsHandler(links{s}), grpc.StreamInterceptor(s.intercept), grpc.WaitForHandlers(true),
+		grpc.MaxRecvMsgSize(maxMessageBytes), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.MaxConcurrentStreams(maxCalls),
+		grpc.ConnectionTimeout(connectTimeout), grpc.WriteBufferSize(256<<10), grpc.SharedWriteBuffer(true),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: time.Minute}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
+	)
+	s.grpc.RegisterService(onlyStreams(pb.FlightService_ServiceDesc), &service{flightsql.NewFlightServer(newCommands(s)), s})
+	return s
+}
+
+// service has the calls that need their streams. Arrow's library deals the others out to commands.
+type service struct {
+	flight.FlightServer
+	srv *Server
+}
+
+// commands implements flightsql.Server. What it leaves to BaseServer is answered Unimplemented.
+type commands struct {
+	flightsql.BaseServer
+	srv *Server
+	// info has the numbers of what GetSqlInfo tells.
+	info []uint32
+}
+
+// onlyStreams declares unary methods as streams, which is the same on the wire. gRPC would read
+// their requests before an interceptor could refuse the caller.
+func onlyStreams(d grpc.ServiceDesc) *grpc.ServiceDesc {
+	d.Streams = slices.Clone(d.Streams)
+	for _, m := range d.Methods {
+		d.Streams = append(d.Streams, grpc.StreamDesc{StreamName: m.MethodName, ServerStreams: true, Handler: func(srv any, stream grpc.ServerStream) error {
+			reply, err := m.Handler(srv, stream.Context(), stream.RecvMsg, nil)
+			if err != nil {
+				return err
+			}
+			return stream.SendMsg(reply)
+		}})
+	}
+	d.Methods = nil
+	return &d
+}
+
+// intercept surrounds every call.
+func (s *Server) intercept(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+	err := toStatus(s.serveCall(srv, stream, handle))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.calls[status.Code(err).String()]++
+	return err
+}
+
+func (s *Server) serveCall(srv any, stream grpc.ServerStream, handle grpc.StreamHandler) (err error) {
+	defer doriserr.Catch(s.opt.Logger, &err)
+	who, err := s.identify(stream.Context())
+	if err != nil {
+		return err
+	}
+	return handle(srv, &call{stream, context.WithValue(stream.Context(), callerKey{}, who), &s.sent})
+}
+
+// call is the stream of a known caller.
+type call struct {
+	grpc.ServerStream
+	ctx  context.Context
+	sent *atomic.Int64
+}
+
+// Context implements grpc.ServerStream.
+func (c *call) Context() context.Context { return c.ctx }
+
+// SendMsg implements grpc.ServerStream.
+func (c *call) SendMsg(m any) error {
+	if data, ok := m.(*flight.FlightData); ok {
+		c.sent.Add(int64(sizeOf(data)))
+	}
+	return c.ServerStream.SendMsg(m)
+}
+
+// Serve accepts connections until Stop, which makes it return nil, or until the listener
+// fails. It owns l.
+func (s *Server) Serve(l net.Listener) error {
+	if err := s.grpc.Serve(l); !errors.Is(err, grpc.ErrServerStopped) {
+		return err
+	}
+	return nil
+}
+
+var errStopping = doriserr.New(doriserr.Stopping, "this frontend is stopping")
+
+// spawn runs f in a goroutine that Stop waits for, unless the server stops. s.mu is held.
+func (s *Server) spawn(f func()) error {
+	if s.stopping {
+		return errStopping
+	}
+	s.wg.Go(f)
+	return nil
+}
+
+// Stop refuses new sessions and queries, lets clients read the results that have begun, and
+// closes everything. When ctx ends first, statements are cancelled and connections cut.
+func (s *Server) Stop(ctx context.Context) {
+	s.mu.Lock()
+	s.stopping = true
+	s.mu.Unlock()
+	// A result takes two calls, and gRPC admits no new call once it drains.
+	for s.expectsReaders() && retry.Sleep(ctx, 10*time.Millisecond) {
+	}
+	drained := make(chan struct{})
+	go func() {
+		defer close(drained)
+		s.grpc.GracefulStop()
+	}()
+	select {
+	case <-drained:
+	case <-ctx.Done():
+	}
+	s.cancel()
+	s.grpc.Stop()
+	<-drained
+	s.wg.Wait()
+	for _, c := range s.openCursors() {
+		c.close()
+	}
+}
+
+func (s *Server) expectsReaders() bool {
+	return slices.ContainsFunc(s.openCursors(), (*cursor).expectsReader)
+}
+
+func (s *Server) openCursors() []*cursor {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Values(s.cursors))
+}
+
+// Stats are a Server's metrics.
+type Stats struct {
+	Sessions  int
+	SentBytes int64
+	// Calls are by the name of their status code.
+	Calls map[string]int64
+}
+
+// Stats returns the metrics.
+func (s *Server) Stats() Stats {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return Stats{Sessions: len(s.liveSessions()), SentBytes: s.sent.Load(), Calls: maps.Clone(s.calls)}
+}

@@ -1,0 +1,89 @@
+package flight
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"sync"
+
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/stats"
+)
+
+// transport takes connections with and without TLS on one port, as the MySQL port does.
+type transport struct {
+	credentials.TransportCredentials
+}
+
+func newTransport(c *tls.Config) credentials.TransportCredentials {
+	if c == nil {
+		return insecure.NewCredentials()
+	}
+	return transport{credentials.NewTLS(c)}
+}
+
+// ServerHandshake implements credentials.TransportCredentials. gRPC has set a deadline.
+func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	const tlsHandshake = 0x16 // HTTP/2 begins with "PRI"
+	c := &peeked{Conn: raw, first: make([]byte, 1)}
+	if _, err := io.ReadFull(raw, c.first); err != nil {
+		return nil, nil, err
+	}
+	if c.first[0] == tlsHandshake {
+		return t.TransportCredentials.ServerHandshake(c)
+	}
+	return insecure.NewCredentials().ServerHandshake(c)
+}
+
+// peeked is a connection whose first byte was read already.
+type peeked struct {
+	net.Conn
+	first []byte
+}
+
+func (c *peeked) Read(p []byte) (int, error) {
+	if len(c.first) == 0 {
+		return c.Conn.Read(p)
+	}
+	n := copy(p, c.first)
+	c.first = c.first[n:]
+	return n, nil
+}
+
+// link is a client's network connection.
+type link struct {
+	// gone is guarded by Server.mu.
+	gone bool
+
+	// mu is held while a session is opened, so that concurrent first calls share it.
+	mu sync.Mutex
+	// sessions are those of the users who send their password with every call.
+	sessions map[string]*session
+	// staleCookie named a session of whose end the client knows.
+	staleCookie string
+}
+
+type linkKey struct{}
+
+// links implements stats.Handler, which is how gRPC tells of connections.
+type links struct{ srv *Server }
+
+// TagConn implements stats.Handler.
+func (links) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
+	return context.WithValue(ctx, linkKey{}, &link{sessions: map[string]*session{}})
+}
+
+// HandleConn implements stats.Handler.
+func (h links) HandleConn(ctx context.Context, event stats.ConnStats) {
+	if _, ended := event.(*stats.ConnEnd); ended {
+		h.srv.disconnected(ctx.Value(linkKey{}).(*link))
+	}
+}
+
+// TagRPC implements stats.Handler.
+func (links) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+
+// HandleRPC implements stats.Handler.
+func (links) HandleRPC(context.Context, stats.RPCStats) {}
