@@ -34,6 +34,11 @@ func (n node) catalog(t testing.TB, credential string) *rest.Catalog {
 // result is the names of columns, and rows in the order of their texts.
 type result struct{ columns, rows []string }
 
+func (r result) sorted() result {
+	slices.Sort(r.rows)
+	return r
+}
+
 // differs describes the first difference from what is wanted, if there is one.
 func (r result) differs(want result) error {
 	if !slices.Equal(r.columns, want.columns) {
@@ -93,8 +98,7 @@ func scan(ctx context.Context, tbl *table.Table, opts ...table.ScanOption) (r re
 		}
 		batch.Release()
 	}
-	slices.Sort(r.rows)
-	return r, nil
+	return r.sorted(), nil
 }
 
 const timestampLayout = "2006-01-02 15:04:05.999999"
@@ -159,6 +163,5 @@ func selected(t testing.TB, db *sql.DB, query string) (r result) {
 		r.rows = append(r.rows, strings.Join(row, " "))
 	}
 	check(t, rows.Err())
-	slices.Sort(r.rows)
-	return r
+	return r.sorted()
 }

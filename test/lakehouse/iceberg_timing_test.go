@@ -1,0 +1,139 @@
+package lakehouse
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/apache/iceberg-go"
+	"github.com/apache/iceberg-go/catalog/rest"
+	"github.com/apache/iceberg-go/table"
+	"golang.org/x/sync/errgroup"
+)
+
+// eachModel runs a benchmark on a standalone's table d.t of each table model.
+func eachModel(b *testing.B, f func(b *testing.B, c *cluster, cat *rest.Catalog)) {
+	for _, model := range []string{"DUPLICATE", "UNIQUE", "AGGREGATE"} {
+		value := map[string]string{"AGGREGATE": "REPLACE"}[model]
+		b.Run(model, func(b *testing.B) {
+			c := startStandalone(b)
+			c.exec(b, fmt.Sprintf(`CREATE DATABASE d; CREATE TABLE d.t (k BIGINT, n INT %s, s VARCHAR(40) %[1]s) %s KEY(k)
+				DISTRIBUTED BY HASH(k) BUCKETS 4 PROPERTIES ("group_commit_interval_ms" = "auto")`, value, model))
+			f(b, c, c.leader.catalog(b, "root:"))
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+}
+
+// BenchmarkIcebergFreshness measures the time from the reply to an INSERT until iceberg-go has
+// loaded the table, planned a scan and read the row. The table has a million others.
+func BenchmarkIcebergFreshness(b *testing.B) {
+	eachModel(b, func(b *testing.B, c *cluster, cat *rest.Catalog) {
+		const rows = 1_000_000
+		c.exec(b, fmt.Sprintf(`INSERT INTO d.t SELECT number, number, md5(number) FROM numbers("number" = "%d")`, rows))
+		var ms []float64
+		for i := range int64(50 * b.N) {
+			c.exec(b, fmt.Sprintf("INSERT INTO d.t VALUES (%d, 0, 'new')", rows+i))
+			start := time.Now()
+			got, err := loadAndScan(b.Context(), cat, "d", "t", table.WithRowFilter(iceberg.EqualTo(iceberg.Reference("k"), rows+i)))
+			if check(b, err); len(got.rows) != 1 {
+				b.Fatalf("read %q", got.rows)
+			}
+			ms = append(ms, time.Since(start).Seconds()*1000)
+		}
+		b.ReportMetric(median(ms), "median-ms")
+		b.ReportMetric(slices.Max(ms), "max-ms")
+	})
+}
+
+// BenchmarkIcebergWriters measures what writers lose while a reader loads the table and plans a
+// scan every second. Rounds with and without it take turns, each on an empty table, and the loss
+// is the median over pairs of rounds.
+func BenchmarkIcebergWriters(b *testing.B) {
+	eachModel(b, func(b *testing.B, c *cluster, cat *rest.Catalog) {
+		db := c.leader.open(b, "d")
+		db.SetMaxIdleConns(writers)
+		var alone, beside, losses []float64
+		for pair := range 8 * b.N {
+			var rates [2]float64
+			for _, reads := range []int{pair % 2, 1 - pair%2} {
+				c.exec(b, "TRUNCATE TABLE d.t")
+				rates[reads] = writeRate(b, db, []*rest.Catalog{nil, cat}[reads])
+			}
+			alone, beside, losses = append(alone, rates[0]), append(beside, rates[1]), append(losses, 100-100*rates[1]/rates[0])
+		}
+		b.ReportMetric(median(alone), "alone-rows/s")
+		b.ReportMetric(median(beside), "beside-rows/s")
+		b.ReportMetric(median(losses), "loss-%")
+		b.ReportMetric(slices.Min(losses), "least-loss-%")
+		b.ReportMetric(slices.Max(losses), "most-loss-%")
+	})
+}
+
+const writers = 16
+
+// writeRate is the rows that become visible in a second, in INSERTs of 1,000 that join groups.
+// One key in ten is that of an earlier row. There is a reader unless cat is nil.
+func writeRate(b *testing.B, db *sql.DB, cat *rest.Catalog) float64 {
+	const batch, round = 1000, 5 * time.Second
+	var next, visible atomic.Int64
+	start := time.Now()
+	ctx, cancel := context.WithTimeout(b.Context(), round)
+	defer cancel()
+	g, ctx := errgroup.WithContext(ctx)
+	for range writers {
+		g.Go(func() error {
+			conn, err := db.Conn(b.Context())
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			_, err = conn.ExecContext(b.Context(), "SET group_commit = sync_mode")
+			for err == nil && ctx.Err() == nil {
+				_, err = conn.ExecContext(b.Context(), insert(next.Add(batch)-batch, batch))
+				visible.Add(batch)
+			}
+			return err
+		})
+	}
+	g.Go(func() error {
+		for tick := time.Tick(time.Second); cat != nil && ctx.Err() == nil; <-tick {
+			tbl, err := cat.LoadTable(b.Context(), table.Identifier{"d", "t"})
+			if err == nil {
+				_, err = tbl.Scan().PlanFiles(b.Context())
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	<-ctx.Done()
+	rate := float64(visible.Load()) / time.Since(start).Seconds()
+	check(b, g.Wait())
+	return rate
+}
+
+func insert(first, rows int64) string {
+	text := []byte("INSERT INTO t VALUES ")
+	for k := first; k < first+rows; k++ {
+		key := k
+		if k%10 == 0 {
+			key = k/20*10 + 1
+		}
+		text = strconv.AppendInt(append(text, '('), key, 10)
+		text = strconv.AppendInt(append(text, ','), k%1000, 10)
+		text = append(strconv.AppendInt(append(text, ",'row "...), k, 36), "'),"...)
+	}
+	return string(text[:len(text)-1])
+}
+
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	return (sorted[len(sorted)/2] + sorted[(len(sorted)-1)/2]) / 2
+}
