@@ -22,6 +22,7 @@ type Handle struct {
 
 	root     *root
 	path     string
+	retired  func() bool
 	release  func()
 	released atomic.Bool
 }
@@ -50,31 +51,87 @@ func (h *Handle) Release() {
 	}
 }
 
-// handle is for a file that the caller holds.
-func (t *tabletState) handle(rs *tablet.Rowset) *Handle {
+// Retired reports whether only handles keep the file, which later calls then do not return. It does
+// no I/O.
+func (h *Handle) Retired() bool { return h.root.err() != nil || h.retired() }
+
+// rowsetHandle is for a piece that is a rowset's file. It keeps a hard link, since a reference of
+// the rowset would also keep all that is merged with it, and all that comes of that.
+func (j *plainJob) rowsetHandle(p *piece) *Handle {
+	t, rs := j.state, p.sources[0]
+	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
+	h := &Handle{
+		Name: fmt.Sprintf("%d-%s-%08x%s", t.id, rs.ID, rs.FileChecksum, fileSuffix), Rows: rs.Rows, Bytes: rs.FileBytes,
+		root: t.root, path: t.root.file(t.id, rs.ID),
+	}
+	h.retired = func() bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return !rs.Live() || t.droppedMs != 0
+	}
+	if p.link == nil || !p.link.tryRef() {
+		p.link = j.link(h.path)
+	}
+	if p.link != nil {
+		h.path, h.release = p.link.path, p.link.unref
+		return h
+	}
 	held := []*tablet.Rowset{rs}
 	t.mu.Lock()
 	t.ref(held)
 	t.mu.Unlock()
-	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
-	return &Handle{
-		Name: fmt.Sprintf("%d-%s-%08x%s", t.id, rs.ID, rs.FileChecksum, fileSuffix), Rows: rs.Rows, Bytes: rs.FileBytes,
-		root: t.root, path: t.root.file(t.id, rs.ID), release: func() { t.unref(held) },
-	}
+	h.release = func() { t.unref(held) }
+	return h
 }
 
-// derivedFile is made of rowsets for PlainFiles. It has a random name, is never synced, and goes
-// with its last reference or with the next start.
+// link returns nil if the file system refuses it.
+func (j *plainJob) link(path string) *derivedFile {
+	f, err := j.newDerived()
+	if err != nil || j.e.fs.Link(path, f.path) != nil {
+		return nil
+	}
+	return f
+}
+
+// derivedFile is made of rowsets for PlainFiles, or is a link to one's file. It has a random name,
+// is never synced, and goes with its last reference or with the next start.
 type derivedFile struct {
+	// FileInfo is zero for a link.
 	FileInfo
 	root       *root
 	name, path string
 	refs       atomic.Int64
+	// pruned says that the cache has given it up.
+	pruned atomic.Bool
+}
+
+// newDerived names a file that is yet to be made, and gives the caller a reference of it.
+func (j *plainJob) newDerived() (*derivedFile, error) {
+	r := j.state.root
+	var id RowsetID
+	dir := r.fs.PathJoin(r.path, dirDerived)
+	if err := errors.Join(j.e.newID(&id), r.fs.MkdirAll(dir, 0o755)); err != nil {
+		return nil, err
+	}
+	f := &derivedFile{root: r, name: fmt.Sprintf("%d-%s%s", j.TabletID, id, fileSuffix)}
+	f.path = r.fs.PathJoin(dir, f.name)
+	f.refs.Store(1)
+	return f, nil
 }
 
 func (f *derivedFile) handle() *Handle {
 	f.refs.Add(1)
-	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, release: f.unref}
+	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, release: f.unref, retired: f.pruned.Load}
+}
+
+// tryRef reports false if the file is gone.
+func (f *derivedFile) tryRef() bool {
+	for n := f.refs.Load(); n > 0; n = f.refs.Load() {
+		if f.refs.CompareAndSwap(n, n+1) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f *derivedFile) unref() {
@@ -90,25 +147,20 @@ func diskSpace(bytes int64) int64 { return (bytes + 4095) &^ 4095 }
 // derive has write create a file of about so many bytes, and gives the cache a reference of it.
 func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)) (*derivedFile, error) {
 	r := j.state.root
-	var id RowsetID
-	if err := errors.Join(j.e.newID(&id), j.e.checkDerivedSpace(r, bytes)); err != nil {
+	if err := j.e.checkDerivedSpace(r, bytes); err != nil {
 		return nil, err
 	}
 	r.derivedBytes.Add(bytes)
 	defer r.derivedBytes.Add(-bytes)
-	dir := r.fs.PathJoin(r.path, dirDerived)
-	if err := r.fs.MkdirAll(dir, 0o755); err != nil {
+	f, err := j.newDerived()
+	if err != nil {
 		return nil, err
 	}
-	f := &derivedFile{root: r, name: fmt.Sprintf("%d-%s%s", j.TabletID, id, fileSuffix)}
-	f.path = r.fs.PathJoin(dir, f.name)
-	var err error
 	if f.FileInfo, err = write(f.path); err != nil {
 		r.unlink(f.path)
 		return nil, err
 	}
 	r.derivedBytes.Add(diskSpace(f.Bytes))
-	f.refs.Store(1)
 	j.derived = append(j.derived, f)
 	return f, nil
 }

@@ -265,6 +265,7 @@ func (c *plainCache) prune(e *Engine) {
 	}
 	c.derived = slices.DeleteFunc(c.derived, func(f *derivedFile) bool {
 		if !needed[f] {
+			f.pruned.Store(true)
 			f.unref()
 		}
 		return !needed[f]

@@ -20,8 +20,8 @@ import (
 type piece struct {
 	// sources are the rowsets whose rows it has, dead or not, in their order. Folded rows have none.
 	sources []*tablet.Rowset
-	// file is nil if it is the file of its one source.
-	file *derivedFile
+	// file is nil if it is the file of its one source. Handles then share link, which goes with them.
+	file, link *derivedFile
 	// columns are those of the file, and of summary.
 	columns  []value.Column
 	summary  parquet.Summary
@@ -232,7 +232,7 @@ func (j *plainJob) offer(p *piece, dead int64, positions iter.Seq[int64]) (err e
 	if p.file != nil {
 		f.Data = p.file.handle()
 	} else {
-		f.Data = j.state.handle(p.sources[0])
+		f.Data = j.rowsetHandle(p)
 	}
 	if dead > 0 && (p.deletes == nil || p.deletes.Rows != dead || p.prefix != j.req.URLPrefix) {
 		p.prefix = j.req.URLPrefix

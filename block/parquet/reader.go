@@ -107,6 +107,11 @@ func (b boundedLists) ReadList() (thrift.List, error) {
 	return l, err
 }
 
+// Discard is how the decoder skips a text. Without it, it would lose its place.
+func (b boundedLists) Discard(n int) (int, error) {
+	return b.BytesReader.(interface{ Discard(int) (int, error) }).Discard(n)
+}
+
 // check refuses a footer that names bytes that do not lie before end.
 func (r *Reader) check(end int64) error {
 	rows := int64(0)
