@@ -1,0 +1,68 @@
+package fe
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"dorisgo/doriserr"
+	fehttp "dorisgo/fe/http"
+	feiceberg "dorisgo/fe/iceberg"
+	"dorisgo/internal/s3serve"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+// askTime bounds another frontend's answer to a request to the Iceberg catalog.
+const askTime = 20 * time.Second
+
+// startIceberg starts the Iceberg catalog. Unless closed is empty, it refuses all for that reason.
+func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Grant) (s3serve.Access, error)) *feiceberg.Catalog {
+	n.iceberg = feiceberg.New(feiceberg.Config{
+		Catalog: n.catalog, Files: n.dispatch, Node: s3serve.FrontendNode(n.Raft.ID()), Secrets: n.cfg.Pool.Self().TicketKeys,
+		Access: access, AskOthers: n.askOthers, Audit: n.cfg.Audit, Logger: n.log,
+		Admit: func(r *http.Request) error {
+			if closed != "" {
+				return doriserr.New(doriserr.AccessDenied, "The Iceberg catalog is off: %s", closed)
+			}
+			if n.MySQL.CheckTransport(r.TLS != nil) != nil {
+				return doriserr.New(doriserr.AccessDenied, "require_secure_transport is true: the Iceberg catalog answers only by HTTPS (enable_https)")
+			}
+			return n.readiness.open()
+		},
+	})
+	n.s3.Offer(n.iceberg)
+	n.wg.Go(func() { n.iceberg.Run(n.ctx) })
+	return n.iceberg
+}
+
+// askOthers returns the first success with which another live frontend answers a request, or nil.
+// One of 0.2.0 answers Not Found.
+func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
+	var all []*meta.Frontend
+	n.Raft.View(func(st *meta.State) { all = st.Frontends() })
+	q := fehttp.Delegated(r)
+	q.Body = body
+	for _, f := range all {
+		if _, alive := n.members.Load().Seen(f.ID); !alive || f.ID == n.Raft.ID() {
+			continue
+		}
+		reply, err := n.ask(r.Context(), f, q)
+		if err != nil {
+			n.log.Warn("a frontend does not answer a request to the Iceberg catalog", "frontend", f.ID, "err", doriserr.FromStatus(err))
+		} else if reply.Status < http.StatusMultipleChoices {
+			return reply
+		}
+	}
+	return nil
+}
+
+func (n *Node) ask(ctx context.Context, f *meta.Frontend, q *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	fe, err := n.dial(f)
+	if err != nil {
+		return nil, err
+	}
+	return fe.Redirect(ctx, q)
+}

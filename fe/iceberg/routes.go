@@ -1,0 +1,162 @@
+package feiceberg
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"dorisgo/fe/exec"
+	"dorisgo/internal/iceberg"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+)
+
+const (
+	root = "/iceberg"
+	// maxBody leaves room for the names of columns beside the largest filter.
+	maxBody = 2 * iceberg.MaxFilterBytes
+	// requestTime bounds a request, of which most goes to backends that write files.
+	requestTime = 5 * time.Minute
+
+	namespacePath = "/namespaces/{namespace}"
+	tablePath     = namespacePath + "/tables/{table}"
+)
+
+// endpoint is an operation of the specification.
+type endpoint struct {
+	method, path string
+	handle       func(*Catalog, *call) (reply, error)
+	// audit, unless empty, is what the audit log calls it.
+	audit string
+}
+
+// offered are the endpoints that clients are told of.
+var offered = []endpoint{
+	{"GET", "/namespaces", (*Catalog).listNamespaces, ""},
+	{"GET", namespacePath, (*Catalog).loadNamespace, ""},
+	{"HEAD", namespacePath, (*Catalog).namespaceExists, ""},
+	{"GET", namespacePath + "/tables", (*Catalog).listTables, ""},
+	{"GET", tablePath, (*Catalog).loadTable, "ICEBERG LOAD"},
+	{"HEAD", tablePath, (*Catalog).tableExists, ""},
+	{"GET", tablePath + "/credentials", (*Catalog).loadCredentials, "ICEBERG CREDENTIALS"},
+	{"POST", tablePath + "/metrics", (*Catalog).reportMetrics, ""},
+	{"POST", tablePath + "/plan", (*Catalog).planScan, "ICEBERG PLAN"},
+	{"GET", tablePath + "/plan/{plan-id}", (*Catalog).fetchPlan, "ICEBERG FETCH PLAN"},
+	{"DELETE", tablePath + "/plan/{plan-id}", (*Catalog).cancelPlan, ""},
+	{"POST", tablePath + "/tasks", (*Catalog).fetchTasks, ""},
+}
+
+// unlisted are the others. Clients that do not heed the list look for views before tables.
+var unlisted = []endpoint{
+	{"GET", "/config", (*Catalog).config, ""},
+	{"GET", namespacePath + "/views", (*Catalog).listViews, ""},
+	{"GET", namespacePath + "/views/{view}", (*Catalog).loadView, ""},
+	{"POST", "/", (*Catalog).write, ""},
+	{"DELETE", "/", (*Catalog).write, ""},
+}
+
+func (c *Catalog) routes() (mux *http.ServeMux, listed []string) {
+	mux = http.NewServeMux()
+	for i, e := range append(offered[:len(offered):len(offered)], unlisted...) {
+		path := strings.Replace(e.path, "{plan-id}", "{plan}", 1) // a wildcard's name has no dash
+		mux.HandleFunc(e.method+" "+root+"/v1"+path, func(w http.ResponseWriter, r *http.Request) { c.serve(w, r, e) })
+		if i < len(offered) {
+			listed = append(listed, e.method+" /v1/{prefix}"+e.path)
+		}
+	}
+	mux.HandleFunc("POST "+root+"/v1/oauth/tokens", func(w http.ResponseWriter, r *http.Request) { c.send(w, c.issueToken(r)) })
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.serve(w, r, endpoint{handle: (*Catalog).unknown}) })
+	return mux, listed
+}
+
+// ServeHTTP implements http.Handler.
+func (c *Catalog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), requestTime)
+	defer cancel()
+	r = r.WithContext(ctx)
+	if r.Body != http.NoBody {
+		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+	}
+	c.mux.ServeHTTP(w, r)
+}
+
+// call is a request of a user who has logged in.
+type call struct {
+	*http.Request
+	user   *meta.User
+	rights priv.Rights
+}
+
+func (c *Catalog) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
+	start := time.Now()
+	user, err := c.login(r)
+	if err != nil {
+		c.send(w, c.failure(r, err))
+		return
+	}
+	answer, err := e.handle(c, &call{r, user, priv.Of(c.cfg.Catalog.Snapshot(), user.Name)})
+	// That this frontend lacks what another one is looking for is no refusal.
+	if e.audit != "" && c.cfg.Audit != nil && !(err != nil && r.Header.Get(passedOn) != "") {
+		db := r.PathValue("namespace")
+		c.cfg.Audit.Statement(&exec.AuditEntry{
+			Time: start, User: user.Name, DB: db, RemoteHost: remoteHost(r),
+			Statement: []byte(e.audit + " " + db + "." + r.PathValue("table")), Elapsed: time.Since(start), Err: err,
+		})
+	}
+	if err != nil {
+		answer = c.failure(r, err)
+	}
+	c.send(w, answer)
+}
+
+func remoteHost(r *http.Request) string {
+	host, _, _ := net.SplitHostPort(r.RemoteAddr)
+	return host
+}
+
+// body reads all that the client sends.
+func (q *call) body() ([]byte, error) {
+	b, err := io.ReadAll(q.Body)
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		return nil, badRequest.because("the request has more than %d bytes", maxBody)
+	} else if err != nil {
+		return nil, badRequest.because("cannot read the request: %v", err)
+	}
+	return b, nil
+}
+
+// config takes any warehouse: there is one, and some clients insist on naming it.
+func (c *Catalog) config(*call) (reply, error) {
+	return ok(object{"defaults": object{}, "overrides": object{}, "endpoints": c.endpoints}), nil
+}
+
+// write answers with the one refusal that the specification has for every change.
+func (c *Catalog) write(*call) (reply, error) {
+	return reply{}, forbidden.because("dorisgo's Iceberg catalog is read-only: change tables with SQL on the MySQL port, and write rows with INSERT or Stream Load")
+}
+
+func (c *Catalog) unknown(q *call) (reply, error) {
+	return reply{}, noEndpoint.because("the catalog has no endpoint %s %.200s. Its uri ends in %s, and it takes no prefix", q.Method, q.URL.Path, root)
+}
+
+// passedOn is a header of requests from another frontend, which go no further.
+const passedOn = "Dorisgo-Passed-On"
+
+// elsewhere has another frontend answer a request for something that this one does not have.
+// The error is the answer if none does.
+func (c *Catalog) elsewhere(q *call, body []byte, missing error) (reply, error) {
+	if q.Header.Get(passedOn) != "" {
+		return reply{}, missing
+	}
+	r := q.Clone(q.Context())
+	r.Header.Set(passedOn, "true")
+	answer := c.cfg.AskOthers(r, body)
+	if answer == nil {
+		return reply{}, missing
+	}
+	return reply{status: int(answer.Status), body: encoded(answer.Body)}, nil
+}

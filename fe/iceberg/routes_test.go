@@ -1,0 +1,193 @@
+package feiceberg
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/internal/iceberg"
+	"dorisgo/meta"
+)
+
+var update = flag.Bool("update", false, "write golden files anew")
+
+// TestExchanges sends the requests of a file, by turns to both frontends, and demands its replies.
+func TestExchanges(t *testing.T) {
+	const name = "testdata/exchanges.txt"
+	want, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stems, plans := regexp.MustCompile(`/fe[ab]/[a-z2-7]{26}`), regexp.MustCompile(`\d+-[A-Z2-7]{26}`)
+	var out strings.Builder
+	synctest.Test(t, func(t *testing.T) {
+		w, plan := newWorld(t), ""
+		w.a.pageFiles, w.b.pageFiles = 2, 2
+		for line := range strings.Lines(string(want)) {
+			if !strings.HasPrefix(line, "< ") {
+				out.WriteString(line)
+			}
+			if request, ok := strings.CutPrefix(strings.TrimSpace(line), "> "); ok {
+				f := append(strings.SplitN(strings.ReplaceAll(request, "PLAN", plan), " ", 4), "")
+				w.a, w.b = w.b, w.a
+				got := ask(w.a, f[0], f[1], f[2], f[3])
+				body := stems.ReplaceAllString(got.Body.String(), "/fe/NAME")
+				if id := plans.FindString(body); id != "" {
+					plan = id
+				}
+				if f[1] == "HEAD" { // a real server drops it
+					body = ""
+				}
+				fmt.Fprintln(&out, strings.TrimSpace(fmt.Sprint("< ", got.Code, " ", plans.ReplaceAllString(body, "PLAN"))))
+			}
+		}
+	})
+	if *update {
+		if err := os.WriteFile(name, []byte(out.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	lines := strings.Split(string(want), "\n")
+	for i, got := range strings.Split(out.String(), "\n") {
+		if i >= len(lines) || got != lines[i] {
+			t.Fatalf("%s:%d differs; -update would write\n%s", name, i+1, got)
+		}
+	}
+}
+
+func TestEveryEndpointChecksTheUser(t *testing.T) {
+	w := newWorld(t)
+	names := strings.NewReplacer("{namespace}", "shop", "{table}", "orders", "{view}", "v", "{plan-id}", "1-A")
+	for _, e := range slices.Concat(offered, unlisted) {
+		path := "/v1" + names.Replace(e.path)
+		wantStatus(t, path, ask(w.a, "-", e.method, path, "{}"), 401)
+		if strings.Contains(e.path, "{table}") {
+			wantStatus(t, path, ask(w.a, "loader", e.method, path, "{}"), 403)
+		}
+		if strings.Contains(e.path, "{namespace}") {
+			hidden := ask(w.a, "nobody", e.method, path, "{}")
+			missing := ask(w.a, "nobody", e.method, strings.Replace(path, "shop", "ship", 1), "{}")
+			if hidden.Code != 404 || hidden.Body.String() != strings.Replace(missing.Body.String(), "ship", "shop", 1) {
+				t.Errorf("%s %s: %s of what is hidden, %s of what is not there", e.method, path, hidden.Body, missing.Body)
+			}
+		}
+	}
+	if len(w.pins) > 0 {
+		t.Errorf("pinned: %v", w.pins)
+	}
+}
+
+func TestTokens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		issue := func(user, form string) string {
+			return decoded[map[string]any](t, ask(w.a, user, "POST", "/v1/oauth/tokens", form))["access_token"].(string)
+		}
+		use := func(what, token string, status int) {
+			t.Helper()
+			wantStatus(t, what, ask(w.b, "-", "HEAD", ordersT, "", "Authorization", "Bearer "+token), status)
+		}
+		exchange := func(token string) string {
+			return url.Values{"grant_type": {exchangeGrant}, "subject_token": {token}, "subject_token_type": {accessToken}}.Encode()
+		}
+		first := issue("reader", "grant_type=client_credentials")
+		use("on another frontend", first, 204)
+		use("under another name", first[:strings.LastIndex(first, "-")]+"-cm9vdA", 401)
+		use("with a later time", strings.Replace(first, "dorisgo-", "dorisgo-1", 1), 401)
+
+		time.Sleep(tokenLifetime - time.Second)
+		second := issue("-", exchange(first))
+		time.Sleep(time.Second)
+		use("expired", first, 401)
+		use("exchanged", second, 204)
+		wantStatus(t, "exchange of an expired one", ask(w.a, "-", "POST", "/v1/oauth/tokens", exchange(first)), 400)
+		use("exchanged with the credential", issue("reader", exchange(first)), 204)
+
+		w.secrets = [][]byte{[]byte("next"), w.secrets[0]}
+		use("while the cluster's token is being changed", second, 204)
+		w.secrets = w.secrets[:1]
+		use("after that", second, 401)
+
+		third := issue("reader", "grant_type=client_credentials")
+		w.do(&meta.SetGrants{Name: "reader", Grant: w.state.User("reader").Grants[0], Change: meta.RevokePrivileges})
+		use("without the privilege", third, 404)
+		w.do(&meta.SetPassword{Name: "reader"})
+		use("after a new password", third, 401)
+	})
+}
+
+func TestBasicLoginMayBeEncoded(t *testing.T) {
+	passwords["encoded"] = url.QueryEscape(passwords["reader"])
+	defer delete(passwords, "encoded")
+	w := newWorld(t)
+	u := *w.state.User("reader")
+	u.Name = "encoded"
+	w.do(&meta.CreateUser{User: u})
+	wantStatus(t, "for a token", ask(w.a, "encoded", "POST", "/v1/oauth/tokens", "grant_type=client_credentials"), 200)
+	wantStatus(t, "elsewhere", ask(w.a, "encoded", "GET", "/v1/config", ""), 401)
+}
+
+func TestFailures(t *testing.T) {
+	w := newWorld(t)
+	for err, status := range map[error]int{
+		doriserr.New(doriserr.Unsupported, "why"): 400, doriserr.New(doriserr.UnknownTable, "why"): 404,
+		doriserr.New(doriserr.ExceededLimit, "why"): 503, doriserr.New(doriserr.NoBackend, "why"): 503, errors.New("why"): 500,
+	} {
+		w.broken = err
+		if got := ask(w.a, "root", "GET", ordersT, ""); got.Code != status || !strings.Contains(got.Body.String(), `"why"`) {
+			t.Errorf("%v: %d %s", doriserr.KindOf(err), got.Code, got.Body)
+		}
+	}
+	w.broken = nil
+	wantStatus(t, "a large body", ask(w.a, "root", "POST", ordersT+"/plan", "{"+strings.Repeat(" ", maxBody)+"}"), 400)
+	wantStatus(t, "a large filter", ask(w.a, "root", "POST", ordersT+"/plan", `{"filter":"`+strings.Repeat("a", iceberg.MaxFilterBytes)+`"}`), 400)
+	const form = "grant_type=client_credentials&scope="
+	wantStatus(t, "a large form", ask(w.a, "root", "POST", "/v1/oauth/tokens", form+strings.Repeat("a", maxForm)), 400)
+	for kind, statuses := range map[doriserr.Kind][2]int{doriserr.AccessDenied: {403, 400}, doriserr.NotCurrent: {503, 503}} {
+		w.closed = doriserr.New(kind, "closed")
+		wantStatus(t, kind.String(), ask(w.a, "root", "GET", "/v1/config", ""), statuses[0])
+		wantStatus(t, kind.String(), ask(w.a, "root", "POST", "/v1/oauth/tokens", form), statuses[1])
+	}
+	if s := w.a.Stats(); s != (Stats{Refused: 7, Failed: 5}) {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestAudit(t *testing.T) {
+	w := newWorld(t)
+	ask(w.a, "reader", "GET", ordersT, "")
+	ask(w.a, "loader", "GET", ordersT, "")
+	ask(w.a, "reader", "GET", "/v1/namespaces", "")
+	ask(w.a, "reader", "POST", ordersT+"/plan", `{"snapshot-id":1}`)
+	want := []string{"reader ICEBERG LOAD shop.orders true", "loader ICEBERG LOAD shop.orders false", "reader ICEBERG PLAN shop.orders false"}
+	if !slices.Equal(w.audited, want) {
+		t.Errorf("%q", w.audited)
+	}
+}
+
+// FuzzRequests demands that nothing a client sends is taken for a failure of the catalog.
+func FuzzRequests(f *testing.F) {
+	f.Add("dorisgo-1-00-cm9vdA", "planId=1-A&table-id=5&pageToken=&pageSize=1", `{"plan-task":"1-A.1","select":["k"],"filter":true}`)
+	w := newWorld(f)
+	f.Fuzz(func(t *testing.T, token, query, body string) {
+		if u, err := holderOf(token, w.secrets, w.state); err == nil {
+			t.Errorf("%q logs in as %s", token, u.Name)
+		}
+		values, _ := url.ParseQuery(query)
+		for _, r := range [][2]string{{"GET", "/v1/namespaces"}, {"GET", ordersT + "/credentials"}, {"POST", ordersT + "/plan"}, {"POST", ordersT + "/tasks"}, {"POST", "/v1/oauth/tokens"}} {
+			if got := ask(w.a, "reader", r[0], r[1]+"?"+values.Encode(), body); got.Code >= 500 {
+				t.Errorf("%s: %d %s", r, got.Code, got.Body)
+			}
+		}
+	})
+}

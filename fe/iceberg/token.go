@@ -1,0 +1,50 @@
+package feiceberg
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+)
+
+// tokenLifetime is how long a token stands for a login.
+const tokenLifetime = time.Hour
+
+// newToken makes a bearer token. It grants no privilege, and its signature covers the hashes of
+// the password, so that it is void once that changes. It has no dots, lest it pass for a JWT.
+func newToken(secret []byte, u *meta.User, until int64) string {
+	m := hmac.New(sha256.New, secret)
+	fmt.Fprintf(m, "iceberg %d %q %x %x", until, u.Name, u.NativeHash, u.SHA2Hash)
+	return fmt.Sprintf("dorisgo-%d-%x-%s", until, m.Sum(nil)[:16], base64.RawURLEncoding.EncodeToString([]byte(u.Name)))
+}
+
+// holderOf returns the user of a token that one of the secrets has signed.
+func holderOf(token string, secrets [][]byte, accounts priv.Accounts) (*meta.User, error) {
+	invalid := notAuthorized.because("the token is not one of this cluster's, or its user's password has changed: get a new one from %s/v1/oauth/tokens", root)
+	parts := strings.SplitN(token, "-", 4)
+	if len(parts) != 4 {
+		return nil, invalid
+	}
+	until, badTime := strconv.ParseInt(parts[1], 10, 64)
+	name, badName := base64.RawURLEncoding.DecodeString(parts[3])
+	u := accounts.User(string(name))
+	if badTime != nil || badName != nil || u == nil {
+		return nil, invalid
+	}
+	for _, secret := range secrets {
+		if !hmac.Equal([]byte(token), []byte(newToken(secret, u, until))) {
+			continue
+		}
+		if time.Now().Unix() >= until {
+			return nil, notAuthorized.because("the token has expired: get a new one from %s/v1/oauth/tokens", root)
+		}
+		return u, nil
+	}
+	return nil, invalid
+}
