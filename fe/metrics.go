@@ -31,6 +31,9 @@ var (
 	unconverted    = MetricList.Counter("dorisgo_fe_insert_unconverted_values_total", "values", "Values that INSERTs without `enable_insert_strict` stored as NULL or cut, because their columns could not hold them.")
 	alive          = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")
 
+	icebergRequests = MetricList.Counter("dorisgo_fe_iceberg_requests_total", "requests", "Requests to the Iceberg catalog, by result: served, refused (4xx) or failed (5xx).", "result")
+	icebergBytes    = MetricList.Gauge("dorisgo_fe_iceberg_snapshot_bytes", "bytes", "Memory of its snapshots. Above 128 MB idle ones go before their pins expire.")
+
 	undecided    = MetricList.Gauge("dorisgo_fe_undecided_txns", "transactions", "Transactions that are neither committed nor aborted: running loads, open groups, and loads in two phases that wait for their client.")
 	tokens       = MetricList.Gauge("dorisgo_fe_tokens", "tokens", "Tokens of loads that the cluster remembers. At group_commit_max_tokens it refuses new ones.")
 	reusedTokens = MetricList.Gauge("dorisgo_fe_reused_tokens", "tokens", "Those of them under which different rows were stored. Above 0, a client reuses tokens.")
@@ -117,6 +120,13 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	badRows.Send(ch, float64(c.n.Exec.BadRows.Kept.Load()), "kept")
 	badRows.Send(ch, float64(c.n.Exec.BadRows.Omitted.Load()), "omitted")
 	unconverted.Send(ch, float64(c.n.Exec.Unconverted.Load()))
+	if c.n.iceberg != nil {
+		s := c.n.iceberg.Stats()
+		icebergRequests.Send(ch, float64(s.Served), "served")
+		icebergRequests.Send(ch, float64(s.Refused), "refused")
+		icebergRequests.Send(ch, float64(s.Failed), "failed")
+		icebergBytes.Send(ch, float64(s.Bytes))
+	}
 	c.n.Raft.View(func(st *meta.State) {
 		level.Send(ch, float64(st.FeatureLevel()))
 		for _, b := range st.Backends() {

@@ -19,6 +19,7 @@ import (
 	"dorisgo/fe/tabletsched"
 	"dorisgo/internal/machine"
 	"dorisgo/internal/profiles"
+	"dorisgo/internal/s3serve"
 	"dorisgo/internal/trust"
 	"dorisgo/meta/priv"
 	"dorisgo/query/duck"
@@ -163,6 +164,8 @@ func protocol(c *conf.FE, log *slog.Logger) (mysql.Options, error) {
 	return o, nil
 }
 
+const onlyByCert = "ssl_force_client_auth demands a certificate, which only the MySQL port checks"
+
 // newHTTP makes the HTTP server by its keys.
 func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
@@ -179,7 +182,7 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 		if !c.HTTPQuery.Get() {
 			o.NoSQL = "enable_sql_over_http is false"
 		} else if needsCert {
-			o.NoSQL = "ssl_force_client_auth demands a certificate, which only the MySQL port checks"
+			o.NoSQL = onlyByCert
 		}
 		o.Limits = func() fehttp.Limits {
 			l := fehttp.DefaultLimits()
@@ -187,7 +190,16 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 			l.RedirectPolicy, l.DrainBytes, l.DrainIdle = c.RedirectPolicy.Get(), c.DrainBytes.Get(), c.DrainIdle.Millis()
 			return l
 		}
-		return fehttp.New(o), nil
+		closed := ""
+		if !c.Iceberg.Get() {
+			closed = "enable_iceberg_catalog is false"
+		} else if needsCert {
+			closed = onlyByCert
+		}
+		var s *fehttp.Server
+		o.Iceberg = n.startIceberg(closed, func(r *http.Request, g s3serve.Grant) (s3serve.Access, error) { return s.S3Access(r, g) })
+		s = fehttp.New(o)
+		return s, nil
 	}
 }
 

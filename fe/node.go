@@ -23,6 +23,7 @@ import (
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/exec"
 	"dorisgo/fe/flight"
+	feiceberg "dorisgo/fe/iceberg"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
 	ferpc "dorisgo/fe/rpc"
@@ -109,6 +110,7 @@ type Node struct {
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
 	s3           *objects
+	iceberg      *feiceberg.Catalog // from when HTTP opens
 
 	ctx    context.Context
 	cancel context.CancelFunc

@@ -44,13 +44,7 @@ func (s *Server) delegate(w http.ResponseWriter, r *http.Request, db, table stri
 	if !asksForGroup(header, &t.Props) {
 		return false
 	}
-	q := &fepb.RedirectRequest{Method: r.Method, Uri: r.RequestURI, Host: r.Host, RemoteAddr: r.RemoteAddr, Tls: r.TLS != nil}
-	for name, values := range r.Header {
-		for _, v := range values {
-			q.Headers = append(q.Headers, &fepb.Header{Name: name, Value: v})
-		}
-	}
-	reply, ok := s.o.Frontend.Redirect(r.Context(), q)
+	reply, ok := s.o.Frontend.Redirect(r.Context(), Delegated(r))
 	if !ok {
 		return false
 	}
@@ -62,9 +56,20 @@ func (s *Server) delegate(w http.ResponseWriter, r *http.Request, db, table stri
 	return true
 }
 
-// Redirect answers a Stream Load that another frontend got. Its body stays there.
+// Delegated is a request, without its body, as another frontend takes it.
+func Delegated(r *http.Request) *fepb.RedirectRequest {
+	q := &fepb.RedirectRequest{Method: r.Method, Uri: r.RequestURI, Host: r.Host, RemoteAddr: r.RemoteAddr, Tls: r.TLS != nil}
+	for name, values := range r.Header {
+		for _, v := range values {
+			q.Headers = append(q.Headers, &fepb.Header{Name: name, Value: v})
+		}
+	}
+	return q
+}
+
+// Redirect answers a request that another frontend got.
 func Redirect(ctx context.Context, h http.Handler, q *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
-	r, err := http.NewRequestWithContext(context.WithValue(ctx, delegated{}, true), q.Method, target(q.Uri), http.NoBody)
+	r, err := http.NewRequestWithContext(context.WithValue(ctx, delegated{}, true), q.Method, target(q.Uri), bytes.NewReader(q.Body))
 	if err != nil {
 		return nil, err
 	}

@@ -127,6 +127,7 @@ var paths = []path{
 		Example: "/api/bootstrap",
 		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},
+	{route.Doc{Pattern: "/iceberg/", Does: "The read-only Iceberg REST catalog, with the replies and statuses of its specification."}, (*Server).iceberg, true},
 	{route.Doc{Pattern: "/dorisgo/", Does: "The files of Iceberg tables, by S3's GET and HEAD with a key from the catalog. Those of other nodes are relayed."}, (*Server).s3, true},
 	{route.Doc{Pattern: "/dorisgo"}, (*Server).s3, true},
 	{route.Doc{Pattern: "GET /metrics", Does: "All [metrics](metrics.md), for Prometheus."}, (*Server).metrics, false},

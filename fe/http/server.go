@@ -31,6 +31,8 @@ type Options struct {
 	// all backends, by id.
 	S3            *s3serve.Server
 	BackendRoutes func() map[int64]Route
+	// Iceberg answers the paths below /iceberg/; nil is Not Found.
+	Iceberg http.Handler
 	// Limits is asked at every load; nil is DefaultLimits.
 	Limits func() Limits
 	Logger *slog.Logger

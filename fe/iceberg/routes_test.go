@@ -31,15 +31,16 @@ func TestExchanges(t *testing.T) {
 	var out strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		w, plan := newWorld(t), ""
-		w.a.pageFiles, w.b.pageFiles = 2, 2
+		now, next := w.a, w.b
+		now.pageFiles, next.pageFiles = 2, 2
 		for line := range strings.Lines(string(want)) {
 			if !strings.HasPrefix(line, "< ") {
 				out.WriteString(line)
 			}
 			if request, ok := strings.CutPrefix(strings.TrimSpace(line), "> "); ok {
 				f := append(strings.SplitN(strings.ReplaceAll(request, "PLAN", plan), " ", 4), "")
-				w.a, w.b = w.b, w.a
-				got := ask(w.a, f[0], f[1], f[2], f[3])
+				now, next = next, now
+				got := ask(now, f[0], f[1], f[2], f[3])
 				body := stems.ReplaceAllString(got.Body.String(), "/fe/NAME")
 				if id := plans.FindString(body); id != "" {
 					plan = id
@@ -119,7 +120,7 @@ func TestTokens(t *testing.T) {
 		use("after that", second, 401)
 
 		third := issue("reader", "grant_type=client_credentials")
-		w.do(&meta.SetGrants{Name: "reader", Grant: w.state.User("reader").Grants[0], Change: meta.RevokePrivileges})
+		w.do(&meta.SetGrants{Name: "reader", Grant: w.state.User("reader").Grants[0], Change: meta.GrantRemove})
 		use("without the privilege", third, 404)
 		w.do(&meta.SetPassword{Name: "reader"})
 		use("after a new password", third, 401)
@@ -158,7 +159,7 @@ func TestFailures(t *testing.T) {
 		wantStatus(t, kind.String(), ask(w.a, "root", "GET", "/v1/config", ""), statuses[0])
 		wantStatus(t, kind.String(), ask(w.a, "root", "POST", "/v1/oauth/tokens", form), statuses[1])
 	}
-	if s := w.a.Stats(); s != (Stats{Refused: 7, Failed: 5}) {
+	if s := w.a.Stats(); s.Served != 0 || s.Refused != 7 || s.Failed != 5 {
 		t.Errorf("%+v", s)
 	}
 }

@@ -69,7 +69,7 @@ func newWorld(t testing.TB) *world {
 	for _, name := range [][2]string{{"shop", "Orders"}, {"shop", "prices"}, {"Läden", "商品-1"}, {"secret", "t"}} {
 		w.createTable(name[0], name[1])
 	}
-	w.do(&meta.PutView{DB: "shop", View: &meta.Table{Name: "v", Columns: w.state.Table(w.orders).Columns, View: &meta.View{Query: "SELECT 1, 2"}}})
+	w.do(&meta.PutView{DB: "shop", View: &meta.Table{Name: "v", Columns: w.state.Table(w.orders).Columns, View: &meta.View{Query: "SELECT 1, 2", Outputs: []string{"", ""}}}})
 	for name, grants := range map[string][]meta.Grant{
 		"reader": {{Scope: meta.Scope{DB: "shop", Table: "orders"}, Privileges: []string{string(priv.Select)}}},
 		"loader": {{Scope: meta.Scope{DB: "shop"}, Privileges: []string{string(priv.Load)}}},

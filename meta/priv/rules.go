@@ -183,6 +183,7 @@ var rules = []Rule{
 	{"FE GET /api/check_decommission", cluster, []Privilege{Admin, Node}},
 	{"FE GET /api/_set_config", cluster, []Privilege{Admin}},
 	{"FE GET /api/show_proc", cluster, []Privilege{Admin, Node}},
+	{"FE /iceberg/", login, nil}, // and SELECT on the tables that it lists and loads
 	{"FE GET /metrics", open, nil},
 	{"FE /dorisgo/", table, []Privilege{Select}}, // of the user whose key has signed
 	{"FE /dorisgo", table, []Privilege{Select}},
