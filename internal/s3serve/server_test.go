@@ -23,7 +23,6 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/signer"
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/grpc/test/bufconn"
 
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -117,11 +116,40 @@ func (r *rig) answer(req *http.Request) (*httptest.ResponseRecorder, string) {
 	return w, e.Code
 }
 
+// pipeListener accepts ends of net.Pipe. Those of bufconn will not do: their deadlines may fire
+// after they were lifted.
+type pipeListener struct {
+	conns  chan net.Conn
+	closed chan struct{}
+}
+
+func (l pipeListener) Addr() net.Addr { return &net.UnixAddr{} }
+func (l pipeListener) Close() error   { close(l.closed); return nil }
+
+func (l pipeListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l pipeListener) dial(context.Context, string, string) (net.Conn, error) {
+	client, server := net.Pipe()
+	select {
+	case l.conns <- server:
+		return client, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
 // listen serves on a pipe, so that it works within synctest.
 func (r *rig) listen(t *testing.T) (*http.Server, *http.Transport) {
-	l, server := bufconn.Listen(32<<10), &http.Server{Handler: r}
+	l, server := pipeListener{make(chan net.Conn), make(chan struct{})}, &http.Server{Handler: r}
 	go server.Serve(l)
-	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return l.DialContext(ctx) }}
+	transport := &http.Transport{DialContext: l.dial}
 	t.Cleanup(func() {
 		transport.CloseIdleConnections()
 		server.Close()
