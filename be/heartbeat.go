@@ -29,6 +29,7 @@ func (n *Node) startPeriodicTasks() {
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
 	n.every(n.cfg.Heartbeat, "cannot record the names of partitions", n.orphans.noteNames)
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)
+	n.wg.Go(func() { n.Pins.Run(n.ctx) })
 }
 
 // every calls f now, and again after each interval until the node stops. failure is the

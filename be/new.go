@@ -16,6 +16,7 @@ import (
 
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
+	"dorisgo/be/pins"
 	"dorisgo/conf"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -124,6 +125,7 @@ func config(c *conf.BE, mem memory, roots, wals []string) Config {
 		Loads:             ingest.Options{MemoryBytes: mem.body(), Limits: func() ingest.Limits { return loadLimits(c, mem) }},
 		ErrorLogRetention: time.Duration(c.ErrorLogHours.Get()) * time.Hour, SpoolLimit: c.SpoolBytes.Get,
 		LoadRecords: c.RecordNum.Int(), RecordLoads: c.RecordLoads.Get, HTTPS: c.HTTPS.Get(),
+		Pins: pinLimits(c),
 		NewHTTP: func(n *Node) http.Handler {
 			return n.Handler(behttp.Options{
 				Forward: c.Forward.Get, ErrorLogBytes: c.ErrorLogBytes.Get, Profiles: profiles.Handler(c.Profiles.Get()),
@@ -138,6 +140,13 @@ func walLimit(c *conf.BE) int {
 		return n
 	}
 	return -1 // no limit
+}
+
+// pinLimits reads the keys that bound pins.
+func pinLimits(c *conf.BE) func() pins.Limits {
+	return func() pins.Limits {
+		return pins.Limits{Keep: c.PinKeep.Seconds(), MaxKeep: c.PinMaxKeep.Seconds(), Files: c.PinFiles.Int(), RetiredBytes: c.PinBytes.Bytes}
+	}
 }
 
 // loadLimits reads the keys that bound loads.

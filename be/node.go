@@ -23,8 +23,10 @@ import (
 	"dorisgo/be/inflight"
 	"dorisgo/be/ingest"
 	bemetrics "dorisgo/be/metrics"
+	"dorisgo/be/pins"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/sink"
+	"dorisgo/conf"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
@@ -77,6 +79,8 @@ type Config struct {
 	// LoadRecords is how many finished loads are remembered while RecordLoads says so, or is nil.
 	LoadRecords int
 	RecordLoads func() bool
+	// Pins bounds the files that outside readers keep; nil is the keys' defaults.
+	Pins func() pins.Limits
 	// HTTPS says that Place.HTTP speaks TLS.
 	HTTPS bool
 	// NewHTTP makes what answers on Place.HTTP, by Node.Handler.
@@ -95,6 +99,7 @@ type Node struct {
 	Groups  *groupcommit.Manager
 	Metrics *bemetrics.Metrics
 	Sink    *sink.Sink
+	Pins    *pins.Registry
 
 	// The stages of loads (ingest.go).
 	Resolver *ingest.Resolver
@@ -161,6 +166,9 @@ func newNode(cfg Config) *Node {
 	}
 	if cfg.BlockBytes <= 0 {
 		cfg.BlockBytes = math.MaxInt32
+	}
+	if cfg.Pins == nil {
+		cfg.Pins = pinLimits(conf.DefaultBE())
 	}
 	if cfg.WaitGroups == nil {
 		cfg.WaitGroups = func() bool { return false }
@@ -386,7 +394,8 @@ func (n *Node) serve() error {
 		n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: n.flushes.GroupBytes(), FieldsOf: n.policies.fieldsOf}
 	}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)
-	n.Metrics = bemetrics.New(n.Engine, n.WALs)
+	n.Pins = pins.New(n.ID, n.Engine, cfg.Pins, n.log)
+	n.Metrics = bemetrics.New(n.Engine, n.WALs, n.Pins)
 	n.Sink.Observe = n.Metrics.Step
 	g := cfg.Groups
 	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.Sink, TimeoutMultiplier: 10, OldWALs: n.identity.OldWALs}, n.log
@@ -408,7 +417,7 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, Activity: n.loads.Activity, StreamLoadRecords: n.History.Find, Fetch: peers.Fetch, Files: n.files,
 		SealThrough: n.Groups.SealThrough, Want: n.Groups.Want, Progress: n.Groups.Progress, CatalogReached: n.Catalog.Wait, RemoveGone: n.removeGone,
-		Index: n.buildIndex,
+		Index: n.buildIndex, Pins: n.Pins,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
@@ -420,6 +429,7 @@ func (n *Node) serve() error {
 	server.ServeInsert = ingest.NewInserter(n.loads, server.Exec.Query, int(cfg.BlockBytes/2)).Serve
 	server.ServeLoadData = ingest.Relay{Service: n.loads, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
 	server.Copy = ingest.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
+	n.s3 = n.offerObjects(n.Pins)
 	server.Register(n.rpc)
 	n.catchUp.since = time.Now()
 	n.run("gRPC", func() error { return n.rpc.Serve(cfg.RPC) })
@@ -497,6 +507,9 @@ func (n *Node) close() error {
 	if err := n.idle(); err != nil {
 		// What they use stays open: the process ends with it.
 		return errors.Join(append(errs, err)...)
+	}
+	if n.Pins != nil {
+		n.Pins.Close()
 	}
 	if n.WALs != nil {
 		errs = append(errs, n.WALs.Close())

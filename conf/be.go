@@ -94,6 +94,13 @@ type BE struct {
 	SpillPath     Text `key:"spill_storage_root_path" default:"" doc:"directory for what does not fit into memory; empty is the first storage directory with .spill appended"`
 	UserFiles     Text `key:"user_files_secure_path" default:"" doc:"the only directory for local(), INTO OUTFILE and backups, absolute; empty allows no local files. A standalone has files in its data directory"`
 
+	_ struct{} `section:"Files for Iceberg readers"`
+
+	PinKeep    Int  `key:"pinned_file_keep_second" default:"600" range:"1..86400" mutable:"true" doc:"how long the files of a snapshot stay readable after it was last loaded, read or renewed"`
+	PinMaxKeep Int  `key:"pinned_file_max_keep_second" default:"21600" range:"1..604800" mutable:"true" doc:"longest time that reads and renewals keep the files of a snapshot"`
+	PinFiles   Int  `key:"pinned_files_per_user" default:"200000" range:"1..100000000" mutable:"true" doc:"files that one user may pin; above it the user loses idle snapshots, and then gets no new ones"`
+	PinBytes   Size `key:"pinned_bytes_per_user" default:"10%" mutable:"true" doc:"the same limit for replaced files that only the user's pins keep, in bytes or in percent of the disks"`
+
 	_ struct{} `section:"Logs"`
 
 	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged"`

@@ -270,7 +270,7 @@ func (n *Node) wire(members *member.Members) {
 		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, Checks: checks{n},
 	}
 	n.dispatch = &dispatch.Dispatcher{
-		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
+		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() },
 	}
 	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Settings: cfg.Settings}

@@ -234,6 +234,9 @@ type DiskInfo struct {
 	Ballast, BallastDrops, Refused int64
 }
 
+// MinFreeBytes is the free space of a disk below which loads are refused, negative for none.
+func (e *Engine) MinFreeBytes() int64 { return e.opts.MinFreeBytes }
+
 // Disks describes the disks of the storage roots, in the order of Options.
 func (e *Engine) Disks() []DiskInfo {
 	out := make([]DiskInfo, len(e.roots))

@@ -32,13 +32,10 @@ func (r Repository) Save(ctx context.Context, e *storage.Engine, tablets []*bepb
 			err = errors.Join(err, p.Close())
 		}
 	}()
-	wait, cancel := context.WithTimeout(ctx, publishWait)
-	defer cancel()
 	for _, t := range tablets {
-		if err := e.WaitPublished(wait, t.PartitionId, t.Version); err != nil && wait.Err() == nil {
-			return err
-		}
-		p, err := e.PinForBackup(ctx, t.PartitionId, t.TabletId, t.Version)
+		p, err := storage.WhenPublished(ctx, e, publishWait, func() (*storage.Pinned, error) {
+			return e.PinForBackup(ctx, t.PartitionId, t.TabletId, t.Version)
+		})
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"dorisgo/be/pins"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/internal/metric"
@@ -26,12 +27,13 @@ type Metrics struct {
 	groups  *groupcommit.Manager
 	wals    *wal.Manager
 	engine  *storage.Engine
+	pins    *pins.Registry
 }
 
 // New makes the metrics of a BE.
-func New(e *storage.Engine, w *wal.Manager) *Metrics {
+func New(e *storage.Engine, w *wal.Manager, p *pins.Registry) *Metrics {
 	m := &Metrics{
-		reg: prometheus.NewRegistry(), engine: e, wals: w,
+		reg: prometheus.NewRegistry(), engine: e, wals: w, pins: p,
 		commits: commits.CounterVec(), seconds: seconds.HistogramVec(0.001, 2, 14), steps: steps.HistogramVec(0.00025, 2, 16),
 	}
 	m.reg.MustRegister(m.commits, m.seconds, m.steps, m, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -103,6 +105,11 @@ var (
 	slowedDown   = List.Counter("dorisgo_be_compaction_slowdown_seconds_total", "seconds", "How long loads were made to wait because compaction was behind. If it keeps growing, add backends or processors.")
 	compactBytes = List.Counter("doris_be_compaction_bytes_total", "bytes", "Bytes of the files that compactions merged. There is one type: cumulative.", "type")
 	engineTasks  = List.Counter("doris_be_engine_requests_total", "compactions", "Compactions by Doris' name: type cumulative_compaction, status total.", "type", "status")
+
+	pinCount    = List.Gauge("dorisgo_be_pins", "pins", "Files kept for Iceberg readers, once for each user.")
+	pinnedBytes = List.Gauge("dorisgo_be_pinned_bytes", "bytes", "Size of these files: live, or retired if only pins keep them.", "state")
+	pinsRefused = List.Counter("dorisgo_be_pins_refused_total", "requests", "Requests for files that a user's limit refused.")
+	pinsEvicted = List.Counter("dorisgo_be_pins_evicted_total", "pins", "Pins that ended early, for their user's limit or a full disk.", "reason")
 )
 
 // Describe implements prometheus.Collector: the metrics depend on the tables.
@@ -124,6 +131,17 @@ func (m *Metrics) disks(ch chan<- prometheus.Metric) {
 	}
 }
 
+// pinned are the metrics of the files that outside readers keep.
+func (m *Metrics) pinned(ch chan<- prometheus.Metric) {
+	s := m.pins.Stats()
+	pinCount.Send(ch, float64(s.Pins))
+	pinnedBytes.Send(ch, float64(s.Bytes-s.RetiredBytes), "live")
+	pinnedBytes.Send(ch, float64(s.RetiredBytes), "retired")
+	pinsRefused.Send(ch, float64(s.Refused))
+	pinsEvicted.Send(ch, float64(s.EndedForLimit), "limit")
+	pinsEvicted.Send(ch, float64(s.EndedForDisk), "disk")
+}
+
 // Collect implements prometheus.Collector.
 func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	w := m.wals.Counters()
@@ -139,6 +157,7 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	walTotal.Send(ch, float64(total))
 	walCopies.Send(ch, float64(m.wals.Copies()))
 	m.disks(ch)
+	m.pinned(ch)
 	s := m.engine.Stats()
 	tablets.Send(ch, float64(s.Tablets))
 	rowsets.Send(ch, float64(s.Files), "file")

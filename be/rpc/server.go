@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"dorisgo/be/pins"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/query/exec"
@@ -26,6 +27,7 @@ type Server struct {
 	bepb.UnimplementedBackendServer
 	Engine *storage.Engine
 	Exec   *exec.Executor
+	Pins   *pins.Registry
 	// ServeInsert and ServeLoadData run the loads that FEs stream.
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error

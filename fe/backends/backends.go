@@ -149,6 +149,20 @@ func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend
 	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_LoadDataClient, error) { return c.LoadData(ctx) })
 }
 
+// PinFiles returns when the BE has taken the request.
+func (b *Backends) PinFiles(ctx context.Context, be *meta.Backend, r *bepb.PinFilesRequest) (bepb.Backend_PinFilesClient, error) {
+	c, err := b.Dial(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_PinFilesClient, error) { return c.PinFiles(ctx, r) })
+}
+
+// RenewFiles has a BE keep pinned files for longer.
+func (b *Backends) RenewFiles(ctx context.Context, be *meta.Backend, r *bepb.RenewFilesRequest) (*bepb.RenewFilesReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.RenewFiles, r)
+}
+
 // Status asks a BE for its WAL counts.
 func (b *Backends) Status(ctx context.Context, be *meta.Backend, tableIDs ...int64) (*bepb.StatusReply, error) {
 	return call(ctx, b, be, bepb.BackendClient.Status, &bepb.StatusRequest{TableIds: tableIDs})

@@ -12,7 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
-	"dorisgo/meta/txn"
+	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
 )
 
@@ -159,28 +159,21 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		for _, p := range t.Partitions {
 			v, _ := st.PartitionVersion(p.ID)
 			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.ForgottenDeletes(p.ID)
-			if v.Visible == txn.FirstVersion {
-				continue
-			}
-			for _, tablet := range p.Tablets {
-				be := r.source(st, p.ID, tablet, v.Visible)
-				if be == nil {
-					return nil, nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no healthy replica", tablet.ID, t.Name)
-				}
-				work[be] = append(work[be], &bepb.TabletToSave{PartitionId: p.ID, TabletId: tablet.ID, Version: v.Visible})
-			}
+		}
+		tablets, err := new(plan.Query).Tablets(st, t)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, v := range tablets {
+			be := st.Backend(r.source(v.Holders))
+			work[be] = append(work[be], &bepb.TabletToSave{PartitionId: v.Partition.ID, TabletId: v.Tablet.ID, Version: v.Version})
 		}
 	}
 	return m, work, nil
 }
 
-// source chooses the first replica that can serve. Replicas keep the same rows in different
-// files, so backups are incremental only as long as they choose alike.
-func (r *run) source(st *meta.State, partitionID int64, t *meta.Tablet, version int64) (best *meta.Backend) {
-	for _, be := range st.Copiers(partitionID, t.ID, version) {
-		if best == nil || r.failed[be.ID]/2 < r.failed[best.ID]/2 { // hence a second chance
-			best = be
-		}
-	}
-	return best
+// source chooses the first replica that can serve, and gives each a second chance. Replicas keep the
+// same rows in different files, so backups are incremental only as long as they choose alike.
+func (r *run) source(holders []int64) int64 {
+	return slices.MinFunc(holders, func(a, b int64) int { return cmp.Compare(r.failed[a]/2, r.failed[b]/2) })
 }

@@ -31,6 +31,7 @@ type Dispatcher struct {
 	Catalog  *access.Catalog
 	Cluster  *cluster.Facts
 	Backends Backends
+	Pins     Pins
 	Router   *router.Router
 	IDs      *autoid.Filler
 	// Leader calls the leader, which may be this frontend.
@@ -43,6 +44,7 @@ type Dispatcher struct {
 	suspects  suspects
 	watches   watches
 	estimates estimates
+	listings  listings
 }
 
 // PlannedAgain is how many plans of queries were made because a replica could not be read.

@@ -46,12 +46,9 @@ func (e *Executor) lookupTable(ctx context.Context, r *bepb.TableLookup, room in
 	for _, t := range r.Tablets {
 		at := t.Tablet
 		l := storage.Lookup{PartitionID: at.PartitionId, TabletID: at.TabletId, Version: at.Version, Columns: cols, MaxBytes: max(1, room-len(blocks)), Spare: spare}
-		rows, err := e.lookupTablet(ctx, l, r, t.Keys, left)
-		if isNotYet(err) {
-			if err = e.wait(ctx, at); err == nil {
-				rows, err = e.lookupTablet(ctx, l, r, t.Keys, left)
-			}
-		}
+		rows, err := storage.WhenPublished(ctx, e.Storage, storage.PublishWait(at.Alternatives), func() (*block.Block, error) {
+			return e.lookupTablet(ctx, l, r, t.Keys, left)
+		})
 		switch {
 		case doriserr.Is(err, doriserr.ExceededLimit), err == nil && int64(rows.Rows()) > left:
 			return &bepb.LookupRows{TooLarge: true}, nil
