@@ -84,7 +84,7 @@ func (c *Catalog) snapshotFor(q *call, table int64, id *int64) (*snapshot, pin, 
 			continue
 		}
 		// Without a pin of their own, users may read it for as long as those of others last.
-		if held, own := c.shelf.pinOf(s, q.user.Name); !own || !c.renew(q, table, held.moment).IsZero() {
+		if held, own := c.shelf.pinOf(s, q.user.Name); !own || len(s.parts) == 0 || !c.renew(q, table, held.moment).IsZero() {
 			return s, held, nil
 		}
 	}

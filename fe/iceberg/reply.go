@@ -68,7 +68,7 @@ func exceptionOf(err error) exception {
 	switch doriserr.KindOf(err) {
 	case doriserr.AccessDenied, doriserr.NoPrivilege: // of the first, only those that no other login would mend
 		return forbidden
-	case doriserr.UnknownTable:
+	case doriserr.UnknownTable, doriserr.WrongObject:
 		return noTable
 	case doriserr.Unsupported, doriserr.Analysis, doriserr.BadProperty:
 		return badRequest
@@ -114,6 +114,9 @@ func (c *Catalog) send(w http.ResponseWriter, r reply) {
 	if r.status == http.StatusUnauthorized {
 		h.Set("WWW-Authenticate", `Bearer realm="dorisgo"`)
 		h.Add("WWW-Authenticate", `Basic realm="dorisgo"`)
+	}
+	if r.status == http.StatusServiceUnavailable {
+		h.Set("Retry-After", "2") // without it, clients do not send a POST again
 	}
 	if len(body) > 0 {
 		h.Set("Content-Type", "application/json")
