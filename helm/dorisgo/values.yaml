@@ -21,6 +21,9 @@ extraCA:
   pem: ""
   existingSecret: ""
 
+flight:
+  enabled: false
+
 onePerHost: true
 
 fe:

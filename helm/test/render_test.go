@@ -83,6 +83,7 @@ var matrix = map[string]struct {
 	"monitoring":           {db, `{monitoring: {prometheusOperator: true, dashboard: true, labels: {release: prometheus}}}`},
 	"clients from outside": {db, `{fe: {service: {type: LoadBalancer, annotations: {a/b: c}}}, be: {service: {type: NodePort}}, networkPolicy: {clients: [{ipBlock: {cidr: 10.0.0.0/8}}]}}`},
 	"a command":            {db, `{command: {node: be-2, args: [wal, inspect, /disks/0/storage/wal/x]}, be: {disks: [{size: 1Gi}, {size: 1Gi}]}}`},
+	"Flight SQL":           {db, `{flight: {enabled: true}, tls: {enabled: true}}`},
 	"extras":               {db, extras},
 	"scheduling": {db, `{image: {repository: registry.example/dorisgo, tag: v1, pullPolicy: Always, pullSecrets: [{name: pull}]}, fullnameOverride: other,
 		fe: {scheduling: {nodeSelector: {disk: ssd}, tolerations: [{operator: Exists}]}, podAnnotations: {x: z}},
@@ -116,7 +117,32 @@ func TestExtras(t *testing.T) {
 	}
 	// With --reuse-values the defaults are those of the chart before.
 	delete(c.Values, "extraCA")
+	delete(c.Values, "flight")
 	db.objects(t, c, ``)
+}
+
+func TestFlight(t *testing.T) {
+	c := loadChart(t)
+	for _, x := range db.objects(t, c, ``).all {
+		if strings.Contains(string(x.text), "flight") {
+			t.Errorf("%s mentions Flight, which is off", x.GetName())
+		}
+	}
+	texts := map[string]string{}
+	for _, x := range db.objects(t, c, `{flight: {enabled: true}}`).all {
+		texts[x.GetName()] += string(x.text)
+	}
+	for name, wants := range map[string][]string{
+		"db-dorisgo-fe": {"arrow_flight_sql_port = 8070", `"containerPort":8070`, `"port":8070`},
+		"db-dorisgo-be": {"arrow_flight_sql_port = 8050", `"containerPort":8050`, `"port":8050`},
+		"db-dorisgo":    {`"port":"flight"`},
+	} {
+		for _, want := range wants {
+			if !strings.Contains(texts[name], want) {
+				t.Errorf("%s lacks %s", name, want)
+			}
+		}
+	}
 }
 
 // theirs are the secrets that the values above leave to the user.
@@ -153,6 +179,7 @@ func TestRefusals(t *testing.T) {
 		{`{fe: {replicas: 2}}`, "/fe/replicas"},
 		{`{be: {config: {mem_limits: 80%}}}`, "mem_limits"},
 		{`{be: {config: {be_port: 1}}}`, "be.config.be_port: the chart sets this key itself"},
+		{`{fe: {config: {arrow_flight_sql_port: 8070}}}`, "set flight.enabled instead"},
 		{`{extraCA: {pem: ca.crt}}`, "/extraCA/pem"},
 		{`{be: {disks: []}}`, "/be/disks"},
 		{`{image: {tag: 1.10}}`, "/image/tag"},

@@ -31,6 +31,11 @@ helm.sh/chart: dorisgo-{{ .Chart.Version }}
 {{ default (printf "%s-tls" (include "dorisgo.name" .)) .Values.tls.existingSecret }}
 {{- end }}
 
+{{/* A role's port for Arrow Flight SQL, or nothing. helm upgrade --reuse-values may bring no value flight. */}}
+{{- define "dorisgo.flightPort" -}}
+{{- if (.root.Values.flight).enabled }}{{ ternary 8070 8050 (eq .role "fe") }}{{ end }}
+{{- end }}
+
 {{/* What every container may do: nothing but run. */}}
 {{- define "dorisgo.restricted" -}}
 allowPrivilegeEscalation: false
@@ -73,6 +78,9 @@ be_port: 9060
 be_gossip_port: 9061
 heartbeat_service_port: 9050
 {{- end }}
+{{- with include "dorisgo.flightPort" . }}
+arrow_flight_sql_port: {{ . }}
+{{- end }}
 {{- if .root.Values.tls.enabled }}
 enable_https: true
 ssl_certificate_path: /etc/dorisgo/tls/tls.crt
@@ -88,6 +96,7 @@ enable_ssl: true
 {{- $own := include "dorisgo.ownConfig" . | fromYaml }}
 {{- $given := (index .root.Values .role).config }}
 {{- range $key, $_ := $given }}
+{{- if eq $key "arrow_flight_sql_port" }}{{ fail (printf "%s.config.%s: set flight.enabled instead, which also opens the port" $.role $key) }}{{ end }}
 {{- if hasKey $own $key }}{{ fail (printf "%s.config.%s: the chart sets this key itself; remove yours" $.role $key) }}{{ end }}
 {{- end }}
 {{- $defaults := dict "peer_tls" "require" }}

@@ -46,6 +46,9 @@ spec:
         {{- range ternary (list "mysql" "http" "https") (list "mysql" "http") .Values.tls.enabled }}
         - port: {{ . }}
         {{- end }}
+        {{- if (.Values.flight).enabled }}
+        - port: flight
+        {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}

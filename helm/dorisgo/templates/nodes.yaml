@@ -101,6 +101,9 @@ spec:
             - {name: gossip, containerPort: 9061}
             - {name: gossip-udp, containerPort: 9061, protocol: UDP}
             {{- end }}
+            {{- with include "dorisgo.flightPort" (dict "root" $ "role" $role) }}
+            - {name: flight, containerPort: {{ . }}}
+            {{- end }}
           # The kernel drops a SIGTERM that a container's first process has no handler for yet, and
           # Kubernetes sends no second one. It does send the first if this step fails or times out.
           lifecycle:

@@ -25,6 +25,9 @@ spec:
     {{- range get $ports $role }}
     - {name: {{ .name }}, port: {{ .port }}, targetPort: {{ .name }}}
     {{- end }}
+    {{- with include "dorisgo.flightPort" (dict "root" $ "role" $role) }}
+    - {name: flight, port: {{ . }}, targetPort: flight}
+    {{- end }}
 ---
 # The names of the nodes. They find each other before they are ready, and stay reachable
 # while they stop.
