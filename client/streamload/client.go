@@ -68,7 +68,7 @@ func New(o Options) (*Client, error) {
 	}
 	c := &Client{o: o}
 	for _, e := range o.Endpoints {
-		u, err := endpoint(e)
+		u, err := ParseEndpoint(e)
 		if err != nil {
 			return nil, err
 		}
@@ -92,8 +92,8 @@ func New(o Options) (*Client, error) {
 	return c, nil
 }
 
-// endpoint reads host:port or a URL.
-func endpoint(text string) (*url.URL, error) {
+// ParseEndpoint reads the HTTP address of a frontend: host:port or a URL.
+func ParseEndpoint(text string) (*url.URL, error) {
 	s := strings.TrimSpace(text)
 	if !strings.Contains(s, "://") {
 		s = "http://" + s

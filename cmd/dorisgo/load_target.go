@@ -58,23 +58,30 @@ func (t *loadTarget) findURLs(ctx context.Context) error {
 	}
 	t.http.Endpoints = nil
 	for _, a := range all {
-		scheme, port := "http://", defaultHTTPPort
-		switch {
-		case a.TLS != nil && a.Port != defaultMySQLPort:
-			return usageError{errors.New("the frontends' HTTPS port is not known: give --url https://host:port")}
-		case a.TLS != nil:
-			scheme, port = "https://", defaultHTTPSPort
-		default:
-			found, err := httpPort(ctx, a)
-			if err == nil {
-				port = found
-			} else if a.Port != defaultMySQLPort {
-				return fmt.Errorf("cannot find the HTTP port of %s, which --url names: %w", a.Host, withCure(err))
-			}
+		at, err := frontendURL(ctx, a)
+		if err != nil {
+			return err
 		}
-		t.http.Endpoints = append(t.http.Endpoints, scheme+net.JoinHostPort(a.Host, port))
+		t.http.Endpoints = append(t.http.Endpoints, at)
 	}
 	return nil
+}
+
+// frontendURL is the HTTP address of the frontend at a MySQL address.
+func frontendURL(ctx context.Context, a client.Address) (string, error) {
+	if a.TLS != nil && a.Port != defaultMySQLPort {
+		return "", usageError{errors.New("the frontends' HTTPS port is not known: give --url https://host:port")}
+	}
+	if a.TLS != nil {
+		return "https://" + net.JoinHostPort(a.Host, defaultHTTPSPort), nil
+	}
+	port, err := httpPort(ctx, a)
+	if err != nil && a.Port == defaultMySQLPort { // only administrators may ask
+		port = defaultHTTPPort
+	} else if err != nil {
+		return "", fmt.Errorf("cannot find the HTTP port of %s, which --url names: %w", a.Host, withCure(err))
+	}
+	return "http://" + net.JoinHostPort(a.Host, port), nil
 }
 
 func httpPort(ctx context.Context, a client.Address) (string, error) {

@@ -91,7 +91,7 @@ func (r *reader) admit() (heavy bool, err error) {
 	}
 	if r.GatherLimit > 0 && total > float64(r.GatherLimit) {
 		return false, doriserr.New(doriserr.ExceededLimit,
-			"this query would gather about %s (%s) on one backend, and query_gather_limit_bytes is %s: filter more, raise the limit, or read the tables from Trino or Spark (docs/queries.md)",
+			"this query would gather about %s (%s) on one backend, and query_gather_limit_bytes is %s: filter more, raise the limit, or read the tables from Trino or Spark: see dorisgo connect --help",
 			bytesText(total), strings.Join(each, ", "), bytesText(float64(r.GatherLimit)))
 	}
 	return total > heavyBytes, nil
