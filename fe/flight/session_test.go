@@ -1,0 +1,226 @@
+package flight
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow/flight"
+	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
+	"google.golang.org/grpc/codes"
+
+	"dorisgo/block"
+	"dorisgo/fe/access"
+	"dorisgo/fe/mysql"
+	"dorisgo/fe/result"
+	vars "dorisgo/fe/session"
+	"dorisgo/value"
+)
+
+// fake is an executor whose statements are numbers: of the megabytes in their results.
+type fake struct {
+	executor
+	user *access.User
+}
+
+func (*fake) Credential(context.Context, string, net.Addr) (mysql.Credential, bool, error) {
+	return mysql.Credential{}, false, nil
+}
+
+func (*fake) Connect(context.Context, *mysql.ConnInfo) (mysql.Session, error) {
+	globals, err := vars.NewGlobals()
+	return &fake{user: &access.User{Vars: vars.New(globals)}}, err
+}
+
+func (f *fake) User() *access.User                          { return f.user }
+func (*fake) SetUser(context.Context, string, string) error { return nil }
+func (*fake) Status() mysql.Status                          { return mysql.Status{Autocommit: true} }
+func (*fake) DB() string                                    { return "" }
+func (*fake) Close()                                        {}
+
+func (*fake) Query(_ context.Context, sql []byte, w result.Writer) error {
+	var megabytes int
+	fmt.Sscan(string(sql), &megabytes)
+	typ := value.Type{Kind: value.String}
+	b := block.New([]value.Type{typ})
+	b.Col(0).AppendBytes(bytes.Repeat([]byte("x"), 1<<20))
+	b.EndRow()
+	w.Columns([]result.Column{{Name: "x", Type: typ}})
+	for range megabytes {
+		if err := w.Block(b); err != nil {
+			return err
+		}
+	}
+	return w.End(0)
+}
+
+// rig is a server with room for 8 connections and 100 MB, in a bubble of synctest.
+type rig struct {
+	*Server
+	t *testing.T
+}
+
+func withRig(t *testing.T, test func(*rig)) {
+	synctest.Test(t, func(t *testing.T) {
+		limit := func() int { return 8 }
+		sessions := mysql.New(&fake{}, mysql.Options{MaxConnections: limit, StatementMem: func() int64 { return 100 << 20 }})
+		r := &rig{New(Options{Sessions: sessions, MaxConnections: limit, Logger: slog.New(slog.DiscardHandler)}), t}
+		test(r)
+		r.Stop(t.Context())
+		if held, open := sessions.StatementBytes(), sessions.Connections(); held != 0 || open != 0 {
+			t.Errorf("%d bytes and %d sessions are left", held, open)
+		}
+	})
+}
+
+func (r *rig) tryLogin(user string) (*session, error) {
+	return r.open(r.t.Context(), &caller{user: user, remote: &net.TCPAddr{}, link: &link{}}, false)
+}
+
+func (r *rig) login(user string) *session {
+	r.t.Helper()
+	s, err := r.tryLogin(user)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return s
+}
+
+func (r *rig) wantOpen(s *session, want bool) {
+	r.t.Helper()
+	if synctest.Wait(); s.local.Closing() == want {
+		r.t.Errorf("a session of %s is open: %t, want %t", s.user, !want, want)
+	}
+}
+
+// start runs a statement, and returns what reads its result with a pause after each message.
+func (r *rig) start(s *session, stmt string) func(pause time.Duration) (megabytes int, _ error) {
+	r.t.Helper()
+	info, err := s.query(r.t.Context(), request{script: stmt}, nil)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return func(pause time.Duration) (int, error) {
+		ticket, _ := unpack(info.Endpoint[0].Ticket.Ticket)
+		ctx := context.WithValue(r.t.Context(), callerKey{}, &caller{user: s.user})
+		c, to := r.cursorOf(ctx, ticket.(*pb.TicketStatementQuery).StatementHandle), &slowReader{pause: pause}
+		if c == nil {
+			return 0, errNoResult
+		}
+		err := c.send(ctx, to)
+		return to.bytes >> 20, err
+	}
+}
+
+type slowReader struct {
+	pause time.Duration
+	bytes int
+}
+
+func (s *slowReader) Send(m *flight.FlightData) error {
+	s.bytes += len(m.DataBody)
+	time.Sleep(s.pause)
+	return nil
+}
+
+func TestSessionsExpire(t *testing.T) {
+	withRig(t, func(r *rig) {
+		idle, gone, back := r.login("idle"), r.login("gone"), r.login("back")
+		r.disconnected(gone.usage.link)
+		r.disconnected(back.usage.link)
+		time.Sleep(disconnectedFor - time.Second)
+		r.wantOpen(gone, true)
+		r.find(back.token, &link{})
+		time.Sleep(time.Second)
+		r.wantOpen(gone, false)
+		time.Sleep(8*time.Hour - disconnectedFor)
+		r.wantOpen(idle, false)
+		r.wantOpen(back, true)
+		if r.find(idle.token, &link{}) != nil {
+			t.Error("the token of a closed session is known")
+		}
+	})
+}
+
+func TestAbandonedSessionsGiveWay(t *testing.T) {
+	withRig(t, func(r *rig) {
+		// A job that never closes its sessions keeps a quarter of the connections, and displaces its own.
+		notebook := r.login("ann")
+		for range 20 {
+			r.disconnected(r.login("job").usage.link)
+		}
+		if r.wantOpen(notebook, true); r.Stats().Sessions != 2 {
+			t.Errorf("%d sessions", r.Stats().Sessions)
+		}
+		time.Sleep(time.Second)
+		first := r.login("pool")
+		time.Sleep(time.Second)
+		for range 6 {
+			r.login("pool")
+		}
+		if _, err := r.tryLogin("pool"); codeOf(err) != codes.ResourceExhausted {
+			t.Errorf("the ninth login: %v", err)
+		}
+		time.Sleep(expendableAfter)
+		r.login("bob")
+		r.wantOpen(first, false)
+		r.wantOpen(notebook, true)
+	})
+}
+
+func TestUnreadResults(t *testing.T) {
+	for _, c := range []struct {
+		name, statement string
+		// Before the result is read, time passes or the session runs another statement, which has to wait.
+		pass, waits time.Duration
+		next        bool
+		want        string
+	}{
+		{name: "a small one waits", statement: "1", pass: 59 * time.Second, want: "1 <nil>"},
+		{name: "a small one expires", statement: "1", pass: 61 * time.Second, want: "names no result"},
+		{name: "a large one waits", statement: "8", pass: 59 * time.Second, want: "8 <nil>"},
+		{name: "a large one times out", statement: "8", pass: 61 * time.Second, want: "not read for 1m0s: see net_write_timeout"},
+		{name: "it is buffered for the next statement", statement: "8", next: true, want: "8 <nil>"},
+		{name: "it is too large for that", statement: "70", next: true, waits: overflowPatience, want: "another statement waited"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withRig(t, func(r *rig) {
+				s := r.login("ann")
+				read := r.start(s, c.statement)
+				if synctest.Wait(); r.opt.Sessions.StatementBytes() > windowBytes+2<<20 {
+					t.Errorf("it holds %d bytes", r.opt.Sessions.StatementBytes())
+				}
+				if start := time.Now(); c.next {
+					if _, err := r.start(s, "0")(0); err != nil || time.Since(start) != c.waits {
+						t.Errorf("the next statement took %s: %v", time.Since(start), err)
+					}
+				}
+				time.Sleep(c.pass)
+				// A slow reader is no reason to fail.
+				if n, err := read(30 * time.Second); !strings.Contains(fmt.Sprint(n, err), c.want) {
+					t.Errorf("got %d, %v; want %s", n, err, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestKillEndsAPausedResult(t *testing.T) {
+	withRig(t, func(r *rig) {
+		s := r.login("ann")
+		for _, queryOnly := range []bool{true, false} {
+			read := r.start(s, "8")
+			r.opt.Sessions.Kill(r.opt.Sessions.ProcessList()[0].ID, queryOnly)
+			r.wantOpen(s, queryOnly)
+			if _, err := read(0); codeOf(err) != codes.Canceled {
+				t.Errorf("after KILL: %v", err)
+			}
+		}
+	})
+}
