@@ -28,6 +28,12 @@ const (
 var errNoResult = doriserr.New(doriserr.UnknownStatement,
 	"the ticket names no result: that was read or cancelled, was not asked for within net_write_timeout, or is another user's or frontend's. Run the statement again")
 
+const seeWriteTimeout = "see net_write_timeout"
+
+func unread(d time.Duration, why string) error {
+	return doriserr.New(doriserr.Timeout, "the result was dropped, because it was not read for %s: %s", d, why)
+}
+
 // cursor takes the messages of a result from the statement's goroutine to the call that reads
 // them, once. Its memory is part of the statements' budget.
 type cursor struct {
@@ -43,7 +49,7 @@ type cursor struct {
 	mu    sync.Mutex
 	queue []*flight.FlightData
 	bytes int
-	// readySince is zero until then. expiry closes a cursor that nobody claims.
+	// readySince is zero until then. expiry closes the cursor if nobody reads what the statement has left.
 	readySince time.Time
 	expiry     *time.Timer
 	// done says that no message will be added, and err why, unless the result is whole.
@@ -90,7 +96,7 @@ func (c *cursor) put(ctx context.Context, m *flight.FlightData) error {
 		return err
 	}
 	for since := time.Now(); ; {
-		limit, patience, why := windowBytes, c.session.state.Load().writeTimeout, "see net_write_timeout"
+		limit, patience, why := windowBytes, c.session.state.Load().writeTimeout, seeWriteTimeout
 		if c.session.waiting.Load() > 0 {
 			limit, patience, why = overflowBytes, min(patience, overflowPatience), "another statement waited for its session. Read it first, or use two sessions"
 		}
@@ -98,7 +104,7 @@ func (c *cursor) put(ctx context.Context, m *flight.FlightData) error {
 			return nil
 		}
 		if time.Since(since) >= patience {
-			return doriserr.New(doriserr.Timeout, "the result was dropped, because it was not read for %s: %s", patience, why)
+			return unread(patience, why)
 		}
 		select {
 		case <-c.room:
@@ -150,8 +156,8 @@ func (c *cursor) finish(err error) {
 	if c.done, c.err = true, cmp.Or(c.err, err); err != nil {
 		c.drop(len(c.queue))
 	}
-	if !c.claimed && !c.closed {
-		c.expiry = time.AfterFunc(c.session.state.Load().writeTimeout, c.close)
+	if !c.closed {
+		c.expiry = time.AfterFunc(c.session.state.Load().writeTimeout, c.expire)
 	}
 	c.setReady()
 	poke(c.more)
@@ -217,9 +223,7 @@ func (c *cursor) claim() bool {
 	if c.claimed || c.closed {
 		return false
 	}
-	if c.claimed = true; c.expiry != nil {
-		c.expiry.Stop()
-	}
+	c.claimed = true
 	return true
 }
 
@@ -230,9 +234,22 @@ func (c *cursor) next() (m *flight.FlightData, done bool, _ error) {
 	if len(c.queue) > 0 {
 		m = c.queue[0]
 		c.drop(1)
-		poke(c.room)
+		if poke(c.room); c.expiry != nil {
+			c.expiry.Reset(c.session.state.Load().writeTimeout)
+		}
 	}
 	return m, c.done, c.err
+}
+
+func (c *cursor) expire() {
+	c.mu.Lock()
+	if len(c.queue) == 0 && c.claimed {
+		c.mu.Unlock()
+		return // its last message is on the way
+	}
+	c.err = cmp.Or(c.err, unread(c.session.state.Load().writeTimeout, seeWriteTimeout))
+	c.mu.Unlock()
+	c.close()
 }
 
 // close ends the statement and frees the result.

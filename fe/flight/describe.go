@@ -14,8 +14,7 @@ import (
 
 // shows reports whether a statement has rows without being a query.
 func shows(stmt []byte) bool {
-	first := (&token.Lexer{Src: stmt}).Next()
-	return slices.ContainsFunc([]string{"SHOW", "DESC", "DESCRIBE", "EXPLAIN"}, func(word string) bool { return first.IsWord(stmt, word) })
+	return isAnyWord(stmt, (&token.Lexer{Src: stmt}).Next(), "SHOW", "DESC", "DESCRIBE", "EXPLAIN")
 }
 
 // lastStatement is the one that may have rows; alone says that the script has no other. It needs the session's turn.

@@ -11,7 +11,8 @@
 // cursor. DoGet reads the cursor, and the statement goes on as the client makes room (cursor.go).
 //
 // Parameters are read by package load/arrow, because Arrow's library trusts the sizes in a
-// message. They become literals in the statement's text (params.go).
+// message. They become literals in the statement's text (params.go). Their types are
+// announced only to clients that need them (hints.go).
 //
 // Invariants:
 //   - No message is read before its sender is known (TestFlightLogins).

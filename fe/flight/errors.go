@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
+	vars "dorisgo/fe/session"
 )
 
 // maxErrorBytes keeps an error, which travels percent-encoded in a header, within the 8 KiB
@@ -50,6 +51,9 @@ var protocolCodes = map[uint16]codes.Code{
 }
 
 func codeOf(err error) codes.Code {
+	if _, ofSet := errors.AsType[*vars.Error](err); ofSet {
+		return codes.InvalidArgument
+	}
 	number, _, _ := mysql.ErrorText(err)
 	if code, ok := protocolCodes[number]; ok {
 		return code

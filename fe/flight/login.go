@@ -94,6 +94,9 @@ func (v *service) Handshake(stream flight.FlightService_HandshakeServer) (err er
 	ctx := stream.Context()
 	who := callerOf(ctx)
 	s := who.bearer
+	if s != nil && s.local.Closing() {
+		return s.whyEnded()
+	}
 	if s == nil {
 		if s, err = v.srv.open(ctx, who, false); err != nil {
 			return err

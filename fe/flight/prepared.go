@@ -3,10 +3,8 @@ package flight
 import (
 	"context"
 	"crypto/rand"
-	"strconv"
 	"strings"
 
-	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/flight"
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
 
@@ -48,6 +46,8 @@ func (*commands) CreatePreparedStatement(ctx context.Context, r flightsql.Action
 		return reply, err
 	}
 	p := &prepared{script: r.GetQuery()}
+	// Values of any type are taken. Clients in Go send their own if none is announced; JDBC cannot.
+	typed := !strings.Contains(header(ctx, "user-agent"), "grpc-go/")
 	var cols []result.Column
 	if err := s.do(ctx, func(ctx context.Context) (err error) {
 		if err := s.checkNamed(r.GetTransactionId()); err != nil {
@@ -56,25 +56,16 @@ func (*commands) CreatePreparedStatement(ctx context.Context, r flightsql.Action
 		if p.template, err = s.templateOf(p.script); err == nil {
 			cols, err = s.preparedColumns(ctx, p)
 		}
+		if err == nil && typed {
+			reply.ParameterSchema, err = s.parameterSchema(ctx, &p.template)
+		}
 		return err
 	}); err != nil {
 		return reply, err
 	}
 	p.hasRows = cols != nil
 	reply.Handle, reply.IsUpdate, reply.DatasetSchema = []byte(rand.Text()), new(!p.hasRows), blockarrow.Schema(fieldsOf(cols))
-	// Parameters may have any type. Clients in Go then choose by the values, but JDBC needs a field for each.
-	if !strings.Contains(header(ctx, "user-agent"), "grpc-go/") {
-		reply.ParameterSchema = textParameters(len(p.marks))
-	}
 	return reply, s.addPrepared(reply.Handle, p)
-}
-
-func textParameters(n int) *arrow.Schema {
-	fields := make([]arrow.Field, n)
-	for i := range fields {
-		fields[i] = arrow.Field{Name: "parameter_" + strconv.Itoa(i+1), Type: arrow.BinaryTypes.String, Nullable: true}
-	}
-	return arrow.NewSchema(fields, nil)
 }
 
 // templateOf finds the parameters of a script. It needs the session's turn.

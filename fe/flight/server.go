@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
@@ -28,7 +29,10 @@ import (
 // Limits of the transport.
 const (
 	maxMessageBytes = 64 << 20
-	maxHeaderBytes  = 32 << 10
+	// freeBytes is the size of messages that the budget does not count: with it used up, results
+	// must still be read and sessions closed.
+	freeBytes      = 16 << 10
+	maxHeaderBytes = 32 << 10
 	// maxCalls is for one connection; further ones wait in the client.
 	maxCalls       = 256
 	connectTimeout = 10 * time.Second
@@ -132,23 +136,49 @@ func (s *Server) serveCall(srv any, stream grpc.ServerStream, handle grpc.Stream
 	if err != nil {
 		return err
 	}
-	return handle(srv, &call{stream, context.WithValue(stream.Context(), callerKey{}, who), &s.sent})
+	c := &call{ServerStream: stream, ctx: context.WithValue(stream.Context(), callerKey{}, who), srv: s}
+	defer c.release()
+	return handle(srv, c)
 }
 
 // call is the stream of a known caller.
 type call struct {
 	grpc.ServerStream
-	ctx  context.Context
-	sent *atomic.Int64
+	ctx context.Context
+	srv *Server
+	// held is what its last message has taken from the budget.
+	held int
 }
 
 // Context implements grpc.ServerStream.
 func (c *call) Context() context.Context { return c.ctx }
 
+// RecvMsg implements grpc.ServerStream.
+func (c *call) RecvMsg(m any) error {
+	c.release()
+	if err := c.ServerStream.RecvMsg(m); err != nil {
+		return err
+	}
+	size := proto.Size(m.(proto.Message))
+	if size <= freeBytes {
+		return nil
+	}
+	err := c.srv.opt.Sessions.Budget().Take(size)
+	if err == nil {
+		c.held = size
+	}
+	return err
+}
+
+func (c *call) release() {
+	c.srv.opt.Sessions.Budget().Give(c.held)
+	c.held = 0
+}
+
 // SendMsg implements grpc.ServerStream.
 func (c *call) SendMsg(m any) error {
 	if data, ok := m.(*flight.FlightData); ok {
-		c.sent.Add(int64(sizeOf(data)))
+		c.srv.sent.Add(int64(sizeOf(data)))
 	}
 	return c.ServerStream.SendMsg(m)
 }

@@ -224,3 +224,11 @@ func TestKillEndsAPausedResult(t *testing.T) {
 		}
 	})
 }
+
+func TestAStalledReaderLosesItsResult(t *testing.T) {
+	withRig(t, func(r *rig) {
+		if _, err := r.start(r.login("ann"), "2")(time.Hour); codeOf(err) != codes.DeadlineExceeded {
+			t.Errorf("got %v", err)
+		}
+	})
+}

@@ -2,7 +2,9 @@ package flight
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 
 	"github.com/apache/arrow-go/v18/arrow/flight"
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
@@ -160,7 +162,7 @@ func (v *service) DoPut(stream flight.FlightService_DoPutServer) error {
 		return err
 	}
 	first, err := stream.Recv()
-	if err != nil {
+	if err != nil && !errors.Is(err, io.EOF) { // which leaves no command
 		return err
 	}
 	command, err := unpack(first.GetFlightDescriptor().GetCmd())

@@ -1,5 +1,5 @@
 // Package lakehouse reads the tables of real processes with clients that we did not write:
-// Apache's iceberg-go and the Flight SQL clients of arrow-go. They must agree with SELECT.
+// Apache's iceberg-go and the Flight SQL clients of arrow-go and ADBC. They must agree with SELECT.
 // It is a module of its own, so that they are no dependencies of the product.
 //
 // make lakehouse runs the tests, and make bench-lakehouse the benchmarks. rig_test.go starts the

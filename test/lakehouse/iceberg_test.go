@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/apache/iceberg-go"
-	"github.com/apache/iceberg-go/catalog/rest"
 	"github.com/apache/iceberg-go/table"
 )
 
@@ -35,14 +34,16 @@ func TestIcebergHistories(t *testing.T) {
 				t.Run(database, func(t *testing.T) {
 					t.Parallel()
 					c.exec(t, "CREATE DATABASE `"+database+"`")
-					play(t, c.leader.open(t, database), c.leader.catalog(t, "root:"), database, path)
+					db, cat := c.leader.open(t, database), c.leader.catalog(t, "root:")
+					play(t, db, path, func(t *testing.T) int { return agree(t, db, cat, database, "t") })
 				})
 			}
 		})
 	}
 }
 
-func play(t *testing.T, db *sql.DB, cat *rest.Catalog, database, path string) {
+// play runs a script. read compares the table with SELECT, and returns its number of rows.
+func play(t *testing.T, db *sql.DB, path string, read func(*testing.T) int) {
 	script, err := os.ReadFile(path)
 	check(t, err)
 	db.SetMaxOpenConns(1) // for the variables of the session
@@ -51,7 +52,7 @@ func play(t *testing.T, db *sql.DB, cat *rest.Catalog, database, path string) {
 		var want int
 		if _, err := fmt.Sscanf(line, "-- read %d", &want); err == nil {
 			if !t.Run(fmt.Sprint("line ", i+1), func(t *testing.T) {
-				if rows := agree(t, db, cat, database, "t"); rows != want {
+				if rows := read(t); rows != want {
 					t.Errorf("%d rows, want %d", rows, want)
 				}
 			}) {

@@ -316,6 +316,7 @@ func TestFlightStatements(t *testing.T) {
 	f.refused("SELECT * FROM nowhere", codes.NotFound, "nowhere")
 	f.refused("CREATE DATABASE db", codes.AlreadyExists, "db")
 	f.refused("SELECT 1; DROP TABLE t", codes.InvalidArgument, "only the last")
+	f.refused("SET time_zone = 'Mars'", codes.InvalidArgument, "Mars")
 	f.refused("LOAD DATA LOCAL INFILE 'x' INTO TABLE t", codes.Unimplemented, "")
 	_, err = f.DoGet(f.ctx, &flight.Ticket{Ticket: []byte("nonsense")})
 	wantStatus(t, err, codes.InvalidArgument, "not one of Flight SQL")
