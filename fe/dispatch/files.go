@@ -100,7 +100,6 @@ func (d *Dispatcher) PinFiles(ctx context.Context, user string, tableID int64) (
 			d.listings.remember(tableID, p.finish(began))
 			return &p.TableFiles, nil
 		}
-		d.again.Add(1)
 	}
 }
 
