@@ -41,6 +41,7 @@ func TestIcebergCluster(t *testing.T) {
 	t.Run("under load", func(t *testing.T) { testMoments(t, c) })
 	t.Run("at rest", both)
 	t.Run("access", func(t *testing.T) { testAccess(t, c) })
+	t.Run("S3", func(t *testing.T) { testS3(t, c) })
 	t.Run("after a backend's death", func(t *testing.T) {
 		check(t, c.backends[0].Process.Kill())
 		both(t)
@@ -127,8 +128,12 @@ func testMoments(t *testing.T, c *cluster) {
 
 // loaded is the part of the catalog's reply that leads to a table's files.
 type loaded struct {
-	Location string `json:"metadata-location"`
-	Config   map[string]string
+	Location    string `json:"metadata-location"`
+	Config      map[string]string
+	Credentials []struct {
+		Prefix string
+		Config map[string]string
+	} `json:"storage-credentials"`
 }
 
 func (n node) load(t *testing.T, user, password, name string) (l loaded) {
