@@ -73,7 +73,7 @@ func (s *Server) serveObject(w http.ResponseWriter, r *http.Request, p Path) (cu
 // failure is the answer to an error of the store, whose text may name files and so is only logged.
 func (s *Server) failure(ctx context.Context, p Path, err error) *refusal {
 	if errors.Is(err, fs.ErrNotExist) || doriserr.Is(err, doriserr.VersionGone) {
-		return noSuchKey.because("%s is not there: its snapshot has expired, or its node has restarted. Load the table again.", p)
+		return noSuchKey.because("%s is not here: its snapshot has expired, its node has restarted, or this is another backend. Load the table again.", p)
 	}
 	if ctx.Err() == nil {
 		s.o.Logger.Warn("cannot read an object for an Iceberg reader", "object", p.String(), "err", err)

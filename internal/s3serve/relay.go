@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"dorisgo/doriserr"
 	"dorisgo/rpc/objectpb"
 	"dorisgo/rpc/peer"
@@ -23,18 +21,27 @@ const (
 
 // Offer lets the frontends read a node's own objects. They have checked their clients' keys.
 func Offer(s *peer.Server, own Store) {
-	peer.HandleCalls(s, relayService, func(ctx context.Context, r *objectpb.ReadRequest) (proto.Message, error) {
-		reply, err := readPiece(ctx, own, r)
-		if errors.Is(err, fs.ErrNotExist) { // only kinds travel
-			err = doriserr.Wrap(doriserr.VersionGone, err, "cannot read %s", r.Url)
+	peer.HandleBatches(s, relayService, func(calls []*peer.Request[*objectpb.ReadRequest]) {
+		for _, call := range calls {
+			go answerRead(call.Context(), own, call) // the connection's handler waits for all answers
 		}
-		return reply, err
 	})
 }
 
-func readPiece(ctx context.Context, own Store, r *objectpb.ReadRequest) (*objectpb.ReadReply, error) {
+// answerRead makes no garbage of a piece, whose collection would slow down loads.
+func answerRead(ctx context.Context, own Store, call *peer.Request[*objectpb.ReadRequest]) {
+	buf := pieces.Get().(*[pieceBytes]byte)
+	defer pieces.Put(buf)
+	reply, err := readPiece(ctx, own, call.Message, buf[:])
+	if errors.Is(err, fs.ErrNotExist) { // only kinds travel
+		err = doriserr.Wrap(doriserr.VersionGone, err, "cannot read %s", call.Message.Url)
+	}
+	call.Answer(reply, err)
+}
+
+func readPiece(ctx context.Context, own Store, r *objectpb.ReadRequest, buf []byte) (*objectpb.ReadReply, error) {
 	p, ok := ParseURL(r.Url)
-	if !ok || r.Offset < 0 || r.Length < 0 || r.Length > pieceBytes {
+	if !ok || r.Offset < 0 || r.Length < 0 || r.Length > int64(len(buf)) {
 		return nil, doriserr.New(doriserr.Internal, "cannot read %d bytes at offset %d of %q", r.Length, r.Offset, r.Url)
 	}
 	o, err := own.Open(ctx, p)
@@ -44,7 +51,7 @@ func readPiece(ctx context.Context, own Store, r *objectpb.ReadRequest) (*object
 	defer o.Close()
 	reply := &objectpb.ReadReply{Size: o.Size()}
 	if n := min(r.Length, reply.Size-r.Offset); n > 0 {
-		reply.Data = make([]byte, n)
+		reply.Data = buf[:n]
 		err = readFull(o, reply.Data, r.Offset)
 	}
 	return reply, err
