@@ -105,8 +105,9 @@ func (n *Node) reportStopping(ctx context.Context) {
 }
 
 // addUsage fills in the disks: those of the storage roots, each file system as
-// it is.
+// it is. It adds what else every heartbeat says.
 func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
+	r.Flight = n.flightPort()
 	for _, root := range n.Engine.Roots() {
 		u, err := n.cfg.FS.GetDiskUsage(root.Path)
 		if root.Err != nil {

@@ -3,6 +3,7 @@ package be
 import (
 	"context"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
@@ -20,4 +21,16 @@ func (n *Node) Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupR
 	}
 	defer n.inflight.Leave()
 	return n.executor.Lookup(ctx, r)
+}
+
+// Scan reads a plain scan for an FE in the same process, on the caller's goroutine.
+func (n *Node) Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
+	if !n.inflight.Enter() {
+		return doriserr.New(doriserr.Stopping, "the backend is stopping")
+	}
+	defer n.inflight.Leave()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(n.ctx, cancel)()
+	return n.executor.Scan(ctx, r, take)
 }

@@ -41,6 +41,8 @@ type Place struct {
 	RPC     net.Listener
 	RPCPort int
 	HTTP    net.Listener
+	// Flight is that of Arrow Flight, nil for none.
+	Flight net.Listener
 	// Leader reaches the FEs, Pool the other nodes.
 	Leader *peer.Leader
 	Pool   *peer.Pool
@@ -65,12 +67,13 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
+	var flightTLS *tls.Config
 	if c.HTTPS.Get() {
 		certs, err := trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
 		if err != nil {
 			return Config{}, fmt.Errorf("enable_https: %w", err)
 		}
-		at.HTTP = tls.NewListener(at.HTTP, certs.Server())
+		at.HTTP, flightTLS = tls.NewListener(at.HTTP, certs.Server()), certs.Server()
 	}
 	if c.InlineLimit.Get() == 0 {
 		at.Logger.Warn("inline_rowset_max_bytes = 0 means the default, 1 MiB: set 1 to make a file of every rowset")
@@ -78,7 +81,8 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	mem := divideMemory(c, machine.Memory())
 	duck.CapProcess(mem.engines)
 	cfg := config(c, mem, roots, wals)
-	cfg.Place = at
+	cfg.Place, cfg.FlightTLS = at, flightTLS
+	cfg.PublicHost, cfg.FlightProxyPort = c.PublicHost.Get(), max(0, c.FlightProxyPort.Int())
 	return cfg, nil
 }
 

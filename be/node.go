@@ -3,6 +3,7 @@ package be
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -19,6 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/be/catalog"
+	"dorisgo/be/flight"
 	behttp "dorisgo/be/http"
 	"dorisgo/be/inflight"
 	"dorisgo/be/ingest"
@@ -83,6 +85,11 @@ type Config struct {
 	Pins func() pins.Limits
 	// HTTPS says that Place.HTTP speaks TLS.
 	HTTPS bool
+	// FlightTLS is nil if Place.Flight speaks no TLS. Clients are sent to PublicHost and
+	// FlightProxyPort, if they are set, instead of to that listener.
+	FlightTLS       *tls.Config
+	PublicHost      string
+	FlightProxyPort int
 	// NewHTTP makes what answers on Place.HTTP, by Node.Handler.
 	NewHTTP func(n *Node) http.Handler
 }
@@ -119,6 +126,7 @@ type Node struct {
 	rpc              *peer.Server
 	http             *http.Server
 	s3               http.Handler
+	flight           *flight.Server
 	front            *health.Front
 	identity         identity
 	// term is that of the leader that registered this incarnation.
@@ -433,6 +441,7 @@ func (n *Node) serve() error {
 	server.Register(n.rpc)
 	n.catchUp.since = time.Now()
 	n.run("gRPC", func() error { return n.rpc.Serve(cfg.RPC) })
+	n.serveFlight()
 	n.run("group commit recovery", func() error { return n.Groups.Recover(n.ctx) })
 	n.run("storage background work", func() error { return n.Engine.Run(n.ctx) })
 	n.startPeriodicTasks()
@@ -493,6 +502,9 @@ func (n *Node) close() error {
 		cancel()
 		// Stop was called with its bound before; here it only ends what is left.
 		_ = n.Groups.Stop(ctx)
+	}
+	if n.flight != nil {
+		n.flight.Stop()
 	}
 	if n.rpc != nil {
 		n.rpc.Stop()

@@ -16,6 +16,8 @@ const (
 	// groups are committed. An upload whose body is not complete then is cut:
 	// its client was told nothing and sends it again.
 	requestGrace = 2 * time.Second
+	// scanGrace is how long clients may take to read the parts of scans that they have begun.
+	scanGrace = 5 * time.Second
 	// idleWait bounds the wait for handlers whose connections are closed.
 	idleWait = 5 * time.Second
 )
@@ -30,8 +32,13 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	n.stopLoads(ctx)
 	n.stopHTTP(ctx)
+	if n.flight != nil {
+		ctx, cancel := context.WithTimeout(ctx, scanGrace)
+		defer cancel()
+		stopGRPC(ctx, n.flight)
+	}
 	if n.rpc != nil {
-		n.stopRPC(ctx)
+		stopGRPC(ctx, n.rpc)
 	}
 	return n.close()
 }
@@ -65,17 +72,22 @@ func (n *Node) stopHTTP(ctx context.Context) {
 	}
 }
 
-// stopRPC lets the answers and queries under way leave.
-func (n *Node) stopRPC(ctx context.Context) {
+type grpcServer interface {
+	GracefulStop()
+	Stop()
+}
+
+// stopGRPC lets the answers and queries under way leave.
+func stopGRPC(ctx context.Context, s grpcServer) {
 	done := make(chan struct{})
 	go func() {
-		n.rpc.GracefulStop()
+		s.GracefulStop()
 		close(done)
 	}()
 	select {
 	case <-done:
 	case <-ctx.Done():
-		n.rpc.Stop()
+		s.Stop()
 		<-done
 	}
 }

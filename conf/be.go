@@ -7,14 +7,16 @@ type BE struct {
 
 	_ struct{} `section:"Addresses"`
 
-	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens; without cluster_token the ports between nodes listen on 127.0.0.1 only"`
-	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes reach this node; empty chooses by priority_networks"`
-	Priority      Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
-	WebPort       Int  `key:"webserver_port" default:"8040" range:"0..65535" doc:"port of HTTP: Stream Load, administration, metrics"`
-	FlightPort    Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port from which clients of Arrow Flight SQL read their parts of a scan; -1 turns it off, and frontends relay those parts"`
-	Port          Int  `key:"be_port" default:"9060" range:"0..65535" doc:"port of gRPC and messages between nodes"`
-	GossipPort    Int  `key:"be_gossip_port" default:"9061" range:"0..65535" doc:"port of gossip, TCP and UDP"`
-	HeartbeatPort Int  `key:"heartbeat_service_port" default:"9050" range:"0..65535" doc:"number that names the backend in ALTER SYSTEM, as in Doris; nothing listens there"`
+	ListenHost      Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens; without cluster_token the ports between nodes listen on 127.0.0.1 only"`
+	AdvertiseHost   Text `key:"advertise_host" default:"" doc:"name or address by which other nodes reach this node; empty chooses by priority_networks"`
+	Priority        Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
+	WebPort         Int  `key:"webserver_port" default:"8040" range:"0..65535" doc:"port of HTTP: Stream Load, administration, metrics"`
+	FlightPort      Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port from which clients of Arrow Flight SQL read their parts of a scan; -1 turns it off, and frontends relay those parts"`
+	PublicHost      Text `key:"public_host" default:"" doc:"name or address to which clients of Arrow Flight SQL are sent for this backend, such as that of a load balancer in front of all backends; empty is its own"`
+	FlightProxyPort Int  `key:"arrow_flight_sql_proxy_port" default:"-1" range:"-1..65535" doc:"port to which those clients are sent; -1 is arrow_flight_sql_port"`
+	Port            Int  `key:"be_port" default:"9060" range:"0..65535" doc:"port of gRPC and messages between nodes"`
+	GossipPort      Int  `key:"be_gossip_port" default:"9061" range:"0..65535" doc:"port of gossip, TCP and UDP"`
+	HeartbeatPort   Int  `key:"heartbeat_service_port" default:"9050" range:"0..65535" doc:"number that names the backend in ALTER SYSTEM, as in Doris; nothing listens there"`
 
 	_ struct{} `section:"Node and cluster"`
 
@@ -29,7 +31,7 @@ type BE struct {
 
 	_ struct{} `section:"Security"`
 
-	HTTPS   Bool `key:"enable_https" default:"false" doc:"serve HTTPS in place of HTTP on webserver_port. Set it alike on every node"`
+	HTTPS   Bool `key:"enable_https" default:"false" doc:"serve HTTPS in place of HTTP on webserver_port, and TLS on arrow_flight_sql_port. Set it alike on every node"`
 	Cert    Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate for clients and its chain"`
 	CertKey Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; empty if that has it too"`
 

@@ -94,6 +94,20 @@ func (f frontend) Table(_ context.Context, db, table string) (fehttp.TableState,
 	return s, nil
 }
 
+// Tablets implements fehttp.Frontend.
+func (f frontend) Tablets(ctx context.Context, who priv.Who, table meta.Scope, sql string) (map[int64]fehttp.TabletRoute, error) {
+	tablets, err := f.n.Exec.Tablets(ctx, who.User, who.Host, table, []byte(sql))
+	routes := make(map[int64]fehttp.TabletRoute, len(tablets))
+	for _, t := range tablets {
+		route := fehttp.TabletRoute{Version: t.Version}
+		for _, b := range t.Backends {
+			route.Routings = append(route.Routings, fehttp.Endpoint{Host: b.Host, Port: b.RPCPort}.String())
+		}
+		routes[t.ID] = route
+	}
+	return routes, err
+}
+
 // RouteLoad implements fehttp.Frontend.
 func (f frontend) RouteLoad(ctx context.Context, r fehttp.RouteRequest) (fehttp.Route, error) {
 	_, t := f.table(r.DB, r.Table)

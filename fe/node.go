@@ -271,7 +271,7 @@ func (n *Node) wire(members *member.Members) {
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
-		Leader: func() peer.Caller { return n.changer.toLeader() },
+		Leader: func() peer.Caller { return n.changer.toLeader() }, TicketKeys: cfg.Pool.Self().TicketKeys,
 	}
 	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Settings: cfg.Settings}
 	n.Admin = &admin.Server{
@@ -321,7 +321,7 @@ func (n *Node) newestBeats() map[int64]cluster.Beat {
 		return out
 	}
 	for id, b := range n.rpc.Beats() {
-		out[id] = cluster.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalBytes, Findings: b.Findings}
+		out[id] = cluster.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalBytes, Findings: b.Findings, FlightPort: int(b.Flight.GetPort())}
 	}
 	return out
 }

@@ -54,6 +54,11 @@ func (r *Router) Full(backendID int64) bool {
 	return slices.Contains(r.hints.Load().GetFull(), backendID)
 }
 
+// Flight is where a BE serves Arrow Flight, nil if that is not known. It must not be changed.
+func (r *Router) Flight(backendID int64) *fepb.FlightPort {
+	return r.hints.Load().GetFlight()[backendID]
+}
+
 // Group is the BE of a group commit load.
 func (r *Router) Group(t Table, backends []Backend) (int64, error) {
 	c, err := r.among(backends)

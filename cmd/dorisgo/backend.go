@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -67,6 +68,15 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if err != nil {
 		return errors.Join(err, rpc.Close())
 	}
+	var flight net.Listener
+	if port := c.FlightPort.Int(); port >= 0 {
+		l, err := listen(ctx, "Arrow Flight (arrow_flight_sql_port)", c.ListenHost.Get(), port)
+		if err != nil {
+			return errors.Join(err, rpc.Close(), web.Close())
+		}
+		defer l.Close()
+		flight = limited(l)
+	}
 	leader := peer.NewLeader(pool, c.Frontends.List(","))
 	g, err := peers.gossip(gossip.BE, rpc, c.GossipPort.Int(), c.GossipSeeds.List(","), log)
 	if err != nil {
@@ -77,7 +87,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 		leader.Find = finder(g.Members, pool.Self(), log)
 	}
 	n, err := be.New(ctx, c, be.Place{
-		Host: peers.host, HeartbeatPort: c.HeartbeatPort.Int(), RPC: rpc, RPCPort: tcpPort(rpc), HTTP: limited(web),
+		Host: peers.host, HeartbeatPort: c.HeartbeatPort.Int(), RPC: rpc, RPCPort: tcpPort(rpc), HTTP: limited(web), Flight: flight,
 		Leader: leader, Pool: pool, AcceptLoss: accept, Version: version.Version, Logger: log,
 	})
 	if err != nil {

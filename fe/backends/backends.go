@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
@@ -30,8 +31,9 @@ type Backends struct {
 	bootEpochs sync.Map
 }
 
-// Loader takes loads and reads by key in this process; be.Node implements it.
+// Loader takes loads, scans and reads by key in this process; be.Node implements it.
 type Loader interface {
+	Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error
 	Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, error)
 }
@@ -107,6 +109,15 @@ func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupR
 		return nil, err
 	}
 	return reply, nil
+}
+
+// ScanLocally gives the rows of a plain scan to take if the BE is in this process, and otherwise
+// does nothing.
+func (b *Backends) ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error) {
+	if l := b.local.Load(); l != nil && l.id == be.ID {
+		return true, l.Scan(ctx, r, take)
+	}
+	return false, nil
 }
 
 // Reach returns an error if a BE takes no connection for loads. It costs nothing while

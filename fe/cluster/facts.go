@@ -63,6 +63,8 @@ type Beat struct {
 	AvailBytes, TotalBytes int64
 	// Findings may be nil.
 	Findings *fepb.Findings
+	// FlightPort is its arrow_flight_sql_port, 0 for none.
+	FlightPort int
 }
 
 // ReplicaReport is what a BE says of a replica of its own.

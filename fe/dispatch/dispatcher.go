@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/cluster"
@@ -22,6 +23,7 @@ type Backends interface {
 	Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error)
 	LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error)
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
+	ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error)
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
 }
@@ -36,7 +38,9 @@ type Dispatcher struct {
 	IDs      *autoid.Filler
 	// Leader calls the leader, which may be this frontend.
 	Leader func() peer.Caller
-	Logger *slog.Logger
+	// TicketKeys sign the tickets of scans.
+	TicketKeys func() [][]byte
+	Logger     *slog.Logger
 
 	// queries counts the plans of queries, which spread over replicas by it.
 	queries   atomic.Uint64

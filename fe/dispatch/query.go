@@ -69,20 +69,29 @@ func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan
 			return nil
 		}
 		failed := d.queryError(tr, p, err)
-		place, ok := failedAt(p, err)
-		if !ok || ctx.Err() != nil {
+		if !d.tryAgain(ctx, &f, p, at, err, failed) {
 			return failed
 		}
-		if place.TabletID == 0 {
-			d.suspects.add(place.BackendID, time.Now())
-		}
-		if !f.again(p, place, at, err) {
-			return failed
-		}
-		f.last = failed
-		d.again.Add(1)
-		d.Logger.Warn("query failed on a backend, planning it again", "backend_id", p.Coordinator.ID, "err", failed)
 	}
+}
+
+// tryAgain learns from the error of a plan, which the client would be told as failed, and reports
+// whether another plan is worth it.
+func (d *Dispatcher) tryAgain(ctx context.Context, f *failover, p *plan.Plan, at progress, err, failed error) bool {
+	place, ok := failedAt(p, err)
+	if !ok || ctx.Err() != nil {
+		return false
+	}
+	if place.TabletID == 0 {
+		d.suspects.add(place.BackendID, time.Now())
+	}
+	if !f.again(p, place, at, err) {
+		return false
+	}
+	f.last = failed
+	d.again.Add(1)
+	d.Logger.Warn("query failed on a backend, planning it again", "backend_id", p.Coordinator.ID, "err", failed)
+	return true
 }
 
 // progress is how far a plan came.

@@ -61,6 +61,9 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *output)
 		}
 		return int64(tr.Constant.Rows()), s.sendBlock(w, cols, tr.Constant)
 	}
+	if done, err := s.split(ctx, id, tr, w); done {
+		return 0, err
+	}
 	ctx, end := w.UntilGone(ctx)
 	defer end()
 	return s.sendRows(w, tr, func(out dispatch.Sink) error {

@@ -73,6 +73,9 @@ type Frontend interface {
 	// Schema describes a table's columns.
 	Schema(ctx context.Context, db, table string) (TableSchema, error)
 
+	// Tablets are those that a user's plain scan of a table would read, by their ids.
+	Tablets(ctx context.Context, who priv.Who, table meta.Scope, sql string) (map[int64]TabletRoute, error)
+
 	// RowCount is the number of visible rows; it may need backends.
 	RowCount(ctx context.Context, db, table string) (int64, error)
 }

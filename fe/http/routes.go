@@ -77,6 +77,13 @@ var paths = []path{
 		Answer:  `{"msg":"success","code":0,"data":{"size":12,"status":200},"count":0}`,
 	}, (*Server).count, false},
 	{route.Doc{
+		Pattern: "POST /api/{db}/{table}/_query_plan",
+		Does: "The tablets that a scan of the table reads, with their versions and backends. Doris' connectors ask this, and then read each by Arrow Flight SQL.\n" +
+			"If the statement is wrong, or more than columns and a WHERE, `data` has another `status` and an `exception`.",
+		Example: "/api/db/dt/_query_plan", Body: `{"sql": "SELECT * FROM db.dt WHERE id = 1"}`,
+		Answer: `{"msg":"success","code":0,"data":{"opaqued_query_plan":"VGhl","partitions":{"10007":{"routings":["be1:9060"],"version":2,"schemaHash":0}},"status":200},"count":0}`,
+	}, (*Server).queryPlan, false},
+	{route.Doc{
 		Pattern: queryRoute,
 		Does: "Runs one statement in a session of its own, with the privileges, limits and audit log of the MySQL port. KILL ends it, and so does a client that leaves.\n" +
 			"The catalog is `internal` or `default_cluster`. The body may have `max_allowed_packet` bytes, and the result 64 MB. It is cut after `limit` rows,\n" +

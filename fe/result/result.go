@@ -3,7 +3,11 @@
 package result
 
 import (
+	"time"
+
 	"dorisgo/block"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
 	"dorisgo/value"
 )
 
@@ -16,6 +20,22 @@ type Writer interface {
 	Block(b *block.Block) error
 	End(warnings uint64) error
 	OK(ok OK) error
+}
+
+// Splitter is a Writer whose client can fetch the rows of a plain scan itself.
+type Splitter interface {
+	// Parts takes the place of Columns, the blocks and End. There is at least one part.
+	Parts(cols []Column, parts []Part) error
+}
+
+// Part is some of the rows of a scan.
+type Part struct {
+	// Ticket is one of package query/scan. Reading must begin before Expires.
+	Ticket  []byte
+	Expires time.Time
+	// Backend has the rows. Port is nil if it is not known to serve them to clients.
+	Backend *meta.Backend
+	Port    *fepb.FlightPort
 }
 
 // Column describes a result column.

@@ -27,13 +27,15 @@ func (h *hints) get() (now *fepb.Hints, changed <-chan struct{}) {
 
 // hint sums up what BEs reported. When it returns, this FE routes by it.
 func (s *Server) hint() {
-	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now())}
+	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now()), Flight: map[int64]*fepb.FlightPort{}}
 	s.hints.mu.Lock()
 	defer s.hints.mu.Unlock()
 	s.mu.Lock()
 	for id, b := range s.beats {
 		if b.Stopping {
 			next.Stopping = append(next.Stopping, id)
+		} else if b.Flight != nil {
+			next.Flight[id] = b.Flight
 		}
 		if s.Full != nil && s.Full(b) {
 			next.Full = append(next.Full, id)

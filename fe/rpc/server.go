@@ -91,6 +91,8 @@ type Beat struct {
 	Wall time.Time
 	// Findings are the last that the BE sent, nil if it sent none. Nobody changes them.
 	Findings *fepb.Findings
+	// Flight is nil if the BE serves no Arrow Flight.
+	Flight *fepb.FlightPort
 }
 
 // New returns a server over a node, the leader's address (host:port, empty while nobody
@@ -292,7 +294,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	s.beats[r.BackendId] = Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, AvailBytes: r.AvailBytes, TotalBytes: r.TotalBytes,
 		FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),
-		Findings: findings,
+		Findings: findings, Flight: r.Flight,
 	}
 	s.mu.Unlock()
 	s.hint()

@@ -63,6 +63,7 @@ var planVars = []*Variable{
 	boolean("enable_odbc_transcation", false),
 	boolean("enable_decimal256", false),
 	boolean("enable_strict_consistency_dml", true),
+	boolean("enable_parallel_result_sink", true),
 	boolean("enable_parallel_outfile", false),
 	boolean("enable_unicode_name_support", false),
 	boolean("enable_unified_load", false),

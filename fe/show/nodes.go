@@ -101,7 +101,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 			if !unreported[b.ID] {
 				used = byteText(data[b.ID])
 			}
-			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), "-1",
+			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.FlightPort, -1)),
 				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(tablets[b.ID]), used, "", avail, total, percent, "", "",
 				backendTags(b), err, nodeVersion(b.Version), `{"isActive":` + strconv.FormatBool(b.Alive) + `}`, "0", "mix", "", "", wallText(b.LastStartMs), "0"})
 		}

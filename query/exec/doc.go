@@ -6,6 +6,8 @@
 // tables or files of the query, stored files are scanned in place, rows of other BEs
 // come as a stream.
 //
+// A scan that only picks columns needs no engine, and is read straight from storage (scan.go).
+//
 // An error of reading a tablet says on which backend (doriserr.Place), so that the
 // FE can plan the query again with another replica.
 //

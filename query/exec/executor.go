@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/block"
@@ -47,6 +48,8 @@ type Executor struct {
 	ReadFiles func(context.Context, *bepb.FileScan, func(*bepb.QueryChunk) error) error
 
 	search searchCache
+	// copies counts the scans that bypass the engine.
+	copies atomic.Int32
 }
 
 // sender takes a result: its columns, its rows, and its profiles if they were asked for.
@@ -55,15 +58,30 @@ type sender = func(*bepb.QueryChunk) error
 // Query runs a statement. One goroutine calls send. A client that takes the rows slowly
 // holds up no other query: the statement runs ahead of it. Query may change r.
 func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send sender) error {
+	if len(r.Picks) > 0 {
+		if copied, err := e.sendCopy(ctx, r, send); copied {
+			return err
+		}
+	}
+	return e.query(ctx, r, send)
+}
+
+// query is Query by the engine.
+func (e *Executor) query(ctx context.Context, r *bepb.QueryRequest, send sender) error {
 	if r.Part {
 		return e.run(ctx, r, asPart, send)
 	}
+	return e.spooled(ctx, send, func(ctx context.Context, send sender) error { return e.run(ctx, r, asStatement, send) })
+}
+
+// spooled sends a result while produce runs ahead.
+func (e *Executor) spooled(ctx context.Context, send sender, produce func(context.Context, sender) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	rows, done := e.Spool.result(), make(chan struct{})
 	var head, tail *bepb.QueryChunk // set before the first block, and before the end
 	go func() {
 		defer close(done)
-		rows.end(e.run(ctx, r, asStatement, func(c *bepb.QueryChunk) error {
+		rows.end(produce(ctx, func(c *bepb.QueryChunk) error {
 			switch {
 			case head == nil:
 				head = c
@@ -245,12 +263,8 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableInput, error) {
 	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys)}
 	first := len(f.pins)
-	for _, tablet := range t.Tablets {
-		s, err := f.pin(ctx, tablet)
-		if err != nil {
-			return nil, err
-		}
-		f.pins = append(f.pins, s)
+	if err := f.pinAll(ctx, t); err != nil {
+		return nil, err
 	}
 	var files []storage.File
 	for _, s := range f.pins[first:] {
@@ -275,6 +289,18 @@ func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableIn
 		in.Rows = then(in.Rows, f.partRows(ctx, t.Parts))
 	}
 	return in, nil
+}
+
+// pinAll pins a relation's tablets until close.
+func (f *fragment) pinAll(ctx context.Context, t *bepb.QueryTable) error {
+	for _, tablet := range t.Tablets {
+		s, err := f.pin(ctx, tablet)
+		if err != nil {
+			return err
+		}
+		f.pins = append(f.pins, s)
+	}
+	return nil
 }
 
 // addLocal adds a pinned tablet's inline rows to a relation, and its files to files.

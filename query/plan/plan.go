@@ -82,11 +82,7 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 	}
 	p.Request.Part, p.Request.Shared, p.Request.User, p.Request.Heavy = false, r.shared, q.User, heavy
 	p.number()
-	hints := make([]value.Column, len(q.Statement.Columns))
-	for i, c := range q.Statement.Columns {
-		hints[i].Type = c.Type
-	}
-	p.Request.ResultTypes = schema.ToPB(hints)
+	p.Request.ResultTypes = resultTypes(q.Statement)
 	p.Request.Outfile = q.Outfile
 	if p.Request.Sql == "" {
 		for _, part := range p.Request.Tables[0].Parts {
@@ -94,6 +90,15 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 		}
 	}
 	return p, nil
+}
+
+// resultTypes are what the translation knows of the result's types.
+func resultTypes(tr *translate.Translated) []*bepb.ColumnDesc {
+	hints := make([]value.Column, len(tr.Columns))
+	for i, c := range tr.Columns {
+		hints[i].Type = c.Type
+	}
+	return schema.ToPB(hints)
 }
 
 // share is the tablets that one backend reads of the tables that are dealt out.

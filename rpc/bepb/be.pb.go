@@ -4262,7 +4262,10 @@ type QueryRequest struct {
 	// files, in a part, takes the place of sql and tables.
 	Files *FileScan `protobuf:"bytes,6,opt,name=files,proto3" json:"files,omitempty"`
 	// outfile takes the rows; the result is then one row about the files.
-	Outfile       *Outfile `protobuf:"bytes,7,opt,name=outfile,proto3" json:"outfile,omitempty"`
+	Outfile *Outfile `protobuf:"bytes,7,opt,name=outfile,proto3" json:"outfile,omitempty"`
+	// picks says that sql gives all rows of the only table, with the columns at these places, so
+	// that a backend may read them without its engine.
+	Picks         []int32 `protobuf:"varint,16,rep,packed,name=picks,proto3" json:"picks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4377,6 +4380,13 @@ func (x *QueryRequest) GetFiles() *FileScan {
 func (x *QueryRequest) GetOutfile() *Outfile {
 	if x != nil {
 		return x.Outfile
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetPicks() []int32 {
+	if x != nil {
+		return x.Picks
 	}
 	return nil
 }
@@ -5903,7 +5913,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xb0\x03\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xc6\x03\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -5916,7 +5926,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\fresult_types\x18\x04 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\vresultTypes\x12\x12\n" +
 	"\x04part\x18\x05 \x01(\bR\x04part\x12,\n" +
 	"\x05files\x18\x06 \x01(\v2\x16.dorisgo.bepb.FileScanR\x05files\x12/\n" +
-	"\aoutfile\x18\a \x01(\v2\x15.dorisgo.bepb.OutfileR\aoutfile\"\xa8\x02\n" +
+	"\aoutfile\x18\a \x01(\v2\x15.dorisgo.bepb.OutfileR\aoutfile\x12\x14\n" +
+	"\x05picks\x18\x10 \x03(\x05R\x05picks\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +

@@ -1,0 +1,55 @@
+package be
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/be/catalog"
+	"dorisgo/be/flight"
+	"dorisgo/meta"
+	"dorisgo/query/scan"
+	"dorisgo/rpc/fepb"
+)
+
+// ticketWait is how long a ticket waits for the leader's catalog. Without a leader it is checked
+// against the last known one, like a login.
+const ticketWait = 2 * time.Second
+
+// serveFlight serves the parts of scans, if there is a port for them.
+func (n *Node) serveFlight() {
+	if n.cfg.Flight == nil {
+		return
+	}
+	n.flight = flight.New(flight.Config{
+		Exec: n.executor, Keys: n.cfg.Pool.Self().TicketKeys, Catalog: n.catalogForTickets, TLS: n.cfg.FlightTLS, Logger: n.log,
+	})
+	n.run("Arrow Flight", func() error { return n.flight.Serve(n.cfg.Flight) })
+}
+
+// flightPort is what heartbeats say of that port.
+func (n *Node) flightPort() *fepb.FlightPort {
+	if n.cfg.Flight == nil {
+		return nil
+	}
+	return &fepb.FlightPort{Port: int32(port(n.cfg.Flight)), Tls: n.cfg.FlightTLS != nil, PublicHost: n.cfg.PublicHost, ProxyPort: int32(n.cfg.FlightProxyPort)}
+}
+
+// catalogForTickets catches up first, so that a REVOKE counts at once.
+func (n *Node) catalogForTickets(ctx context.Context) scan.Catalog {
+	ctx, cancel := context.WithTimeout(ctx, ticketWait)
+	defer cancel()
+	if index, err := n.Sink.CatalogIndex(ctx); err == nil {
+		_ = n.Catalog.Wait(ctx, index) // see ticketWait
+	}
+	return ticketCatalog{n.Catalog}
+}
+
+type ticketCatalog struct{ *catalog.Catalog }
+
+// Table implements scan.Catalog.
+func (c ticketCatalog) Table(db, name string) (t *meta.Table) {
+	if d, ok := c.Database(db); ok {
+		t, _ = c.Catalog.Table(d.ID, name)
+	}
+	return t
+}

@@ -1,0 +1,147 @@
+// Package flight serves the parts of plain scans to clients of Arrow Flight SQL, which have
+// their tickets from a frontend (query/scan).
+//
+// The ticket alone decides what a client gets. Drivers send the token of their session with the
+// frontend along, or their password, and neither is looked at. A ticket for another backend, as
+// they come through a load balancer, is read there and passed on.
+package flight
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow/flight"
+	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+
+	"dorisgo/block/arrow"
+	"dorisgo/doriserr"
+	"dorisgo/query/exec"
+	"dorisgo/query/plan"
+	"dorisgo/query/scan"
+)
+
+const (
+	// maxStreams is how many parts are sent at a time. Each takes a few megabytes.
+	maxStreams = 128
+	// maxTicket bounds a request in bytes. A tablet takes about 20 of a ticket.
+	maxTicket = 4 << 20
+	// idleTime is how long a connection stays open without a call.
+	idleTime = 5 * time.Minute
+)
+
+// Config is what a Server works with.
+type Config struct {
+	Exec *exec.Executor
+	// Keys are peer.Self.TicketKeys.
+	Keys func() [][]byte
+	// Catalog returns the catalog, as new as can be had.
+	Catalog func(context.Context) scan.Catalog
+	// TLS is nil for none.
+	TLS    *tls.Config
+	Logger *slog.Logger
+}
+
+// Server is a backend's Flight service.
+type Server struct {
+	*grpc.Server
+}
+
+// New returns a Server, which is used and stopped like any of gRPC.
+func New(cfg Config) *Server {
+	options := []grpc.ServerOption{
+		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxTicket), grpc.MaxConcurrentStreams(maxStreams),
+		grpc.ConnectionTimeout(10 * time.Second), grpc.WriteBufferSize(256 << 10),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTime, Time: time.Minute}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
+	}
+	if cfg.TLS != nil {
+		options = append(options, grpc.Creds(credentials.NewTLS(cfg.TLS)))
+	}
+	s := &Server{grpc.NewServer(options...)}
+	flight.RegisterFlightServiceServer(s.Server, &service{cfg: cfg})
+	return s
+}
+
+type service struct {
+	flight.BaseFlightServer
+	cfg     Config
+	streams atomic.Int32
+}
+
+// Handshake lets everybody in. Drivers expect a token back, which may take the place of the
+// frontend's: so they get their own.
+func (s *service) Handshake(stream flight.FlightService_HandshakeServer) error {
+	token := "Bearer unused"
+	if sent := metadata.ValueFromIncomingContext(stream.Context(), "authorization"); len(sent) > 0 && strings.HasPrefix(sent[0], "Bearer ") {
+		token = sent[0]
+	}
+	return stream.SendHeader(metadata.Pairs("authorization", token))
+}
+
+// GetFlightInfo tells who has come to the wrong port.
+func (s *service) GetFlightInfo(context.Context, *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return nil, errNoStatements
+}
+
+// DoAction is how drivers begin that prepare their statements.
+func (s *service) DoAction(*flight.Action, flight.FlightService_DoActionServer) error {
+	return errNoStatements
+}
+
+var errNoStatements = status.Error(codes.Unimplemented, "this is a backend, which only serves tickets: send statements to the arrow_flight_sql_port of a frontend")
+
+// DoGet sends the rows of a ticket.
+func (s *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGetServer) error {
+	statement, err := flightsql.GetStatementQueryTicket(ticket)
+	if err != nil {
+		return status.Error(codes.InvalidArgument, "Malformed ticket: it is not that of a statement of Flight SQL")
+	}
+	return toStatus(s.send(stream, statement.GetStatementHandle()))
+}
+
+func (s *service) send(stream flight.FlightService_DoGetServer, handle []byte) (err error) {
+	defer doriserr.Catch(s.cfg.Logger, &err)
+	ctx := stream.Context()
+	t, err := scan.Open(s.cfg.Keys(), handle, time.Now())
+	if err != nil {
+		return err
+	}
+	defer s.streams.Add(-1)
+	if s.streams.Add(1) > maxStreams {
+		return doriserr.New(doriserr.ExceededLimit, "this backend sends %d parts of scans at a time: try again later", maxStreams)
+	}
+	if err := t.Check(s.cfg.Catalog(ctx), remoteHost(ctx)); err != nil {
+		return err
+	}
+	return t.Send(ctx, stream, func(ctx context.Context, w *arrow.Writer) error {
+		return s.cfg.Exec.Scan(ctx, plan.Request(t.Query, s.cfg.Exec.Self), w.Write)
+	})
+}
+
+func remoteHost(ctx context.Context) (host string) {
+	if p, ok := peer.FromContext(ctx); ok {
+		host, _, _ = net.SplitHostPort(p.Addr.String()) // a pipe has none
+	}
+	return host
+}
+
+func toStatus(err error) error {
+	if err == nil || errors.Is(err, io.EOF) {
+		return err
+	}
+	return status.Error(codes.Internal, strings.ToValidUTF8(err.Error(), "\uFFFD"))
+}

@@ -1,0 +1,94 @@
+package exec
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/dispatch"
+	"dorisgo/fe/result"
+	"dorisgo/meta"
+	"dorisgo/query/plan"
+	"dorisgo/query/scan"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/sql/token"
+	"dorisgo/sql/translate"
+	"dorisgo/value"
+)
+
+// split gives a client tickets in place of rows, if it takes them and the query is a plain scan.
+// ctx has the query's deadline.
+func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
+	to, ok := w.to.(result.Splitter)
+	// A profile comes at the end of the rows, which would not pass here.
+	if !ok || !tr.PlainScan() || tr.Volatile() || overSchema(tr) > 0 || !s.seesPlan(tr) || s.vars.Bool("enable_profile") {
+		return false, nil
+	}
+	// Doris' connectors name tablets, and have split the table already. Spark's fails on the
+	// empty batch that its driver makes up between two endpoints, if no row follows.
+	apart := tr.Tables[0].Tablets == nil && s.vars.Bool("enable_parallel_result_sink")
+	err = s.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
+		plans, given, err := s.srv.Dispatch.Split(ctx, r, apart)
+		if done = len(plans) > 0; !done || err != nil {
+			return err
+		}
+		cols := resultColumns(tr, given)
+		parts, err := s.tickets(ctx, &tr.Tables[0], cols, plans)
+		if err != nil {
+			return err
+		}
+		return to.Parts(cols, parts)
+	})
+	return done || err != nil, err
+}
+
+func (s *Session) tickets(ctx context.Context, ref *translate.TableRef, cols []result.Column, plans []*plan.Plan) ([]result.Part, error) {
+	user := s.srv.Catalog.Snapshot().User(s.vars.User)
+	if user == nil {
+		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s': it was dropped", s.vars.User)
+	}
+	deadline, _ := ctx.Deadline()
+	expires := scan.Expires(time.Now(), deadline)
+	t := &bepb.ScanTicket{Db: ref.DB, Table: ref.Table.Name, ExpiresMs: expires.UnixMilli(), DeadlineMs: deadline.UnixMilli()}
+	for _, c := range cols {
+		desc := schema.ToPB([]value.Column{{Name: strings.ToValidUTF8(c.Name, "\uFFFD"), Type: c.Type, Nullable: !c.NotNull}})[0]
+		t.Columns = append(t.Columns, &bepb.ScanColumn{Desc: desc, Db: c.Schema, Table: c.Table})
+	}
+	parts := make([]result.Part, len(plans))
+	for i, p := range plans {
+		t.Query = p.Request
+		ticket, err := scan.Seal(s.srv.Dispatch.TicketKeys(), t, user)
+		if err != nil {
+			return nil, err
+		}
+		parts[i] = result.Part{Ticket: ticket, Expires: expires, Backend: p.Coordinator, Port: s.srv.Dispatch.Router.Flight(p.Coordinator.ID)}
+	}
+	return parts, nil
+}
+
+// Tablets are those that a user's plain scan of a table would read. Nothing is run.
+func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table meta.Scope, sql []byte) ([]plan.Tablet, error) {
+	u := s.Catalog.NewUser(user, remoteHost)
+	u.Vars.DB = table.DB
+	if token.ClassifyMode(sql, u.Vars.NoBackslashEscapes()) != token.Query {
+		return nil, doriserr.New(doriserr.Analysis, "Select statement needed, but found [%.1000s ]", sql)
+	}
+	notPlain := doriserr.New(doriserr.Analysis, "only support single table filter-prune-scan, but found [ %.1000s]", sql)
+	env := u.Env()
+	env.Files = func(*translate.FileCall) error { return notPlain }
+	tr, err := (&Session{srv: s, user: u, vars: u.Vars}).translate(ctx, sql, env)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(tr.Tables) != 1:
+		return nil, doriserr.New(doriserr.Analysis, "Select statement must have only one table")
+	case !tr.PlainScan() || overSchema(tr) > 0:
+		return nil, notPlain
+	case tr.Tables[0].DB != table.DB || tr.Tables[0].Table.Name != table.Table:
+		return nil, doriserr.New(doriserr.Analysis, "requested database and table must consistent with sql: request [ %s.%s]and sql [%s.%s]",
+			table.DB, table.Table, tr.Tables[0].DB, tr.Tables[0].Table.Name)
+	}
+	return plan.Tablets(s.Catalog.View, &plan.Query{Statement: tr})
+}

@@ -1,0 +1,143 @@
+// Package scan has the tickets by which clients of Arrow Flight SQL read their parts of a plain
+// scan, from any backend or frontend.
+//
+// A ticket is the request for a backend, with tablets at fixed versions, and a signature. Nothing
+// is stored and nothing pinned until it is read: a version that was merged away by then is an
+// error, never other rows. Whoever has a ticket may read it, as in Doris, since backends do not
+// know the sessions of frontends. It is void once its user has another password or has lost
+// SELECT on the table.
+package scan
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/block/arrow"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+)
+
+const (
+	// prefix tells a ticket from the other handles of a frontend. The signature follows it.
+	prefix = "scan1"
+	// maxLifetime bounds how long a ticket lets a read begin, whatever query_timeout says.
+	maxLifetime = time.Hour
+)
+
+// Ticket is a part of a scan.
+type Ticket struct {
+	*bepb.ScanTicket
+	key []byte
+}
+
+// Catalog is what a ticket is checked against.
+type Catalog interface {
+	priv.Accounts
+	// Table is nil if there is none of that name.
+	Table(db, name string) *meta.Table
+}
+
+// Expires is until when a ticket that is made now lets a read begin.
+func Expires(now, deadline time.Time) time.Time {
+	return now.Add(min(deadline.Sub(now), maxLifetime))
+}
+
+// Seal signs a ticket for its user, with the first of peer.Self.TicketKeys.
+func Seal(keys [][]byte, t *bepb.ScanTicket, u *meta.User) ([]byte, error) {
+	t.Login = login(keys[0], u)
+	payload, err := proto.Marshal(t)
+	if err != nil {
+		return nil, fmt.Errorf("cannot make a ticket: %w", err)
+	}
+	return slices.Concat([]byte(prefix), sign(keys[0], "scan ticket ", payload), payload), nil
+}
+
+func sign(key []byte, purpose string, message []byte) []byte {
+	m := hmac.New(sha256.New, key)
+	_, _ = m.Write([]byte(purpose)) // a hash takes all
+	_, _ = m.Write(message)
+	return m.Sum(nil)
+}
+
+func login(key []byte, u *meta.User) []byte {
+	return sign(key, "scan login ", fmt.Appendf(nil, "%q %x %x", u.Name, u.NativeHash, u.SHA2Hash))[:16]
+}
+
+// IsTicket reports whether a handle claims to be one that Seal made.
+func IsTicket(handle []byte) bool { return bytes.HasPrefix(handle, []byte(prefix)) }
+
+// Open reads a ticket that one of the keys has signed and that has not expired. The caller
+// goes on with Check.
+func Open(keys [][]byte, handle []byte, now time.Time) (*Ticket, error) {
+	t := &Ticket{ScanTicket: &bepb.ScanTicket{}}
+	if rest, ok := bytes.CutPrefix(handle, []byte(prefix)); ok && len(rest) > sha256.Size {
+		signature, payload := rest[:sha256.Size], rest[sha256.Size:]
+		for _, key := range keys {
+			if hmac.Equal(signature, sign(key, "scan ticket ", payload)) && proto.Unmarshal(payload, t.ScanTicket) == nil {
+				t.key = key
+			}
+		}
+	}
+	switch {
+	case t.key == nil:
+		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket is not one of a scan in this cluster")
+	case now.UnixMilli() >= t.ExpiresMs:
+		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket has expired. Run the query again, with a larger query_timeout if its parts are read late")
+	}
+	return t, nil
+}
+
+// Check refuses a ticket whose user or table is no longer what it was.
+func (t *Ticket) Check(c Catalog, remoteHost string) error {
+	u := c.User(t.Query.User)
+	if u == nil || !hmac.Equal(t.Login, login(t.key, u)) {
+		return doriserr.New(doriserr.NoPrivilege, "Access denied for user '%s': it was dropped or got another password after the query", t.Query.User)
+	}
+	if err := priv.For("SELECT").Check(c, priv.Who{User: u.Name, Host: remoteHost}, meta.Scope{DB: t.Db, Table: t.Table}); err != nil {
+		return err
+	}
+	in, table := t.Query.Tables[0], c.Table(t.Db, t.Table)
+	if table == nil || table.ID != in.TableId {
+		return doriserr.New(doriserr.SchemaChanged, "table %s was dropped, renamed or replaced after the query: run it again", t.Table)
+	}
+	// Merges leave out a column that was dropped, which would then be read as its default.
+	for _, column := range schema.FromPB(slices.Concat(in.Columns, in.Keys)) {
+		if err := table.CheckReadable(column); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Send has read write the ticket's rows to a client, within the time that its query had.
+func (t *Ticket) Send(ctx context.Context, stream arrow.Stream, read func(context.Context, *arrow.Writer) error) error {
+	deadline := time.UnixMilli(t.DeadlineMs)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	fields := make([]arrow.Field, len(t.Columns))
+	for i, c := range t.Columns {
+		column := schema.FromPB([]*bepb.ColumnDesc{c.Desc})[0]
+		fields[i] = arrow.Field{Name: column.Name, Type: column.Type, NotNull: !column.Nullable, Schema: c.Db, Table: c.Table}
+	}
+	w := arrow.NewWriter(stream, fields)
+	switch err := read(ctx, w); {
+	case err == nil:
+		return w.Close()
+	case !time.Now().Before(deadline):
+		return doriserr.New(doriserr.Timeout, "query timeout: see query_timeout, which counts for all parts of a scan together")
+	case doriserr.Is(err, doriserr.VersionGone):
+		return doriserr.Wrap(doriserr.VersionGone, err, "the rows were merged with newer ones: run the query again, and begin to read all of its parts within five minutes")
+	default:
+		return err
+	}
+}
