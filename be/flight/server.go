@@ -32,6 +32,7 @@ import (
 	"dorisgo/query/exec"
 	"dorisgo/query/plan"
 	"dorisgo/query/scan"
+	"dorisgo/rpc/outside"
 )
 
 const (
@@ -89,7 +90,14 @@ func (s *service) Handshake(stream flight.FlightService_HandshakeServer) error {
 	if sent := metadata.ValueFromIncomingContext(stream.Context(), "authorization"); len(sent) > 0 && strings.HasPrefix(sent[0], "Bearer ") {
 		token = sent[0]
 	}
-	return stream.SendHeader(metadata.Pairs("authorization", token))
+	if err := stream.SendHeader(metadata.Pairs("authorization", token)); err != nil {
+		return err
+	}
+	// The C++ client fails if the call ends before it has closed its side.
+	if _, err := stream.Recv(); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	return nil
 }
 
 // GetFlightInfo tells who has come to the wrong port.
@@ -110,7 +118,10 @@ func (s *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGet
 	if err != nil {
 		return status.Error(codes.InvalidArgument, "Malformed ticket: it is not that of a statement of Flight SQL")
 	}
-	return toStatus(s.send(stream, statement.GetStatementHandle()))
+	if err := s.send(stream, statement.GetStatementHandle()); err != nil {
+		return outside.Status(outside.Code(err), err.Error())
+	}
+	return nil
 }
 
 func (s *service) send(stream flight.FlightService_DoGetServer, handle []byte) (err error) {
@@ -137,11 +148,4 @@ func remoteHost(ctx context.Context) (host string) {
 		host, _, _ = net.SplitHostPort(p.Addr.String()) // a pipe has none
 	}
 	return host
-}
-
-func toStatus(err error) error {
-	if err == nil || errors.Is(err, io.EOF) {
-		return err
-	}
-	return status.Error(codes.Internal, strings.ToValidUTF8(err.Error(), "\uFFFD"))
 }

@@ -27,6 +27,9 @@ const (
 // Stream takes the messages of a Writer. They are valid only during the call.
 type Stream = flight.DataStreamWriter
 
+// Message is a schema or a record batch.
+type Message = flight.FlightData
+
 // Writer sends rows as record batches, none of them empty. It belongs to one goroutine.
 type Writer struct {
 	out     *flight.Writer

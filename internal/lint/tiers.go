@@ -4,12 +4,12 @@ package lint
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
 	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/bin", "internal/buffer", "internal/retry", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "internal/trust", "helm"},
-	1: {"meta", "block", "rpc/peer", "rpc/schema", "internal/gossip", "internal/filestore"},
+	1: {"meta", "block", "rpc/peer", "rpc/schema", "rpc/outside", "internal/gossip", "internal/filestore"},
 	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "query/duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.
-	4: {"query/exec", "query/files", "query/point", "client"},
+	4: {"query/exec", "query/files", "query/point", "query/scan", "client"},
 	5: {"fe", "be"},
 	6: {"standalone", "bench"},
 	7: {"cmd/dorisgo", "test", "internal/lint", "examples", "docs"},
