@@ -19,6 +19,7 @@ func (n *Node) newFlight() *flight.Server {
 		Authenticate: func(ctx context.Context, user, password string) error {
 			return frontend{n}.Authenticate(ctx, fehttp.Credentials{User: user, Password: password})
 		},
+		Relay: n.dispatch.Relay, RedirectPolicy: n.cfg.RedirectPolicy,
 		Show: n.show, Version: n.cfg.Version, Logger: n.log,
 	})
 }

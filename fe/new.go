@@ -97,7 +97,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 		CheckHours:   func() (start, end int) { return c.CheckStart.Int(), c.CheckEnd.Int() },
 		CompareEvery: c.Compare.Seconds(), LevelAfter: c.LevelAfter.Seconds(),
 		Heartbeat: c.Heartbeat.Seconds(), DeadAfter: time.Duration(c.Heartbeat.Get()*c.HeartbeatTry.Get())*time.Second + 2*time.Second,
-		NewHTTP: newHTTP(c, at.Logger),
+		NewHTTP: newHTTP(c, at.Logger), RedirectPolicy: c.RedirectPolicy.Get,
 	}, nil
 }
 

@@ -75,6 +75,8 @@ type Config struct {
 	// Heartbeat is the pause between polls of heartbeats, DeadAfter the
 	// silence after which a BE counts as dead.
 	Heartbeat, DeadAfter time.Duration
+	// RedirectPolicy is streamload_redirect_policy, by which scans are routed too; nil is none.
+	RedirectPolicy func() string
 	// NewHTTP makes the HTTP handler over the node.
 	NewHTTP func(n *Node) (http.Handler, error)
 }

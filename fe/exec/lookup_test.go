@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
 	"dorisgo/meta"
@@ -18,6 +19,10 @@ import (
 )
 
 // Lookup finds no rows, unless w.lookup fails.
+func (w *world) ScanLocally(context.Context, *meta.Backend, *bepb.QueryRequest, func(*block.Block) error) (bool, error) {
+	return false, nil
+}
+
 func (w *world) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
 	reply := &bepb.LookupReply{Reads: slices.Repeat([]*bepb.LookupRows{{}}, len(r.Reads))}
 	if w.lookup == nil {

@@ -11,35 +11,8 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	vars "dorisgo/fe/session"
+	"dorisgo/rpc/outside"
 )
-
-// maxErrorBytes keeps an error, which travels percent-encoded in a header, within the 8 KiB
-// that clients in Java and C++ take.
-const maxErrorBytes = 2000
-
-// kindsByCode leaves out what is codes.Internal.
-var kindsByCode = map[codes.Code][]doriserr.Kind{
-	codes.InvalidArgument: {
-		doriserr.Parse, doriserr.Analysis, doriserr.UnknownColumn, doriserr.NoDatabase, doriserr.UnknownVariable, doriserr.WrongVariableValue,
-		doriserr.ColumnCount, doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.MalformedPacket, doriserr.TooManyParameters,
-		doriserr.BadProperty, doriserr.LabelFormat, doriserr.GroupCommitInsert, doriserr.WrongObject, doriserr.InvalidView, doriserr.UnsafeUpdate,
-	},
-	codes.NotFound:           {doriserr.UnknownDatabase, doriserr.UnknownTable, doriserr.UnknownStatement, doriserr.TxnNotFound, doriserr.NoDatabaseToDrop},
-	codes.AlreadyExists:      {doriserr.DatabaseExists, doriserr.TableExists, doriserr.LabelExists, doriserr.UserExists, doriserr.DuplicateEntry, doriserr.TokenUsed},
-	codes.Unauthenticated:    {doriserr.AccessDenied},
-	codes.PermissionDenied:   {doriserr.NoPrivilege, doriserr.NoDatabasePrivilege, doriserr.NoGlobalPrivilege},
-	codes.ResourceExhausted:  {doriserr.PacketTooLarge, doriserr.TooManyStatements, doriserr.ExceededLimit, doriserr.TooManyVersions},
-	codes.Unimplemented:      {doriserr.Unsupported, doriserr.UnknownCommand},
-	codes.FailedPrecondition: {doriserr.TxnState, doriserr.Blocked, doriserr.ReadOnlyTxn},
-	codes.Aborted:            {doriserr.SchemaChanged, doriserr.Conflict, doriserr.Deadlock, doriserr.VersionGone},
-	codes.Unavailable: {
-		doriserr.NoBackend, doriserr.NotLeader, doriserr.Stopping, doriserr.NotAdmitted, doriserr.NotPublished, doriserr.FewReplicas, doriserr.NotCurrent,
-	},
-	codes.DeadlineExceeded: {doriserr.Timeout},
-	codes.Canceled:         {doriserr.Canceled},
-	codes.DataLoss:         {doriserr.Corrupt},
-	codes.Unknown:          {doriserr.Unknown},
-}
 
 // protocolCodes are for the errors of package mysql, which have a number and no kind.
 var protocolCodes = map[uint16]codes.Code{
@@ -58,13 +31,7 @@ func codeOf(err error) codes.Code {
 	if code, ok := protocolCodes[number]; ok {
 		return code
 	}
-	kind := doriserr.KindOf(err)
-	for code, kinds := range kindsByCode {
-		if slices.Contains(kinds, kind) {
-			return code
-		}
-	}
-	return codes.Internal
+	return outside.Code(err)
 }
 
 // isClientError reports whether the same request would fail again.
@@ -79,7 +46,7 @@ func toStatus(err error) error {
 		return err // nil, or an error of gRPC or of Arrow's library
 	}
 	_, _, text := mysql.ErrorText(err)
-	return status.Error(codeOf(err), validText(text[:min(len(text), maxErrorBytes)]))
+	return outside.Status(codeOf(err), text)
 }
 
 func validText(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

@@ -39,6 +39,8 @@ type output struct {
 	schema  []byte
 	rows    int64
 	batches *blockarrow.Writer
+	// parts take the place of the batches of a plain scan.
+	parts []result.Part
 	// refused is why the cursor took no more, without what Arrow's writer adds to the text.
 	refused error
 }

@@ -51,6 +51,9 @@ type Options struct {
 	Authenticate func(ctx context.Context, user, password string) error
 	// TLS, if set, lets clients encrypt. Sessions says whether they must.
 	TLS *tls.Config
+	// Relay sends the rows of a scan's ticket. RedirectPolicy is streamload_redirect_policy; nil is none.
+	Relay          func(ctx context.Context, ticket []byte, remoteHost string, to flight.DataStreamWriter) error
+	RedirectPolicy func() string
 	// Show lists what a user sees of the catalog.
 	Show    *show.Server
 	Version string
@@ -66,6 +69,7 @@ type Server struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	sent   atomic.Int64
+	relays atomic.Int32
 
 	mu sync.Mutex
 	// sessions are by token, cursors by the handle in their ticket.

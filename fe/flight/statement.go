@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"dorisgo/doriserr"
+	"dorisgo/query/scan"
 )
 
 // request is what a call wants run.
@@ -85,6 +86,10 @@ func (s *session) query(ctx context.Context, r request, desc *flight.FlightDescr
 		return nil, err
 	}
 	whole, err := c.await(ctx)
+	if err == nil && out.parts != nil {
+		c.close()
+		return s.srv.scanInfo(ctx, out, desc)
+	}
 	var ticket []byte
 	if err == nil {
 		ticket, err = flightsql.CreateStatementQueryTicket([]byte(c.handle))
@@ -131,6 +136,9 @@ func (v *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGet
 	statement, ok := command.(*pb.TicketStatementQuery)
 	if !ok {
 		return v.FlightServer.DoGet(ticket, stream)
+	}
+	if handle := statement.GetStatementHandle(); scan.IsTicket(handle) {
+		return v.srv.relay(handle, stream)
 	}
 	c := v.srv.cursorOf(stream.Context(), statement.GetStatementHandle())
 	if c == nil {

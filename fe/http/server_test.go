@@ -153,6 +153,13 @@ func (f *fakeFrontend) Schema(_ context.Context, _, table string) (TableSchema, 
 	return TableSchema{"DUP_KEYS", []SchemaColumn{{Name: "id", Type: "INT", IsKey: true}}, table != "heavy"}, nil
 }
 
+func (f *fakeFrontend) Tablets(_ context.Context, _ priv.Who, _ meta.Scope, sql string) (map[int64]TabletRoute, error) {
+	if !strings.HasPrefix(sql, "SELECT") {
+		return nil, doriserr.New(doriserr.Analysis, "cannot plan %q", sql)
+	}
+	return map[int64]TabletRoute{10007: {Routings: []string{"be1:9060"}, Version: 2}}, nil
+}
+
 func (f *fakeFrontend) RowCount(context.Context, string, string) (int64, error) { return 12, nil }
 
 // start serves a frontend on the loopback.
