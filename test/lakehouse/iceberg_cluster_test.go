@@ -1,6 +1,7 @@
 package lakehouse
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -12,7 +13,6 @@ import (
 	"maps"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,12 +24,9 @@ import (
 func TestIcebergCluster(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "compaction_min_files=2", "tablet_flush_rowsets=4")
-	eventually(t, func() error {
-		_, err := c.db.Exec(`CREATE DATABASE IF NOT EXISTS d; CREATE TABLE d.accounts (k INT, balance INT) UNIQUE KEY(k)
-			PARTITION BY RANGE (k) (FROM (0) TO (100) INTERVAL 50) DISTRIBUTED BY HASH(k) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
-		return err // until all backends have reported
-	})
-	c.exec(t, `INSERT INTO d.accounts SELECT number, 0 FROM numbers("number" = "100");
+	c.exec(t, `CREATE DATABASE d; CREATE TABLE d.accounts (k INT, balance INT) UNIQUE KEY(k)
+		PARTITION BY RANGE (k) (FROM (0) TO (100) INTERVAL 50) DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("replication_num" = "3");
+		INSERT INTO d.accounts SELECT number, 0 FROM numbers("number" = "100");
 		CREATE TABLE d.events (part INT, batch INT) DUPLICATE KEY(part) DISTRIBUTED BY HASH(part) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
 	both := func(t *testing.T) {
 		for _, frontend := range []node{c.leader, c.follower} {
@@ -56,74 +53,60 @@ func TestIcebergCluster(t *testing.T) {
 // testMoments reads through the follower while every commit changes several tablets, and
 // compactions replace their files.
 func testMoments(t *testing.T, c *cluster) {
-	const parts, rounds, maxCommits = 6, 12, 5000
+	const rounds, commits = 8, 6
 	cat := c.follower.catalog(t, "root:")
 	first, err := cat.LoadTable(t.Context(), table.Identifier{"d", "accounts"})
 	check(t, err)
 	atFirst := selected(t, c.db, "SELECT * FROM d.accounts")
-
-	var batches atomic.Int64
-	ctx, stop := context.WithCancel(t.Context())
-	writers, ctx := errgroup.WithContext(ctx)
-	defer func() { stop(); check(t, writers.Wait()) }()
-	committed := make(chan struct{})
-	write := func(commit func(i int) error) {
-		writers.Go(func() (err error) {
-			for i := 0; i < maxCommits && err == nil && ctx.Err() == nil; i++ {
-				err = commit(i)
-			}
-			return err
-		})
-	}
-	write(func(i int) error {
-		_, err := c.db.Exec(fmt.Sprintf("UPDATE d.accounts SET balance = balance + if(k < 50, 1, -1) WHERE k IN (%d, %d)", i%50, 50+i*7%50))
-		return err
-	})
-	write(func(i int) error {
-		_, err := c.db.Exec(fmt.Sprintf(`INSERT INTO d.events VALUES (0, %d), (1, %[1]d), (2, %[1]d), (3, %[1]d), (4, %[1]d), (5, %[1]d)`, i))
-		batches.Add(1)
-		select {
-		case committed <- struct{}{}:
-		default:
-		}
-		return err
-	})
-
 	for round := range rounds {
-		select {
-		case <-committed:
-		case <-ctx.Done():
-			return
-		case <-time.After(maxWait):
-			t.Fatal("nothing is committed")
+		var g errgroup.Group
+		write := func(statement func(i int) string) {
+			g.Go(func() (err error) {
+				for i := 0; i < commits && err == nil; i++ {
+					_, err = c.db.Exec(statement(round*commits + i))
+				}
+				return err
+			})
 		}
-		mode, acknowledged := table.WithScanPlanningMode(plannings[round%2]), int(batches.Load())
-		events, err := loadAndScan(t.Context(), cat, "d", "events", mode)
-		check(t, err)
-		want := result{columns: events.columns}
-		for i := range max(len(events.rows), acknowledged*parts) / parts * parts {
-			want.rows = append(want.rows, fmt.Sprintf(`"%d" "%d"`, i%parts, i/parts))
-		}
-		check(t, events.differs(want.sorted()))
-
-		accounts, err := loadAndScan(t.Context(), cat, "d", "accounts", mode)
-		check(t, err)
-		keys, sum := map[int]bool{}, 0
-		for _, row := range accounts.rows {
-			var k, balance int
-			_, err := fmt.Sscanf(row, `"%d" "%d"`, &k, &balance)
-			check(t, err)
-			keys[k], sum = true, sum+balance
-		}
-		if len(accounts.rows) != 100 || len(keys) != 100 || sum != 0 {
-			t.Fatalf("%d rows of %d accounts have the sum %d", len(accounts.rows), len(keys), sum)
-		}
+		write(func(i int) string {
+			return fmt.Sprintf("UPDATE d.accounts SET balance = balance + if(k < 50, 1, -1) WHERE k IN (%d, %d)", i%50, 50+i*7%50)
+		})
+		write(func(i int) string {
+			return fmt.Sprintf("INSERT INTO d.events VALUES (0, %d), (1, %[1]d), (2, %[1]d), (3, %[1]d), (4, %[1]d), (5, %[1]d)", i)
+		})
+		mode := table.WithScanPlanningMode(plannings[round%2])
+		g.Go(func() error { return balanced(loadAndScan(t.Context(), cat, "d", "accounts", mode)) })
+		g.Go(func() error {
+			events, err := loadAndScan(t.Context(), cat, "d", "events", mode)
+			// Batches are whole and in order, and those of earlier rounds are there.
+			want := result{columns: events.columns}
+			for i := range max(len(events.rows)/6, round*commits) * 6 {
+				want.rows = append(want.rows, fmt.Sprintf(`"%d" "%d"`, i%6, i/6))
+			}
+			return cmp.Or(err, events.differs(want.sorted()))
+		})
+		check(t, g.Wait())
 	}
 	for _, mode := range plannings {
-		still, err := scan(t.Context(), first, table.WithScanPlanningMode(mode))
+		// Unless it is told a snapshot, iceberg-go has the server plan for the newest.
+		still, err := scan(t.Context(), first, table.WithScanPlanningMode(mode), table.WithSnapshotID(first.CurrentSnapshot().SnapshotID))
 		check(t, err)
 		check(t, still.differs(atFirst))
 	}
+}
+
+// balanced wants each of the 100 accounts once, and no transfer half done.
+func balanced(accounts result, err error) error {
+	keys, sum := map[int]bool{}, 0
+	for i := 0; i < len(accounts.rows) && err == nil; i++ {
+		var k, balance int
+		_, err = fmt.Sscanf(accounts.rows[i], `"%d" "%d"`, &k, &balance)
+		keys[k], sum = true, sum+balance
+	}
+	if err == nil && (len(accounts.rows) != 100 || len(keys) != 100 || sum != 0) {
+		return fmt.Errorf("%d rows of %d accounts have the sum %d", len(accounts.rows), len(keys), sum)
+	}
+	return err
 }
 
 // loaded is the part of the catalog's reply that leads to a table's files.

@@ -29,6 +29,7 @@ func TestIcebergHistories(t *testing.T) {
 			t.Parallel()
 			c := startStandalone(t, keys...)
 			c.exec(t, "SET GLOBAL time_zone = 'Europe/Berlin'")
+			t.Run("scalars", func(t *testing.T) { testVariantScalars(t, c) })
 			for _, path := range scripts {
 				database := strings.TrimSuffix(filepath.Base(path), ".sql")
 				t.Run(database, func(t *testing.T) {
@@ -136,4 +137,13 @@ func TestIcebergFilters(t *testing.T) {
 			})
 		}
 	}
+}
+
+// SELECT leaves out the quotes of a VARIANT that is a string. Iceberg has JSON in every row.
+func testVariantScalars(t *testing.T, c *cluster) {
+	c.exec(t, `CREATE DATABASE scalars; CREATE TABLE scalars.t (k INT, v VARIANT) DISTRIBUTED BY HASH(k) BUCKETS 1;
+		INSERT INTO scalars.t VALUES (1, 'a "text"'), (2, '"12"'), (3, '12'), (4, 'true'), (5, 'null'), (6, NULL)`)
+	got, err := loadAndScan(t.Context(), c.leader.catalog(t, "root:"), "scalars", "t")
+	check(t, err)
+	check(t, got.differs(selected(t, c.db, "SELECT k, CAST(v AS JSON) AS v FROM scalars.t")))
 }

@@ -116,6 +116,13 @@ func (c *cluster) connect(t testing.TB, nodes ...node) {
 		})
 	}
 	c.db = c.leader.open(t, "")
+	// A frontend is ready before its backends can take tablets.
+	c.exec(t, "CREATE DATABASE probe")
+	eventually(t, func() error {
+		_, err := c.db.Exec(fmt.Sprintf(`CREATE TABLE probe.t (k INT) DISTRIBUTED BY RANDOM BUCKETS 1 PROPERTIES ("replication_num" = "%d")`, max(len(c.backends), 1)))
+		return err
+	})
+	c.exec(t, "DROP DATABASE probe FORCE")
 }
 
 // open returns root's client of a frontend's MySQL port, in a database unless that is "".
