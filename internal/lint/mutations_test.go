@@ -22,7 +22,7 @@ type mutation struct {
 var runMutations = flag.Bool("mutations", false, "run the test of each mutation, which takes a while, and not only see whether its edit applies")
 
 func allMutations() []mutation {
-	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, partialMutations)
+	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, partialMutations)
 }
 
 // TestMutations: for each rule there is a test that notices when it is broken.
