@@ -100,10 +100,14 @@ clients: build
 browser: build
 	cd test/browser && CGO_ENABLED=0 GOFLAGS=-trimpath go test -count=1 .
 
-.PHONY: lakehouse bench-lakehouse
+.PHONY: lakehouse iceberg-spec bench-lakehouse
 ## lakehouse: Apache's clients of Iceberg and Flight SQL against real processes.
 lakehouse: build
 	cd test/lakehouse && go test -count=1 .
+
+## iceberg-spec: the catalog's traffic against ICEBERG_SPEC, a copy of open-api/rest-catalog-open-api.yaml of apache/iceberg.
+iceberg-spec: build
+	cd test/lakehouse && ICEBERG_SPEC='$(abspath $(ICEBERG_SPEC))' go test -tags spec -count=1 -run Specification .
 
 ## bench-lakehouse: how soon and at what cost to writers those clients read. BENCH=Writers runs one benchmark.
 bench-lakehouse: build

@@ -16,7 +16,8 @@ const noLightChange = "table light_schema_change is false, can't do stream load 
 // delegated marks requests that another frontend got, which are handed on to nobody.
 type delegated struct{}
 
-func isDelegated(ctx context.Context) bool { return ctx.Value(delegated{}) != nil }
+// IsDelegated recognizes the context of a request that Redirect answers.
+func IsDelegated(ctx context.Context) bool { return ctx.Value(delegated{}) != nil }
 
 // asksForGroup reports whether a load's header, or its table without one, asks for
 // group commit, possible or not.
@@ -30,7 +31,7 @@ func asksForGroup(header string, p *meta.Properties) bool {
 
 // delegate has a follower answer a group commit load, and reports whether one has.
 func (s *Server) delegate(w http.ResponseWriter, r *http.Request, db, table string) bool {
-	if isDelegated(r.Context()) || !s.o.Limits().ToFollowers || s.policyOf(r) == policyProxy {
+	if IsDelegated(r.Context()) || !s.o.Limits().ToFollowers || s.policyOf(r) == policyProxy {
 		return false
 	}
 	t := TableState{}

@@ -70,7 +70,7 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 			return because("OlapTable not found.")
 		}
 	}
-	if (isDelegated(ctx) || s.o.Limits().ToFollowers) && t.TableExists && !t.Props.LightSchemaChange && asksForGroup(header, &t.Props) {
+	if (IsDelegated(ctx) || s.o.Limits().ToFollowers) && t.TableExists && !t.Props.LightSchemaChange && asksForGroup(header, &t.Props) {
 		return because(noLightChange)
 	}
 	// Group loads go where the others of their table go.
@@ -93,7 +93,7 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 // dispatch has the backend at an address answer the request: the client goes there, or the
 // frontend does in its place.
 func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, to Endpoint, uri string, p priv.Purpose) {
-	if s.policyOf(r) != policyProxy || isDelegated(r.Context()) {
+	if s.policyOf(r) != policyProxy || IsDelegated(r.Context()) {
 		redirect(w, schemeOf(r), s.ticket(r, p), to, uri)
 		return
 	}

@@ -38,6 +38,8 @@ type Config struct {
 	// AskOthers puts a request to the other frontends in turn, and returns the first reply that
 	// is a success, or nil.
 	AskOthers func(r *http.Request, body []byte) *fepb.RedirectReply
+	// FromOther recognizes such a request, which goes no further and is audited where it came in.
+	FromOther func(context.Context) bool
 	// Audit hears of the requests that give access to rows; it may be nil.
 	Audit  exec.Auditor
 	Logger *slog.Logger

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,7 +62,7 @@ var unlisted = []endpoint{
 
 func (c *Catalog) routes() (mux *http.ServeMux, listed []string) {
 	mux = http.NewServeMux()
-	for i, e := range append(offered[:len(offered):len(offered)], unlisted...) {
+	for i, e := range slices.Concat(offered, unlisted) {
 		path := strings.Replace(e.path, "{plan-id}", "{plan}", 1) // a wildcard's name has no dash
 		mux.HandleFunc(e.method+" "+root+"/v1"+path, func(w http.ResponseWriter, r *http.Request) { c.serve(w, r, e) })
 		if i < len(offered) {
@@ -99,8 +100,7 @@ func (c *Catalog) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 		return
 	}
 	answer, err := e.handle(c, &call{r, user, priv.Of(c.cfg.Catalog.Snapshot(), user.Name)})
-	// That this frontend lacks what another one is looking for is no refusal.
-	if e.audit != "" && c.cfg.Audit != nil && !(err != nil && r.Header.Get(passedOn) != "") {
+	if e.audit != "" && c.cfg.Audit != nil && !c.cfg.FromOther(r.Context()) {
 		db := r.PathValue("namespace")
 		c.cfg.Audit.Statement(&exec.AuditEntry{
 			Time: start, User: user.Name, DB: db, RemoteHost: remoteHost(r),
@@ -143,18 +143,13 @@ func (c *Catalog) unknown(q *call) (reply, error) {
 	return reply{}, noEndpoint.because("the catalog has no endpoint %s %.200s. Its uri ends in %s, and it takes no prefix", q.Method, q.URL.Path, root)
 }
 
-// passedOn is a header of requests from another frontend, which go no further.
-const passedOn = "Dorisgo-Passed-On"
-
 // elsewhere has another frontend answer a request for something that this one does not have.
 // The error is the answer if none does.
 func (c *Catalog) elsewhere(q *call, body []byte, missing error) (reply, error) {
-	if q.Header.Get(passedOn) != "" {
+	if c.cfg.FromOther(q.Context()) {
 		return reply{}, missing
 	}
-	r := q.Clone(q.Context())
-	r.Header.Set(passedOn, "true")
-	answer := c.cfg.AskOthers(r, body)
+	answer := c.cfg.AskOthers(q.Request, body)
 	if answer == nil {
 		return reply{}, missing
 	}

@@ -86,6 +86,8 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
+type fromOther struct{}
+
 func (w *world) frontend(name string, other **Catalog) *Catalog {
 	log := slog.New(slog.DiscardHandler)
 	return New(Config{
@@ -98,11 +100,13 @@ func (w *world) frontend(name string, other **Catalog) *Catalog {
 			}
 			return s3serve.NewAccess(s3serve.NewKey(w.secrets[0], g.User, g.Table, g.Until), g.Table, "http://fe:8030", backends), nil
 		},
+		FromOther: func(ctx context.Context) bool { return ctx.Value(fromOther{}) != nil },
 		AskOthers: func(r *http.Request, body []byte) *fepb.RedirectReply {
 			if w.apart {
 				return nil
 			}
 			got := httptest.NewRecorder()
+			r = r.Clone(context.WithValue(r.Context(), fromOther{}, true))
 			r.Body = io.NopCloser(strings.NewReader(string(body)))
 			if (*other).ServeHTTP(got, r); got.Code >= 300 {
 				return nil
