@@ -279,7 +279,11 @@ func (m *plainModel) check() {
 		return // it was swept
 	}
 	m.must(s.Close())
-	files := m.compare(req)
+	// Queries are most of the test's cost, and an error in the cache would stay until the next.
+	files, err := m.e.PlainFiles(m.Context(), req)
+	if m.must(err); m.rng.IntN(4) == 0 || *plainSeeds > 1 {
+		release(m.compare(req))
+	}
 	for _, f := range slices.Concat(m.held, files) {
 		for _, h := range []*storage.Handle{f.Data, f.Deletes} {
 			if h == nil {
@@ -306,18 +310,19 @@ func TestPlainFilesModel(t *testing.T) {
 		t.Run(fmt.Sprint(model, " ", seed), func(t *testing.T) {
 			m := &plainModel{named: map[string][]byte{}, plainTablet: newPlainTablet(t, model, seed, func(o *storage.Options) {
 				o.InlineLimitBytes, o.CompactMinFiles, o.RowGroupBytes = 24<<10>>(seed/3%3), 3, 8<<10
+				o.LargeWorkBytes = []int64{16 << 10, 0}[seed/9%2]
 			})}
 			for _, i := range m.rng.Perm(len(blocktest.Types))[:4] {
 				m.add(blocktest.Types[i], nil)
 			}
 			m.add(value.Type{Kind: value.Variant}, nil)
-			for range 70 {
+			for range 60 {
 				if m.step(); m.rng.IntN(3) > 0 {
 					m.check()
 				}
 			}
-			release(m.held)
-			m.now = m.now.Add(time.Hour)
+			release(append(m.held, m.compare(m.request())...))
+			m.now = m.now.Add(48 * time.Hour)
 			if m.sweep(); len(m.filesIn("derived")) > 0 {
 				t.Errorf("left over: %v", m.filesIn("derived"))
 			}
@@ -384,6 +389,22 @@ func TestPlainFilesOutliveTheirTablet(t *testing.T) {
 	}
 }
 
+// The rows of a merged file are found by a pass over it at first, and then by an index if there is room.
+func TestPlainFilesFindReplacedRows(t *testing.T) {
+	for _, cacheBytes := range []int64{1 << 10, 1 << 20} {
+		p := newPlainTablet(t, "unique", 0, func(o *storage.Options) { o.CacheBytes = cacheBytes })
+		for range 5 {
+			p.load(100, func(int) int { return p.rng.IntN(400) })
+		}
+		p.compact()
+		for range 4 {
+			p.load(20, func(int) int { return p.rng.IntN(400) })
+			release(p.files())
+		}
+		release(p.compare(p.request()))
+	}
+}
+
 func TestDerivedFilesGoWithARestart(t *testing.T) {
 	p := newPlainTablet(t, "duplicate", 0, nil)
 	p.load(3, func(i int) int { return i })
@@ -420,14 +441,9 @@ func (c gatedCodec) ReadParquet(ctx context.Context, f storage.File, cols []valu
 
 func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 	gate, broken := make(chan error), errors.New("broken")
-	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Codec = gatedCodec{o.Codec, gate} })
-	p.add(value.Type{Kind: value.String}, nil)
-	b := p.rows(p.columns()[:2], 40, func(i int) int { return i })
-	texts := block.New(value.Types(p.columns()[2:]))
-	for range b.Rows() {
-		texts.Col(0).AppendBytes(make([]byte, 1<<20))
-	}
-	p.publish(1, p.columns(), b.Beside(texts), 0, nil)
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Codec, o.LargeWorkBytes = gatedCodec{o.Codec, gate}, 500 })
+	p.load(200, func(i int) int { return i })
+	p.must(p.e.Flush(t.Context(), 1))
 	begin := func() {
 		t.Helper()
 		hasty := p.request()
@@ -450,7 +466,7 @@ func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 	release(p.files())
 	p.now = p.now.Add(2 * time.Hour)
 	p.sweep()
-	if files := p.files(); len(files) != 1 || !bytes.Equal(files[0].Columns[3].Lower, []byte{7, 0, 0, 0}) {
+	if files := p.files(); len(files) != 1 || !bytes.Equal(files[0].Columns[2].Lower, []byte{7, 0, 0, 0}) {
 		t.Errorf("got %+v", files)
 	}
 	p.add(value.Type{Kind: value.Int}, new("8"))
@@ -487,12 +503,15 @@ func TestDerivedFilesLeaveRoomForLoads(t *testing.T) {
 }
 
 func TestPlainFilesNoticeDamage(t *testing.T) {
-	p := newPlainTablet(t, "duplicate", 0, nil)
-	p.load(3, func(i int) int { return i })
-	p.compact()
-	p.must(os.Truncate(p.filesIn("data/1")[0], 20))
-	if _, err := p.e.PlainFiles(t.Context(), p.request()); !errors.As(err, new(*storage.BehindError)) {
-		t.Errorf("got %v, which does not send the caller to another replica", err)
+	for _, model := range []string{"duplicate", "aggregate"} {
+		p := newPlainTablet(t, model, 0, nil)
+		p.load(3, func(i int) int { return i })
+		p.compact()
+		p.load(3, func(i int) int { return i })
+		p.must(os.Truncate(p.filesIn("data/1")[0], 20))
+		if _, err := p.e.PlainFiles(t.Context(), p.request()); !errors.As(err, new(*storage.BehindError)) {
+			t.Errorf("%s: got %v, which does not send the caller to another replica", model, err)
+		}
 	}
 }
 

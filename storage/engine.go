@@ -142,7 +142,9 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
 		flush: newWorkQueue(), compact: newCompactors(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes),
-		plain: plainState{turns: make(chan struct{}, maxLargeWork), caches: map[*tabletState]*plainCache{}},
+		plain: plainState{
+			longTurns: make(chan struct{}, maxLargeWork), shortTurns: make(chan struct{}, maxLargeWork), caches: map[*tabletState]*plainCache{},
+		},
 	}
 	defer func() {
 		if err != nil {

@@ -31,7 +31,7 @@ type PlainRequest struct {
 	Columns []value.Column
 	// URLPrefix and a data file's name make the URL by which position deletes refer to it.
 	URLPrefix string
-	// Wait bounds the wait for large work, such as the copy of a file.
+	// Wait bounds the wait for large work (Options.LargeWorkBytes), such as the copy of a file.
 	Wait time.Duration
 }
 
@@ -70,19 +70,33 @@ func (e *PreparingError) Error() string {
 func (e *PreparingError) Unwrap() error { return doriserr.New(doriserr.Blocked, "%s", e.Error()) }
 
 const (
-	// largeWorkBytes is the size of rows from which the work of a call is large: it waits for one
-	// of maxLargeWork turns, and its caller waits only for PlainRequest.Wait.
-	largeWorkBytes = 32 << 20
-	maxLargeWork   = 2
+	// maxLargeWork is how many jobs may do large work that is long, and how many more may do other.
+	maxLargeWork = 2
 	// What was derived of a tablet is kept so long after the last call, and longer after large work.
 	keepPlain      = 10 * time.Minute
 	keepLargePlain = 25 * time.Hour
 )
 
+// plainWork is a kind of work that may be large.
+type plainWork struct {
+	text string
+	// long is work that is done once and may take minutes. It must not hold up what each call needs.
+	long bool
+}
+
+var (
+	copyWork    = plainWork{"files from before an ALTER TABLE are being copied with a default or a wider type", true}
+	matchWork   = plainWork{"the rows of a DELETE are being looked up", true}
+	foldWork    = plainWork{"the rows of an AGGREGATE KEY table are being folded", true}
+	stepWork    = plainWork{"the new rows of an AGGREGATE KEY table are being folded", false}
+	inlineWork  = plainWork{"rows that are in no file yet are being written to one", false}
+	addressWork = plainWork{"the replaced rows of a UNIQUE KEY table are being looked up", false}
+)
+
 // plainState is what an engine keeps for PlainFiles.
 type plainState struct {
-	turns chan struct{}
-	jobs  sync.WaitGroup
+	longTurns, shortTurns chan struct{}
+	jobs                  sync.WaitGroup
 	// indexBytes is the size of all addressIndexes.
 	indexBytes atomic.Int64
 
@@ -115,10 +129,11 @@ type plainJob struct {
 	req    PlainRequest
 	cancel context.CancelFunc
 	// worked counts the bytes of rows. large is closed when they become too many, and work says for what.
-	worked  int64
-	large   chan struct{}
-	work    string
-	hasTurn bool
+	worked int64
+	large  chan struct{}
+	work   string
+	// turn is where it has one, if anywhere.
+	turn chan struct{}
 
 	// done is closed, under plainState.mu, once files and err are final.
 	done  chan struct{}
@@ -180,19 +195,17 @@ func (j *plainJob) run(ctx context.Context) {
 		offer = j.offerFolded
 	}
 	err := j.e.noteDamage(j.state, offer(ctx))
-	if j.hasTurn {
-		<-j.e.plain.turns
-	}
+	j.endTurn()
 	j.prune(j.e)
 	if err = errors.Join(err, j.Close()); err != nil {
 		j.err = fmt.Errorf("cannot offer the files of tablet %d: %w", j.TabletID, err)
 	}
 
 	j.e.plain.mu.Lock()
-	if j.job, j.used = nil, j.e.opts.Now(); j.hasTurn {
+	if j.job, j.used = nil, j.e.opts.Now(); j.work != "" {
 		j.keep = keepLargePlain
 	}
-	if j.abandoned && j.hasTurn {
+	if j.abandoned && j.work != "" {
 		j.failed = j.err
 	}
 	var unwanted []PlainFile
@@ -206,19 +219,32 @@ func (j *plainJob) run(ctx context.Context) {
 	}
 }
 
-// spend is called before the work on so many bytes of rows.
-func (j *plainJob) spend(ctx context.Context, bytes int64, work string) error {
-	if j.worked += bytes; j.worked <= largeWorkBytes || j.work != "" {
+// spend is called before the work on so many bytes of rows. Large work waits for its turn.
+func (j *plainJob) spend(ctx context.Context, bytes int64, work plainWork) error {
+	turns := j.e.plain.shortTurns
+	if work.long {
+		turns = j.e.plain.longTurns
+	}
+	if j.worked += bytes; j.worked <= j.e.opts.LargeWorkBytes || j.turn == turns {
 		return ctx.Err()
 	}
-	j.work = work
-	close(j.large)
+	if j.endTurn(); j.work == "" {
+		j.work = work.text
+		close(j.large)
+	}
 	select {
-	case j.e.plain.turns <- struct{}{}:
-		j.hasTurn = true
+	case turns <- struct{}{}:
+		j.turn = turns
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+func (j *plainJob) endTurn() {
+	if j.turn != nil {
+		<-j.turn
+		j.turn = nil
 	}
 }
 

@@ -113,7 +113,7 @@ func (j *plainJob) findMarked(ctx context.Context) error {
 	}
 	for rs, d := range j.deadSets {
 		if err := j.mark(ctx, rs, d, marked[rs]); err != nil {
-			return j.blame(ctx, rs, err)
+			return j.blame(ctx, err, rs)
 		}
 		d.through = max(d.through, j.Version)
 	}
@@ -160,6 +160,9 @@ func (j *plainJob) mark(ctx context.Context, rs *tablet.Rowset, d *deadSet, rows
 
 // addresses visits the rows of a merged file until visit returns false.
 func (j *plainJob) addresses(ctx context.Context, rs *tablet.Rowset, visit func(row pk.Row, position int64) bool) error {
+	if err := j.spend(ctx, 16*rs.Rows, addressWork); err != nil {
+		return err
+	}
 	var position int64
 	for b, err := range j.e.blocks(ctx, j.db, j.state, rs, AddressColumns) {
 		if err != nil {
@@ -258,7 +261,7 @@ func (j *plainJob) findMatched(ctx context.Context) error {
 		if predicates = predicates[max(len(predicates)-untried, 0):]; len(predicates) > 0 {
 			d.changed = max(d.changed, versions[len(versions)-1])
 			if err := j.match(ctx, rs, d, predicates); err != nil {
-				return j.blame(ctx, rs, err)
+				return j.blame(ctx, err, rs)
 			}
 		}
 		d.through = max(d.through, j.Version)
@@ -269,7 +272,7 @@ func (j *plainJob) findMatched(ctx context.Context) error {
 // match adds the rows that predicates match to a rowset's set.
 func (j *plainJob) match(ctx context.Context, rs *tablet.Rowset, d *deadSet, predicates []block.Predicate) error {
 	tested := block.Tested(predicates)
-	if err := j.spend(ctx, rs.Bytes*int64(len(tested))/int64(len(rs.Columns)), "the rows of a DELETE are being looked up"); err != nil {
+	if err := j.spend(ctx, rs.Bytes*int64(len(tested))/int64(len(rs.Columns)), matchWork); err != nil {
 		return err
 	}
 	numbered := append(tested[:len(tested):len(tested)], AddressColumns[1])

@@ -35,9 +35,8 @@ type layer struct {
 const (
 	// keptFolds is how many versions are kept, for callers that overtake each other.
 	keptFolds = 3
-	// maxTouchedKeys bounds the memory of a step. With more, the whole tablet is folded again.
-	maxTouchedKeys = 1 << 18
-	foldWork       = "the rows of an AGGREGATE KEY table are being folded"
+	// keyBytes is about the memory of a key in a keySet, beside its text.
+	keyBytes = 96
 )
 
 // offerFolded offers a tablet that needsFolding.
@@ -56,7 +55,7 @@ func (j *plainJob) offerFolded(ctx context.Context) error {
 		f, err = j.fromAll(ctx)
 	}
 	if err != nil {
-		return err
+		return j.blame(ctx, err, j.rowsets...)
 	}
 	if !slices.Contains(j.folds, f) {
 		j.folds = append(j.folds, f)
@@ -106,7 +105,7 @@ func (j *plainJob) fromFirstFile(ctx context.Context) (*foldedTablet, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, j.blame(ctx, rs, err)
+		return nil, err
 	}
 	return j.step(ctx, []layer{l}, rowsets[1:])
 }
@@ -157,7 +156,7 @@ func (j *plainJob) layerOf(p *piece) (layer, error) {
 // too many keys.
 func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.Rowset) (*foldedTablet, error) {
 	bytes := rowBytes(rowsets)
-	if err := j.spend(ctx, bytes, foldWork); err != nil {
+	if err := j.spend(ctx, bytes, stepWork); err != nil {
 		return nil, err
 	}
 	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
@@ -221,12 +220,13 @@ func (k *keySet) meets(g parquet.Group) bool {
 	return i < len(k.sorted) && k.sorted[i] <= g.High
 }
 
-// keysOf returns nil if there are too many.
+// keysOf returns nil if they would take more memory than Options.LargeWorkBytes.
 func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
 	k := &keySet{all: map[string]struct{}{}}
 	for _, i := range rowset.KeyColumns(j.req.Columns) {
 		k.columns = append(k.columns, j.req.Columns[i])
 	}
+	room := j.e.opts.LargeWorkBytes
 	for _, r := range runs {
 		blocks := func(yield func(*block.Block, error) bool) { yield(r.Rows.Project(r.Columns, k.columns)) }
 		if r.Rows == nil {
@@ -237,9 +237,11 @@ func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
 				return nil, err
 			}
 			for i := range b.Rows() {
-				k.all[string(k.of(b, i))] = struct{}{}
+				if _, ok := k.all[string(k.of(b, i))]; !ok {
+					k.all[string(k.key)], room = struct{}{}, room-keyBytes-int64(len(k.key))
+				}
 			}
-			if len(k.all) > maxTouchedKeys {
+			if room < 0 {
 				return nil, nil
 			}
 		}
@@ -265,7 +267,7 @@ func (j *plainJob) take(ctx context.Context, l *layer, keys *keySet, all bool) i
 			if first, end = end, end+int64(g.Rows); !all && !keys.meets(g) {
 				continue
 			}
-			if err = j.spend(ctx, int64(g.Bytes), foldWork); err == nil {
+			if err = j.spend(ctx, int64(g.Bytes), stepWork); err == nil {
 				err = r.ReadGroup(keyRows, n, keys.columns)
 			}
 			var picked []int32

@@ -117,10 +117,10 @@ func (j *plainJob) filePiece(ctx context.Context, rs *tablet.Rowset) (p *piece, 
 	p = &piece{sources: []*tablet.Rowset{rs}, columns: rs.Columns, rowBytes: rs.Bytes}
 	if p.serves(j.req.Columns) {
 		err = j.summarize(p)
-	} else if err = j.spend(ctx, rs.Bytes, "files from before an ALTER TABLE are being copied with a default or a wider type"); err == nil {
+	} else if err = j.spend(ctx, rs.Bytes, copyWork); err == nil {
 		p, err = j.writePiece(ctx, p.sources, j.e.blocks(ctx, j.db, j.state, rs, j.req.Columns))
 	}
-	return p, j.blame(ctx, rs, err)
+	return p, j.blame(ctx, err, rs)
 }
 
 // addInline writes one piece of inline rowsets, and of the pieces that it absorbs.
@@ -136,7 +136,7 @@ func (j *plainJob) addInline(ctx context.Context, sources []*tablet.Rowset) erro
 		}
 		sources, bytes = slices.Concat(last.sources, sources), bytes+last.rowBytes
 	}
-	if err := j.spend(ctx, bytes, "rows that are in no file yet are being written to one"); err != nil {
+	if err := j.spend(ctx, bytes, inlineWork); err != nil {
 		return err
 	}
 	cols := j.req.Columns
@@ -265,10 +265,15 @@ func (p *piece) stats(cols []value.Column) []parquet.ColumnStats {
 	return stats
 }
 
-// blame replaces an error from reading a rowset by the damage that explains it, if there is any.
-func (j *plainJob) blame(ctx context.Context, rs *tablet.Rowset, err error) error {
+// blame replaces an error from reading rowsets by the damage that explains it, if there is any.
+func (j *plainJob) blame(ctx context.Context, err error, rowsets ...*tablet.Rowset) error {
 	if err == nil || doriserr.Is(err, doriserr.ExceededLimit) {
 		return err
 	}
-	return cmp.Or(j.e.checkData(ctx, j.db, j.state, rs), err)
+	for _, rs := range rowsets {
+		if damage := j.e.checkData(ctx, j.db, j.state, rs); damage != nil {
+			return damage
+		}
+	}
+	return err
 }
