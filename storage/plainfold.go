@@ -126,6 +126,11 @@ func (j *plainJob) fromAll(ctx context.Context) (*foldedTablet, error) {
 
 // fold makes a layer of runs that take so many bytes on disk.
 func (j *plainJob) fold(ctx context.Context, runs []Run, bytes int64) (layer, error) {
+	if rows, err := j.foldSmall(runs); err != nil {
+		return layer{}, err
+	} else if rows != nil {
+		return j.smallLayer(ctx, rows)
+	}
 	f, err := j.derive(bytes, func(path string) (FileInfo, error) {
 		return j.e.opts.Codec.WriteParquet(ctx, path, &FileSpec{PartitionID: j.PartitionID, Columns: j.req.Columns, Runs: runs})
 	})

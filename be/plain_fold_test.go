@@ -1,0 +1,100 @@
+package be
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"dorisgo/block"
+	"dorisgo/block/blocktest"
+	"dorisgo/storage"
+	"dorisgo/value"
+)
+
+// countedCodec counts the files that it writes.
+type countedCodec struct {
+	storage.Codec
+	written int
+}
+
+func (c *countedCodec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+	c.written++
+	return c.Codec.WriteParquet(ctx, path, spec)
+}
+
+// The storage folds a few rows by itself, and has to agree with DuckDB, which answers the queries.
+func TestSmallFoldsAgreeWithQueries(t *testing.T) {
+	codec := &countedCodec{}
+	p := newPlainTablet(t, "aggregate", 1, func(o *storage.Options) { codec.Codec, o.Codec = o.Codec, codec })
+	cols, at := p.columns()[:1:1], map[string]int{}
+	add := func(typ value.Type, all ...value.Aggregation) {
+		for _, how := range all {
+			at[fmt.Sprint(typ.Kind, how)] = len(cols)
+			cols = append(cols, value.Column{UniqueID: int32(len(cols) + 1), Name: fmt.Sprint("c", len(cols)), Type: typ, Nullable: true, Aggregation: how})
+		}
+	}
+	for _, typ := range []value.Type{
+		{Kind: value.TinyInt}, {Kind: value.BigInt}, {Kind: value.LargeInt}, {Kind: value.Decimal, Precision: 4, Scale: 1}, {Kind: value.Float}, {Kind: value.Double},
+	} {
+		add(typ, value.Sum, value.Min, value.Max)
+	}
+	numbers := len(cols)
+	add(value.Type{Kind: value.String}, value.Min, value.Max, value.Replace, value.ReplaceIfNotNull)
+	add(value.Type{Kind: value.DateTime, Scale: 6}, value.Min, value.Max, value.ReplaceIfNotNull)
+	p.schemas = [][]value.Column{cols}
+	// A row of texts leaves the columns after the numbers random.
+	row := func(b *block.Block, key int, text func(column int) string) {
+		b.Col(0).AppendInt64(int64(key))
+		for i := 1; i < len(cols); i++ {
+			if i >= numbers {
+				b.Col(i).AppendColumn(blocktest.Random(p.rng, cols[i:i+1], 1).Col(0))
+			} else if s := text(i); s == "" {
+				b.Col(i).AppendNull()
+			} else {
+				p.must(b.Col(i).AppendText([]byte(s), &block.ConvertOptions{}))
+			}
+		}
+		b.EndRow()
+	}
+
+	for i := range 40 {
+		b := block.New(value.Types(cols))
+		for range 1 + p.rng.IntN(4) {
+			row(b, p.rng.IntN(20), func(int) string { return []string{"", "-3", "0", "1", "2"}[p.rng.IntN(5)] })
+		}
+		p.publish(0, cols, b, p.rng.Int64N(p.version)*p.rng.Int64N(2), nil)
+		if i%2 == 1 {
+			release(p.files())
+		}
+	}
+	if release(p.compare(p.request())); codec.written > 0 {
+		t.Errorf("DuckDB wrote %d files", codec.written)
+	}
+
+	for n, tc := range []struct {
+		kind   value.Kind
+		how    value.Aggregation
+		values []string
+	}{
+		{value.TinyInt, value.Sum, []string{"127", "1"}},
+		{value.TinyInt, value.Sum, []string{"-128", "-1"}},
+		{value.BigInt, value.Sum, []string{"9223372036854775807", "1"}},
+		{value.LargeInt, value.Sum, []string{"170141183460469231731687303715884105727", "1"}},
+		{value.Decimal, value.Sum, []string{"999.9", "0.1"}},
+		{value.Float, value.Sum, []string{"3e38", "3e38"}},
+		{value.Double, value.Min, []string{"0", "-0"}},
+		{value.Float, value.Max, []string{"1", "nan"}},
+	} {
+		b, before := block.New(value.Types(cols)), codec.written
+		for _, v := range tc.values {
+			texts := slices.Insert(make([]string, len(cols)), at[fmt.Sprint(tc.kind, tc.how)], v)
+			row(b, 100+n, func(i int) string { return texts[i] })
+		}
+		p.publish(0, cols, b, 0, nil)
+		if release(p.files()); codec.written == before {
+			t.Errorf("%v was not left to DuckDB", tc)
+		}
+	}
+	release(p.compare(p.request()))
+}

@@ -1,0 +1,209 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"math"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/block/parquet"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+// A fold by the Codec takes over ten milliseconds however few its rows are, and a reader of a busy
+// table needs one for each tablet in each call. So small folds are done here. What has subtle rules,
+// such as a sum that overflows, is declined and left to the Codec. No rowset is made this way.
+
+// smallFoldBytes bounds the rows of a fold in memory.
+const smallFoldBytes = 1 << 20
+
+// foldSmall returns folded rows with their ranks, sorted by key, or nil if it declines.
+func (j *plainJob) foldSmall(runs []Run) (*block.Block, error) {
+	cols, size := ranked(j.req.Columns), int64(0)
+	for _, r := range runs {
+		// Of files, only the one that a step has taken from its layers is known to have all ranks.
+		if size += r.Bytes; size > smallFoldBytes || r.Rows == nil && !value.SameColumns(r.File.Columns, cols) {
+			return nil, nil
+		}
+	}
+	all := block.New(value.Types(cols))
+	for _, r := range runs {
+		if err := j.appendRanked(all, r); err != nil {
+			return nil, err
+		}
+	}
+	return foldRanked(all, j.req.Columns), nil
+}
+
+func (j *plainJob) appendRanked(to *block.Block, r Run) error {
+	if r.Rows == nil {
+		return j.appendFile(to, r.File)
+	}
+	b, err := r.Rows.Project(r.Columns, j.req.Columns)
+	if err != nil {
+		return err
+	}
+	for i := range to.NumCols() {
+		if i < b.NumCols() {
+			to.Col(i).AppendColumn(b.Col(i))
+			continue
+		}
+		for range b.Rows() {
+			to.Col(i).AppendInt64(r.Rank)
+		}
+	}
+	to.EndRows(b.Rows())
+	return nil
+}
+
+func (j *plainJob) appendFile(to *block.Block, file File) error {
+	f, err := j.e.fs.Open(file.Path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	r, err := parquet.Open(f, file.Bytes, file.Columns)
+	if err != nil {
+		return err
+	}
+	for b, err := range r.All(file.Columns) {
+		if err != nil {
+			return err
+		}
+		to.AppendBlock(b)
+	}
+	return nil
+}
+
+// smallLayer is fold for rows that foldSmall has folded.
+func (j *plainJob) smallLayer(ctx context.Context, rows *block.Block) (layer, error) {
+	f, err := j.deriveRows(ctx, int64(rows.Bytes()), ranked(j.req.Columns), func(yield func(*block.Block, error) bool) { yield(rows, nil) })
+	if err != nil {
+		return layer{}, err
+	}
+	return j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes})
+}
+
+// foldRanked folds rows of cols and their ranks. Of equal ranks, the later row wins. It returns nil
+// if it declines.
+func foldRanked(all *block.Block, cols []value.Column) *block.Block {
+	if all.Col(len(cols)).NullCount() > 0 {
+		return nil
+	}
+	keys, order := rowset.KeyColumns(cols), make([]int, all.Rows())
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return all.CompareRows(keys, a, b) })
+	out := block.New(all.Types())
+	for len(order) > 0 {
+		n := 1
+		for n < len(order) && all.CompareRows(keys, order[0], order[n]) == 0 {
+			n++
+		}
+		if !foldKey(out, all, cols, order[:n]) {
+			return nil
+		}
+		order = order[n:]
+	}
+	return out
+}
+
+// foldKey appends the row of one key, unless it declines.
+func foldKey(out, all *block.Block, cols []value.Column, rows []int) (ok bool) {
+	rowRank := len(cols)
+	newest, valueRank := latest(all.Col(rowRank), rows), rowRank
+	out.Col(rowRank).AppendFrom(all.Col(rowRank), newest)
+	var values []int
+	for i, c := range cols {
+		to, from := out.Col(i), all.Col(i)
+		values = slices.DeleteFunc(append(values[:0], rows...), from.IsNull)
+		switch {
+		case c.Key || c.Aggregation == value.Replace:
+			to.AppendFrom(from, newest)
+		case c.Aggregation == value.ReplaceIfNotNull && len(values) == 0:
+			valueRank++
+			to.AppendNull()
+			out.Col(valueRank).AppendNull()
+		case c.Aggregation == value.ReplaceIfNotNull:
+			valueRank++
+			if slices.ContainsFunc(values, all.Col(valueRank).IsNull) {
+				return false
+			}
+			row := latest(all.Col(valueRank), values)
+			to.AppendFrom(from, row)
+			out.Col(valueRank).AppendFrom(all.Col(valueRank), row)
+		case len(values) == 0:
+			to.AppendNull()
+		case c.Aggregation == value.Sum && appendSum(to, from, values):
+		case (c.Aggregation == value.Min || c.Aggregation == value.Max) && appendExtreme(to, from, values, c.Aggregation == value.Max):
+		default:
+			return false
+		}
+	}
+	out.EndRow()
+	return true
+}
+
+// latest is the last of the rows with the highest rank.
+func latest(ranks *block.Column, rows []int) int {
+	best := rows[0]
+	for _, row := range rows {
+		if ranks.Int64(row) >= ranks.Int64(best) {
+			best = row
+		}
+	}
+	return best
+}
+
+// appendSum declines a sum that is beyond its type or, for floats, beyond a FLOAT.
+func appendSum(to, from *block.Column, rows []int) (ok bool) {
+	switch t := from.Type(); t.Kind {
+	case value.Float, value.Double:
+		sum := 0.0
+		for _, row := range rows {
+			sum += from.Float64(row)
+		}
+		to.AppendFloat64(sum)
+		return math.Abs(sum) <= math.MaxFloat32
+	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
+		var sum value.Int128
+		for _, row := range rows {
+			sum = sum.Add(value.Int128FromInt64(from.Int64(row)))
+		}
+		n, fits := sum.Int64()
+		to.AppendInt64(n)
+		return fits && n>>(8*t.Width()-1) == n>>63
+	case value.LargeInt, value.Decimal:
+		var sum value.Int128
+		for _, row := range rows {
+			was, v := sum, from.Int128(row)
+			if sum = sum.Add(v); sum.Cmp(was) != v.Sign() {
+				return false
+			}
+		}
+		to.AppendInt128(sum)
+		return t.Kind == value.LargeInt || sum.FitsDecimal(t.Precision)
+	}
+	return false
+}
+
+// appendExtreme appends the least or the greatest value. It declines NaN and -0.
+func appendExtreme(to, from *block.Column, rows []int, greatest bool) (ok bool) {
+	var best int
+	var bestKey, key []byte
+	for i, row := range rows {
+		if k := from.Type().Kind; k == value.Float || k == value.Double {
+			if v := from.Float64(row); math.IsNaN(v) || v == 0 && math.Signbit(v) {
+				return false
+			}
+		}
+		if key = from.AppendKey(key[:0], row); i == 0 || bytes.Compare(key, bestKey) > 0 == greatest {
+			best, bestKey, key = row, key, bestKey
+		}
+	}
+	to.AppendFrom(from, best)
+	return true
+}
