@@ -199,6 +199,9 @@ func icebergType(t value.Type) string {
 
 // storedType is the Iceberg type that a file's column has, by the specification's appendix on Parquet.
 func storedType(c *annotations.Column) string {
+	if t, ok := c.LogicalType().(annotations.IntLogicalType); ok && t.BitWidth() < 32 {
+		return t.String()
+	}
 	switch t := c.LogicalType().(type) {
 	case annotations.DecimalLogicalType:
 		return fmt.Sprintf("decimal(%d,%d)", t.Precision(), t.Scale())

@@ -405,6 +405,43 @@ func TestPlainFilesFindReplacedRows(t *testing.T) {
 	}
 }
 
+// Merges between two calls may hide what an AGGREGATE tablet has gained or lost meanwhile.
+func TestFoldedFilesAfterMerges(t *testing.T) {
+	p := newPlainTablet(t, "aggregate", 0, func(o *storage.Options) { o.CompactMinFiles = 99 })
+	load := func() { p.load(9, func(i int) int { return i }) }
+	load()
+	release(p.files())
+	load()
+	p.compact()
+	p.sweep()
+	load()
+	release(p.compare(p.request()))
+
+	p.compact()
+	(&plainModel{plainTablet: p}).delete()
+	p.compact()
+	load()
+	release(p.compare(p.request()))
+}
+
+type linklessDisk struct{ vfs.FS }
+
+func (linklessDisk) Link(_, _ string) error { return errors.ErrUnsupported }
+
+func TestPlainFilesWithoutHardLinks(t *testing.T) {
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.FS, o.TrashExpire = linklessDisk{vfs.Default}, -1 })
+	p.load(3, func(i int) int { return i })
+	p.compact()
+	files := p.files()
+	p.must(p.e.DropPartition(t.Context(), 1))
+	p.sweep()
+	p.liveRows(p.request(), files[0])
+	release(files)
+	if p.sweep(); len(p.filesIn("data/1")) > 0 {
+		t.Errorf("left over: %v", p.filesIn("data/1"))
+	}
+}
+
 func TestDerivedFilesGoWithARestart(t *testing.T) {
 	p := newPlainTablet(t, "duplicate", 0, nil)
 	p.load(3, func(i int) int { return i })

@@ -20,8 +20,10 @@ type Handle struct {
 	Name        string
 	Rows, Bytes int64
 
-	root     *root
-	path     string
+	root *root
+	path string
+	// patches are part of what Name stands for: a release that makes others must make other names.
+	patches  []parquet.Patch
 	retired  func() bool
 	release  func()
 	released atomic.Bool
@@ -41,7 +43,14 @@ func (h *Handle) Open() (OpenFile, error) {
 	if h.released.Load() {
 		return nil, doriserr.New(doriserr.VersionGone, "file %s is no longer held", h.Name)
 	}
-	return h.root.fs.Open(h.path)
+	f, err := h.root.fs.Open(h.path)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.ReaderAt
+		io.Closer
+	}{parquet.Patched{File: f, Patches: h.patches}, f}, nil
 }
 
 // Release gives the file up. Further calls do nothing.

@@ -234,6 +234,7 @@ func (j *plainJob) offer(p *piece, dead int64, positions iter.Seq[int64]) (err e
 	} else {
 		f.Data = j.rowsetHandle(p)
 	}
+	f.Data.patches = p.summary.Patches
 	if dead > 0 && (p.deletes == nil || p.deletes.Rows != dead || p.prefix != j.req.URLPrefix) {
 		p.prefix = j.req.URLPrefix
 		p.deletes, err = j.deriveStream(2*dead, func(out io.Writer) (parquet.Info, error) {

@@ -10,5 +10,5 @@
 // Start with writer.go (row groups) and encode.go (one column of one), then reader.go and merge.go.
 // paths.go adds the frequent paths of VARIANT columns.
 // words.go has the filters of text search.
-// summary.go and positions.go serve Iceberg's readers, with statistics and with position deletes.
+// summary.go, patch.go and positions.go serve Iceberg's readers.
 package parquet

@@ -70,8 +70,6 @@ func ColumnNames(in io.ReaderAt, size int64) []string {
 	length := int64(binary.LittleEndian.Uint32(tail[:]))
 	p := make([]byte, min(length, maxSchemaBytes))
 	_, err := in.ReadAt(p, size-8-length)
-	// A footer begins with its version, and then the header of its second field.
-	const schemaAt = 3
 	if err != nil || len(p) < schemaAt {
 		return nil
 	}
@@ -85,6 +83,9 @@ func ColumnNames(in io.ReaderAt, size int64) []string {
 	}
 	return names
 }
+
+// schemaAt is where the schema begins in a footer: after its version, and the header of its second field.
+const schemaAt = 3
 
 // maxSchemaBytes is enough for maxFilePaths of the longest paths, beside a thousand other columns.
 const maxSchemaBytes = 128 << 10

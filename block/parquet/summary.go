@@ -20,6 +20,8 @@ type Summary struct {
 	Columns []ColumnStats
 	// SplitOffsets are where the row groups begin, ascending.
 	SplitOffsets []int64
+	// Patches make the file declare its TINYINT and SMALLINT columns as INT.
+	Patches []Patch
 }
 
 // ColumnStats describe the values of a column in a file.
@@ -64,7 +66,7 @@ type (
 // Summarize reads the footer of a rowset's file of size bytes, whichever release wrote it. cols
 // are among those that it was written with.
 func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error) {
-	p, _, err := (&Reader{in: in}).readFooter(size)
+	p, start, err := (&Reader{in: in}).readFooter(size)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -73,6 +75,9 @@ func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error)
 		return Summary{}, corrupt("its footer is unreadable: %v", err)
 	}
 	var s Summary
+	if s.Patches, err = widenIntegers(p, start); err != nil {
+		return Summary{}, corrupt("its footer is unreadable: %v", err)
+	}
 	for _, g := range f.Groups {
 		if len(g.Chunks) == 0 || len(g.Chunks) != len(f.Schema)-1 {
 			return Summary{}, corrupt("a row group has %d columns instead of %d", len(g.Chunks), len(f.Schema)-1)

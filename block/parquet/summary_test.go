@@ -3,10 +3,16 @@ package parquet
 import (
 	"bytes"
 	"encoding/binary"
+	"io"
 	"math"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
+	"testing/iotest"
+
+	"github.com/parquet-go/parquet-go/deprecated"
+	"github.com/parquet-go/parquet-go/format"
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
@@ -57,6 +63,27 @@ func TestSummarize(t *testing.T) {
 			(got.Lower == nil) != (c.lower == nil) || (got.Upper == nil) != (c.upper == nil) {
 			t.Errorf("%s %q: %+v", c.typ, c.groups, got)
 		}
+	}
+}
+
+func TestPatchesWidenOnlySmallIntegers(t *testing.T) {
+	data := file(t, blocktest.Columns(blocktest.Types...), 0, func(*Writer) error { return nil })
+	s, err := Summarize(bytes.NewReader(data), int64(len(data)), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	patched, err := io.ReadAll(iotest.OneByteReader(io.NewSectionReader(Patched{bytes.NewReader(data), s.Patches}, 0, int64(len(data)))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := open(t, data, nil).footer.Schema
+	for i, typ := range blocktest.Types {
+		if typ.Kind == value.TinyInt || typ.Kind == value.SmallInt {
+			want[i+1].Converted.V, want[i+1].Logical.Value = deprecated.Int32, &format.IntType{BitWidth: 32, IsSigned: true}
+		}
+	}
+	if got := open(t, patched, nil).footer.Schema; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 }
 
