@@ -1,6 +1,7 @@
 // Package be is a backend process: Node (node.go) wires its parts together, sends its heartbeats
 // and stops it. Loads are in be/ingest, the interfaces in be/http and be/rpc, tablets in storage,
-// groups and their write-ahead log in groupcommit, and query fragments in query/exec.
+// groups and their write-ahead log in groupcommit, query fragments in query/exec, and the files
+// that outside readers keep in be/pins.
 //
 // A start goes in this order, and each step is the reason for the next:
 // directories are opened and prove their identity; the FE gives this incarnation a
