@@ -83,7 +83,8 @@ func (j *plainJob) smallLayer(ctx context.Context, rows *block.Block) (layer, er
 	if err != nil {
 		return layer{}, err
 	}
-	return j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes})
+	ranks := 8 * int64(rows.NumCols()-len(j.req.Columns)) * f.Rows // other layers are measured without them
+	return j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes - ranks})
 }
 
 // foldRanked folds rows of cols and their ranks. Of equal ranks, the later row wins. It returns nil
