@@ -96,6 +96,10 @@ func (f frontend) Table(_ context.Context, db, table string) (fehttp.TableState,
 
 // Tablets implements fehttp.Frontend.
 func (f frontend) Tablets(ctx context.Context, who priv.Who, table meta.Scope, sql string) (map[int64]fehttp.TabletRoute, error) {
+	if f.n.Flight == nil {
+		// All that the connector will say is that it cannot connect to a backend.
+		f.n.log.Warn("a connector is about to read a table, and there is no Thrift scanner: set arrow_flight_sql_port, and the connector's Flight mode", "db", table.DB, "table", table.Table)
+	}
 	tablets, err := f.n.Exec.Tablets(ctx, who.User, who.Host, table, []byte(sql))
 	routes := make(map[int64]fehttp.TabletRoute, len(tablets))
 	for _, t := range tablets {

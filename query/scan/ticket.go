@@ -110,6 +110,13 @@ func (t *Ticket) Check(c Catalog, remoteHost string) error {
 	if table == nil || table.ID != in.TableId {
 		return doriserr.New(doriserr.SchemaChanged, "table %s was dropped, renamed or replaced after the query: run it again", t.Table)
 	}
+	partitions := map[int64]bool{}
+	for _, p := range table.AllPartitions() {
+		partitions[p.ID] = true
+	}
+	if slices.ContainsFunc(in.Tablets, func(tablet *bepb.ScanTablet) bool { return !partitions[tablet.PartitionId] }) {
+		return doriserr.New(doriserr.SchemaChanged, "a partition of table %s was dropped or replaced after the query: run it again", t.Table)
+	}
 	// Merges leave out a column that was dropped, which would then be read as its default.
 	for _, column := range schema.FromPB(slices.Concat(in.Columns, in.Keys)) {
 		if err := table.CheckReadable(column); err != nil {
