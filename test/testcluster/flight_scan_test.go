@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,6 +31,8 @@ type scans struct {
 	frontend string
 	backends []string
 	dial     []grpc.DialOption
+	// ahead is by how much the clocks of storage are fast.
+	ahead atomic.Int64
 }
 
 func startScans(t *testing.T, backends int, encrypted bool) *scans {
@@ -52,7 +55,8 @@ func startScans(t *testing.T, backends int, encrypted bool) *scans {
 			}
 		},
 		TuneBackend: func(c *be.Config) {
-			c.Storage.InlineLimitBytes, c.Storage.CompactMinFiles, c.Storage.StaleSweep = 1<<10, 2, -1
+			c.Storage.InlineLimitBytes, c.Storage.CompactMinFiles = 1<<10, 2
+			c.Storage.Now = func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
 			c.Flight, err = listen(t.Context())
 			must(t, err)
 			if s.backends = append(s.backends, c.Flight.Addr().String()); encrypted {
@@ -127,6 +131,7 @@ func (s *scans) agrees(query string, endpoints int) {
 	s.gives(info, s.engine(query), "", s.frontend, s.backends[0])
 }
 
+// merge merges what is due, and removes what that replaced.
 func (s *scans) merge(db string) {
 	for _, b := range s.BEs {
 		for _, tablet := range s.table(s.t, db, "t").Partitions[0].Tablets {
@@ -134,6 +139,7 @@ func (s *scans) merge(db string) {
 				more, _ = b.Node.Engine.Compact(s.t.Context(), tablet.ID)
 			}
 		}
+		s.ahead.Add(int64(6 * time.Minute))
 		must(s.t, b.Node.Engine.Sweep(s.t.Context()))
 	}
 }
@@ -235,9 +241,13 @@ func TestScanTickets(t *testing.T) {
 	before := s.engine(all)
 	s.sql.exec(numbered(1, 200))
 	s.gives(info, before, "", s.frontend)
-	s.merge("db")
+	poll(t, time.Minute, func() bool {
+		s.merge("db")
+		_, err := s.at(s.frontend, info)
+		return err != nil
+	})
 	void(info, codes.Aborted, "run the query again")
-	for _, c := range [][2]string{{"TRUNCATE TABLE t", "dropped"}, {"ALTER TABLE t DROP COLUMN s", "column s"}, {"DROP TABLE t", "dropped, renamed or replaced"}} {
+	for _, c := range [][2]string{{"TRUNCATE TABLE t", "a partition of table t"}, {"ALTER TABLE t DROP COLUMN s", "column s"}, {"DROP TABLE t", "dropped, renamed or replaced"}} {
 		info = s.plan(s.root, all)
 		s.sql.exec(c[0])
 		void(info, codes.Aborted, c[1])
