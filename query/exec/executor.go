@@ -56,7 +56,8 @@ type Executor struct {
 type sender = func(*bepb.QueryChunk) error
 
 // Query runs a statement. One goroutine calls send. A client that takes the rows slowly
-// holds up no other query: the statement runs ahead of it. Query may change r.
+// holds up no other query: the statement runs ahead of it. Query may change r. If r has picks,
+// a chunk is valid only during its call.
 func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send sender) error {
 	if len(r.Picks) > 0 {
 		if copied, err := e.sendCopy(ctx, r, send); copied {

@@ -23,6 +23,10 @@ import (
 // a row group in memory for as long as its client needs. Further ones are ordinary queries.
 const maxCopies = 16
 
+// pieceBytes is about how much of a row group goes into a message. It is copied several times on
+// its way, and should stay in the processor's cache.
+const pieceBytes = 480 << 10
+
 // Scan is Query for a caller in this process, whose request may have picks. Each block is valid
 // during its call.
 func (e *Executor) Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
@@ -49,9 +53,10 @@ func decoding(take func(*block.Block) error) sender {
 }
 
 // sendCopy is copyRows for another node. The columns go with the first rows, so that it can turn
-// to another replica until then.
+// to another replica until then. send must not keep a chunk.
 func (e *Executor) sendCopy(ctx context.Context, r *bepb.QueryRequest, send sender) (copied bool, err error) {
 	head := &bepb.QueryChunk{Columns: schema.ToPB(picked(r))}
+	piece, chunk := block.New(value.Types(picked(r))), &bepb.QueryChunk{}
 	copied, err = e.copyRows(ctx, r, func(b *block.Block) error {
 		if head != nil {
 			if err := send(head); err != nil {
@@ -59,7 +64,16 @@ func (e *Executor) sendCopy(ctx context.Context, r *bepb.QueryRequest, send send
 			}
 			head = nil
 		}
-		return send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, b)})
+		step := max(1, b.Rows()/(1+b.Bytes()/pieceBytes))
+		for from := 0; from < b.Rows(); from += step {
+			piece.Reset()
+			piece.AppendRange(b, from, min(from+step, b.Rows()))
+			chunk.Block = block.AppendEncoded(chunk.Block[:0], piece)
+			if err := send(chunk); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 	if copied && err == nil && head != nil {
 		err = send(head)
