@@ -1,7 +1,6 @@
 package fehttp
 
 import (
-	"encoding/base64"
 	"fmt"
 	"io"
 	"net"
@@ -26,7 +25,7 @@ type TabletRoute struct {
 
 // opaquePlan stands where Doris has a plan for its Thrift scanner. Connectors insist on a text,
 // and log it.
-var opaquePlan = base64.StdEncoding.EncodeToString([]byte("There is no Thrift scanner: read these tablets by Arrow Flight SQL."))
+const opaquePlan = "VXNlIEZsaWdodA==" // "Use Flight"
 
 // queryPlan lists the tablets of a plain scan, which connectors then read one by one.
 func (s *Server) queryPlan(w http.ResponseWriter, r *http.Request) {

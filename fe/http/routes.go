@@ -81,7 +81,7 @@ var paths = []path{
 		Does: "The tablets that a scan of the table reads, with their versions and backends. Doris' connectors ask this, and then read each by Arrow Flight SQL.\n" +
 			"If the statement is wrong, or more than columns and a WHERE, `data` has another `status` and an `exception`.",
 		Example: "/api/db/dt/_query_plan", Body: `{"sql": "SELECT * FROM db.dt WHERE id = 1"}`,
-		Answer: `{"msg":"success","code":0,"data":{"opaqued_query_plan":"VGhl","partitions":{"10007":{"routings":["be1:9060"],"version":2,"schemaHash":0}},"status":200},"count":0}`,
+		Answer: `{"msg":"success","code":0,"data":{"opaqued_query_plan":"VXNlIEZsaWdodA==","partitions":{"10007":{"routings":["be1:9060"],"version":2,"schemaHash":0}},"status":200},"count":0}`,
 	}, (*Server).queryPlan, false},
 	{route.Doc{
 		Pattern: queryRoute,
