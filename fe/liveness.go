@@ -13,13 +13,13 @@ import (
 // long is marked dead by a command. A new leader first hears everybody out.
 func (n *Node) watchBackends(ctx context.Context, _ uint64) {
 	now := time.Now()
-	window := heartbeatWindow{open: now, last: now, pause: max(2*n.cfg.Heartbeat, n.cfg.DeadAfter/2)}
+	window := heartbeatWindow{open: now, last: now, pause: max(2*n.cfg.Heartbeat, n.cfg.DeadAfter/2), seen: map[int64]sighting{}}
 	for range retry.Every(ctx, n.cfg.Heartbeat) {
-		began := window.observe(time.Now())
+		window.observe(time.Now())
 		beats := n.rpc.Beats()
 		for _, b := range n.alive() {
-			last := began
-			if beat, ok := beats[b.ID]; ok && beat.BootEpoch == b.BootEpoch && beat.At.After(began) {
+			last := window.openFor(b)
+			if beat, ok := beats[b.ID]; ok && beat.BootEpoch == b.BootEpoch && beat.At.After(last) {
 				last = beat.At
 			}
 			if time.Since(last) < n.cfg.DeadAfter {
@@ -50,9 +50,18 @@ func (n *Node) alive() (alive []*meta.Backend) {
 // heartbeatWindow tracks how long this frontend has been receiving heartbeats. A pause of its own
 // process starts the window again, since the silence then says nothing about the backends.
 type heartbeatWindow struct {
-	open, last time.Time
+	// previous is the poll before the last one.
+	open, previous, last time.Time
 	// pause is the gap between two polls from which on this process counts as paused.
 	pause time.Duration
+	// seen has the latest incarnation of each backend, by its id.
+	seen map[int64]sighting
+}
+
+// sighting is an incarnation of a backend, and the last poll that did not find it yet.
+type sighting struct {
+	bootEpoch uint64
+	after     time.Time
 }
 
 // observe is called at each poll, and returns the start of the window.
@@ -60,7 +69,21 @@ func (e *heartbeatWindow) observe(now time.Time) time.Time {
 	if now.Sub(e.last) > e.pause {
 		e.open = now
 	}
-	e.last = now
+	e.previous, e.last = e.last, now
+	return e.open
+}
+
+// openFor is the start of the window for one backend. An incarnation is in the metadata a moment
+// before its registration counts as a heartbeat, and is not to blame for the silence before it.
+func (e *heartbeatWindow) openFor(b *meta.Backend) time.Time {
+	s, ok := e.seen[b.ID]
+	if !ok || s.bootEpoch != b.BootEpoch {
+		s = sighting{b.BootEpoch, e.previous}
+		e.seen[b.ID] = s
+	}
+	if s.after.After(e.open) {
+		return s.after
+	}
 	return e.open
 }
 
