@@ -247,6 +247,7 @@ func (n *Node) openEngines() (err error) {
 	flush := n.cfg.Duck
 	// A flush, a compaction and the files of two large loads, a thread each.
 	flush.MaxConcurrent, flush.Threads = 4, 1
+	flush.Lazy = true // only AGGREGATE tables and the files of older releases need DuckDB here
 	if n.cfg.FlushMemory > 0 {
 		flush.MemoryLimitBytes = n.cfg.FlushMemory
 	}

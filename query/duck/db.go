@@ -2,6 +2,8 @@ package duck
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"sync"
 
 	"dorisgo/doriserr"
@@ -19,7 +21,7 @@ type DB struct {
 	end      context.CancelCauseFunc
 
 	mu     sync.Mutex
-	in     *instance // nil once closed
+	in     *instance // nil once closed, and before the first use if it is lazy
 	active sync.WaitGroup
 }
 
@@ -29,11 +31,18 @@ func Open(o Options) (*DB, error) {
 		return nil, err
 	}
 	o = o.withDefaults()
-	in, err := openInstance(o)
-	if err != nil {
-		return nil, err
+	if o.TempDir != "" {
+		if err := os.MkdirAll(o.TempDir, 0o755); err != nil {
+			return nil, fmt.Errorf("duck: %w", err)
+		}
 	}
-	d := &DB{opts: o, slots: make(chan struct{}, o.MaxConcurrent), in: in}
+	d := &DB{opts: o, slots: make(chan struct{}, o.MaxConcurrent)}
+	if !o.Lazy {
+		var err error
+		if d.in, err = openInstance(o); err != nil {
+			return nil, err
+		}
+	}
 	d.lifetime, d.end = context.WithCancelCause(context.Background())
 	return d, nil
 }
@@ -44,8 +53,8 @@ func (d *DB) Close() error {
 	d.mu.Lock()
 	in := d.in
 	d.in = nil
-	d.mu.Unlock()
 	d.end(doriserr.New(doriserr.Stopping, "the query engine is stopping"))
+	d.mu.Unlock()
 	d.active.Wait()
 	if in != nil {
 		in.release()
@@ -80,11 +89,16 @@ func (d *DB) slot(ctx context.Context) error {
 
 func (d *DB) freeSlot() { <-d.slots }
 
-func (d *DB) connect() (*conn, error) {
+func (d *DB) connect() (_ *conn, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if err := context.Cause(d.lifetime); err != nil {
+		return nil, err
+	}
 	if d.in == nil {
-		return nil, context.Cause(d.lifetime)
+		if d.in, err = openInstance(d.opts); err != nil {
+			return nil, err
+		}
 	}
 	c, err := d.in.connect()
 	if err != nil {

@@ -47,9 +47,6 @@ func openInstance(o Options) (*instance, error) {
 		defer passCap()()
 	}
 	if o.TempDir != "" {
-		if err := os.MkdirAll(o.TempDir, 0o755); err != nil {
-			return nil, fmt.Errorf("duck: %w", err)
-		}
 		o.TempDir = filepath.Join(o.TempDir, tempDirPrefix+rand.Text())
 	}
 	var cfg mapping.Config

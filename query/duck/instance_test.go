@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 )
 
 // TestInstancesSpillApart: two DBs with the same TempDir have spilled rows at the same time.
@@ -70,4 +71,23 @@ func filesIn(t *testing.T, dir string) []string {
 		t.Fatal(err)
 	}
 	return paths
+}
+
+// TestALazyDBOpensAtItsFirstQuery, and never once it is closed.
+func TestALazyDBOpensAtItsFirstQuery(t *testing.T) {
+	for _, used := range []bool{false, true} {
+		d, _ := open(t, func(o *Options) { o.Lazy = true })
+		if d.in != nil {
+			t.Fatal("it has an instance already")
+		}
+		if used {
+			if b, _, err := all(t, d, &Query{SQL: "SELECT 1"}); err != nil || b.Rows() != 1 {
+				t.Fatalf("the first query: %v", err)
+			}
+		}
+		d.Close()
+		if _, err := d.connect(); !doriserr.Is(err, doriserr.Stopping) || d.in != nil {
+			t.Errorf("used %t, then closed: %v", used, err)
+		}
+	}
 }
