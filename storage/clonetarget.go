@@ -167,7 +167,7 @@ func (c *CloneTarget) addFile(ctx context.Context, rec *rowset.Record, r io.Read
 		}
 		h := rowset.NewHash()
 		// A vfs.File may change what it is given to write, so the hash comes first.
-		n, err := io.CopyBuffer(io.MultiWriter(h, f), io.LimitReader(ctxReader{ctx, r}, rec.FileBytes+1), make([]byte, copyBytes))
+		n, err := copyThrough(io.MultiWriter(h, f), io.LimitReader(ctxReader{ctx, r}, rec.FileBytes+1))
 		if err := errors.Join(err, f.Close()); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/internal/buffer"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/rowset"
 )
@@ -88,12 +89,17 @@ func (e *Engine) sum(ctx context.Context, path string) (size int64, checksum uin
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	h := rowset.NewHash()
-	size, err = io.CopyBuffer(h, ctxReader{ctx, f}, make([]byte, copyBytes))
+	size, err = copyThrough(h, ctxReader{ctx, f})
 	return size, h.Sum32(), err
 }
 
-// copyBytes is how much of a file is in memory while it is read through.
-const copyBytes = 256 << 10
+// copyThrough is io.Copy in larger steps. The buffer is borrowed, since most files are far smaller.
+func copyThrough(w io.Writer, r io.Reader) (int64, error) {
+	const step = 256 << 10
+	buf := buffer.Get(step)
+	defer buf.Release()
+	return io.CopyBuffer(w, r, buf.B[:step])
+}
 
 // ctxReader ends with its context.
 type ctxReader struct {
