@@ -117,7 +117,7 @@ func TestCrash(t *testing.T) {
 	golden(t, "testdata/trace.txt", r.trace)
 	t.Logf("%d crashes", len(r.pictures))
 	for i, p := range r.pictures {
-		if testing.Short() && i%7 != 0 {
+		if testing.Short() && i%2 != 0 {
 			continue
 		}
 		synctest.Test(t, func(t *testing.T) {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"dorisgo/storage/storagetest"
 )
 
 // gateFS keeps CrashClone away from the two calls that take MemFS' clone lock
@@ -46,6 +48,7 @@ type recorder struct {
 	rng      *rand.Rand
 	acked    []ack
 	pictures []picture
+	crashes  storagetest.Crashes
 	trace    []string
 	last     map[string]string // by file: what was done to it last
 	naming   bool              // the next sync of the root is for namesFile
@@ -95,10 +98,15 @@ func (r *recorder) before(op errorfs.Op) error {
 	r.gate.Lock()
 	defer r.gate.Unlock()
 	name := opNames[op.Kind] + " " + op.Path
-	for _, percent := range []int{0, 1 + r.rng.IntN(99), 100} {
-		r.pictures = append(r.pictures, picture{
-			name, percent, r.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: r.rng}), slices.Clone(r.fe.log), acked,
-		})
+	for _, percent := range []int{0, 100, 1 + r.rng.IntN(99)} {
+		fs := r.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: r.rng})
+		isNew, err := r.crashes.IsNew(fs, percent, fmt.Sprint(len(r.fe.log), acked))
+		if err != nil {
+			return err
+		}
+		if isNew {
+			r.pictures = append(r.pictures, picture{name, percent, fs, slices.Clone(r.fe.log), acked})
+		}
 	}
 	r.note(name)
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/storagetest"
 )
 
 // gateFS keeps CrashClone away from the two calls that take MemFS' clone lock
@@ -49,6 +50,7 @@ type crashLog struct {
 	mu       sync.Mutex
 	promises promises
 	pictures []picture
+	crashes  storagetest.Crashes
 }
 
 // promises are what calls that returned have promised.
@@ -78,11 +80,15 @@ func (l *crashLog) before(op errorfs.Op) error {
 	defer l.gate.Unlock()
 	p := l.promises
 	p.written, p.cloned = slices.Clone(p.written), slices.Clone(p.cloned)
-	for _, percent := range []int{0, 20 + 60*l.rng.IntN(2), 100} {
-		l.pictures = append(l.pictures, picture{
-			fmt.Sprintf("%d %s", op.Kind, op.Path), percent, p,
-			l.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: l.rng}),
-		})
+	for _, percent := range []int{0, 100, 20 + 60*l.rng.IntN(2)} {
+		fs := l.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: l.rng})
+		isNew, err := l.crashes.IsNew(fs, percent, fmt.Sprint(p))
+		if err != nil {
+			return err
+		}
+		if isNew {
+			l.pictures = append(l.pictures, picture{fmt.Sprintf("%d %s", op.Kind, op.Path), percent, p, fs})
+		}
 	}
 	return nil
 }

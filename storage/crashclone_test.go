@@ -93,9 +93,6 @@ func TestCloneCrash(t *testing.T) {
 			l.holeScript(t, o, src)
 			t.Logf("%d crashes", len(l.pictures))
 			for i, p := range l.pictures {
-				if roots > 1 && (uint64(i)+seed)%3 > 0 {
-					continue // each run looks at others
-				}
 				after := options(p.fs)
 				after.Roots, after.Rand, after.StaleSweep = o.Roots, newRand(seed+uint64(i)+1), -1
 				err := p.checkHoles(t.Context(), after, src)

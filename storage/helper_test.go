@@ -67,7 +67,7 @@ func newClock() *clock { return &clock{now: time.UnixMilli(1_700_000_000_000)} }
 func options(fs vfs.FS) storage.Options {
 	return storage.Options{
 		FS: fs, Roots: []storage.Root{{Path: "/r1"}}, Codec: storagetest.Codec{FS: fs},
-		Rand: newRand(1), Now: newClock().Now, MemTableBytes: 1 << 20, CacheBytes: 1 << 20, InlineLimitBytes: 1 << 10,
+		Rand: newRand(1), Now: newClock().Now, MemTableBytes: 128 << 10, CacheBytes: 1 << 20, InlineLimitBytes: 1 << 10,
 		Fatal: func(string, string) {},
 	}
 }
