@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -222,6 +223,9 @@ func (p *Pool) Close() {
 // Pipes are the addresses that are served in this process. A nil *Pipes knows
 // none.
 type Pipes struct {
+	// BufferBytes is what a connection holds in each direction; 0 means 1 MiB.
+	BufferBytes int
+
 	mu    sync.Mutex
 	pipes map[string]*bufconn.Listener
 }
@@ -233,7 +237,7 @@ func (p *Pipes) Listen(addr string) net.Listener {
 	if p.pipes == nil {
 		p.pipes = map[string]*bufconn.Listener{}
 	}
-	l := bufconn.Listen(1 << 20)
+	l := bufconn.Listen(cmp.Or(p.BufferBytes, 1<<20))
 	p.pipes[addr] = l
 	return l
 }

@@ -206,6 +206,7 @@ func (m *alterModel) check() {
 // TestSchemaChangeModel changes columns between the phases of loads, on two replicas
 // of which only one merges, and compares scans and reads by key with a map.
 func TestSchemaChangeModel(t *testing.T) {
+	t.Parallel()
 	c := startWith(t, Options{Frontends: 1, Backends: 2, TuneBackend: func(cfg *be.Config) { cfg.Storage.CompactMinFiles = 2 }})
 	for _, keys := range []string{"DUPLICATE", "UNIQUE"} {
 		t.Run(keys, func(t *testing.T) {

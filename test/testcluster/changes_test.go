@@ -26,7 +26,10 @@ func (s *session) outcome(sql string, args ...any) string {
 }
 
 // TestChanges runs testdata/changes.txt, which explains its format.
-func TestChanges(t *testing.T) { runScript(t, "testdata/changes.txt") }
+func TestChanges(t *testing.T) {
+	t.Parallel()
+	runScript(t, "testdata/changes.txt")
+}
 
 func runScript(t *testing.T, path string) {
 	script, err := os.ReadFile(path)

@@ -102,6 +102,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 		o.DefaultLimits = admin.Limits{ReplicationNum: 1, IntervalMs: 100, DataBytes: 64 << 20, MaxBuckets: 768}
 	}
 	c := &Cluster{opts: o, port: 20000}
+	c.pipes.BufferBytes = 64 << 10 // a cluster has dozens of connections, and most carry little
 	if err := c.start(ctx); err != nil {
 		return nil, errors.Join(err, c.Stop(context.WithoutCancel(ctx)))
 	}

@@ -80,6 +80,7 @@ func (s *session) first(query string, args ...any) string {
 
 // A text parameter does what the literal does: stored, compared, and as a key that is read.
 func TestTextParameters(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	s.exec("CREATE DATABASE d")
 	s.exec("USE d")

@@ -108,6 +108,7 @@ var writeScripts = map[string]string{
 }
 
 func TestStatementsThatWriteResults(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1, 2)
 	root := connect(t, c, 0)
 	created(root, "src", "id INT NOT NULL, s VARCHAR(4) DEFAULT 'd' COMMENT 'c', n DECIMAL(5,2)",

@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// TestMain lets more tests run at once than there are processors. Those that mostly wait for
-// timers and disks are parallel; those that compute, or count on a pace, run alone before them.
+// TestMain lets more tests run at once than there are processors. Some compute while others wait
+// for timers and disks. Those that count on a pace, or load at full speed, run alone before them.
 // Under the race detector, with -short, all of them compute.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
 	if !given && !testing.Short() {
-		_ = flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))) // a flag of package testing
+		_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0))) // a flag of package testing
 	}
 	m.Run()
 }

@@ -14,7 +14,10 @@ import (
 	"dorisgo/meta"
 )
 
-func TestPartitions(t *testing.T) { runScript(t, "testdata/partitions.txt") }
+func TestPartitions(t *testing.T) {
+	t.Parallel()
+	runScript(t, "testdata/partitions.txt")
+}
 
 // The rows wait in the WAL of a dead backend while their partitions and their table come and go.
 func TestWALsFollowTheirPartitions(t *testing.T) {

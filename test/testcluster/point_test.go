@@ -147,6 +147,7 @@ func (m *pointMaker) query(table string) string {
 
 // TestShortCircuitAgrees compares random reads by key with the general path.
 func TestShortCircuitAgrees(t *testing.T) {
+	t.Parallel()
 	t.Logf("-point.seed=%d", *pointSeed)
 	c := start(t, 1, 2)
 	short, general := connect(t, c, 0), connect(t, c, 0)

@@ -4,6 +4,7 @@ import "testing"
 
 // TestRecursion walks a tree whose rows lie on three backends: each iteration reads all of them.
 func TestRecursion(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 3), 0)
 	created(s, "d", "id INT, parent INT", `DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES ("replication_num" = "1")`)
 	s.script(`

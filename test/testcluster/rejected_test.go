@@ -13,7 +13,10 @@ import (
 	"dorisgo/sql/badrows"
 )
 
-func TestBadRows(t *testing.T) { runScript(t, "testdata/rejected.txt") }
+func TestBadRows(t *testing.T) {
+	t.Parallel()
+	runScript(t, "testdata/rejected.txt")
+}
 
 const keepsBadRows = `DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("bad_rows_table" = "true")`
 

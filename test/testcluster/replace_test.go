@@ -16,7 +16,10 @@ import (
 	"dorisgo/meta/txn"
 )
 
-func TestReplacing(t *testing.T) { runScript(t, "testdata/replace.txt") }
+func TestReplacing(t *testing.T) {
+	t.Parallel()
+	runScript(t, "testdata/replace.txt")
+}
 
 // loadOver is a Stream Load into d.t over the connection that has a cache.
 func loadOver(t *testing.T, be *Backend, cache *ingest.Cache, body string, headers ...string) error {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestSearch(t *testing.T) {
+	t.Parallel()
 	c := startWith(t, Options{
 		Frontends: 1, Backends: 2,
 		TuneFrontend: func(cfg *fe.Config) { cfg.LevelAfter = time.Millisecond },

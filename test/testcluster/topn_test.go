@@ -5,6 +5,7 @@ import "testing"
 // TestTopNOverOuterJoins: the engine's top-N filters the scan of its first key, even on the side that
 // a join pads. The partners of the dropped rows got NULLs and came first. It takes several chunks of rows.
 func TestTopNOverOuterJoins(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	created(s, "d", "k INT, v INT", `DISTRIBUTED BY HASH(k) BUCKETS 3 PROPERTIES ("replication_num" = "1")`)
 	s.script(`

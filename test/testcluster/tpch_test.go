@@ -12,6 +12,7 @@ import (
 
 // TestTPCH: three backends with a third of the rows each answer as DuckDB does.
 func TestTPCH(t *testing.T) {
+	t.Parallel()
 	// The large tables become files, the small ones stay in the row store.
 	w := startTwins(t, 3, func(cfg *be.Config) { cfg.Storage.InlineLimitBytes = 128 << 10 })
 	t.Log("\n" + w.compare(w.loadTPCH(0.01)))

@@ -102,6 +102,7 @@ const variantChanges = `
 	CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://$DIR/vault'`
 
 func TestVariant(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c, s := startForBackups(t, 1, 2, dir)
 	created(s, "d", `k INT, v VARIANT, INDEX i (v) USING INVERTED PROPERTIES ("parser" = "english")`, "DUPLICATE KEY(k) "+variantTable+")")
