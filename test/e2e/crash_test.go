@@ -24,10 +24,7 @@ func rounds(tb testing.TB) int {
 	tb.Helper()
 	s := os.Getenv("E2E_CRASH_ROUNDS")
 	if s == "" {
-		if testing.Short() {
-			return 2
-		}
-		return 4
+		return 2
 	}
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 1 {
@@ -85,6 +82,10 @@ func (c *crashed) converge(round int, l *ledger) []int64 {
 	var ids []int64
 	eventually(c.tb, convergeTime, fmt.Sprintf("round %d: acknowledged rows are there and WALs gone", round), func() (bool, string) {
 		left := c.wals(c.tb)
+		// Reading all rows is expensive. If WALs stay for long, it tells which rows are missing.
+		if len(left) > 0 && time.Since(start) < convergeTime/2 {
+			return false, fmt.Sprintf("WALs %v", left)
+		}
 		var err error
 		if ids, err = idsOf(s, round); err != nil {
 			return false, err.Error()

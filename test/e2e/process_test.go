@@ -267,18 +267,19 @@ func freePort(tb testing.TB) int {
 	return 0
 }
 
-// eventually polls until ok says yes; what ok last said is in the failure.
+// eventually polls until ok says yes; what ok last said is in the failure. It asks less
+// often as time passes, since a question may start a process.
 func eventually(tb testing.TB, within time.Duration, what string, ok func() (bool, string)) {
 	tb.Helper()
-	deadline := time.Now().Add(within)
+	start := time.Now()
 	for {
 		done, why := ok()
 		if done {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(start) > within {
 			tb.Fatalf("not within %s: %s: %s", within, what, why)
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(min(20*time.Millisecond+time.Since(start)/8, 250*time.Millisecond))
 	}
 }

@@ -80,7 +80,8 @@ func TestRollingRestart(t *testing.T) {
 	setup.run("CREATE DATABASE d")
 	setup.run(`CREATE TABLE d.t (id INT) DISTRIBUTED BY HASH(id) BUCKETS 4 PROPERTIES ("group_commit_interval_ms" = "50", "replication_num" = "3")`)
 	counted(t, fes, "0 0")
-	var stop atomic.Bool
+	// Clients run at full speed while a node stops, and pause while the test waits for its return.
+	var stop, waiting atomic.Bool
 	var rows, slowest atomic.Int64
 	var clients sync.WaitGroup
 	end := func() {
@@ -93,6 +94,9 @@ func TestRollingRestart(t *testing.T) {
 		clients.Go(func() {
 			defer p.close()
 			for !stop.Load() {
+				if waiting.Load() {
+					time.Sleep(clientPause)
+				}
 				stmt := next()
 				if _, err := p.do(stmt); err != nil {
 					t.Errorf("%s in %s, twice: %s", stmt, mode, err)
@@ -110,6 +114,7 @@ func TestRollingRestart(t *testing.T) {
 	restart := func(p *process) {
 		slowest.Store(0)
 		p.stop()
+		waiting.Store(true)
 		p.start()
 		s := connect(t, fes[0].address())
 		eventually(t, repairTime, "the cluster is healthy", func() (bool, string) {
@@ -117,6 +122,7 @@ func TestRollingRestart(t *testing.T) {
 			alive := strings.Join(append(s.columnOf("SHOW BACKENDS", "Alive"), s.columnOf("SHOW FRONTENDS", "Alive")...), " ")
 			return err == nil && len(left) == 0 && alive == "true true true true true true", fmt.Sprint(left, alive, err)
 		})
+		waiting.Store(false)
 		from := rows.Load()
 		eventually(t, 30*time.Second, "clients write", func() (bool, string) { return rows.Load() >= from+50, fmt.Sprint(rows.Load() - from) })
 		t.Logf("%s: the slowest statement took %s", p.name, time.Duration(slowest.Load()).Round(time.Millisecond))

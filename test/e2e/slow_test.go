@@ -71,7 +71,7 @@ func TestClientsThatDoNotRead(t *testing.T) {
 // fails, and the backend answers the next one.
 func TestQueriesBeyondMemory(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t, "mem_limit=600M")
+	a := startAlone(t, "mem_limit=300M")
 	s := connect(t, a.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 20)
 	s.run("SET group_commit = sync_mode")

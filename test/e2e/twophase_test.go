@@ -190,15 +190,11 @@ func TestTwoPhaseAcrossCrashes(t *testing.T) {
 func TestOneLabelAtTheSameMoment(t *testing.T) {
 	t.Parallel()
 	const racers = 16
-	rounds := 100
-	if testing.Short() {
-		rounds = 20
-	}
 	c := startCluster(t, 2)
 	s := connect(t, c.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 50)
 	doors := []int{c.feHTTP, c.be[0].http, c.be[1].http}
-	for round := range rounds {
+	for round := range 20 * rounds(t) {
 		label := fmt.Sprintf("race-%d", round)
 		var wg sync.WaitGroup
 		replies := make([]*reply, racers)

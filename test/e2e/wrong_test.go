@@ -162,11 +162,13 @@ func TestPacketTooLarge(t *testing.T) {
 	a := startAlone(t)
 	s := connect(t, a.address(""))
 	limit := int(number(t, s.value("SELECT @@max_allowed_packet")))
-	// A packet is the command's byte and the statement.
+	// A packet is the command's byte and the statement. The frontend answers it without the engine,
+	// which takes seconds for such a text.
 	stmt := func(size int) string {
-		return "SELECT LENGTH('" + strings.Repeat("x", size-len("SELECT LENGTH('')")-1) + "')"
+		const head, tail = "SELECT if('", "' < 'y', 7, 0) AS n"
+		return head + strings.Repeat("x", size-1-len(head)-len(tail)) + tail
 	}
-	if got := s.value(stmt(limit)); got != strconv.Itoa(limit-len("SELECT LENGTH('')")-1) {
+	if got := s.value(stmt(limit)); got != "7" {
 		t.Errorf("a statement of the largest size: %s", got)
 	}
 	other := connect(t, a.address(""))

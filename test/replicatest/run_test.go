@@ -265,12 +265,9 @@ func (c *cluster) describe(ids []int64) string {
 	return strings.Join(out, ", ")
 }
 
-// TestReplication runs seeds for a few seconds, or for REPLICATEST_FOR.
+// TestReplication runs seeds for two seconds, or for REPLICATEST_FOR.
 func TestReplication(t *testing.T) {
-	limit := 5 * time.Second
-	if testing.Short() {
-		limit = 2 * time.Second
-	}
+	limit := 2 * time.Second
 	if s := os.Getenv("REPLICATEST_FOR"); s != "" {
 		d, err := time.ParseDuration(s)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
@@ -14,6 +15,11 @@ import (
 
 	"dorisgo/meta"
 )
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // the heap is small, and most of it is garbage
+	m.Run()
+}
 
 // settings are what a cluster is made with.
 type settings struct {

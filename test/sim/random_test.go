@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"sync"
@@ -38,7 +37,6 @@ func TestRandomFaults(t *testing.T) {
 		}
 		step, runs = 0, 1
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and most of it is garbage
 	var sum tally
 	began, cpu := time.Now(), cpuTime(t)
 	for seed := first; (sum.runs < runs || time.Since(began) < long) && !t.Failed(); seed += step {

@@ -36,7 +36,8 @@ func newRunner(t *testing.T) *runner {
 	}
 	addViews(cat)
 	dir := t.TempDir()
-	db, err := duck.Open(duck.Options{Dirs: []string{dir}, MemoryLimitBytes: 256 << 20})
+	// The tables are too small to share among threads, and waking a second one is costly.
+	db, err := duck.Open(duck.Options{Dirs: []string{dir}, MemoryLimitBytes: 256 << 20, Threads: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
