@@ -81,15 +81,31 @@ image: build
 	install -m 644 bin/licenses.txt bin/image
 	docker build -q -t $(IMAGE) --build-arg VERSION=$(VERSION) --build-arg REVISION=$$(git rev-parse HEAD) .
 
+# Some twenty test binaries contain DuckDB. Mold links one in little more than half of the default
+# linker's CPU time, and gold, which Debian's binutils have, in two thirds.
+GOLD_amd64 = $(wildcard /usr/lib/gold-ld)
+FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
+# VET has all checks that go test would run again.
+GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off
+# These take longest, and wait for timers much of that time. All others run in their gaps.
+CLUSTER_TESTS = dorisgo/test/e2e dorisgo/test/testcluster
+
+.PHONY: test-clusters test-others
 ## test: everything that needs nothing but Go and a C++ compiler.
 test: compiler
 	$(VET) ./...
-	go test ./...
+	@$(MAKE) --no-print-directory --keep-going --jobs=2 test-clusters test-others
+
+test-clusters:
+	$(GO_TEST) $(CLUSTER_TESTS)
+
+test-others:
+	$(GO_TEST) $$(go list ./... | grep -vFx $(addprefix -e ,$(CLUSTER_TESTS)))
 
 ## race: the same tests under the race detector, but for those that run the real
-## binary, which is built without it.
+## binary, which is built without it. The longest one starts first.
 race: compiler
-	go test -race -short -timeout 20m $$(go list ./... | grep -v '/e2e$$')
+	$(GO_TEST) -race -short -timeout 20m ./test/testcluster $$(go list ./... | grep -v '/e2e$$')
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
@@ -175,9 +191,10 @@ clean:
 	rm -rf bin dist
 
 .PHONY: crash
-## crash: 100 rounds of kill -9 under load for a standalone, a backend and a frontend.
+## crash: 100 rounds of kill -9 under load for a standalone, a backend and a frontend; as many
+## orderly stops, and 2,000 races for a label.
 crash: compiler
-	E2E_CRASH_ROUNDS=100 go test -count 1 -timeout 30m -v -run 'TestCrash' ./test/e2e
+	E2E_CRASH_ROUNDS=100 go test -count 1 -timeout 30m -v -run 'TestCrash|TestStopUnderLoad|TestOneLabel' ./test/e2e
 
 .PHONY: next
 ## next: the binary that the chaos test upgrades to: it knows one feature level more.
