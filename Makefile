@@ -87,20 +87,29 @@ GOLD_amd64 = $(wildcard /usr/lib/gold-ld)
 FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
 # VET has all checks that go test would run again.
 GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off
-# These take longest, and wait for timers much of that time. All others run in their gaps.
-CLUSTER_TESTS = dorisgo/test/e2e dorisgo/test/testcluster
+# Clusters of processes that lose nodes under load, and then wait for real timers. make test
+# leaves such faults to test/sim and test/testcluster.
+FAULT_TESTS = ^Test(CrashBackend|CrashFrontend|CrashReplicas|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
 
-.PHONY: test-clusters test-others
-## test: everything that needs nothing but Go and a C++ compiler.
+.PHONY: test-e2e test-cluster test-others faults
+## test: what needs nothing but Go and a C++ compiler, except make faults. Two packages take longest
+## and often wait, so all others run beside them.
 test: compiler
 	$(VET) ./...
-	@$(MAKE) --no-print-directory --keep-going --jobs=2 test-clusters test-others
+	@$(MAKE) --no-print-directory --keep-going --jobs=3 test-e2e test-cluster test-others
 
-test-clusters:
-	$(GO_TEST) $(CLUSTER_TESTS)
+test-e2e:
+	$(GO_TEST) -skip '$(FAULT_TESTS)' ./test/e2e
+
+test-cluster:
+	$(GO_TEST) ./test/testcluster
 
 test-others:
-	$(GO_TEST) $$(go list ./... | grep -vFx $(addprefix -e ,$(CLUSTER_TESTS)))
+	$(GO_TEST) $$(go list ./... | grep -vE '/test/(e2e|testcluster)$$')
+
+## faults: kills, pauses and restarts the nodes of real clusters under load.
+faults: compiler
+	E2E_CRASH_ROUNDS=4 $(GO_TEST) -run '$(FAULT_TESTS)' ./test/e2e
 
 ## race: the same tests under the race detector, but for those that run the real
 ## binary, which is built without it. The longest one starts first.

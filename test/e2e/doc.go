@@ -12,4 +12,7 @@
 // E2E_CRASH_ROUNDS rounds (2 unless set; `make crash` sets 100), from the seed
 // E2E_SEED if that is set. E2E_LOGS names a directory for the logs of failed
 // tests.
+//
+// `make faults`, not `make test`, runs those in which a cluster loses nodes under
+// load; the Makefile names them.
 package e2e
