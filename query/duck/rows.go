@@ -187,7 +187,7 @@ func refine(t, hint value.Type) value.Type {
 
 // read copies rows [from, to) of a chunk to a block.
 func (r *Rows) read(chunk mapping.DataChunk, from, to int) *block.Block {
-	b := block.New(r.types)
+	b := r.roomFor(chunk, from, to)
 	for n, t := range r.types {
 		c, v, read := b.Col(n), vectorOf(chunk, n), reader(t, r.raw[n])
 		for i := from; i < to; i++ {
@@ -199,6 +199,25 @@ func (r *Rows) read(chunk mapping.DataChunk, from, to int) *block.Block {
 		}
 	}
 	b.EndRows(to - from)
+	return b
+}
+
+// roomFor returns an empty block that has the memory for rows [from, to) of a chunk. Vectors that
+// grow value by value take longer than the engine's scan.
+func (r *Rows) roomFor(chunk mapping.DataChunk, from, to int) *block.Block {
+	b := block.New(r.types)
+	for n, id := range r.raw {
+		size := 0
+		if id == mapping.TypeVarchar {
+			for i, v := from, vectorOf(chunk, n); i < to; i++ {
+				if !v.null(i) {
+					size += len(bytesAt(v.data, i))
+				}
+			}
+		}
+		b.Col(n).Allot(to-from, size, nil)
+	}
+	b.Reset()
 	return b
 }
 
