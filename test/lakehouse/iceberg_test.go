@@ -88,7 +88,9 @@ func TestIcebergFilters(t *testing.T) {
 			concat(number + 10, repeat('世', 100)), number >= 30, if(number < 10 OR number = 15, NULL, 1) FROM numbers("number" = "40");
 		DELETE FROM d.t WHERE k = 12;
 		ALTER TABLE d.t ADD COLUMN added INT`)
-	tbl, err := c.leader.catalog(t, "root:").LoadTable(t.Context(), table.Identifier{"d", "t"})
+	// A table keeps the context of its first scan.
+	ctx := t.Context()
+	tbl, err := c.leader.catalog(t, "root:").LoadTable(ctx, table.Identifier{"d", "t"})
 	check(t, err)
 	type ref = iceberg.Reference
 	for _, tc := range []struct {
@@ -124,15 +126,18 @@ func TestIcebergFilters(t *testing.T) {
 	} {
 		want := selected(t, c.db, "SELECT k, s FROM d.t WHERE "+tc.where)
 		for _, mode := range plannings {
-			t.Run(fmt.Sprint(tc.filter, " ", mode), func(t *testing.T) {
+			t.Run(fmt.Sprint(tc.where, " ", mode), func(t *testing.T) {
 				opts := []table.ScanOption{table.WithScanPlanningMode(mode), table.WithRowFilter(tc.filter), table.WithSelectedFields("k", "s")}
-				got, err := scan(t.Context(), tbl, opts...)
-				check(t, err)
-				check(t, got.differs(want))
-				tasks, err := tbl.Scan(opts...).PlanFiles(t.Context())
+				tasks, err := tbl.Scan(opts...).PlanFiles(ctx)
 				check(t, err)
 				if len(tasks) != tc.files {
 					t.Errorf("%d files are read, want %d", len(tasks), tc.files)
+				}
+				// iceberg-go plans by a prefix, but cannot filter rows by one.
+				if tc.filter.Op() != iceberg.OpStartsWith {
+					got, err := scan(ctx, tbl, opts...)
+					check(t, err)
+					check(t, got.differs(want))
 				}
 			})
 		}
