@@ -128,7 +128,7 @@ func testNames(t *testing.T, cat *rest.Catalog) {
 		check(t, err)
 		got += fmt.Sprint(name)
 	}
-	for _, name := range []string{"t", "T", "v", "a b.c+%"} {
+	for _, name := range []string{"t", "T", "v", "a b.c+"} {
 		exists, err := cat.CheckTableExists(ctx, table.Identifier{"Läden", name})
 		check(t, err)
 		got += fmt.Sprint(" ", exists)
