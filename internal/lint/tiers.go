@@ -30,6 +30,8 @@ var doors = []door{
 		"the format of rowset files has one home", "parquet.Writer"},
 	{"github.com/DataDog/zstd", []string{"block/parquet"},
 		"it needs cgo, which only the pages of rowset files are worth", "klauspost/compress/zstd"},
+	{"github.com/apache/arrow-go", []string{"block/arrow", "be/flight", "fe/flight"},
+		"its reader trusts the sizes in a stream, and types are mapped in one place", "block/arrow or load/arrow"},
 	{"github.com/twmb/murmur3", []string{"query/duck"},
 		"it serves a SQL function, and no stored format", "hash/maphash"},
 	{"github.com/zeebo/xxh3", []string{"query/duck"},

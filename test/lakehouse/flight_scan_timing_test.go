@@ -54,9 +54,12 @@ func BenchmarkFlightScan(b *testing.B) {
 func fillEvents(b *testing.B, c *cluster) {
 	c.exec(b, `CREATE DATABASE bench; CREATE TABLE bench.events (id BIGINT NOT NULL, at DATETIME(3), user_id INT, kind VARCHAR(16),
 		amount DECIMAL(12,2), score DOUBLE, url STRING) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES ("replication_num" = "1")`)
-	c.exec(b, fmt.Sprintf(`INSERT INTO bench.events SELECT number, date_add('2025-01-01 00:00:00', INTERVAL number DIV 10 SECOND), number * 7919 %% 1000003,
+	const step = 1_000_000 // a query without a table is held by the frontend
+	for from := int64(0); from < *scanRows; from += step {
+		c.exec(b, fmt.Sprintf(`INSERT INTO bench.events SELECT number, date_add('2025-01-01 00:00:00', INTERVAL number DIV 10 SECOND), number * 7919 %% 1000003,
 		concat('kind', number %% 7), number * 31 %% 100000 / 100, if(number %% 10 = 0, NULL, number * 17 %% 9973 / 7), concat('/items/', number * 104729 %% 500009)
-		FROM numbers("number" = "%d")`, *scanRows))
+		FROM (SELECT number + %d AS number FROM numbers("number" = "%d")) n`, from, min(step, *scanRows-from)))
+	}
 }
 
 func sumByMySQL(b *testing.B, db *sql.DB, query string) (sum int64) {
