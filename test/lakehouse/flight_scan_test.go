@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -238,11 +237,7 @@ func testPlanRefusals(t *testing.T, fe node) {
 
 // TestScanOfRelease reads the files of 0.2.0, which DuckDB wrote.
 func TestScanOfRelease(t *testing.T) {
-	dir, p := t.TempDir(), freePorts(t, 4)
-	check(t, exec.Command("tar", "-xzf", "../e2e/testdata/releases/0.2.0/data.tar.gz", "-C", dir).Run())
-	args := fmt.Sprintf("standalone --fe-http-port %d --set arrow_flight_sql_port=%d --mysql-port %d --be-http-port %d --set storage_ballast_bytes=-1 --data-dir", p...)
-	c := &cluster{leader: start(t, p, "", append(strings.Fields(args), dir+"/data")...)}
-	c.connect(t, c.leader)
+	c := startRelease(t, "0.2.0")
 	client := dialScans(t, c.leader.flight, "root")
 	read := func(query string) (r result) {
 		client.scan(query, func(b arrow.RecordBatch) {

@@ -1,6 +1,7 @@
 package lakehouse
 
 import (
+	"cmp"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -151,4 +152,52 @@ func testVariantScalars(t *testing.T, c *cluster) {
 	got, err := loadAndScan(t.Context(), c.leader.catalog(t, "root:"), "scalars", "t")
 	check(t, err)
 	check(t, got.differs(selected(t, c.db, "SELECT k, CAST(v AS JSON) AS v FROM scalars.t")))
+}
+
+// TestIcebergOfReleases reads every table that each release has left, with files that DuckDB wrote.
+func TestIcebergOfReleases(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{"0.1.0", "0.2.0"} {
+		t.Run(release, func(t *testing.T) {
+			c := startRelease(t, release)
+			cat, rows := c.leader.catalog(t, "root:"), 0
+			for id, err := range cat.ListTables(t.Context(), table.Identifier{"db"}) {
+				check(t, err)
+				eventually(t, func() error { // until its WALs are committed
+					got, err := loadAndScan(t.Context(), cat, "db", id[1])
+					if err = cmp.Or(err, got.differs(selected(t, c.db, "SELECT * FROM db.`"+id[1]+"`"))); err != nil {
+						return fmt.Errorf("%s: %w", id[1], err)
+					}
+					rows += len(got.rows)
+					return nil
+				})
+			}
+			if rows == 0 {
+				t.Error("no row was read")
+			}
+		})
+	}
+}
+
+// TestIcebergRowGroups has a reader skip row groups, and still count the positions of deletes right.
+func TestIcebergRowGroups(t *testing.T) {
+	t.Parallel()
+	c := startStandalone(t)
+	c.exec(t, `CREATE DATABASE d; CREATE TABLE d.t (k INT, s STRING) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1;
+		INSERT INTO d.t SELECT number, 'old' FROM numbers("number" = "300000");
+		DELETE FROM d.t WHERE k % 1000 = 1; UPDATE d.t SET s = 'new' WHERE k % 1000 = 2`)
+	tbl, err := c.leader.catalog(t, "root:").LoadTable(t.Context(), table.Identifier{"d", "t"})
+	check(t, err)
+	want := selected(t, c.db, "SELECT * FROM d.t WHERE k >= 295000")
+	for _, mode := range plannings {
+		opts := []table.ScanOption{table.WithScanPlanningMode(mode), table.WithRowFilter(iceberg.GreaterThanEqual(iceberg.Reference("k"), int32(295000)))}
+		tasks, err := tbl.Scan(opts...).PlanFiles(t.Context())
+		check(t, err)
+		if !slices.ContainsFunc(tasks, func(f table.FileScanTask) bool { return len(f.File.SplitOffsets()) > 1 && len(f.DeleteFiles) == 1 }) {
+			t.Error("no file has both deletes and several row groups")
+		}
+		got, err := scan(t.Context(), tbl, opts...)
+		check(t, err)
+		check(t, got.differs(want))
+	}
 }

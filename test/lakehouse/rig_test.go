@@ -60,6 +60,8 @@ type node struct {
 	url, flight string
 	// mysql is the address of a frontend's MySQL port.
 	mysql string
+	// exited is closed when the process has ended.
+	exited chan struct{}
 }
 
 // cluster has a client of its leader's MySQL port, logged in as root without a password.
@@ -91,8 +93,20 @@ func startCluster(t testing.TB, keys ...string) *cluster {
 
 // startStandalone starts a cluster of one process, which is its leader, with keys as for startCluster.
 func startStandalone(t testing.TB, keys ...string) *cluster {
+	return startStandaloneIn(t, "data", keys)
+}
+
+// startRelease starts a standalone on what a release has stored, which is in the database db.
+func startRelease(t testing.TB, release string) *cluster {
+	dir := t.TempDir()
+	check(t, exec.Command("tar", "--no-same-owner", "-xzf", filepath.Join("../e2e/testdata/releases", release, "data.tar.gz"), "-C", dir).Run())
+	return startStandaloneIn(t, filepath.Join(dir, "data"), nil)
+}
+
+func startStandaloneIn(t testing.TB, dataDir string, keys []string) *cluster {
 	c, p := &cluster{}, freePorts(t, 4)
-	args := strings.Fields(fmt.Sprintf("standalone --data-dir data --fe-http-port %d --set arrow_flight_sql_port=%d --mysql-port %d --be-http-port %d --set storage_ballast_bytes=-1", p...))
+	args := strings.Fields(fmt.Sprintf("standalone --fe-http-port %d --set arrow_flight_sql_port=%d --mysql-port %d --be-http-port %d --set storage_ballast_bytes=-1", p...))
+	args = append(args, "--data-dir", dataDir)
 	for _, key := range keys {
 		args = append(args, "--set", key)
 	}
@@ -104,6 +118,11 @@ func startStandalone(t testing.TB, keys ...string) *cluster {
 func (c *cluster) connect(t testing.TB, nodes ...node) {
 	for _, n := range nodes {
 		eventually(t, func() error {
+			select {
+			case <-n.exited: // perhaps another program has its port, and must not be asked
+				t.Fatalf("the node at %s ended: %v", n.url, n.ProcessState)
+			default:
+			}
 			reply, err := http.Get(n.url + "/api/health/ready")
 			if err != nil {
 				return err
@@ -176,12 +195,14 @@ func start(t testing.TB, ports []any, conf string, args ...string) node {
 	cmd.Dir, cmd.Stderr = t.TempDir(), &log
 	check(t, os.WriteFile(filepath.Join(cmd.Dir, "node.conf"), []byte(conf), 0o600))
 	check(t, cmd.Start())
+	exited := make(chan struct{})
+	go func() { cmd.Wait(); close(exited) }()
 	t.Cleanup(func() {
-		cmd.Wait()
+		<-exited
 		if t.Failed() {
 			t.Logf("the end of the log of a %s:\n%s", args[0], log.String()[max(0, log.Len()-1000):])
 		}
 	})
 	address := func(i int) string { return fmt.Sprint("127.0.0.1:", ports[i]) }
-	return node{Cmd: cmd, url: "http://" + address(0), flight: address(1), mysql: address(2)}
+	return node{Cmd: cmd, url: "http://" + address(0), flight: address(1), mysql: address(2), exited: exited}
 }
