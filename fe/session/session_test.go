@@ -58,7 +58,7 @@ func TestSet(t *testing.T) {
 		{"character_set_client", String("UTF8"), "utf8", 0},
 		{"character_set_client", String("klingon"), "Unknown character set: 'klingon'", 1115},
 		{"transaction_isolation", String("read-committed"), "READ-COMMITTED", 0},
-		{"exec_mem_limit", Int(1), "Variable 'exec_mem_limit' can't be set to the value of '1'", 1231},
+		{"exec_mem_limit", Int(0), "Variable 'exec_mem_limit' can't be set to the value of '0'", 1231},
 	} {
 		s := newSession(t, nil)
 		before, _ := s.Get(tt.name)

@@ -36,7 +36,7 @@ var planVars = []*Variable{
 	ranged("parallel_sync_analyze_task_num", 2, 1, 1024),
 	ranged("parallel_prepare_threshold", 32, 0, 1<<20),
 	ranged("max_instance_num", 64, 0, 1<<20),
-	ranged("exec_mem_limit", 2147483648, 2097152, 1<<50),
+	ranged("exec_mem_limit", 2147483648, 1, 1<<50),
 	ranged("scan_queue_mem_limit", 107374182, 0, 1<<50),
 	ranged("batch_size", 4064, 1, 65535),
 	ranged("max_scan_key_num", 48, -1, 1<<31-1),
