@@ -75,6 +75,9 @@ func (r *result) add(batches array.RecordReader) error {
 		for i := range int(batches.RecordBatch().NumRows()) {
 			for j, column := range batches.RecordBatch().Columns() {
 				row[j] = flightText(column, i)
+				if name, _ := batches.Schema().Field(j).Metadata.GetValue(flightsql.TypeNameKey); name == "TIME" && !column.IsNull(i) {
+					row[j] = fmt.Sprintf(`"%d"`, int64(column.(*array.Float64).Value(i))) // microseconds, as in Doris
+				}
 			}
 			r.rows = append(r.rows, strings.Join(row, " "))
 		}
