@@ -320,6 +320,16 @@ func TestFlightCluster(t *testing.T) {
 	})
 	t.Run("after a backend's death", func(t *testing.T) {
 		check(t, c.backends[0].Process.Kill())
+		// A frontend relays from other replicas at once. A client that goes to the backends is
+		// sent to the dead one until that is known to be missing.
+		flightAgrees(t, c.db, map[string]flightReader{"arrow-go": readers["arrow-go"], "database/sql": readers["database/sql"]}, "d.events")
+		eventually(t, func() error {
+			if alive := selected(t, c.db, "SHOW BACKENDS").rows; !slices.ContainsFunc(alive, func(row string) bool { return strings.Contains(row, `"false" "false"`) }) {
+				return fmt.Errorf("all backends are alive: %q", alive)
+			}
+			_, err := readers["ADBC"](t.Context(), "SELECT * FROM d.events")
+			return err
+		})
 		flightAgrees(t, c.db, readers, "d.events")
 		eventually(t, func() error {
 			_, err := pool.Exec("DELETE FROM events WHERE part = ?", 1)
