@@ -77,31 +77,31 @@ func BenchmarkIcebergWriters(b *testing.B) {
 
 const writers = 16
 
-// writeRate is the rows that become visible in a second, in INSERTs of 1,000 that join groups.
-// One key in ten is that of an earlier row. There is a reader unless cat is nil.
+// writeRate is the rows that are committed in a second, from INSERTs of 1,000. They use async_mode,
+// since those that wait for commits leave the processors idle and would hide the cost. One key
+// in ten is that of an earlier row. There is a reader unless cat is nil.
 func writeRate(b *testing.B, db *sql.DB, cat *rest.Catalog) float64 {
-	const batch, round = 1000, 5 * time.Second
-	var next, visible atomic.Int64
+	const batch, round = 1000, 3 * time.Second
+	var next atomic.Int64
+	var writing, reading errgroup.Group
 	start := time.Now()
-	ctx, cancel := context.WithTimeout(b.Context(), round)
-	defer cancel()
-	g, ctx := errgroup.WithContext(ctx)
 	for range writers {
-		g.Go(func() error {
+		writing.Go(func() error {
 			conn, err := db.Conn(b.Context())
 			if err != nil {
 				return err
 			}
 			defer conn.Close()
-			_, err = conn.ExecContext(b.Context(), "SET group_commit = sync_mode")
-			for err == nil && ctx.Err() == nil {
+			_, err = conn.ExecContext(b.Context(), "SET group_commit = async_mode")
+			for err == nil && time.Since(start) < round {
 				_, err = conn.ExecContext(b.Context(), insert(next.Add(batch)-batch, batch))
-				visible.Add(batch)
 			}
 			return err
 		})
 	}
-	g.Go(func() error {
+	ctx, stop := context.WithCancel(b.Context())
+	defer stop()
+	reading.Go(func() error {
 		for tick := time.Tick(time.Second); cat != nil && ctx.Err() == nil; <-tick {
 			tbl, err := cat.LoadTable(b.Context(), table.Identifier{"d", "t"})
 			if err == nil {
@@ -113,9 +113,11 @@ func writeRate(b *testing.B, db *sql.DB, cat *rest.Catalog) float64 {
 		}
 		return nil
 	})
-	<-ctx.Done()
-	rate := float64(visible.Load()) / time.Since(start).Seconds()
-	check(b, g.Wait())
+	check(b, writing.Wait())
+	run(b, db, "DELETE FROM t WHERE k = -1") // waits for the rows that were acknowledged
+	rate := float64(next.Load()) / time.Since(start).Seconds()
+	stop()
+	check(b, reading.Wait())
 	return rate
 }
 
