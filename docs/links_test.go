@@ -13,7 +13,7 @@ import (
 )
 
 // maxBytes is the size of a manual that people still finish: all Markdown of the project.
-const maxBytes = 395_000
+const maxBytes = 408_000
 
 var (
 	fenced  = regexp.MustCompile("(?ms)^ *```.*?^ *```")

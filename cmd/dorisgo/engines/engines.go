@@ -95,7 +95,7 @@ iceberg.rest-catalog.security=OAUTH2
 iceberg.rest-catalog.oauth2.credential=` + credential + `
 iceberg.rest-catalog.vended-credentials-enabled=true
 iceberg.rest-catalog.case-insensitive-name-matching=true
-# Newer releases of Trino call this fs.s3.enabled.
+# If your release of Trino does not know this key, write fs.s3.enabled.
 fs.native-s3.enabled=true
 s3.endpoint=` + c.Frontend + `
 s3.region=us-east-1
