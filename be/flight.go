@@ -26,7 +26,7 @@ func (n *Node) serveFlight() {
 	n.run("Arrow Flight", func() error { return n.flight.Serve(n.cfg.Flight) })
 }
 
-// flightPort is what heartbeats say of that port.
+// flightPort is that port as heartbeats report it.
 func (n *Node) flightPort() *fepb.FlightPort {
 	if n.cfg.Flight == nil {
 		return nil

@@ -105,7 +105,7 @@ func (n *Node) reportStopping(ctx context.Context) {
 }
 
 // addUsage fills in the disks: those of the storage roots, each file system as
-// it is. It adds what else every heartbeat says.
+// it is. It also adds the Flight port.
 func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
 	r.Flight = n.flightPort()
 	for _, root := range n.Engine.Roots() {

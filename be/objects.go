@@ -20,7 +20,7 @@ func (n *Node) offerObjects(pinned s3serve.Store) http.Handler {
 	return server
 }
 
-// ownObjects keeps the paths of other nodes from a store.
+// ownObjects restricts a store to the paths of one node.
 type ownObjects struct {
 	node  string
 	store s3serve.Store

@@ -16,7 +16,7 @@ import (
 // askTime bounds another frontend's answer to a request to the Iceberg catalog.
 const askTime = 20 * time.Second
 
-// startIceberg starts the Iceberg catalog. Unless closed is empty, it refuses all for that reason.
+// startIceberg starts the Iceberg catalog. Unless closed is empty, it refuses every request for that reason.
 func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Grant) (s3serve.Access, error)) *feiceberg.Catalog {
 	n.iceberg = feiceberg.New(feiceberg.Config{
 		Catalog: n.catalog, Files: n.dispatch, Node: s3serve.FrontendNode(n.Raft.ID()), Secrets: n.cfg.Pool.Self().TicketKeys,
@@ -26,7 +26,7 @@ func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Gr
 				return doriserr.New(doriserr.AccessDenied, "The Iceberg catalog is off: %s", closed)
 			}
 			if n.MySQL.CheckTransport(r.TLS != nil) != nil {
-				return doriserr.New(doriserr.AccessDenied, "require_secure_transport is true: the Iceberg catalog answers only by HTTPS (enable_https)")
+				return doriserr.New(doriserr.AccessDenied, "require_secure_transport is true: the Iceberg catalog answers only over HTTPS (enable_https)")
 			}
 			return n.readiness.open()
 		},
@@ -37,7 +37,7 @@ func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Gr
 }
 
 // askOthers returns the first success with which another live frontend answers a request, or nil.
-// One of 0.2.0 answers Not Found.
+// A frontend of 0.2.0 answers Not Found.
 func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
 	var all []*meta.Frontend
 	n.Raft.View(func(st *meta.State) { all = st.Frontends() })

@@ -61,7 +61,7 @@ func (o *objects) owner(p s3serve.Path) (be *meta.Backend, fe *meta.Frontend) {
 	return be, fe
 }
 
-// ownObjects are none until there is a store: other frontends may ask before the HTTP port opens.
+// ownObjects is empty until there is a store: other frontends may ask before the HTTP port opens.
 type ownObjects struct{ store atomic.Pointer[s3serve.Store] }
 
 // Open implements s3serve.Store.

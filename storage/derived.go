@@ -64,7 +64,7 @@ func (h *Handle) Release() {
 // no I/O.
 func (h *Handle) Retired() bool { return h.root.err() != nil || h.retired() }
 
-// rowsetHandle is for a piece that is a rowset's file. It keeps a hard link, since a reference of
+// rowsetHandle is for a piece that is a rowset's file. It keeps a hard link, since a reference to
 // the rowset would also keep all that is merged with it, and all that comes of that.
 func (j *plainJob) rowsetHandle(p *piece) *Handle {
 	t, rs := j.state, p.sources[0]
@@ -114,7 +114,7 @@ type derivedFile struct {
 	pruned atomic.Bool
 }
 
-// newDerived names a file that is yet to be made, and gives the caller a reference of it.
+// newDerived names a file that is yet to be made, and gives the caller a reference to it.
 func (j *plainJob) newDerived() (*derivedFile, error) {
 	r := j.state.root
 	var id RowsetID
@@ -153,7 +153,7 @@ func (f *derivedFile) unref() {
 // diskSpace rounds up to whole blocks, since most derived files are tiny.
 func diskSpace(bytes int64) int64 { return (bytes + 4095) &^ 4095 }
 
-// derive has write create a file of about so many bytes, and gives the cache a reference of it.
+// derive calls write to create a file of about the given size, and gives the cache a reference to it.
 func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)) (*derivedFile, error) {
 	r := j.state.root
 	if err := j.e.checkDerivedSpace(r, bytes); err != nil {

@@ -70,9 +70,9 @@ func (e *PreparingError) Error() string {
 func (e *PreparingError) Unwrap() error { return doriserr.New(doriserr.Blocked, "%s", e.Error()) }
 
 const (
-	// maxLargeWork is how many jobs may do large work that is long, and how many more may do other.
+	// maxLargeWork is how many jobs may do large work at a time, counted separately for long and short work.
 	maxLargeWork = 2
-	// What was derived of a tablet is kept so long after the last call, and longer after large work.
+	// What was derived from a tablet is kept this long after the last call, and longer after large work.
 	keepPlain      = 10 * time.Minute
 	keepLargePlain = 25 * time.Hour
 )
@@ -117,7 +117,7 @@ type plainCache struct {
 	pieces   []*piece
 	deadSets map[*tablet.Rowset]*deadSet
 	folds    []*foldedTablet
-	// derived are the files of which it has a reference, indexBytes its share of plainState's.
+	// derived are the files to which it holds a reference, indexBytes its share of plainState's.
 	derived    []*derivedFile
 	indexBytes int64
 }
@@ -132,7 +132,7 @@ type plainJob struct {
 	worked int64
 	large  chan struct{}
 	work   string
-	// turn is where it has one, if anywhere.
+	// turn is the semaphore that it holds, if any.
 	turn chan struct{}
 
 	// done is closed, under plainState.mu, once files and err are final.
@@ -219,7 +219,7 @@ func (j *plainJob) run(ctx context.Context) {
 	}
 }
 
-// spend is called before the work on so many bytes of rows. Large work waits for its turn.
+// spend is called before working on that many bytes of rows. Large work waits for its turn.
 func (j *plainJob) spend(ctx context.Context, bytes int64, work plainWork) error {
 	turns := j.e.plain.shortTurns
 	if work.long {

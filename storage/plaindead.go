@@ -47,7 +47,7 @@ func (m *bitmap) all(yield func(int64) bool) {
 // deadSet has the rows of a rowset that delete marks or the predicates of DELETEs hide.
 type deadSet struct {
 	bitmap
-	// It holds for the versions from changed through through.
+	// It holds for the versions in [changed, through].
 	changed, through int64
 	// lookups counts how often addresses had to be found in the rowset's file.
 	lookups int

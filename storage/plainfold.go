@@ -92,8 +92,8 @@ func (j *plainJob) fromEarlier(ctx context.Context) (*foldedTablet, error) {
 	}
 }
 
-// fromFirstFile spares the copy of the tablet's oldest file, which is mostly its largest. It
-// returns nil if that is no layer as it is.
+// fromFirstFile avoids copying the tablet's oldest file, which is usually its largest. It
+// returns nil if that file cannot serve as a layer.
 func (j *plainJob) fromFirstFile(ctx context.Context) (*foldedTablet, error) {
 	rowsets := withRows(j.rowsets)
 	rs := rowsets[0]
@@ -124,7 +124,7 @@ func (j *plainJob) fromAll(ctx context.Context) (*foldedTablet, error) {
 	return &foldedTablet{j.Version, []layer{l}}, err
 }
 
-// fold makes a layer of runs that take so many bytes on disk.
+// fold makes a layer of runs that take the given bytes on disk.
 func (j *plainJob) fold(ctx context.Context, runs []Run, bytes int64) (layer, error) {
 	if rows, err := j.foldSmall(runs); err != nil {
 		return layer{}, err

@@ -175,7 +175,7 @@ func (j *plainJob) writePiece(ctx context.Context, sources []*tablet.Rowset, blo
 	return p, j.summarize(p)
 }
 
-// deriveRows writes rows of cols, in their order, to a file of about so many bytes.
+// deriveRows writes rows of cols, in their order, to a file of about the given size.
 func (j *plainJob) deriveRows(ctx context.Context, bytes int64, cols []value.Column, blocks iter.Seq2[*block.Block, error]) (*derivedFile, error) {
 	return j.deriveStream(bytes, func(out io.Writer) (parquet.Info, error) {
 		w := parquet.NewWriter(out, cols, cmp.Or(int(j.e.opts.RowGroupBytes), parquet.GroupBytes(0)))

@@ -16,8 +16,8 @@ import (
 // after they return, flushes tablets that have many inline rowsets, and removes
 // what was replaced or expired, and scrubs. The engine starts no goroutine of its own but
 // those of PlainFiles, which Close ends; the caller stops Run before it closes the engine.
-// A flush or compaction that fails is
-// logged and tried again. A root that goes out of service is abandoned while there is
+// A flush or compaction that fails is logged and tried again.
+// A root that goes out of service is abandoned while there is
 // another one (see abandonRoot); Run ends with an error when none is left, and with ErrDamaged
 // when the engine must be opened again.
 func (e *Engine) Run(ctx context.Context) error {

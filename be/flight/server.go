@@ -2,8 +2,8 @@
 // their tickets from a frontend (query/scan).
 //
 // The ticket alone decides what a client gets. Drivers send the token of their session with the
-// frontend along, or their password, and neither is looked at. A ticket for another backend, as
-// they come through a load balancer, is read there and passed on.
+// frontend along, or their password, and both are ignored. A ticket for another backend, which
+// a load balancer may deliver here, is read on that backend and relayed.
 package flight
 
 import (
@@ -49,7 +49,7 @@ type Config struct {
 	Exec *exec.Executor
 	// Keys are peer.Self.TicketKeys.
 	Keys func() [][]byte
-	// Catalog returns the catalog, as new as can be had.
+	// Catalog returns the catalog, as current as possible.
 	Catalog func(context.Context) scan.Catalog
 	// TLS is nil for none.
 	TLS    *tls.Config
@@ -61,7 +61,7 @@ type Server struct {
 	*grpc.Server
 }
 
-// New returns a Server, which is used and stopped like any of gRPC.
+// New returns a Server, which is started and stopped like any gRPC server.
 func New(cfg Config) *Server {
 	options := []grpc.ServerOption{
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxTicket), grpc.MaxConcurrentStreams(maxStreams),
@@ -83,8 +83,8 @@ type service struct {
 	streams atomic.Int32
 }
 
-// Handshake lets everybody in. Drivers expect a token back, which may take the place of the
-// frontend's: so they get their own.
+// Handshake lets everybody in. Drivers expect a token back and may use it in place of the
+// frontend's, so theirs is echoed.
 func (s *service) Handshake(stream flight.FlightService_HandshakeServer) error {
 	token := "Bearer unused"
 	if sent := metadata.ValueFromIncomingContext(stream.Context(), "authorization"); len(sent) > 0 && strings.HasPrefix(sent[0], "Bearer ") {
@@ -100,12 +100,12 @@ func (s *service) Handshake(stream flight.FlightService_HandshakeServer) error {
 	return nil
 }
 
-// GetFlightInfo tells who has come to the wrong port.
+// GetFlightInfo tells a client that it has come to the wrong port.
 func (s *service) GetFlightInfo(context.Context, *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return nil, errNoStatements
 }
 
-// DoAction is how drivers begin that prepare their statements.
+// DoAction does the same for drivers that prepare their statements.
 func (s *service) DoAction(*flight.Action, flight.FlightService_DoActionServer) error {
 	return errNoStatements
 }
@@ -116,7 +116,7 @@ var errNoStatements = status.Error(codes.Unimplemented, "this is a backend, whic
 func (s *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGetServer) error {
 	statement, err := flightsql.GetStatementQueryTicket(ticket)
 	if err != nil {
-		return status.Error(codes.InvalidArgument, "Malformed ticket: it is not that of a statement of Flight SQL")
+		return status.Error(codes.InvalidArgument, "Malformed ticket: not a Flight SQL statement ticket")
 	}
 	if err := s.send(stream, statement.GetStatementHandle()); err != nil {
 		return outside.Status(outside.Code(err), err.Error())
@@ -133,7 +133,7 @@ func (s *service) send(stream flight.FlightService_DoGetServer, handle []byte) (
 	}
 	defer s.streams.Add(-1)
 	if s.streams.Add(1) > maxStreams {
-		return doriserr.New(doriserr.ExceededLimit, "this backend sends %d parts of scans at a time: try again later", maxStreams)
+		return doriserr.New(doriserr.ExceededLimit, "this backend is already serving %d scans, which is its limit: try again later", maxStreams)
 	}
 	if err := t.Check(s.cfg.Catalog(ctx), remoteHost(ctx)); err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	"dorisgo/internal/retry"
 )
 
-// Limits are a backend's keys for pins.
+// Limits are a backend's settings for pins.
 type Limits struct {
 	// Keep is how long a pin lasts after a use, MaxKeep how long after a listing at most.
 	Keep, MaxKeep time.Duration
@@ -28,11 +28,11 @@ const (
 	idleAfter = 30 * time.Second
 )
 
-// Stats are the figures of a registry. Bytes are those of the last sweep, and count a file once.
+// Stats are a registry's metrics. Bytes are those of the last sweep, and count a file once.
 type Stats struct {
 	Pins                int
 	Bytes, RetiredBytes int64
-	// Refused counts the listings that a user's limit failed.
+	// Refused counts the listings that were refused at a user's limit.
 	Refused int64
 	// EndedForLimit and EndedForDisk count the pins that ended before their time.
 	EndedForLimit, EndedForDisk int64
@@ -86,7 +86,7 @@ type quota struct {
 
 func (l Limits) quota(capacity int64) quota { return quota{l.Files, l.RetiredBytes(capacity)} }
 
-// trim brings a user within the limits as far as idle pins allow. It makes a tenth of room, so
+// trim brings a user within the limits as far as idle pins allow. It frees a tenth more, so
 // that it seldom has to sort. r.mu is held.
 func (r *Registry) trim(a *account, q quota, now time.Time) {
 	forFiles, forBytes := a.files > q.files, a.retiredBytes > q.retiredBytes
@@ -103,7 +103,7 @@ func (r *Registry) trim(a *account, q quota, now time.Time) {
 	}
 }
 
-// admit makes room for so many more pins of a user, or says why there is none. r.mu is held.
+// admit makes room for more pins of a user, or says why there is none. r.mu is held.
 func (r *Registry) admit(a *account, more int, q quota, now time.Time) error {
 	r.trim(a, quota{q.files - more, q.retiredBytes}, now)
 	switch {
@@ -121,7 +121,7 @@ func (r *Registry) admit(a *account, more int, q quota, now time.Time) error {
 	return nil
 }
 
-// Run ends the pins whose time is over, and those that have to make room, until ctx ends.
+// Run ends the pins that have expired, and those that have to make room, until ctx ends.
 func (r *Registry) Run(ctx context.Context) {
 	for range retry.NowAndEvery(ctx, sweepEvery) {
 		r.sweep()

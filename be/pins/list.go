@@ -24,8 +24,8 @@ const (
 	prepareWait = 3 * time.Second
 	// listers is how many tablets of a request are listed at a time.
 	listers = 4
-	// reuseFor is how long a listing answers for its version. Asking the storage again keeps
-	// what that has derived from expiring.
+	// reuseFor is how long a listing is reused for its version. Asking the storage again keeps
+	// its derived files from expiring.
 	reuseFor = time.Minute
 )
 
@@ -45,7 +45,7 @@ var digests = maphash.MakeSeed()
 type request struct {
 	*Registry
 	*bepb.PinFilesRequest
-	// plain lacks the tablet.
+	// plain is filled in but for the tablet.
 	plain    storage.PlainRequest
 	columns  uint64
 	quota    quota
@@ -209,7 +209,7 @@ func (c *request) keep(t *bepb.ScanTablet, data []dataFile) (digest uint64, err 
 }
 
 // A reply leaves once it has replyStats column statistics, or replyEvery after the last one: the
-// frontend gives up a backend that is silent.
+// frontend gives up on a backend that is silent.
 const (
 	replyStats = 4096
 	replyEvery = time.Second

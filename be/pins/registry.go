@@ -150,7 +150,7 @@ func (r *Registry) Renew(q *bepb.RenewFilesRequest) *bepb.RenewFilesReply {
 	return reply
 }
 
-// readsCountEvery spares most reads the pass over their table's pins.
+// readsCountEvery lets most reads skip the pass over their table's pins.
 const readsCountEvery = 5 * time.Second
 
 // Open implements s3serve.Store.

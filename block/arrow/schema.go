@@ -12,9 +12,9 @@ import (
 // Field describes a column of a result.
 type Field struct {
 	Name string
-	// Type may be a DECIMAL of 39 digits, as which results describe a computed LARGEINT.
+	// Type may be a DECIMAL of 39 digits, which is how results describe a computed LARGEINT.
 	Type value.Type
-	// NotNull says that no NULL can come.
+	// NotNull says that no value is NULL.
 	NotNull bool
 	// Schema and Table may be empty.
 	Schema, Table string

@@ -28,7 +28,7 @@ type Pins interface {
 const (
 	// pinTime bounds a call of PinFiles.
 	pinTime = 2 * time.Minute
-	// A backend that lists no tablet for so long is given up: soon if others have all of its
+	// A backend that lists no tablet for this long is abandoned, sooner if others have all of its
 	// tablets. Both exceed what it waits for a publish and for files that are being written.
 	pinSilence      = 30 * time.Second
 	pinSilenceShort = 8 * time.Second
@@ -114,7 +114,7 @@ type pinPlan struct {
 type pinCall struct {
 	be      *meta.Backend
 	request *bepb.PinFilesRequest
-	// known is what earlier calls brought of the whole table.
+	// known is what earlier calls returned for the whole table.
 	known listing
 
 	got  listing
@@ -228,7 +228,7 @@ func (c *pinCall) take(reply *bepb.PinFilesReply) {
 	}
 }
 
-// finish fills in what the calls brought, and returns that by tablet.
+// finish fills in what the calls returned, and returns that by tablet.
 func (p *pinPlan) finish(began time.Time) listing {
 	all, count := make(listing, len(p.tablets)), 0
 	p.Until = began.Add(keepNoFiles)
@@ -259,7 +259,7 @@ type pinFailover struct {
 	failedOnce, doubted []int64
 }
 
-// pinElsewhere words the failure of a call as f.last, and reports whether other replicas may do better.
+// pinElsewhere records the failure of a call in f.last, and reports whether other replicas may do better.
 func (d *Dispatcher) pinElsewhere(f *pinFailover, t *meta.Table, c *pinCall) bool {
 	place, placed := doriserr.PlaceOf(c.err)
 	id := c.be.ID
@@ -284,7 +284,7 @@ func (d *Dispatcher) pinElsewhere(f *pinFailover, t *meta.Table, c *pinCall) boo
 
 // RenewFiles extends the pins that user got at a TableFiles.Moment, on whichever frontend, and
 // returns how long they last now. A moment of 0 stands for the user's latest. If no backend has
-// any, which is also so for a table without files, the error is VersionGone.
+// any, as for a table without files, the error is VersionGone.
 //
 // A backend that does not answer fails nothing: the reader may be done with its files.
 func (d *Dispatcher) RenewFiles(ctx context.Context, user string, tableID int64, moment uint64) (time.Time, error) {

@@ -22,7 +22,7 @@ import (
 // ctx has the query's deadline.
 func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
 	to, ok := w.to.(result.Splitter)
-	// A profile comes at the end of the rows, which would not pass here.
+	// A profile follows the rows, which would bypass this frontend.
 	if !ok || !tr.PlainScan() || tr.Volatile() || overSchema(tr) > 0 || !s.seesPlan(tr) || s.vars.Bool("enable_profile") {
 		return false, nil
 	}

@@ -26,7 +26,7 @@ const (
 )
 
 var errNoResult = doriserr.New(doriserr.UnknownStatement,
-	"the ticket names no result: that was read or cancelled, was not asked for within net_write_timeout, or is another user's or frontend's. Run the statement again")
+	"the ticket names no result: it was already read or cancelled, was not fetched within net_write_timeout, or belongs to another user or frontend. Run the statement again")
 
 const seeWriteTimeout = "see net_write_timeout"
 
@@ -52,7 +52,7 @@ type cursor struct {
 	// readySince is zero until then. expiry closes the cursor if nobody reads what the statement has left.
 	readySince time.Time
 	expiry     *time.Timer
-	// done says that no message will be added, and err why, unless the result is whole.
+	// done says that no message will be added, and err why, unless the result is complete.
 	done            bool
 	err             error
 	claimed, closed bool
@@ -90,7 +90,7 @@ func (s *Server) cursorOf(ctx context.Context, handle []byte) *cursor {
 
 func sizeOf(m *flight.FlightData) int { return len(m.DataHeader) + len(m.DataBody) }
 
-// put adds a copy of a message, and waits until the reader is near enough.
+// put adds a copy of a message, and waits until the reader has caught up far enough.
 func (c *cursor) put(ctx context.Context, m *flight.FlightData) error {
 	if err := c.add(&flight.FlightData{DataHeader: bytes.Clone(m.DataHeader), DataBody: bytes.Clone(m.DataBody)}); err != nil {
 		return err

@@ -30,7 +30,7 @@ func (s *session) isQuery(stmt []byte) bool {
 	return token.ClassifyMode(stmt, s.exec.Status().NoBackslashEscapes) == token.Query
 }
 
-// schema is that of a request's result. Only what shows something is run for it.
+// schema is that of a request's result. Only SHOW and its like are run to find it.
 func (s *session) schema(ctx context.Context, r request) (*flight.SchemaResult, error) {
 	var t tally
 	err := s.do(ctx, func(ctx context.Context) (err error) {

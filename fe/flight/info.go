@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// sqlInfo is what GetSqlInfo tells besides the version.
+// sqlInfo is what GetSqlInfo reports besides the version.
 var sqlInfo = map[flightsql.SqlInfo]any{
 	flightsql.SqlInfoFlightSqlServerName:          "dorisgo",
 	flightsql.SqlInfoFlightSqlServerArrowVersion:  arrow.PkgVersion,

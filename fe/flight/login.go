@@ -26,12 +26,12 @@ const (
 )
 
 var (
-	errNoLogin = doriserr.New(doriserr.AccessDenied, "Access denied: send a user and password, or the token of a Handshake, in the header authorization")
+	errNoLogin = doriserr.New(doriserr.AccessDenied, "Access denied: send a user and password, or the token of a Handshake, in the authorization header")
 	errEnded   = doriserr.New(doriserr.AccessDenied,
 		"the session has ended: it was closed, killed, idle for too long, or belongs to another frontend. Log in again")
 )
 
-// caller is who makes a call.
+// caller is the client that makes a call.
 type caller struct {
 	srv       *Server
 	user      string

@@ -40,7 +40,7 @@ func newTemplate(stmt []byte, noBackslash bool) (template, error) {
 }
 
 // insertedRows is what follows VALUES in an INSERT, up to the end of its last row. It is empty
-// for other statements, and for wrong ones, whose errors their runs tell.
+// for other statements, and for invalid ones, which fail when they run.
 func insertedRows(stmt []byte, noBackslash bool) (rows token.Span) {
 	if token.ClassifyMode(stmt, noBackslash) != token.Insert {
 		return rows
@@ -89,7 +89,7 @@ func (t *template) appendRow(dst []byte, values *loadarrow.Parameters, row int64
 
 func separates(c byte) bool { return c <= ' ' || c == ',' || c == '(' || c == ')' || c == '=' }
 
-// binding is what a statement has become with its parameters. It is immutable once it is whole.
+// binding is what a statement has become with its parameters. It is immutable once it is built.
 type binding struct {
 	// statements has one for each row of parameters, or one INSERT for all.
 	statements  [][]byte

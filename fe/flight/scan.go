@@ -58,7 +58,7 @@ type client struct {
 }
 
 // location is the address of a part's backend for this client. It is empty, and this frontend
-// relays the part, unless there is reason to think that the client gets there.
+// relays the part, unless there is reason to think that the client can reach it.
 func (c client) location(p result.Part) string {
 	policy, port := strings.ToLower(c.policy), p.Port
 	if port == nil || port.Tls != c.encrypted || policy == "proxy" {
@@ -100,7 +100,7 @@ func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) error {
 	defer s.relays.Add(-1)
 	if s.relays.Add(1) > maxRelays {
-		return doriserr.New(doriserr.ExceededLimit, "this frontend relays %d parts of scans at a time: try again later, or give the backends an arrow_flight_sql_port", maxRelays)
+		return doriserr.New(doriserr.ExceededLimit, "this frontend is already relaying %d scans, which is its limit: try again later, or give the backends an arrow_flight_sql_port", maxRelays)
 	}
 	ctx := stream.Context()
 	return s.opt.Relay(ctx, handle, hostOf(callerOf(ctx).remote.String()), stream)

@@ -94,7 +94,7 @@ func New(opt Options) *Server {
 	return s
 }
 
-// service has the calls that need their streams. Arrow's library deals the others out to commands.
+// service has the calls that need their streams. Arrow's library dispatches the others to commands.
 type service struct {
 	flight.FlightServer
 	srv *Server
@@ -104,7 +104,7 @@ type service struct {
 type commands struct {
 	flightsql.BaseServer
 	srv *Server
-	// info has the numbers of what GetSqlInfo tells.
+	// info has the ids that GetSqlInfo reports.
 	info []uint32
 }
 

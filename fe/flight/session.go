@@ -105,9 +105,9 @@ func (s *session) takeTurn(ctx context.Context) error {
 	case <-s.closed:
 		return s.whyEnded()
 	case <-time.After(limit):
-		return doriserr.New(doriserr.Timeout, "the statement waited %s (query_timeout) for others of its session, which runs one at a time", limit)
+		return doriserr.New(doriserr.Timeout, "the statement waited %s (query_timeout) for other statements in its session, which runs one at a time", limit)
 	case <-ctx.Done():
-		return fmt.Errorf("the statement waited for others of its session: %w", ctx.Err())
+		return fmt.Errorf("the statement waited for other statements in its session: %w", ctx.Err())
 	}
 }
 
@@ -131,7 +131,7 @@ func (s *session) end(ctx context.Context) error {
 	}
 }
 
-// close waits for the command that runs, and keeps the turn for ever.
+// close waits for the command that runs, and keeps the turn forever.
 func (s *session) close() {
 	s.turn <- struct{}{}
 	s.local.Close()

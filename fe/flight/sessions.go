@@ -17,7 +17,7 @@ const (
 	expendableAfter = 5 * time.Minute
 )
 
-// usage is what decides on the end of a session. Server.mu guards it.
+// usage decides when a session ends. Server.mu guards it.
 type usage struct {
 	// link is the connection of its last call. A session that is tied to it ends with it:
 	// its client has never shown the token.
@@ -165,7 +165,7 @@ func (s *session) expiresIn() time.Duration {
 	return time.Until(u.used.Add(idle))
 }
 
-// watch is the goroutine of a session: it closes it when its time has come.
+// watch is the goroutine of a session: it closes the session when it expires.
 func (s *session) watch() {
 	defer s.close()
 	for left := s.expiresIn(); left > 0; left = s.expiresIn() {

@@ -151,7 +151,7 @@ func (v *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGet
 func (c *commands) CancelFlightInfo(ctx context.Context, r *flight.CancelFlightInfoRequest) (flight.CancelFlightInfoResult, error) {
 	status := flight.CancelStatusNotCancellable
 	for _, e := range r.GetInfo().GetEndpoint() {
-		command, _ := unpack(e.GetTicket().GetTicket()) // what is no ticket of ours cannot be cancelled
+		command, _ := unpack(e.GetTicket().GetTicket()) // a foreign ticket cannot be cancelled
 		if statement, ok := command.(*pb.TicketStatementQuery); ok {
 			if found := c.srv.cursorOf(ctx, statement.GetStatementHandle()); found != nil {
 				found.close()
@@ -181,7 +181,7 @@ func (v *service) DoPut(stream flight.FlightService_DoPutServer) error {
 	switch c := command.(type) {
 	case *pb.CommandStatementUpdate:
 		r.script, r.txn = c.GetQuery(), c.GetTransactionId()
-		_, err = s.readParameters(&prepared{}, first, stream) // clients expect to get rid of their messages
+		_, err = s.readParameters(&prepared{}, first, stream) // clients expect their messages to be read
 	case *pb.CommandPreparedStatementUpdate:
 		if err = s.bind(c.GetPreparedStatementHandle(), first, stream); err == nil {
 			r, err = s.preparedRequest(ctx, c.GetPreparedStatementHandle())
@@ -219,7 +219,7 @@ func unpack(b []byte) (command proto.Message, err error) {
 		command, err = packed.UnmarshalNew()
 	}
 	if err != nil {
-		return nil, doriserr.New(doriserr.MalformedPacket, "the command or ticket is not one of Flight SQL")
+		return nil, doriserr.New(doriserr.MalformedPacket, "not a Flight SQL command or ticket")
 	}
 	return command, nil
 }

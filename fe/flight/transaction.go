@@ -35,7 +35,7 @@ func (s *session) checkNamed(id []byte) error {
 }
 
 // within runs a statement of the transaction with an id. Without an id it joins one that its own
-// connection has begun, as statements do that were prepared before. It needs the session's turn.
+// connection has begun, as do statements that were prepared earlier. It needs the session's turn.
 func (s *session) within(id []byte, from *link, statement func() error) error {
 	t := s.txn
 	switch err := s.checkNamed(id); {

@@ -61,13 +61,13 @@ type link struct {
 	mu sync.Mutex
 	// sessions are those of the users who send their password with every call.
 	sessions map[string]*session
-	// staleCookie named a session of whose end the client knows.
+	// staleCookie named a session that the client knows has ended.
 	staleCookie string
 }
 
 type linkKey struct{}
 
-// links implements stats.Handler, which is how gRPC tells of connections.
+// links implements stats.Handler, which is how gRPC reports connections.
 type links struct{ srv *Server }
 
 // TagConn implements stats.Handler.

@@ -78,8 +78,8 @@ func readPlanRequest(w http.ResponseWriter, r *http.Request) (sql string, err er
 	return q.SQL, nil
 }
 
-// escapeControls mends the line breaks and tabs in the strings of a JSON text. Flink's connector
-// puts a filter there as the user wrote it, and Doris takes that.
+// escapeControls escapes the line breaks and tabs in the strings of a JSON text. Flink's connector
+// puts a filter there as the user wrote it, and Doris accepts that.
 func escapeControls(body []byte) (out []byte) {
 	quoted, escaped := false, false
 	for _, c := range body {

@@ -29,13 +29,13 @@ type Config struct {
 	Files   Files
 	// Node is this frontend in the paths of objects.
 	Node string
-	// Admit is why a request is not served, whoever sends it, or nil.
+	// Admit returns an error if a request must be refused whoever sends it.
 	Admit func(*http.Request) error
 	// Secrets are shared by all frontends. The first one signs tokens.
 	Secrets func() [][]byte
 	// Access tells the client of a request where and how to read a table's objects.
 	Access func(*http.Request, s3serve.Grant) (s3serve.Access, error)
-	// AskOthers puts a request to the other frontends in turn, and returns the first reply that
+	// AskOthers forwards a request to the other frontends in turn, and returns the first reply that
 	// is a success, or nil.
 	AskOthers func(r *http.Request, body []byte) *fepb.RedirectReply
 	// FromOther recognizes such a request, which goes no further and is audited where it came in.

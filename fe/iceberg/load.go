@@ -32,7 +32,7 @@ type pin struct {
 }
 
 func (c *Catalog) loadTable(q *call) (reply, error) {
-	// Both get all: the few older snapshots take less than a second request for them would.
+	// Both values get all snapshots: the few older ones cost less than another request would.
 	if which := q.URL.Query().Get("snapshots"); which != "" && which != "all" && which != "refs" {
 		return reply{}, badRequest.because("snapshots must be all or refs")
 	}
@@ -96,13 +96,13 @@ func setProperty(a s3serve.Access, key, value string) {
 }
 
 // loadCredentials gives a new key and renews pins. It names no backend, since Iceberg's Java client
-// refuses more than one credential here; that keeps the endpoints that it has.
+// refuses more than one credential here, and keeps the endpoints that it has.
 func (c *Catalog) loadCredentials(q *call) (reply, error) {
 	query := q.URL.Query()
 	planMoment, _, _ := strings.Cut(query.Get("planId"), "-")
 	moment, err := strconv.ParseUint(cmp.Or(planMoment, query.Get("moment"), "0"), 10, 64)
 	if err != nil {
-		return reply{}, badRequest.because("planId or moment is none that the catalog has given out")
+		return reply{}, badRequest.because("planId or moment was not issued by this catalog")
 	}
 	t, err := c.table(q)
 	if query.Has("table-id") {

@@ -10,7 +10,7 @@ import (
 	"dorisgo/meta/priv"
 )
 
-// defaultPage is the size of a page of names for a client that asks for pages of no size.
+// defaultPage is the size of a page of names if the client gives no pageSize.
 const defaultPage = 1000
 
 // database finds one that SHOW DATABASES shows to the user. Others do not exist.
@@ -105,7 +105,7 @@ func (c *Catalog) tableExists(q *call) (reply, error) {
 // reportMetrics takes an engine's report on a scan, and keeps nothing of it.
 func (c *Catalog) reportMetrics(q *call) (reply, error) {
 	_, err := c.table(q)
-	_, _ = io.Copy(io.Discard, q.Body) // so that the connection lives on, if it can
+	_, _ = io.Copy(io.Discard, q.Body) // so that the connection can be reused
 	return noContent, err
 }
 

@@ -17,7 +17,7 @@ import (
 // pageFiles is the most files in one reply. The others are offered as plan tasks.
 const pageFiles = 1000
 
-// scanRequest is PlanTableScanRequest. Its min-rows-requested is a hint, and not taken.
+// scanRequest is PlanTableScanRequest. Its min-rows-requested is a hint, and ignored.
 type scanRequest struct {
 	Snapshot       *int64          `json:"snapshot-id"`
 	Start          *int64          `json:"start-snapshot-id"`

@@ -8,7 +8,7 @@ import (
 	"dorisgo/internal/iceberg"
 )
 
-// userPlanBytes bounds the plans of each user. Those that were used longest ago give way.
+// userPlanBytes bounds the plans of each user. The least recently used are evicted.
 const userPlanBytes = 16 << 20
 
 // plan is the outcome of planning a scan.

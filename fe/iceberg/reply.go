@@ -66,7 +66,7 @@ func exceptionOf(err error) exception {
 		return r.exception
 	}
 	switch doriserr.KindOf(err) {
-	case doriserr.AccessDenied, doriserr.NoPrivilege: // of the first, only those that no other login would mend
+	case doriserr.AccessDenied, doriserr.NoPrivilege: // wrong logins are refusals, and handled above
 		return forbidden
 	case doriserr.UnknownTable, doriserr.WrongObject:
 		return noTable

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// Above softBytes, snapshots give way that nobody has used for idleTime; above hardBytes, any do.
+	// Above softBytes, snapshots that nobody has used for idleTime are evicted; above hardBytes, any are.
 	softBytes, hardBytes = 128 << 20, 512 << 20
 	idleTime             = 2 * time.Minute
 	// readTime is how long a snapshot stays after a use, whatever is known of its pins: readers

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// backdate is how much older than it is a snapshot is said to be. DuckDB reads a table as of the
+	// backdate is how far a snapshot's timestamp is set back. DuckDB reads a table as of the
 	// start of its transaction, and fails if the only snapshot is younger.
 	backdate = 10 * time.Second
 	// maxEarlier is how many older snapshots the metadata lists. An engine that refreshes a table in

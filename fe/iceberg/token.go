@@ -17,7 +17,7 @@ import (
 const tokenLifetime = time.Hour
 
 // newToken makes a bearer token. It grants no privilege, and its signature covers the hashes of
-// the password, so that it is void once that changes. It has no dots, lest it pass for a JWT.
+// the password, so that it is void once that changes. It has no dots, so nobody takes it for a JWT.
 func newToken(secret []byte, u *meta.User, until int64) string {
 	m := hmac.New(sha256.New, secret)
 	fmt.Fprintf(m, "iceberg %d %q %x %x", until, u.Name, u.NativeHash, u.SHA2Hash)
@@ -26,7 +26,7 @@ func newToken(secret []byte, u *meta.User, until int64) string {
 
 // holderOf returns the user of a token that one of the secrets has signed.
 func holderOf(token string, secrets [][]byte, accounts priv.Accounts) (*meta.User, error) {
-	invalid := notAuthorized.because("the token is not one of this cluster's, or its user's password has changed: get a new one from %s/v1/oauth/tokens", root)
+	invalid := notAuthorized.because("the token was not issued by this cluster, or its user's password has changed: get a new one from %s/v1/oauth/tokens", root)
 	parts := strings.SplitN(token, "-", 4)
 	if len(parts) != 4 {
 		return nil, invalid

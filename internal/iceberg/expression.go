@@ -105,7 +105,7 @@ func (p *parser) test(op string, node object) (predicate, error) {
 			op, subject, operand = mirror, operand, subject
 		}
 	default:
-		return nil, fmt.Errorf("%.100q is no type of predicate", op)
+		return nil, fmt.Errorf("unknown predicate type %.100q", op)
 	}
 	if term, ok := node["term"]; ok {
 		if subject = term; operand == nil {

@@ -77,7 +77,7 @@ func (t *Table) Metadata() ([]byte, error) {
 func (t *Table) properties() map[string]string {
 	p := map[string]string{
 		"write.format.default": "parquet",
-		// Iceberg's vectorized reader for Spark has only lately learnt the encodings of Parquet 2.
+		// Iceberg's vectorized reader for Spark has only recently gained the encodings of Parquet 2.
 		"read.parquet.vectorization.enabled": "false",
 		// Procedures that delete files refuse to start.
 		"gc.enabled": "false",

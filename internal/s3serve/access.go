@@ -43,7 +43,7 @@ type Credential struct {
 // NewAccess describes a key for a table. The frontend's endpoint serves all objects; backends has
 // the endpoints of those that the client can reach by itself. Endpoints are URLs without a path.
 //
-// Without backends there is one credential. The answer to a refresh must be such a one: Iceberg
+// Without backends there is one credential. The answer to a refresh must have only one: Iceberg
 // Java and Trino refuse more there.
 func NewAccess(k Key, table int64, frontend string, backends map[int64]string) Access {
 	// DuckDB takes each of several credentials for the table's location too. The slash makes this

@@ -21,7 +21,7 @@ func serveBucket(w http.ResponseWriter, r *http.Request, query url.Values, table
 		return nil
 	}
 	// File systems that miss an object ask whether it is a directory, and report that it is
-	// missing only if it is none. Any other list would be wrong if it were empty.
+	// missing only if it is not. Any other list would be wrong if it were empty.
 	prefix := query.Get("prefix")
 	key, directory := strings.CutSuffix(prefix, "/")
 	if _, ok := parseKey(key); !ok || !directory {

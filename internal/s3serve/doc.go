@@ -17,5 +17,5 @@
 //   - Downloads are bounded in number, memory and time, and hold up no stop (TestSlowReaders).
 //
 // Start with path.go, which names objects, and key.go, which says who may read them. server.go
-// has the course of a request, access.go what engines are told.
+// handles a request, and access.go has what engines are told.
 package s3serve

@@ -12,7 +12,7 @@ import (
 	"dorisgo/meta"
 )
 
-// sessionToken is that of every key. The id says all, but engines take credentials without a
+// sessionToken is that of every key. The id would suffice, but engines take credentials without a
 // token for permanent ones, or refuse them.
 const sessionToken = "dorisgo"
 

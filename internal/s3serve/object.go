@@ -50,7 +50,7 @@ func (s *Server) serveObject(w http.ResponseWriter, r *http.Request, p Path) (cu
 	case s.downloads <- struct{}{}:
 		defer func() { <-s.downloads }()
 	case <-time.After(slotWait):
-		return false, slowDown.because("This node sends %d objects already. Try again, or read with fewer tasks.", cap(s.downloads))
+		return false, slowDown.because("This node is already sending %d objects. Try again, or read with fewer tasks.", cap(s.downloads))
 	case <-ctx.Done():
 		return false, s.failure(ctx, p, ctx.Err())
 	}
@@ -78,7 +78,7 @@ func (s *Server) failure(ctx context.Context, p Path, err error) *refusal {
 	if ctx.Err() == nil {
 		s.o.Logger.Warn("cannot read an object for an Iceberg reader", "object", p.String(), "err", err)
 	}
-	return unavailable.because("%s cannot be read now: node %s is away or has failed. Try again, or load the table again to read from other nodes.", p, p.Node)
+	return unavailable.because("%s cannot be read now: node %s is unreachable or has failed. Try again, or load the table again to read from other nodes.", p, p.Node)
 }
 
 // download is the response with an object.
@@ -130,7 +130,7 @@ func (d *download) isAmong(list string) bool {
 	return false
 }
 
-// parseRange gives the part of an object that a header Range asks for, which is empty if the range
+// parseRange gives the part of an object that a Range header asks for, which is empty if the range
 // is outside of it. Like S3, it ignores a header that is not one well-formed range of bytes.
 func parseRange(header string, size int64) (from, to int64, ok bool) {
 	spec, inBytes := strings.CutPrefix(header, "bytes=")
@@ -150,7 +150,7 @@ func parseRange(header string, size int64) (from, to int64, ok bool) {
 	return 0, 0, false
 }
 
-// parseOffset takes a number that is too large for the largest one.
+// parseOffset clamps a number that is too large.
 func parseOffset(digits string) (n int64, ok bool) {
 	if digits == "" || strings.Trim(digits, "0123456789") != "" {
 		return 0, false
@@ -177,7 +177,7 @@ func (d *download) begin() {
 	d.w.WriteHeader(d.status)
 }
 
-// send begins the response once it has the first piece, so that most failures can still be told.
+// send begins the response once it has the first piece, so that most failures can still be reported.
 // After a later one, package http ends the connection because bytes are missing.
 func (d *download) send(ctx context.Context) (cut bool, no *refusal) {
 	buf := pieces.Get().(*[pieceBytes]byte)

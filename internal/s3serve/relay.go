@@ -28,12 +28,12 @@ func Offer(s *peer.Server, own Store) {
 	})
 }
 
-// answerRead makes no garbage of a piece, whose collection would slow down loads.
+// answerRead uses a pooled buffer, since garbage collection would slow down loads.
 func answerRead(ctx context.Context, own Store, call *peer.Request[*objectpb.ReadRequest]) {
 	buf := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(buf)
 	reply, err := readPiece(ctx, own, call.Message, buf[:])
-	if errors.Is(err, fs.ErrNotExist) { // only kinds travel
+	if errors.Is(err, fs.ErrNotExist) { // only an error's kind reaches the caller
 		err = doriserr.Wrap(doriserr.VersionGone, err, "cannot read %s", call.Message.Url)
 	}
 	call.Answer(reply, err)

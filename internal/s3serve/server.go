@@ -160,7 +160,7 @@ func (s *Server) admit(r *http.Request, query url.Values) (table int64, no *refu
 	}
 	c, ok := parseClaim(sig.keyID)
 	if !ok {
-		return 0, invalidKey.because("The access key is not one of dorisgo's. Let the engine use the key that comes with the table from the catalog (vended credentials).")
+		return 0, invalidKey.because("The access key was not issued by dorisgo. Let the engine use the key that comes with the table from the catalog (vended credentials).")
 	}
 	if now.Unix() >= c.until {
 		return 0, expiredToken.because("The key expired at %s. Load the table again.", time.Unix(c.until, 0).UTC().Format(time.RFC3339))

@@ -25,7 +25,7 @@ const (
 	noPayload = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 )
 
-// signature is a request's signature V4, from its header Authorization or its query.
+// signature is a request's signature V4, from its Authorization header or its query.
 type signature struct {
 	keyID string
 	// scope is the day, the region, "s3" and "aws4_request".
@@ -169,7 +169,7 @@ func (s *signature) madeWith(secret string) bool {
 	mac := []byte("AWS4" + secret)
 	for _, part := range append(slices.Clip(s.scope), toSign) {
 		m := hmac.New(sha256.New, mac)
-		_, _ = m.Write([]byte(part)) // a hash takes all
+		_, _ = m.Write([]byte(part)) // writing to a hash cannot fail
 		mac = m.Sum(nil)
 	}
 	return hmac.Equal(mac, s.mac)

@@ -70,7 +70,7 @@ func (r *Parameters) AppendLiteral(dst []byte, row int64, column int) ([]byte, e
 	case float:
 		v := math.Float64frombits(unsigned(f.raw(row)))
 		if f.width == 4 {
-			v = float64(math.Float32frombits(uint32(unsigned(f.raw(row))))) // as which a FLOAT is compared
+			v = float64(math.Float32frombits(uint32(unsigned(f.raw(row))))) // FLOAT columns are compared as doubles
 		}
 		if !math.IsNaN(v) && !math.IsInf(v, 0) {
 			return strconv.AppendFloat(dst, v, 'e', -1, 64), nil

@@ -57,7 +57,7 @@ func (r *reader) near(id int64, tablets []*tablet) (out []*bepb.ScanTablet) {
 }
 
 // Place plans a request of Split again, at the same versions. Its tablets stay on their
-// backends where Avoid, Suspects and the state of now allow it. q has no Statement.
+// backends where Avoid, Suspects and the current state allow it. q has no Statement.
 func Place(view func(func(*meta.State)), q *Query, request *bepb.QueryRequest) (_ *Plan, err error) {
 	r := &reader{Query: q}
 	var at *meta.Backend
@@ -110,7 +110,7 @@ func (r *reader) find(in *bepb.QueryTable) error {
 }
 
 // Request is what the backend at runs for a request of Split: that itself if it reads all of
-// the tablets, or else one that passes on the rows of those who do.
+// the tablets, or else one that relays the rows of the backends that do.
 func Request(request *bepb.QueryRequest, at int64) *bepb.QueryRequest {
 	tablets := map[int64][]*bepb.ScanTablet{}
 	for _, t := range request.Tables[0].Tablets {

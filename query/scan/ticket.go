@@ -47,7 +47,7 @@ type Catalog interface {
 	Table(db, name string) *meta.Table
 }
 
-// Expires is until when a ticket that is made now lets a read begin.
+// Expires is the latest time at which a read may begin with a ticket that is made now.
 func Expires(now, deadline time.Time) time.Time {
 	return now.Add(min(deadline.Sub(now), maxLifetime))
 }
@@ -64,7 +64,7 @@ func Seal(keys [][]byte, t *bepb.ScanTicket, u *meta.User) ([]byte, error) {
 
 func sign(key []byte, purpose string, message []byte) []byte {
 	m := hmac.New(sha256.New, key)
-	_, _ = m.Write([]byte(purpose)) // a hash takes all
+	_, _ = m.Write([]byte(purpose)) // writing to a hash cannot fail
 	_, _ = m.Write(message)
 	return m.Sum(nil)
 }
@@ -90,7 +90,7 @@ func Open(keys [][]byte, handle []byte, now time.Time) (*Ticket, error) {
 	}
 	switch {
 	case t.key == nil:
-		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket is not one of a scan in this cluster")
+		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket was not issued by this cluster")
 	case now.UnixMilli() >= t.ExpiresMs:
 		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket has expired. Run the query again, with a larger query_timeout if its parts are read late")
 	}
@@ -101,7 +101,7 @@ func Open(keys [][]byte, handle []byte, now time.Time) (*Ticket, error) {
 func (t *Ticket) Check(c Catalog, remoteHost string) error {
 	u := c.User(t.Query.User)
 	if u == nil || !hmac.Equal(t.Login, login(t.key, u)) {
-		return doriserr.New(doriserr.NoPrivilege, "Access denied for user '%s': it was dropped or got another password after the query", t.Query.User)
+		return doriserr.New(doriserr.NoPrivilege, "Access denied for user '%s': the user was dropped or its password changed after the query", t.Query.User)
 	}
 	if err := priv.For("SELECT").Check(c, priv.Who{User: u.Name, Host: remoteHost}, meta.Scope{DB: t.Db, Table: t.Table}); err != nil {
 		return err
@@ -126,7 +126,7 @@ func (t *Ticket) Check(c Catalog, remoteHost string) error {
 	return nil
 }
 
-// Send has read write the ticket's rows to a client, within the time that its query had.
+// Send calls read to write the ticket's rows to a client, within the time that its query had.
 func (t *Ticket) Send(ctx context.Context, stream arrow.Stream, read func(context.Context, *arrow.Writer) error) error {
 	deadline := time.UnixMilli(t.DeadlineMs)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
@@ -145,7 +145,7 @@ func (t *Ticket) Send(ctx context.Context, stream arrow.Stream, read func(contex
 	case err == nil:
 		return nil
 	case !time.Now().Before(deadline):
-		return doriserr.New(doriserr.Timeout, "query timeout: see query_timeout, which counts for all parts of a scan together")
+		return doriserr.New(doriserr.Timeout, "query timeout: see query_timeout, which applies to all parts of a scan together")
 	case doriserr.Is(err, doriserr.VersionGone):
 		return doriserr.Wrap(doriserr.VersionGone, err, "the rows were merged with newer ones: run the query again, and begin to read all of its parts within five minutes")
 	default:

@@ -39,9 +39,9 @@ func TestOpen(t *testing.T) {
 		"at its end":        {[][]byte{oldKey}, handle, maxLifetime - time.Millisecond, ""},
 		"during a rotation": {[][]byte{newKey, oldKey}, handle, 0, ""},
 		"expired":           {[][]byte{oldKey}, handle, maxLifetime, "has expired"},
-		"another cluster's": {[][]byte{newKey}, handle, 0, "not one of a scan"},
-		"cut":               {[][]byte{oldKey}, handle[:len(handle)-1], 0, "not one of a scan"},
-		"empty":             {[][]byte{oldKey}, nil, 0, "not one of a scan"},
+		"another cluster's": {[][]byte{newKey}, handle, 0, "not issued by this cluster"},
+		"cut":               {[][]byte{oldKey}, handle[:len(handle)-1], 0, "not issued by this cluster"},
+		"empty":             {[][]byte{oldKey}, nil, 0, "not issued by this cluster"},
 	} {
 		got, err := Open(c.keys, c.handle, epoch.Add(c.age))
 		if c.want == "" && (err != nil || got.Table != "t") || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {

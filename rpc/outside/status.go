@@ -1,4 +1,4 @@
-// Package outside words errors for gRPC clients that are no nodes of the cluster: those of Arrow
+// Package outside translates errors for gRPC clients that are not nodes of the cluster: those of Arrow
 // Flight. They know only gRPC's own codes.
 package outside
 
@@ -40,7 +40,7 @@ var kindsByCode = map[codes.Code][]doriserr.Kind{
 	codes.Unknown:          {doriserr.Unknown},
 }
 
-// Code is the one for an error's kind.
+// Code is the gRPC code for an error's kind.
 func Code(err error) codes.Code {
 	kind := doriserr.KindOf(err)
 	for code, kinds := range kindsByCode {

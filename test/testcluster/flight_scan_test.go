@@ -210,7 +210,7 @@ func TestScanTickets(t *testing.T) {
 	}
 	for i, c := range [][2]string{
 		{"REVOKE SELECT_PRIV ON db.t FROM %s", "SELECT command denied"},
-		{"SET PASSWORD FOR %s = PASSWORD('new')", "another password"},
+		{"SET PASSWORD FOR %s = PASSWORD('new')", "password changed"},
 		{"DROP USER %s", "it was dropped"},
 	} {
 		user := fmt.Sprint("u", i)
@@ -234,7 +234,7 @@ func TestScanTickets(t *testing.T) {
 	info, changed := s.plan(s.root, all), s.plan(s.root, all)
 	ticket := changed.Endpoint[0].Ticket.Ticket
 	ticket[len(ticket)-1] ^= 1
-	void(changed, codes.PermissionDenied, "not one of a scan")
+	void(changed, codes.PermissionDenied, "not issued by this cluster")
 	_, err := flightDial(t, s.backends[0], nil, s.dial...).rows("SELECT 1")
 	wantStatus(t, err, codes.Unimplemented, "this is a backend")
 

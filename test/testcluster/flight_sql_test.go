@@ -319,7 +319,7 @@ func TestFlightStatements(t *testing.T) {
 	f.refused("SET time_zone = 'Mars'", codes.InvalidArgument, "Mars")
 	f.refused("LOAD DATA LOCAL INFILE 'x' INTO TABLE t", codes.Unimplemented, "")
 	_, err = f.DoGet(f.ctx, &flight.Ticket{Ticket: []byte("nonsense")})
-	wantStatus(t, err, codes.InvalidArgument, "not one of Flight SQL")
+	wantStatus(t, err, codes.InvalidArgument, "not a Flight SQL command")
 
 	for _, query := range []string{"SELECT * FROM t", "SELECT k + 1.5, upper(v), sum(k), avg(k), now(3), NULL FROM t GROUP BY k, v", "SELECT 1, 'a', NULL", "DESC t", "SET @a = 1"} {
 		described, err := f.GetExecuteSchema(f.ctx, query)

@@ -51,7 +51,7 @@ func Names() (names []string) {
 // Configure writes the configuration of an engine.
 func Configure(engine string, c Catalog) (*Config, error) {
 	if strings.Contains(c.User, ":") {
-		return nil, fmt.Errorf("engines end a user's name at its first colon, so %q cannot log in: use another user", c.User)
+		return nil, fmt.Errorf("engines cut a user name at its first colon, so %q cannot log in: use another user", c.User)
 	}
 	if !utf8.ValidString(c.credential()) {
 		return nil, fmt.Errorf("engines need a name and a password in UTF-8: change those of %q", c.User)
