@@ -38,9 +38,7 @@ func (n *Node) flightPort() *fepb.FlightPort {
 func (n *Node) catalogForTickets(ctx context.Context) scan.Catalog {
 	ctx, cancel := context.WithTimeout(ctx, ticketWait)
 	defer cancel()
-	if index, err := n.Sink.CatalogIndex(ctx); err == nil {
-		_ = n.Catalog.Wait(ctx, index) // see ticketWait
-	}
+	_ = n.Resolver.CatchUp(ctx) // see ticketWait
 	return ticketCatalog{n.Catalog}
 }
 

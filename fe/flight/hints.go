@@ -48,7 +48,7 @@ func widened(t value.Type) value.Type {
 	case value.Float, value.Double:
 		return value.Type{Kind: value.Double}
 	case value.DateTime:
-		return value.Type{Kind: value.DateTime, Scale: 6}
+		return value.Type{Kind: value.DateTime, Scale: value.MaxDateTimeScale}
 	case value.Boolean, value.Decimal, value.Date:
 		return t
 	}

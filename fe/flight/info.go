@@ -11,6 +11,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql/schema_ref"
 	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
 	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"dorisgo/value"
 )
 
 // sqlInfo is what GetSqlInfo reports besides the version.
@@ -95,16 +97,16 @@ var xdbcTypes = []xdbcType{
 	{name: "JSON", code: pb.XdbcDataType_XDBC_LONGVARCHAR, size: 1<<31 - 1},
 	{name: "STRING", code: pb.XdbcDataType_XDBC_LONGVARCHAR, size: 1<<31 - 1},
 	{name: "VARIANT", code: pb.XdbcDataType_XDBC_LONGVARCHAR, size: 1<<31 - 1},
-	{name: "CHAR", code: pb.XdbcDataType_XDBC_CHAR, size: 255, params: []string{"length"}},
+	{name: "CHAR", code: pb.XdbcDataType_XDBC_CHAR, size: value.MaxCharLength, params: []string{"length"}},
 	{name: "LARGEINT", code: pb.XdbcDataType_XDBC_NUMERIC, size: 39},
-	{name: "DECIMAL", code: pb.XdbcDataType_XDBC_DECIMAL, size: 38, maxScale: 38, params: []string{"precision", "scale"}},
+	{name: "DECIMAL", code: pb.XdbcDataType_XDBC_DECIMAL, size: value.MaxDecimalPrecision, maxScale: value.MaxDecimalPrecision, params: []string{"precision", "scale"}},
 	{name: "INT", code: pb.XdbcDataType_XDBC_INTEGER, size: 10},
 	{name: "SMALLINT", code: pb.XdbcDataType_XDBC_SMALLINT, size: 5},
 	{name: "FLOAT", code: pb.XdbcDataType_XDBC_REAL, size: 7},
 	{name: "DOUBLE", code: pb.XdbcDataType_XDBC_DOUBLE, size: 15},
-	{name: "VARCHAR", code: pb.XdbcDataType_XDBC_VARCHAR, size: 65533, params: []string{"length"}},
+	{name: "VARCHAR", code: pb.XdbcDataType_XDBC_VARCHAR, size: value.MaxVarCharLength, params: []string{"length"}},
 	{name: "DATE", code: pb.XdbcDataType_XDBC_DATE, size: 10},
-	{name: "DATETIME", code: pb.XdbcDataType_XDBC_TIMESTAMP, size: 26, maxScale: 6, params: []string{"scale"}},
+	{name: "DATETIME", code: pb.XdbcDataType_XDBC_TIMESTAMP, size: 26, maxScale: value.MaxDateTimeScale, params: []string{"scale"}},
 }
 
 func (t xdbcType) row() []any {

@@ -21,7 +21,6 @@ const (
 	// next one five minutes ahead, and without a pause.
 	leastNotice = 7 * time.Minute
 
-	expiryProperty  = "s3.session-token-expires-at-ms"
 	refreshProperty = "client.refresh-credentials-endpoint"
 )
 
@@ -76,7 +75,7 @@ func (c *Catalog) access(q *call, table int64, backends []int64, renewBy time.Ti
 	a, err := c.cfg.Access(q.Request, s3serve.Grant{User: q.user, Table: table, Until: now.Add(keyLifetime), Backends: backends})
 	if err == nil && !renewBy.IsZero() {
 		left := min(max(renewBy.Sub(now).Truncate(time.Minute), leastNotice), keyLifetime)
-		setProperty(a, expiryProperty, strconv.FormatInt(now.Add(left).UnixMilli(), 10))
+		setProperty(a, s3serve.ExpiryProperty, strconv.FormatInt(now.Add(left).UnixMilli(), 10))
 	}
 	return a, err
 }

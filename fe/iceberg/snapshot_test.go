@@ -169,7 +169,7 @@ func TestRefreshRenewsPins(t *testing.T) {
 		w.load(w.a, ordersT)
 		w.do(&meta.ReplaceTable{DB: "shop", Name: "orders", With: "prices", Swap: true})
 		for range 3 {
-			ms, _ := strconv.ParseInt(l.Config[expiryProperty], 10, 64)
+			ms, _ := strconv.ParseInt(l.Config["s3.session-token-expires-at-ms"], 10, 64)
 			time.Sleep(time.Until(time.UnixMilli(ms)) - 5*time.Minute)
 			got := decoded[map[string][]loaded](t, ask(w.b, "root", "GET", "/"+l.Config[refreshProperty], ""))["storage-credentials"]
 			if len(got) != 1 || !strings.HasPrefix(got[0].Config["s3.access-key-id"], fmt.Sprintf("DG.%d.", w.orders)) {

@@ -14,6 +14,9 @@ import (
 // region is what clients are told to sign for. Any other is as good.
 const region = "us-east-1"
 
+// ExpiryProperty tells a client when its key expires, in milliseconds since 1970.
+const ExpiryProperty = "s3.session-token-expires-at-ms"
+
 // Grant asks for what a client needs to read a table.
 type Grant struct {
 	// User is the account as it was when its login was checked: a password that has changed since
@@ -67,13 +70,13 @@ func TakesOneCredential(r *http.Request) bool {
 
 func (k Key) properties(endpoint string) map[string]string {
 	return map[string]string{
-		"s3.endpoint":                    endpoint,
-		"s3.path-style-access":           "true",
-		"s3.region":                      region,
-		"client.region":                  region,
-		"s3.access-key-id":               k.ID,
-		"s3.secret-access-key":           k.Secret,
-		"s3.session-token":               k.Token,
-		"s3.session-token-expires-at-ms": strconv.FormatInt(k.Until.UnixMilli(), 10),
+		"s3.endpoint":          endpoint,
+		"s3.path-style-access": "true",
+		"s3.region":            region,
+		"client.region":        region,
+		"s3.access-key-id":     k.ID,
+		"s3.secret-access-key": k.Secret,
+		"s3.session-token":     k.Token,
+		ExpiryProperty:         strconv.FormatInt(k.Until.UnixMilli(), 10),
 	}
 }
