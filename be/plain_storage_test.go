@@ -675,3 +675,60 @@ func TestPlainFilesOfReleases(t *testing.T) {
 		}
 	}
 }
+
+type panickingCodec struct{ storage.Codec }
+
+func (panickingCodec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
+	panic("a bug")
+}
+
+// The frontend would take the same request to each replica, and so end all backends.
+func TestPlainFilesSurviveAPanic(t *testing.T) {
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Codec = panickingCodec{o.Codec} })
+	p.load(200, func(i int) int { return i })
+	p.must(p.e.Flush(t.Context(), 1))
+	before := p.request()
+	p.add(value.Type{Kind: value.Int}, new("7"))
+	if _, err := p.e.PlainFiles(t.Context(), p.request()); !doriserr.Is(err, doriserr.Internal) {
+		t.Errorf("got %v", err)
+	}
+	files, err := p.e.PlainFiles(t.Context(), before)
+	if p.must(err); len(files) != 1 || files[0].Data.Rows != 200 {
+		t.Errorf("got %+v", files)
+	}
+	release(files)
+}
+
+// askedDisk has the test say how much space is free, once it has a channel for that.
+type askedDisk struct {
+	vfs.FS
+	free chan uint64
+}
+
+func (d *askedDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	usage := vfs.DiskUsage{AvailBytes: 1 << 40, TotalBytes: 1 << 40}
+	if d.free != nil {
+		usage.AvailBytes = <-d.free
+	}
+	return usage, nil
+}
+
+// A listing ends at its first error, so a table would fail once for each tablet after space was freed.
+func TestLargeWorkForgetsAFullDisk(t *testing.T) {
+	disk := &askedDisk{FS: vfs.Default}
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) {
+		o.FS, o.MinFreeBytes, o.BallastBytes, o.LargeWorkBytes = disk, 1<<30, -1, 500
+	})
+	p.load(200, func(i int) int { return i })
+	p.must(p.e.Flush(t.Context(), 1))
+	p.add(value.Type{Kind: value.Int}, new("7"))
+	hasty := p.request()
+	hasty.Wait, disk.free = 0, make(chan uint64, 1)
+	if _, err := p.e.PlainFiles(t.Context(), hasty); !doriserr.Is(err, doriserr.Blocked) {
+		t.Fatalf("got %v", err)
+	}
+	disk.free <- 0
+	disk.free <- 1 << 40
+	release(p.files())
+	disk.free = nil
+}

@@ -157,6 +157,7 @@ func diskSpace(bytes int64) int64 { return (bytes + 4095) &^ 4095 }
 func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)) (*derivedFile, error) {
 	r := j.state.root
 	if err := j.e.checkDerivedSpace(r, bytes); err != nil {
+		j.noRoom = true
 		return nil, err
 	}
 	r.derivedBytes.Add(bytes)

@@ -134,6 +134,8 @@ type plainJob struct {
 	work   string
 	// turn is the semaphore that it holds, if any.
 	turn chan struct{}
+	// noRoom says that the disk was too full. That may pass, so the next call looks for itself.
+	noRoom bool
 
 	// done is closed, under plainState.mu, once files and err are final.
 	done  chan struct{}
@@ -188,13 +190,27 @@ func (e *Engine) startPlain(ctx context.Context, s *Snapshot, req PlainRequest) 
 	return j, true, nil
 }
 
+// offerAll catches a panic, which would otherwise end one replica's backend after the other.
+func (j *plainJob) offerAll(ctx context.Context) (err error) {
+	panicked := true
+	defer func() {
+		if panicked { // the cache may be half updated
+			j.pieces, j.folds, j.deadSets = nil, nil, nil
+		}
+	}()
+	defer doriserr.Catch(j.e.opts.Logger, &err)
+	if j.needsFolding() {
+		err = j.offerFolded(ctx)
+	} else {
+		err = j.offerRowsets(ctx)
+	}
+	panicked = false
+	return err
+}
+
 func (j *plainJob) run(ctx context.Context) {
 	defer j.cancel()
-	offer := j.offerRowsets
-	if j.needsFolding() {
-		offer = j.offerFolded
-	}
-	err := j.e.noteDamage(j.state, offer(ctx))
+	err := j.e.noteDamage(j.state, j.offerAll(ctx))
 	j.endTurn()
 	j.prune(j.e)
 	if err = errors.Join(err, j.Close()); err != nil {
@@ -205,7 +221,7 @@ func (j *plainJob) run(ctx context.Context) {
 	if j.job, j.used = nil, j.e.opts.Now(); j.work != "" {
 		j.keep = keepLargePlain
 	}
-	if j.abandoned && j.work != "" {
+	if j.abandoned && j.work != "" && !j.noRoom {
 		j.failed = j.err
 	}
 	var unwanted []PlainFile
