@@ -273,7 +273,7 @@ func (n *Node) wire(members *member.Members) {
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
-		Leader: func() peer.Caller { return n.changer.toLeader() }, TicketKeys: cfg.Pool.Self().TicketKeys,
+		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(),
 	}
 	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Settings: cfg.Settings}
 	n.Admin = &admin.Server{

@@ -38,9 +38,9 @@ type Dispatcher struct {
 	IDs      *autoid.Filler
 	// Leader calls the leader, which may be this frontend.
 	Leader func() peer.Caller
-	// TicketKeys sign the tickets of scans.
-	TicketKeys func() [][]byte
-	Logger     *slog.Logger
+	// Self has the keys that sign the tickets of scans.
+	Self   *peer.Self
+	Logger *slog.Logger
 
 	// queries counts the plans of queries, which spread over replicas by it.
 	queries   atomic.Uint64

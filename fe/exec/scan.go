@@ -18,6 +18,10 @@ import (
 	"dorisgo/value"
 )
 
+// maxTicketBytes is for all tickets of a scan, each of which has the statement. They go out in
+// one message, of which gRPC clients take 4 MiB by default. A larger scan is an ordinary query.
+const maxTicketBytes = 2 << 20
+
 // split gives a client tickets in place of rows, if it takes them and the query is a plain scan.
 // ctx has the query's deadline.
 func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
@@ -36,7 +40,11 @@ func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translat
 		}
 		cols := resultColumns(tr, given)
 		parts, err := s.tickets(ctx, &tr.Tables[0], cols, plans)
-		if err != nil {
+		size := 0
+		for _, p := range parts {
+			size += len(p.Ticket)
+		}
+		if done = size <= maxTicketBytes; !done || err != nil {
 			return err
 		}
 		return to.Parts(cols, parts)
@@ -59,11 +67,14 @@ func (s *Session) tickets(ctx context.Context, ref *translate.TableRef, cols []r
 	parts := make([]result.Part, len(plans))
 	for i, p := range plans {
 		t.Query = p.Request
-		ticket, err := scan.Seal(s.srv.Dispatch.TicketKeys(), t, user)
+		ticket, err := scan.Seal(s.srv.Dispatch.Self.ScanKeys(), t, user)
 		if err != nil {
 			return nil, err
 		}
-		parts[i] = result.Part{Ticket: ticket, Expires: expires, Backend: p.Coordinator, Port: s.srv.Dispatch.Router.Flight(p.Coordinator.ID)}
+		parts[i] = result.Part{Ticket: ticket, Expires: expires, Backend: p.Coordinator}
+		if s.srv.Dispatch.Self.HasToken() { // or else backends lack the key
+			parts[i].Port = s.srv.Dispatch.Router.Flight(p.Coordinator.ID)
+		}
 	}
 	return parts, nil
 }

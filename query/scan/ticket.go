@@ -1,5 +1,6 @@
 // Package scan has the tickets by which clients of Arrow Flight SQL read their parts of a plain
-// scan, from any backend or frontend.
+// scan, from any backend or frontend. Without a cluster token only the frontend that made a
+// ticket takes it.
 //
 // A ticket is the request for a backend, with tablets at fixed versions, and a signature. Nothing
 // is stored and nothing pinned until it is read: a version that was merged away by then is an
@@ -52,7 +53,7 @@ func Expires(now, deadline time.Time) time.Time {
 	return now.Add(min(deadline.Sub(now), maxLifetime))
 }
 
-// Seal signs a ticket for its user, with the first of peer.Self.TicketKeys.
+// Seal signs a ticket for its user, with the first of peer.Self.ScanKeys.
 func Seal(keys [][]byte, t *bepb.ScanTicket, u *meta.User) ([]byte, error) {
 	t.Login = login(keys[0], u)
 	payload, err := proto.Marshal(t)

@@ -99,7 +99,8 @@ func (s *Self) Sign(message []byte) []byte {
 }
 
 // TicketKeys are secrets that all nodes of the cluster share, one for each token; the first is
-// for signing. In a cluster without a token they rest on its random id alone.
+// for signing. In a cluster without a token they rest on its random id alone, so what they
+// sign must cover a password's hashes and grant no privilege.
 func (s *Self) TicketKeys() (keys [][]byte) {
 	cluster := s.Identity().Cluster
 	for _, token := range s.keys.Tokens.All() {
@@ -107,6 +108,18 @@ func (s *Self) TicketKeys() (keys [][]byte) {
 		keys = append(keys, key[:])
 	}
 	return keys
+}
+
+// HasToken reports whether the cluster has a token, which it gets or loses only by a restart.
+func (s *Self) HasToken() bool { return s.keys.Tokens.All()[0] != "" }
+
+// ScanKeys sign requests that a backend runs as they are, so that the cluster's id, which is no
+// secret, will not do. They are TicketKeys, or without a token one that only this process has.
+func (s *Self) ScanKeys() [][]byte {
+	if s.HasToken() {
+		return s.TicketKeys()
+	}
+	return [][]byte{s.Sign([]byte("scans"))}
 }
 
 // reviewInterval is the pause between reviews of what connections were opened with.

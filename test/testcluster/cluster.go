@@ -38,6 +38,8 @@ type Options struct {
 	Logger        *slog.Logger // nil discards
 	GroupCommit   groupcommit.Options
 	DefaultLimits admin.Limits
+	// NoToken leaves the cluster without a cluster_token.
+	NoToken bool
 	// TuneFrontend and TuneBackend, if set, change a node's configuration before it starts.
 	TuneFrontend func(*fe.Config)
 	TuneBackend  func(*be.Config)
@@ -123,7 +125,11 @@ func (c *Cluster) start(ctx context.Context) error {
 
 // pool makes the pool of one incarnation of a node.
 func (c *Cluster) pool() *peer.Pool {
-	p := peer.NewPool(peer.NewSelf("token"), &c.pipes)
+	token := "token"
+	if c.opts.NoToken {
+		token = ""
+	}
+	p := peer.NewPool(peer.NewSelf(token), &c.pipes)
 	c.pools = append(c.pools, p)
 	return p
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/flight"
+	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
@@ -20,6 +21,9 @@ import (
 	"dorisgo/fe"
 	"dorisgo/internal/trust"
 	"dorisgo/internal/trust/trusttest"
+	"dorisgo/meta"
+	"dorisgo/query/scan"
+	"dorisgo/rpc/peer"
 )
 
 // scans is a cluster whose nodes all serve Flight.
@@ -35,7 +39,7 @@ type scans struct {
 	ahead atomic.Int64
 }
 
-func startScans(t *testing.T, backends int, encrypted bool) *scans {
+func startScans(t *testing.T, o Options, encrypted bool) *scans {
 	l, err := listen(t.Context())
 	must(t, err)
 	s := &scans{t: t, frontend: l.Addr().String()}
@@ -48,7 +52,7 @@ func startScans(t *testing.T, backends int, encrypted bool) *scans {
 		must(t, err)
 		s.dial = []grpc.DialOption{grpc.WithTransportCredentials(credentials.NewTLS(verified))}
 	}
-	s.Cluster = startWith(t, Options{Frontends: 1, Backends: backends,
+	s.Cluster = startWith(t, Options{Frontends: 1, Backends: o.Backends, NoToken: o.NoToken,
 		TuneFrontend: func(c *fe.Config) {
 			if c.Flight = l; encrypted {
 				c.Protocol.TLS = certs.Server()
@@ -150,7 +154,7 @@ func numbered(from, rows int) string {
 
 func TestScansAgree(t *testing.T) {
 	t.Parallel()
-	s := startScans(t, 2, false)
+	s := startScans(t, Options{Backends: 2}, false)
 	for db, model := range map[string]struct{ columns, key, change string }{
 		"dup": {"id INT, n INT, s STRING", "DUPLICATE", "DELETE FROM t WHERE n = 2"},
 		"uni": {"id INT, n INT, s STRING", "UNIQUE", "DELETE FROM t WHERE id % 5 = 1"},
@@ -173,6 +177,8 @@ func TestScansAgree(t *testing.T) {
 	}
 	s.root.want("USE dup", "0")
 	s.agrees("SELECT id + 1, upper(s), NULL, n / 2, n * 1.5, cast(id AS LARGEINT), array(n, id), 'x' FROM t WHERE n > 4", 2)
+	s.root.want("SET time_zone = 'Europe/Berlin', @least = 4", "0")
+	s.agrees("SELECT from_unixtime(id * 86400), @least, year(now()) > 2000, n AS m FROM t HAVING m > @least", 2)
 	s.agrees("SELECT id FROM t WHERE id = 17", 1)
 	s.agrees("SELECT id FROM t WHERE s = 'none'", 2)
 	tablets := s.table(t, "dup", "t").Partitions[0].Tablets
@@ -190,6 +196,11 @@ func TestScansAgree(t *testing.T) {
 		"table_name FROM information_schema.tables", `* FROM numbers("number" = "3")`} {
 		whole("SELECT " + rest)
 	}
+	whole("SELECT e FROM t LATERAL VIEW explode_numbers(n) x AS e")
+	whole("WITH c AS (SELECT id FROM t LIMIT 1) SELECT id FROM c")
+	whole("SELECT id FROM t QUALIFY row_number() OVER (ORDER BY id) = 1")
+	// Each ticket would have the text, and all go out in one message.
+	whole("SELECT id FROM t WHERE id < 9 AND s <> '" + strings.Repeat("x", 1<<20) + "'")
 	whole("SET sql_select_limit = 2; SELECT id FROM t")
 	whole("SET sql_select_limit = DEFAULT; BEGIN; INSERT INTO t (id) VALUES (1); SELECT id FROM t")
 	s.root.want("ROLLBACK; SET enable_parallel_result_sink = false", "0")
@@ -198,7 +209,7 @@ func TestScansAgree(t *testing.T) {
 
 func TestScanTickets(t *testing.T) {
 	t.Parallel()
-	s := startScans(t, 1, true)
+	s := startScans(t, Options{Backends: 1}, true)
 	created(s.sql, "db", "id INT, n INT, s STRING", "UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
 	s.sql.exec(numbered(0, 200))
 	void := func(info *flight.FlightInfo, code codes.Code, text string) {
@@ -256,7 +267,7 @@ func TestScanTickets(t *testing.T) {
 
 func TestScanFailover(t *testing.T) {
 	t.Parallel()
-	s := startScans(t, 3, false)
+	s := startScans(t, Options{Backends: 3}, false)
 	created(s.sql, "db", "id INT, n INT, s STRING", `DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
 	s.sql.exec(numbered(0, 600))
 	const all = "SELECT * FROM db.t"
@@ -273,4 +284,31 @@ func TestScanFailover(t *testing.T) {
 	}
 	s.KillBackend(0)
 	s.gives(info, want, s.frontend)
+}
+
+// A ticket is a request that a backend runs as it is, and SHOW FRONTENDS tells the cluster's id.
+func TestScanTicketsWithoutToken(t *testing.T) {
+	t.Parallel()
+	s := startScans(t, Options{Backends: 1, NoToken: true}, false)
+	created(s.sql, "db", "id INT, v VARIANT", "DISTRIBUTED BY HASH(id) BUCKETS 1")
+	s.sql.exec(`INSERT INTO t VALUES (1, '{"a": 2}'), (2, '"text"'), (3, NULL)`)
+	for _, query := range []string{"SELECT * FROM db.t", "SELECT v['a'] FROM db.t", "SELECT cast(v['a'] AS INT), v FROM db.t"} {
+		s.gives(s.plan(s.root, query), s.engine(query), s.frontend)
+	}
+	info := s.plan(s.root, "SELECT id FROM db.t")
+	if to := info.Endpoint[0].Location; to != nil {
+		t.Errorf("the client is sent to %v", to)
+	}
+	_, err := s.at(s.backends[0], info)
+	wantStatus(t, err, codes.PermissionDenied, "not one of a scan")
+
+	var id peer.Identity
+	s.FEs[0].Node.Raft.View(func(st *meta.State) { id.Cluster = st.ClusterID() })
+	other := peer.NewSelf("")
+	other.Become(func() peer.Identity { return id })
+	ticket, err := flightsql.GetStatementQueryTicket(info.Endpoint[0].Ticket)
+	must(t, err)
+	if _, err := scan.Open(other.TicketKeys(), ticket.GetStatementHandle(), time.Now()); err == nil {
+		t.Error("the key of tickets follows from the cluster's id")
+	}
 }
