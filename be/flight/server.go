@@ -47,7 +47,7 @@ const (
 // Config is what a Server works with.
 type Config struct {
 	Exec *exec.Executor
-	// Keys are peer.Self.TicketKeys.
+	// Keys are peer.Self.ScanKeys.
 	Keys func() [][]byte
 	// Catalog returns the catalog, as current as possible.
 	Catalog func(context.Context) scan.Catalog
@@ -65,6 +65,9 @@ type Server struct {
 func New(cfg Config) *Server {
 	options := []grpc.ServerOption{
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxTicket), grpc.MaxConcurrentStreams(maxStreams),
+		grpc.StreamInterceptor(func(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+			return handle(srv, outside.Bounded{ServerStream: stream})
+		}),
 		grpc.ConnectionTimeout(10 * time.Second), grpc.WriteBufferSize(256 << 10),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTime, Time: time.Minute}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),

@@ -121,6 +121,16 @@ func cookie(ctx context.Context) string {
 	return ""
 }
 
+// knownSession is that of the caller's token or connection; nil if there is none yet.
+func (c *caller) knownSession() *session {
+	if c.bearer != nil {
+		return c.bearer
+	}
+	c.link.mu.Lock()
+	defer c.link.mu.Unlock()
+	return c.link.sessions[c.user]
+}
+
 // sessionOf is the session of a call. With a password it is the one that a cookie names, or
 // else that of the connection, which is opened now if there is none.
 func sessionOf(ctx context.Context) (*session, error) {

@@ -103,5 +103,11 @@ func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) e
 		return doriserr.New(doriserr.ExceededLimit, "this frontend is already relaying %d scans, which is its limit: try again later, or give the backends an arrow_flight_sql_port", maxRelays)
 	}
 	ctx := stream.Context()
-	return s.opt.Relay(ctx, handle, hostOf(callerOf(ctx).remote.String()), stream)
+	who := callerOf(ctx)
+	if n := who.knownSession(); n != nil {
+		var done func()
+		ctx, done = n.local.Beside(ctx, "sending a part of a scan")
+		defer done()
+	}
+	return s.opt.Relay(ctx, handle, hostOf(who.remote.String()), stream)
 }

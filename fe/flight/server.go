@@ -24,6 +24,7 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/internal/retry"
+	"dorisgo/rpc/outside"
 )
 
 // Limits of the transport.
@@ -160,7 +161,7 @@ func (c *call) Context() context.Context { return c.ctx }
 // RecvMsg implements grpc.ServerStream.
 func (c *call) RecvMsg(m any) error {
 	c.release()
-	if err := c.ServerStream.RecvMsg(m); err != nil {
+	if err := (outside.Bounded{ServerStream: c.ServerStream}).RecvMsg(m); err != nil {
 		return err
 	}
 	size := proto.Size(m.(proto.Message))

@@ -3,6 +3,7 @@ package flight
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -14,6 +15,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/flight"
 	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
 	"dorisgo/fe/access"
@@ -229,6 +232,75 @@ func TestAStalledReaderLosesItsResult(t *testing.T) {
 	withRig(t, func(r *rig) {
 		if _, err := r.start(r.login("ann"), "2")(time.Hour); codeOf(err) != codes.DeadlineExceeded {
 			t.Errorf("got %v", err)
+		}
+	})
+}
+
+// silent is the stream of a client that says nothing until its call ends.
+type silent struct {
+	flight.FlightService_DoGetServer
+	ctx context.Context
+}
+
+func (s silent) Context() context.Context { return s.ctx }
+
+func (s silent) RecvMsg(any) error {
+	<-s.ctx.Done()
+	return s.ctx.Err()
+}
+
+func TestAStalledSenderLosesItsCall(t *testing.T) {
+	withRig(t, func(r *rig) {
+		ctx, cancel := context.WithTimeout(r.t.Context(), time.Hour)
+		defer cancel()
+		c := &call{ServerStream: silent{ctx: ctx}, ctx: ctx, srv: r.Server}
+		if err := toStatus(c.RecvMsg(&flight.FlightData{})); status.Code(err) != codes.DeadlineExceeded || ctx.Err() != nil {
+			t.Errorf("got %v, and the call has %v", err, ctx.Err())
+		}
+	})
+}
+
+func TestKillEndsARelay(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.opt.Relay = func(ctx context.Context, _ []byte, _ string, _ flight.DataStreamWriter) error {
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(time.Minute):
+				return nil
+			}
+		}
+		for _, c := range []struct {
+			name string
+			end  func(s *session, id uint32)
+			want error
+		}{
+			{"KILL QUERY", func(_ *session, id uint32) { r.opt.Sessions.Kill(id, true) }, context.Canceled},
+			{"KILL", func(_ *session, id uint32) { r.opt.Sessions.Kill(id, false) }, context.Canceled},
+			{"CloseSession", func(s *session, _ uint32) { s.cancel() }, nil},
+		} {
+			s, done := r.login("ann"), make(chan error)
+			ctx := context.WithValue(r.t.Context(), callerKey{}, &caller{bearer: s, remote: &net.TCPAddr{}})
+			go func() { done <- r.relay(nil, silent{ctx: ctx}) }()
+			synctest.Wait()
+			shown := r.opt.Sessions.ProcessList()[0]
+			if c.end(s, shown.ID); shown.Command != "Query" || !strings.Contains(shown.Info, "scan") {
+				t.Errorf("the process list has %+v", shown)
+			}
+			if err := <-done; !errors.Is(err, c.want) {
+				t.Errorf("after %s: %v, want %v", c.name, err, c.want)
+			}
+			_ = s.end(r.t.Context())
+		}
+	})
+}
+
+func TestTheAnswerToALongStatementIsShort(t *testing.T) {
+	withRig(t, func(r *rig) {
+		desc := &flight.FlightDescriptor{Type: flight.DescriptorCMD, Cmd: make([]byte, 5<<20)}
+		info, err := r.login("ann").query(r.t.Context(), request{script: "0"}, desc)
+		if size := proto.Size(info); err != nil || size > 4<<20 || info.FlightDescriptor.GetType() != desc.Type {
+			t.Errorf("it has %d bytes: %v", size, err)
 		}
 	})
 }

@@ -65,8 +65,15 @@ func (s *session) run(r request, each func(stmt []byte) error) error {
 	return nil
 }
 
+// maxEchoBytes bounds the command that a FlightInfo repeats. A client that refuses the answer
+// for its size would take an INSERT that has run for one that has failed.
+const maxEchoBytes = 1 << 20
+
 // query runs a request, and tells the client where its result is.
 func (s *session) query(ctx context.Context, r request, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	if len(desc.GetCmd()) > maxEchoBytes {
+		desc = &flight.FlightDescriptor{Type: desc.Type}
+	}
 	out := &output{}
 	c, err := s.startCursor(func(ctx context.Context, c *cursor) error {
 		return s.do(ctx, func(ctx context.Context) error {

@@ -61,6 +61,8 @@ type conn struct {
 	mu      sync.Mutex
 	cancel  context.CancelFunc
 	running bool
+	// beside is what a Local session does besides its commands, oldest first.
+	beside []*sideWork
 	// What the process list shows.
 	shownUser, db string
 	doing         byte

@@ -8,6 +8,7 @@ import (
 	"io"
 	"iter"
 	"net"
+	"slices"
 	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
@@ -119,6 +120,37 @@ func (l *Local) Command(ctx context.Context, f func(context.Context) error) (err
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 	return f(l.ctx)
+}
+
+// sideWork is what Beside has begun.
+type sideWork struct {
+	info   string
+	since  time.Time
+	cancel context.CancelFunc
+}
+
+// Beside notes work that is no command, until done is called. The process list shows it between
+// commands. KILL ends its context, but the session's end does not. Any goroutine may call it.
+func (l *Local) Beside(ctx context.Context, info string) (_ context.Context, done func()) {
+	c, w := l.c, &sideWork{info: info, since: time.Now()}
+	ctx, w.cancel = context.WithCancel(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.beside = append(c.beside, w)
+	return ctx, func() {
+		w.cancel()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.beside = slices.DeleteFunc(c.beside, func(other *sideWork) bool { return other == w })
+	}
+}
+
+func (c *conn) cancelBeside() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, w := range c.beside {
+		w.cancel()
+	}
 }
 
 // Ending gets a value when KILL, Dismiss or Stop want the session closed, once its statement has ended.

@@ -94,10 +94,14 @@ func (c *conn) leave() {
 func (c *conn) process() ProcessInfo {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return ProcessInfo{
+	p := ProcessInfo{
 		ID: c.id, User: c.shownUser, Host: c.remote, DB: c.db,
 		Command: commandName(c.doing), Since: c.since, Info: string(c.info[:c.infoLen]),
 	}
+	if !c.running && len(c.beside) > 0 {
+		p.Command, p.Since, p.Info = commandName(proto.COM_QUERY), c.beside[0].since, c.beside[0].info
+	}
+	return p
 }
 
 // ProcessList is the connections that have logged in or are about to, by id.
@@ -139,6 +143,7 @@ func (s *Server) Kill(id uint32, queryOnly bool) bool {
 	if c == nil {
 		return false
 	}
+	c.cancelBeside()
 	if !queryOnly {
 		c.close()
 		return true

@@ -1,5 +1,5 @@
-// Package outside translates errors for gRPC clients that are not nodes of the cluster: those of Arrow
-// Flight. They know only gRPC's own codes.
+// Package outside deals with gRPC clients that are no nodes of the cluster: those of Arrow
+// Flight. They know only gRPC's own codes for errors, and may stall.
 package outside
 
 import (
