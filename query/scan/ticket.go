@@ -91,7 +91,7 @@ func Open(keys [][]byte, handle []byte, now time.Time) (*Ticket, error) {
 	}
 	switch {
 	case t.key == nil:
-		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket was not issued by this cluster")
+		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket was not issued by this cluster or, without a cluster_token, by this frontend since its start")
 	case now.UnixMilli() >= t.ExpiresMs:
 		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied: the ticket has expired. Run the query again, with a larger query_timeout if its parts are read late")
 	}

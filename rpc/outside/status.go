@@ -1,4 +1,4 @@
-// Package outside deals with gRPC clients that are no nodes of the cluster: those of Arrow
+// Package outside deals with gRPC clients that are not nodes of the cluster: those of Arrow
 // Flight. They know only gRPC's own codes for errors, and may stall.
 package outside
 

@@ -300,7 +300,7 @@ func TestScanTicketsWithoutToken(t *testing.T) {
 		t.Errorf("the client is sent to %v", to)
 	}
 	_, err := s.at(s.backends[0], info)
-	wantStatus(t, err, codes.PermissionDenied, "not one of a scan")
+	wantStatus(t, err, codes.PermissionDenied, "not issued by this cluster")
 
 	var id peer.Identity
 	s.FEs[0].Node.Raft.View(func(st *meta.State) { id.Cluster = st.ClusterID() })
