@@ -222,7 +222,7 @@ func TestScanTickets(t *testing.T) {
 	for i, c := range [][2]string{
 		{"REVOKE SELECT_PRIV ON db.t FROM %s", "SELECT command denied"},
 		{"SET PASSWORD FOR %s = PASSWORD('new')", "password changed"},
-		{"DROP USER %s", "it was dropped"},
+		{"DROP USER %s", "was dropped"},
 	} {
 		user := fmt.Sprint("u", i)
 		s.sql.exec("CREATE USER " + user)
