@@ -32,6 +32,7 @@ type PlainRequest struct {
 	// URLPrefix and a data file's name make the URL by which position deletes refer to it.
 	URLPrefix string
 	// Wait bounds the wait for large work (Options.LargeWorkBytes), such as the copy of a file.
+	// Work that each new version needs again gets at least recurringWait.
 	Wait time.Duration
 }
 
@@ -59,6 +60,8 @@ type PreparingError struct {
 	TabletID int64
 	// Work says what is being done.
 	Work string
+	// Recurring says that the next version will need such work again.
+	Recurring bool
 }
 
 // Error says what takes the time.
@@ -75,6 +78,8 @@ const (
 	// What was derived from a tablet is kept this long after the last call, and longer after large work.
 	keepPlain      = 10 * time.Minute
 	keepLargePlain = 25 * time.Hour
+	// recurringWait lets a caller finish a busy table: at its next try, this work would be outdated.
+	recurringWait = 3 * time.Second
 )
 
 // plainWork is a kind of work that may be large.
@@ -131,7 +136,7 @@ type plainJob struct {
 	// worked counts the bytes of rows. large is closed when they become too many, and work says for what.
 	worked int64
 	large  chan struct{}
-	work   string
+	work   plainWork
 	// turn is the semaphore that it holds, if any.
 	turn chan struct{}
 	// noRoom says that the disk was too full. That may pass, so the next call looks for itself.
@@ -218,10 +223,10 @@ func (j *plainJob) run(ctx context.Context) {
 	}
 
 	j.e.plain.mu.Lock()
-	if j.job, j.used = nil, j.e.opts.Now(); j.work != "" {
+	if j.job, j.used = nil, j.e.opts.Now(); j.work.text != "" {
 		j.keep = keepLargePlain
 	}
-	if j.abandoned && j.work != "" && !j.noRoom {
+	if j.abandoned && j.work.text != "" && !j.noRoom {
 		j.failed = j.err
 	}
 	var unwanted []PlainFile
@@ -244,8 +249,8 @@ func (j *plainJob) spend(ctx context.Context, bytes int64, work plainWork) error
 	if j.worked += bytes; j.worked <= j.e.opts.LargeWorkBytes || j.turn == turns {
 		return ctx.Err()
 	}
-	if j.endTurn(); j.work == "" {
-		j.work = work.text
+	if j.endTurn(); j.work.text == "" {
+		j.work = work
 		close(j.large)
 	}
 	select {
@@ -274,9 +279,13 @@ func (j *plainJob) wait(ctx context.Context, deadline time.Time) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-large:
-			late = time.After(time.Until(deadline))
+			left := time.Until(deadline)
+			if !j.work.long {
+				left = max(left, recurringWait)
+			}
+			late = time.After(left)
 		case <-late:
-			return &PreparingError{TabletID: j.TabletID, Work: j.work}
+			return &PreparingError{TabletID: j.TabletID, Work: j.work.text, Recurring: !j.work.long}
 		}
 	}
 }

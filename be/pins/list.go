@@ -122,7 +122,8 @@ func (c *request) note(h *holder, l *listing, now time.Time) {
 }
 
 // listAll goes on after a tablet whose files are being prepared, so that the work on all of them
-// has begun when the reader tries again.
+// has begun when the reader tries again. Recurring work is not begun ahead: it would be outdated by
+// then, and holds memory while it waits for its turn.
 func (c *request) listAll(ctx context.Context, tablets []*bepb.ScanTablet, out *replies) error {
 	var preparing atomic.Pointer[storage.PreparingError]
 	var next atomic.Int64
@@ -132,7 +133,9 @@ func (c *request) listAll(ctx context.Context, tablets []*bepb.ScanTablet, out *
 			defer doriserr.Catch(c.log, &err)
 			for i := next.Add(1) - 1; i < int64(len(tablets)) && err == nil; i = next.Add(1) - 1 {
 				err = c.list(ctx, tablets[i], out)
-				if e, ok := errors.AsType[*storage.PreparingError](err); ok {
+				if e, ok := errors.AsType[*storage.PreparingError](err); ok && e.Recurring {
+					return e
+				} else if ok {
 					preparing.CompareAndSwap(nil, e)
 					err = out.add(nil)
 				}

@@ -83,10 +83,13 @@ func TestFailuresOfATablet(t *testing.T) {
 		kind   doriserr.Kind
 		placed bool
 		text   string
+		// goesOn says that the other tablets are asked too.
+		goesOn bool
 	}{
-		{&storage.BehindError{TabletID: 1}, doriserr.VersionGone, true, "tablet 1 on backend 7"},
-		{&storage.NotYetError{}, doriserr.NotPublished, true, "timed out after 1s"},
-		{&storage.PreparingError{TabletID: 1, Work: "a copy"}, doriserr.Blocked, false, "a copy"},
+		{&storage.BehindError{TabletID: 1}, doriserr.VersionGone, true, "tablet 1 on backend 7", false},
+		{&storage.NotYetError{}, doriserr.NotPublished, true, "timed out after 1s", false},
+		{&storage.PreparingError{TabletID: 1, Work: "a copy"}, doriserr.Blocked, false, "a copy", true},
+		{&storage.PreparingError{TabletID: 1, Work: "a step", Recurring: true}, doriserr.Blocked, false, "a step", false},
 	} {
 		inWorld(t, func(w *world) {
 			var tablets []int64
@@ -99,7 +102,7 @@ func TestFailuresOfATablet(t *testing.T) {
 				w.t.Errorf("%v became %v, with a place: %t", tc.err, err, placed)
 			}
 			w.asked = 0
-			if w.ask(w.request("ann", tablets...)); (w.asked == len(tablets)) != (tc.kind == doriserr.Blocked) {
+			if w.ask(w.request("ann", tablets...)); (w.asked == len(tablets)) != tc.goesOn {
 				w.t.Errorf("%d tablets were asked despite %v", w.asked, tc.err)
 			}
 		})
