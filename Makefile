@@ -134,9 +134,9 @@ lakehouse: build
 iceberg-spec: build
 	cd test/lakehouse && ICEBERG_SPEC='$(abspath $(ICEBERG_SPEC))' go test -tags spec -count=1 -run Specification .
 
-## bench-lakehouse: how soon and at what cost to writers those clients read. BENCH=Writers runs one benchmark.
+## bench-lakehouse: how soon and at what cost to writers those clients read. BENCH=Writers runs one benchmark, PAIRS=3 fewer rounds.
 bench-lakehouse: build
-	cd test/lakehouse && go test -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 30m .
+	cd test/lakehouse && go test -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 30m . $(if $(PAIRS),-pairs $(PAIRS))
 
 .PHONY: pages
 ## pages: what docs/compose.md and docs/three-machines.md have a reader type; needs root and Docker.

@@ -3,6 +3,7 @@ package lakehouse
 import (
 	"context"
 	"database/sql"
+	"flag"
 	"fmt"
 	"slices"
 	"strconv"
@@ -51,6 +52,8 @@ func BenchmarkIcebergFreshness(b *testing.B) {
 	})
 }
 
+var roundPairs = flag.Int("pairs", 8, "how many pairs of rounds BenchmarkIcebergWriters runs for each table model")
+
 // BenchmarkIcebergWriters measures what writers lose while a reader loads the table and plans a
 // scan every second. Rounds with and without it take turns, each on an empty table, and the loss
 // is the median over pairs of rounds.
@@ -59,7 +62,7 @@ func BenchmarkIcebergWriters(b *testing.B) {
 		db := c.leader.open(b, "d")
 		db.SetMaxIdleConns(writers)
 		var alone, beside, losses []float64
-		for pair := range 8 * b.N {
+		for pair := range *roundPairs * b.N {
 			var rates [2]float64
 			for _, reads := range []int{pair % 2, 1 - pair%2} {
 				c.exec(b, "TRUNCATE TABLE d.t")
