@@ -1,6 +1,7 @@
 package be
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -97,4 +98,29 @@ func TestSmallFoldsAgreeWithQueries(t *testing.T) {
 		}
 	}
 	release(p.compare(p.request()))
+}
+
+// Rows that fill a large file are not written again for each call, and yet layers stay few.
+func TestLargePiecesAreKept(t *testing.T) {
+	for _, model := range []string{"duplicate", "aggregate"} {
+		p := newPlainTablet(t, model, 0, func(o *storage.Options) { o.InlineLimitBytes = 2 << 20 })
+		p.add(value.Type{Kind: value.String}, nil)
+		var counts []int
+		for n := range 9 {
+			texts := block.New(value.Types(p.columns()[2:]))
+			for range 20 {
+				texts.Col(0).AppendBytes(bytes.Repeat([]byte{'a' + byte(n)}, 60<<10))
+				texts.EndRow()
+			}
+			rows := p.rows(p.columns()[:2], 20, func(i int) int { return 19*n + i })
+			p.publish(1, p.columns(), rows.Beside(texts), 0, nil)
+			files := p.files()
+			counts = append(counts, len(files))
+			release(files)
+		}
+		want := []int{1, 2, 3, 4, 5, 6, 7, 8, map[string]int{"duplicate": 9, "aggregate": 1}[model]}
+		if release(p.compare(p.request())); !slices.Equal(counts, want) {
+			t.Errorf("%s: there were %v files, want %v", model, counts, want)
+		}
+	}
 }

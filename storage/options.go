@@ -103,7 +103,8 @@ type Options struct {
 	// comparison with repeated publishes; default 1024.
 	KeepEntries int64
 	// LargeWorkBytes is how many bytes of rows a call of PlainFiles may work on before it takes
-	// turns with others, and continues without its caller; default 32 MiB.
+	// turns with others, and continues without its caller; default 32 MiB. It folds up to half as
+	// many in memory.
 	LargeWorkBytes int64
 }
 

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"maps"
 	"slices"
+	"sort"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
@@ -35,8 +35,10 @@ type layer struct {
 const (
 	// keptFolds is how many versions are kept, for callers that overtake each other.
 	keptFolds = 3
-	// keyBytes is about the memory of a key in a keySet, beside its text.
-	keyBytes = 96
+	// keyBytes is about the memory that sorting a key takes, beside two copies of it.
+	keyBytes = 48
+	// fewLayers is how many layers there may be before large ones are absorbed.
+	fewLayers = 8
 )
 
 // offerFolded offers a tablet that needsFolding.
@@ -116,20 +118,43 @@ func (j *plainJob) fromAll(ctx context.Context) (*foldedTablet, error) {
 	if err := j.spend(ctx, rowBytes(rowsets), foldWork); err != nil {
 		return nil, err
 	}
-	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
+	runs, err := j.runsToFold(ctx, rowsets)
 	if err != nil {
 		return nil, err
 	}
-	l, err := j.fold(ctx, runs, diskBytes(rowsets))
+	l, err := j.fold(ctx, func(func(*block.Block, error) bool) {}, runs, diskBytes(rowsets))
 	return &foldedTablet{j.Version, []layer{l}}, err
 }
 
-// fold makes a layer of runs that take the given bytes on disk.
-func (j *plainJob) fold(ctx context.Context, runs []Run, bytes int64) (layer, error) {
-	if rows, err := j.foldSmall(runs); err != nil {
-		return layer{}, err
-	} else if rows != nil {
-		return j.smallLayer(ctx, rows)
+// fold makes a layer of earlier rows, which have ranks, and of runs. They take about the given bytes
+// on disk.
+func (j *plainJob) fold(ctx context.Context, earlier iter.Seq2[*block.Block, error], runs []Run, bytes int64) (layer, error) {
+	next, stop := iter.Pull2(earlier)
+	defer stop()
+	cols := ranked(j.req.Columns)
+	held, room := block.New(value.Types(cols)), j.smallFoldRoom(runs)
+	b, err, more := next()
+	for ; more && err == nil && int64(held.Bytes()+b.Bytes()) <= room; b, err, more = next() {
+		held.AppendBlock(b)
+	}
+	if !more && room >= 0 {
+		if rows, err := j.foldSmall(held, runs); err != nil {
+			return layer{}, err
+		} else if rows != nil {
+			return j.smallLayer(ctx, rows)
+		}
+	}
+	if more || held.Rows() > 0 {
+		f, err := j.deriveRows(ctx, bytes, cols, func(yield func(*block.Block, error) bool) {
+			for wanted := yield(held, nil); wanted && more && yield(b, err); {
+				b, err, more = next()
+			}
+		})
+		if err != nil {
+			return layer{}, err
+		}
+		file := File{Path: f.path, Rows: f.Rows, Bytes: f.Bytes, RowBytes: f.RowBytes, Columns: cols}
+		runs, bytes = slices.Insert(runs, 0, Run{File: file, Columns: j.req.Columns, Bytes: f.RowBytes}), bytes+f.Bytes
 	}
 	f, err := j.derive(bytes, func(path string) (FileInfo, error) {
 		return j.e.opts.Codec.WriteParquet(ctx, path, &FileSpec{PartitionID: j.PartitionID, Columns: j.req.Columns, Runs: runs})
@@ -164,7 +189,7 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 	if err := j.spend(ctx, bytes, stepWork); err != nil {
 		return nil, err
 	}
-	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
+	runs, err := j.runsToFold(ctx, rowsets)
 	if err != nil {
 		return nil, err
 	}
@@ -173,11 +198,14 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 		return nil, err
 	}
 	layers, kept := slices.Clone(layers), len(layers)
-	for ; kept > 0 && absorbs(bytes, layers[kept-1].liveBytes()); kept-- {
-		bytes += layers[kept-1].liveBytes()
+	for ; kept > 0; kept-- {
+		live := layers[kept-1].liveBytes()
+		if !absorbs(bytes, live) || live >= largePieceBytes && len(layers) < fewLayers {
+			break
+		}
+		bytes += live
 	}
-	cols := ranked(j.req.Columns)
-	taken, err := j.deriveRows(ctx, bytes, cols, func(yield func(*block.Block, error) bool) {
+	taken := func(yield func(*block.Block, error) bool) {
 		for i := range layers {
 			for b, err := range j.take(ctx, &layers[i], keys, i >= kept) {
 				if !yield(b, err) {
@@ -185,15 +213,8 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 				}
 			}
 		}
-	})
-	if err != nil {
-		return nil, err
 	}
-	if taken.Rows > 0 {
-		file := File{Path: taken.path, Rows: taken.Rows, Bytes: taken.Bytes, RowBytes: taken.RowBytes, Columns: cols}
-		runs = slices.Insert(runs, 0, Run{File: file, Columns: j.req.Columns, Bytes: taken.RowBytes})
-	}
-	l, err := j.fold(ctx, runs, diskBytes(rowsets)+taken.Bytes)
+	l, err := j.fold(ctx, taken, runs, bytes)
 	layers = slices.DeleteFunc(layers[:kept], func(l layer) bool { return l.dead.count == l.summary.Rows })
 	return &foldedTablet{j.Version, append(layers, l)}, err
 }
@@ -205,9 +226,10 @@ func (l *layer) liveBytes() int64 {
 // keySet has keys as parquet.Group has them.
 type keySet struct {
 	columns []value.Column
-	all     map[string]struct{}
 	sorted  []string
 	key     []byte
+	// at is the place in sorted of the key that was looked up last.
+	at int
 }
 
 // of encodes a row of the key columns. It is valid until the next call.
@@ -219,6 +241,37 @@ func (k *keySet) of(b *block.Block, row int) []byte {
 	return k.key
 }
 
+// has is fastest if it is asked in the order of the keys, as they are in layers.
+func (k *keySet) has(key []byte) bool {
+	if k.at < len(k.sorted) && k.sorted[k.at] < string(key) {
+		k.at++
+	}
+	if k.at < len(k.sorted) && k.sorted[k.at] < string(key) || k.at > 0 && k.sorted[k.at-1] >= string(key) {
+		k.at = sort.Search(len(k.sorted), func(i int) bool { return k.sorted[i] >= string(key) })
+	}
+	return k.at < len(k.sorted) && k.sorted[k.at] == string(key)
+}
+
+// fill makes it the set of the keys of rows, and returns one row for each.
+func (k *keySet) fill(rows *block.Block) []int32 {
+	var text, last []byte
+	order, ends := rows.SortPermutation(rowset.KeyColumns(k.columns)), make([]int, 0, rows.Rows())
+	for _, row := range order {
+		if key := k.of(rows, int(row)); string(key) != string(last) {
+			text = append(text, key...)
+			last, order[len(ends)] = text[len(text)-len(key):], row
+			ends = append(ends, len(text))
+		}
+	}
+	all, start := string(text), 0
+	k.sorted = make([]string, len(ends))
+	for i, end := range ends {
+		k.sorted[i], start = all[start:end], end
+	}
+	slices.Sort(k.sorted) // only NaNs can be out of order
+	return order[:len(ends)]
+}
+
 // meets reports whether a row group may have one of the keys.
 func (k *keySet) meets(g parquet.Group) bool {
 	i, _ := slices.BinarySearch(k.sorted, g.Low)
@@ -227,11 +280,12 @@ func (k *keySet) meets(g parquet.Group) bool {
 
 // keysOf returns nil if they would take more memory than Options.LargeWorkBytes.
 func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
-	k := &keySet{all: map[string]struct{}{}}
+	k := &keySet{}
 	for _, i := range rowset.KeyColumns(j.req.Columns) {
 		k.columns = append(k.columns, j.req.Columns[i])
 	}
-	room := j.e.opts.LargeWorkBytes
+	rows, room := block.New(value.Types(k.columns)), int(j.e.opts.LargeWorkBytes)
+	size := func() int { return 2*rows.Bytes() + keyBytes*rows.Rows() }
 	for _, r := range runs {
 		blocks := func(yield func(*block.Block, error) bool) { yield(r.Rows.Project(r.Columns, k.columns)) }
 		if r.Rows == nil {
@@ -241,17 +295,16 @@ func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
 			if err != nil {
 				return nil, err
 			}
-			for i := range b.Rows() {
-				if _, ok := k.all[string(k.of(b, i))]; !ok {
-					k.all[string(k.key)], room = struct{}{}, room-keyBytes-int64(len(k.key))
-				}
+			if rows.AppendBlock(b); size() <= room {
+				continue
 			}
-			if room < 0 {
+			// Keys may repeat. A quarter must be gained, or each further block would cost a sort.
+			if rows = rows.Gather(k.fill(rows)); size() > room-room/4 {
 				return nil, nil
 			}
 		}
 	}
-	k.sorted = slices.Sorted(maps.Keys(k.all))
+	k.fill(rows)
 	return k, nil
 }
 
@@ -277,7 +330,7 @@ func (j *plainJob) take(ctx context.Context, l *layer, keys *keySet, all bool) i
 			}
 			var picked []int32
 			for i := 0; i < g.Rows && err == nil; i++ {
-				if _, ok := keys.all[string(keys.of(keyRows, i))]; (ok || all) && !was.dead.has(first+int64(i)) {
+				if !was.dead.has(first+int64(i)) && (all || keys.has(keys.of(keyRows, i))) {
 					picked = append(picked, int32(i))
 				}
 			}

@@ -36,6 +36,10 @@ type piece struct {
 // write them again.
 const smallPieceBytes = 16 << 10
 
+// largePieceBytes is the size of rows from which a file is worth having as it is. Loads of that
+// size become files of their own, too.
+const largePieceBytes = 1 << 20
+
 // absorbs reports whether a new file takes in the rows of the one before it. So each file is more
 // than twice as large as the next, and a row is written a logarithmic number of times.
 func absorbs(newBytes, oldBytes int64) bool { return oldBytes <= max(2*newBytes, smallPieceBytes) }
@@ -131,7 +135,7 @@ func (j *plainJob) addInline(ctx context.Context, sources []*tablet.Rowset) erro
 	bytes, kept := rowBytes(sources), len(j.pieces)
 	for ; kept > 0; kept-- {
 		last := j.pieces[kept-1]
-		if last.sources[0].Kind != rowset.Inline || !absorbs(bytes, last.rowBytes) {
+		if last.sources[0].Kind != rowset.Inline || last.rowBytes >= largePieceBytes || !absorbs(bytes, last.rowBytes) {
 			break
 		}
 		sources, bytes = slices.Concat(last.sources, sources), bytes+last.rowBytes

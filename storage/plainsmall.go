@@ -7,40 +7,67 @@ import (
 	"slices"
 
 	"dorisgo/block"
-	"dorisgo/block/parquet"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
 
-// A fold by the Codec takes over ten milliseconds however few its rows are, and a reader of a busy
-// table needs one for each tablet in each call. So small folds are done here. What has subtle rules,
-// such as a sum that overflows, is declined and left to the Codec. No rowset is made this way.
+// A fold by the Codec takes over ten milliseconds however few its rows are, and several times as
+// long for each row. A reader of a busy table needs one for each tablet in each call. So small folds
+// are done here. What has subtle rules, such as a sum that overflows, is declined and left to the
+// Codec. No rowset is made this way.
 
 // smallFoldBytes bounds the rows of a fold in memory.
-const smallFoldBytes = 1 << 20
+func (j *plainJob) smallFoldBytes() int64 { return j.e.opts.LargeWorkBytes / 2 }
 
-// foldSmall returns folded rows with their ranks, sorted by key, or nil if it declines.
-func (j *plainJob) foldSmall(runs []Run) (*block.Block, error) {
-	cols, size := ranked(j.req.Columns), int64(0)
-	for _, r := range runs {
-		// Of files, only the one that a step has taken from its layers is known to have all ranks.
-		if size += r.Bytes; size > smallFoldBytes || r.Rows == nil && !value.SameColumns(r.File.Columns, cols) {
-			return nil, nil
+// runsToFold is runsOf, but also reads the files of loads if that makes for a small fold. Merged
+// files have ranks of their own, and are left to the Codec.
+func (j *plainJob) runsToFold(ctx context.Context, rowsets []*tablet.Rowset) ([]Run, error) {
+	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
+	merged := func(rs *tablet.Rowset) bool { return rs.Kind == rowset.File && !rs.Unfolded() }
+	if err != nil || rowBytes(rowsets) > j.smallFoldBytes() || slices.ContainsFunc(rowsets, merged) {
+		return runs, err
+	}
+	for i, r := range runs {
+		if r.Rows != nil {
+			continue
+		}
+		runs[i].File, runs[i].Rows = File{}, block.New(value.Types(r.Columns))
+		for b, err := range j.e.opts.Codec.ReadParquet(ctx, r.File, r.Columns) {
+			if err != nil {
+				return nil, err
+			}
+			runs[i].Rows.AppendBlock(b)
 		}
 	}
-	all := block.New(value.Types(cols))
+	return runs, nil
+}
+
+// smallFoldRoom is how many bytes of rows foldSmall takes beside runs. It is negative if it does
+// not take these.
+func (j *plainJob) smallFoldRoom(runs []Run) int64 {
+	room := j.smallFoldBytes()
 	for _, r := range runs {
-		if err := j.appendRanked(all, r); err != nil {
+		if room -= r.Bytes; r.Rows == nil {
+			return -1
+		}
+	}
+	return room
+}
+
+// foldSmall returns folded rows with their ranks, sorted by key, or nil if it declines. It then
+// leaves earlier, whose rows have ranks, as it was.
+func (j *plainJob) foldSmall(earlier *block.Block, runs []Run) (*block.Block, error) {
+	defer earlier.Truncate(earlier.Rows())
+	for _, r := range runs {
+		if err := j.appendRanked(earlier, r); err != nil {
 			return nil, err
 		}
 	}
-	return foldRanked(all, j.req.Columns), nil
+	return foldRanked(earlier, j.req.Columns), nil
 }
 
 func (j *plainJob) appendRanked(to *block.Block, r Run) error {
-	if r.Rows == nil {
-		return j.appendFile(to, r.File)
-	}
 	b, err := r.Rows.Project(r.Columns, j.req.Columns)
 	if err != nil {
 		return err
@@ -55,25 +82,6 @@ func (j *plainJob) appendRanked(to *block.Block, r Run) error {
 		}
 	}
 	to.EndRows(b.Rows())
-	return nil
-}
-
-func (j *plainJob) appendFile(to *block.Block, file File) error {
-	f, err := j.e.fs.Open(file.Path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	r, err := parquet.Open(f, file.Bytes, file.Columns)
-	if err != nil {
-		return err
-	}
-	for b, err := range r.All(file.Columns) {
-		if err != nil {
-			return err
-		}
-		to.AppendBlock(b)
-	}
 	return nil
 }
 
@@ -93,23 +101,41 @@ func foldRanked(all *block.Block, cols []value.Column) *block.Block {
 	if all.Col(len(cols)).NullCount() > 0 {
 		return nil
 	}
-	keys, order := rowset.KeyColumns(cols), make([]int, all.Rows())
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return all.CompareRows(keys, a, b) })
-	out := block.New(all.Types())
-	for len(order) > 0 {
-		n := 1
-		for n < len(order) && all.CompareRows(keys, order[0], order[n]) == 0 {
-			n++
+	keys := rowset.KeyColumns(cols)
+	order, folded := all.SortPermutation(keys), block.New(all.Types())
+	// Most keys have one row, which is copied with the others, column by column.
+	copied, picks := !slices.ContainsFunc(cols, changesAlone), make([]block.Pick, 0, len(order))
+	var rows []int
+	for ; len(order) > 0; order = order[len(rows):] {
+		rows = append(rows[:0], int(order[0]))
+		for len(rows) < len(order) && all.CompareRows(keys, rows[0], int(order[len(rows)])) == 0 {
+			rows = append(rows, int(order[len(rows)]))
 		}
-		if !foldKey(out, all, cols, order[:n]) {
+		switch {
+		case copied && len(rows) == 1:
+			picks = append(picks, block.Pick{Row: order[0]})
+		case foldKey(folded, all, cols, rows):
+			picks = append(picks, block.Pick{Block: 1, Row: int32(folded.Rows() - 1)})
+		default:
 			return nil
 		}
-		order = order[n:]
 	}
+	if !copied {
+		return folded
+	}
+	out := block.New(all.Types())
+	out.AppendPicked([]*block.Block{all, folded}, picks)
 	return out
+}
+
+// changesAlone reports whether foldKey may change or decline a column of a key's only row.
+func changesAlone(c value.Column) bool {
+	switch c.Aggregation {
+	case value.Sum, value.Min, value.Max:
+		return c.Type.Kind == value.Float || c.Type.Kind == value.Double
+	default:
+		return !c.Key && c.Aggregation != value.Replace
+	}
 }
 
 // foldKey appends the row of one key, unless it declines.
@@ -117,7 +143,7 @@ func foldKey(out, all *block.Block, cols []value.Column, rows []int) (ok bool) {
 	rowRank := len(cols)
 	newest, valueRank := latest(all.Col(rowRank), rows), rowRank
 	out.Col(rowRank).AppendFrom(all.Col(rowRank), newest)
-	var values []int
+	values := make([]int, 0, 16)
 	for i, c := range cols {
 		to, from := out.Col(i), all.Col(i)
 		values = slices.DeleteFunc(append(values[:0], rows...), from.IsNull)
