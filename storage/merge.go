@@ -33,7 +33,7 @@ func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState
 ) error {
 	spec.SortKey = rowset.KeyColumns(out.Columns)
 	if inputs[0].Kind == rowset.Inline {
-		spec.Blocks = keptInline(ctx, db, inputs, value.Types(spec.Columns), filterOf)
+		spec.Blocks = keptInline(ctx, db, inputs, value.Types(spec.Columns), false, filterOf)
 	} else {
 		for _, in := range inputs {
 			spec.Files = append(spec.Files, MergedFile{fileOf(t, in), filterOf(in)})
@@ -45,15 +45,22 @@ func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState
 	return e.writeFile(ctx, t, &out.Record, spec)
 }
 
-// keptInline yields several rowsets in one block, since most are tiny.
-func keptInline(ctx context.Context, db pebble.Reader, inputs []*tablet.Rowset, types []value.Type, filterOf func(*tablet.Rowset) rowFilter) iter.Seq2[*block.Block, error] {
+// keptInline yields several rowsets in one block, since most are tiny. With reuse, a block is valid
+// only until the next.
+func keptInline(ctx context.Context, db pebble.Reader, inputs []*tablet.Rowset, types []value.Type, reuse bool,
+	filterOf func(*tablet.Rowset) rowFilter,
+) iter.Seq2[*block.Block, error] {
 	const enough = 256 << 10 // bytes
 	return func(yield func(*block.Block, error) bool) {
 		var failed error
 		out, wanted := block.New(types), true
 		err := inlineData(ctx, db, inputs, func(rs *tablet.Rowset, data []byte) bool {
 			if failed = appendKept(out, rs, data, filterOf(rs)); failed == nil && out.Bytes() >= enough {
-				wanted, out = yield(out, nil), block.New(types)
+				if wanted = yield(out, nil); reuse {
+					out.Reset()
+				} else {
+					out = block.New(types)
+				}
 			}
 			return wanted && failed == nil
 		})

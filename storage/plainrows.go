@@ -144,7 +144,7 @@ func (j *plainJob) addInline(ctx context.Context, sources []*tablet.Rowset) erro
 		return err
 	}
 	cols := j.req.Columns
-	p, err := j.writePiece(ctx, sources, keptInline(ctx, j.db, sources, value.Types(cols), func(rs *tablet.Rowset) rowFilter {
+	p, err := j.writePiece(ctx, sources, keptInline(ctx, j.db, sources, value.Types(cols), true, func(rs *tablet.Rowset) rowFilter {
 		if value.SameColumns(rs.Columns, cols) {
 			return nil
 		}
