@@ -87,7 +87,7 @@ func New(opt Options) *Server {
 	s.grpc = grpc.NewServer(
 		grpc.Creds(newTransport(opt.TLS)), grpc.StatsHandler(links{s}), grpc.StreamInterceptor(s.intercept), grpc.WaitForHandlers(true),
 		grpc.MaxRecvMsgSize(maxMessageBytes), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.MaxConcurrentStreams(maxCalls),
-		grpc.ConnectionTimeout(connectTimeout), grpc.WriteBufferSize(256<<10), grpc.SharedWriteBuffer(true),
+		grpc.ConnectionTimeout(connectTimeout), grpc.WriteBufferSize(256<<10),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: time.Minute}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
 	)

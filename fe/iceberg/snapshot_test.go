@@ -83,7 +83,7 @@ func TestETag(t *testing.T) {
 			{"a minute of the key", func() { time.Sleep(time.Minute) }, "root", 200},
 			{"a change of the user", func() {}, "reader", 200},
 		} {
-			tag := ask(w.a, "root", "GET", ordersT, "").Header()["ETag"][0]
+			tag := ask(w.a, "root", "GET", ordersT, "").Header()["ETag"][0] //nolint:staticcheck // the catalog sends this spelling on purpose
 			c.change()
 			clear(w.pins)
 			wantStatus(t, c.after, ask(w.a, c.user, "GET", ordersT, "", "If-None-Match", `"x", W/`+tag), c.status)

@@ -24,6 +24,6 @@ func (b Bounded) RecvMsg(m any) error {
 	case err := <-received:
 		return err
 	case <-time.After(receiveTimeout):
-		return status.Errorf(codes.DeadlineExceeded, "no whole message came for %s: send smaller batches, without long pauses", receiveTimeout)
+		return status.Errorf(codes.DeadlineExceeded, "no complete message arrived within %s: send smaller batches, without long pauses", receiveTimeout)
 	}
 }
