@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dorisgo/client"
 	"dorisgo/client/streamload"
 	"dorisgo/cmd/dorisgo/engines"
 	"dorisgo/cmd/dorisgo/output"
@@ -45,13 +46,12 @@ func knownEngine(_ *cobra.Command, args []string) error {
 	return err
 }
 
-// findCatalog takes a frontend's address from url or, without one, asks the first frontend.
+// findCatalog takes a frontend's address from url or, without one, from the first frontend that answers.
 func findCatalog(ctx context.Context, l *login, url string) (engines.Catalog, error) {
 	all, err := l.addresses()
 	if err != nil {
 		return engines.Catalog{}, err
 	}
-	l.secret = secret{password: all[0].Password} // it is asked for once
 	catalog := engines.Catalog{User: all[0].User, Password: all[0].Password}
 	if url != "" {
 		u, err := streamload.ParseEndpoint(strings.TrimSuffix(strings.TrimSuffix(url, "/"), "/iceberg"))
@@ -62,11 +62,22 @@ func findCatalog(ctx context.Context, l *login, url string) (engines.Catalog, er
 		return catalog, nil
 	}
 	// A wrong password is easier to understand here than in the engine's log.
-	session, err := l.connect(ctx)
-	if err != nil {
-		return catalog, err
+	for _, a := range all {
+		if err = logsIn(ctx, a); err == nil {
+			catalog.Frontend, err = frontendURL(ctx, a)
+			return catalog, err
+		}
+		if client.WrongLogin(err) {
+			break
+		}
 	}
-	defer session.Close()
-	catalog.Frontend, err = frontendURL(ctx, all[0])
-	return catalog, err
+	return catalog, withCure(err)
+}
+
+func logsIn(ctx context.Context, a client.Address) error {
+	session, err := client.Connect(ctx, []client.Address{a})
+	if err != nil {
+		return err
+	}
+	return session.Close()
 }
