@@ -62,6 +62,10 @@ func newFixture(t *testing.T, seed uint64, merged bool) *fixture {
 		}
 	}
 	f.stop()
+	// Pebble deletes replaced tables in the background. Copies of the disk must not bring them back.
+	dir, err := f.disk.OpenDir("/r1/meta")
+	noError(t, err)
+	noError(t, errors.Join(dir.Sync(), dir.Close()))
 	return f
 }
 
