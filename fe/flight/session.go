@@ -33,7 +33,7 @@ type session struct {
 	local *mysql.Local
 	exec  executor
 	txn   *transaction
-	// waiting counts the commands that wait for their turn, and wanted tells the one that runs.
+	// waiting counts the queued commands, and wanted notifies the running one of them.
 	waiting atomic.Int32
 	wanted  chan struct{}
 	state   atomic.Pointer[state]

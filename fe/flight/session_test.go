@@ -205,7 +205,7 @@ func TestUnreadResults(t *testing.T) {
 					}
 				}
 				time.Sleep(c.pass)
-				// A slow reader is no reason to fail.
+				// A slow reader must not fail the statement.
 				if n, err := read(30 * time.Second); !strings.Contains(fmt.Sprint(n, err), c.want) {
 					t.Errorf("got %d, %v; want %s", n, err, c.want)
 				}

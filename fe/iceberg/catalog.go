@@ -40,7 +40,7 @@ type Config struct {
 	AskOthers func(r *http.Request, body []byte) *fepb.RedirectReply
 	// FromOther recognizes such a request, which goes no further and is audited where it came in.
 	FromOther func(context.Context) bool
-	// Audit hears of the requests that give access to rows; it may be nil.
+	// Audit is called for each request that gives access to rows; it may be nil.
 	Audit  exec.Auditor
 	Logger *slog.Logger
 }

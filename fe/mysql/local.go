@@ -129,7 +129,7 @@ type sideWork struct {
 	cancel context.CancelFunc
 }
 
-// Beside notes work that is no command, until done is called. The process list shows it between
+// Beside records work outside a command, until done is called. The process list shows it between
 // commands. KILL ends its context, but the session's end does not. Any goroutine may call it.
 func (l *Local) Beside(ctx context.Context, info string) (_ context.Context, done func()) {
 	c, w := l.c, &sideWork{info: info, since: time.Now()}

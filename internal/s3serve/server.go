@@ -95,7 +95,7 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength != 0 {
 		w.Header().Set("Connection", "close")
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyWait)) // without a connection nobody waits
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyWait)) // it fails only if there is no connection to wait for
 	}
 	result := resultOK
 	switch cut, no := s.serve(w, r); {
