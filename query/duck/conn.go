@@ -7,6 +7,8 @@ import (
 
 	bindings "github.com/duckdb/duckdb-go-bindings"
 	"github.com/duckdb/duckdb-go/v2/mapping"
+
+	"dorisgo/doriserr"
 )
 
 // conn is one connection: it serves one query and is closed with it, and its
@@ -16,6 +18,8 @@ type conn struct {
 	raw mapping.Connection
 	// hotFiles are removed when the connection closes.
 	hotFiles []string
+	// lastQuery is the statement whose result is being fetched.
+	lastQuery string
 }
 
 func (c *conn) close() {
@@ -84,6 +88,7 @@ func (c *conn) exec(ctx context.Context, sql string) error {
 // query starts one statement whose result is produced while it is fetched, so
 // that a large result takes no memory here. The caller destroys the result.
 func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err error) {
+	c.lastQuery = sql
 	err = c.call(ctx, func() error {
 		var stmt mapping.PreparedStatement
 		defer mapping.DestroyPrepare(&stmt)
@@ -106,6 +111,17 @@ func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err e
 		return nil
 	})
 	return res, err
+}
+
+// findCause returns the error that ended the last query when DuckDB says only that it was
+// interrupted, although nobody did that. A worker thread that fails interrupts the others, and
+// a fetch that notices this first discards the worker's error. A statement that returns no
+// stream keeps it, so the query runs again, up to the error, with its rows dropped.
+func (c *conn) findCause(ctx context.Context) error {
+	if err := c.exec(ctx, "EXPLAIN ANALYZE "+c.lastQuery); err != nil {
+		return err
+	}
+	return doriserr.New(doriserr.ExceededLimit, "query failed while it returned rows, probably for lack of memory or spill space: run it again")
 }
 
 func destroy(res *mapping.Result)           { mapping.DestroyResult(res) }

@@ -153,6 +153,23 @@ func TestErrorsAreWordedForClients(t *testing.T) {
 	}
 }
 
+// Whether the reader's thread or a worker meets the error is a race, so it is tried in many places.
+func TestErrorOfAWorkerThread(t *testing.T) {
+	d, _ := open(t, func(o *Options) { o.Threads = 4 })
+	for _, from := range []string{"t", "(FROM t UNION ALL FROM t)", "(SELECT DISTINCT i FROM t)"} {
+		for bad := 5000; bad < 30000; bad += 2000 {
+			_, _, err := all(t, d, &Query{
+				SQL:    fmt.Sprintf("SELECT CASE WHEN i = %d THEN 'x'::INTEGER ELSE i END FROM %s", bad, from),
+				Tables: []TableInput{{Name: "t", Columns: []value.Column{{Name: "i", Type: intT}}, Blocks: []*block.Block{numbers(0, 30000)}}},
+				Wide:   true,
+			})
+			if !doriserr.Is(err, doriserr.Analysis) || !containsAny(err.Error(), "'x'") {
+				t.Errorf("row %d of %s: %v, want the error of the cast", bad, from, err)
+			}
+		}
+	}
+}
+
 const endless = `SELECT count(*) FROM range(100000000000) AS a(i), range(1000) AS b(j) WHERE (i * j) % 7 = 8`
 
 func TestCancel(t *testing.T) {

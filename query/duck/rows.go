@@ -122,9 +122,7 @@ func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {
 	}
 	err = r.conn.call(both, func() error {
 		chunk = mapping.FetchChunk(r.res)
-		if chunk.Ptr != nil {
-			return nil
-		}
+		// A result that has failed may still give a chunk. The next fetch would then replace the cause.
 		if msg := mapping.ResultError(&r.res); msg != "" {
 			return &engineError{msg}
 		}
@@ -132,6 +130,9 @@ func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {
 	})
 	if err != nil && chunk.Ptr != nil {
 		mapping.DestroyDataChunk(&chunk)
+	}
+	if wasInterrupted(err) {
+		err = r.conn.findCause(both)
 	}
 	if err == nil && chunk.Ptr == nil {
 		// An interrupted fetch may look like the end.
