@@ -481,6 +481,7 @@ func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Codec, o.LargeWorkBytes = gatedCodec{o.Codec, gate}, 500 })
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))
+	release(p.files()) // which verifies the file
 	begin := func() {
 		t.Helper()
 		hasty := p.request()

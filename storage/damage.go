@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -65,7 +66,12 @@ func (e *Engine) checkData(ctx context.Context, db pebble.Reader, t *tabletState
 	if rs.Kind == rowset.Inline {
 		return inlineData(ctx, db, []*tablet.Rowset{rs}, func(*tablet.Rowset, []byte) bool { return true })
 	}
-	bytes, sum, err := e.sum(ctx, t.root.file(t.id, rs.ID))
+	return e.checkFile(ctx, t, rs, io.Discard)
+}
+
+// checkFile is checkData for a file, whose bytes also go to w.
+func (e *Engine) checkFile(ctx context.Context, t *tabletState, rs *tablet.Rowset, w io.Writer) error {
+	bytes, sum, err := e.sum(ctx, t.root.file(t.id, rs.ID), w)
 	switch {
 	case isNotExist(err):
 		return damaged(rs, "missing")

@@ -20,8 +20,9 @@ type Handle struct {
 	Name        string
 	Rows, Bytes int64
 
-	root *root
-	path string
+	root  *root
+	path  string
+	check fileCheck
 	// patches are part of what Name stands for: a release that makes others must make other names.
 	patches  []parquet.Patch
 	retired  func() bool
@@ -35,7 +36,7 @@ type OpenFile interface {
 	io.Closer
 }
 
-// Open opens the file. After Release that is doriserr.VersionGone.
+// Open opens the file, whose reads fail where it is damaged. After Release the error is doriserr.VersionGone.
 func (h *Handle) Open() (OpenFile, error) {
 	if err := h.root.err(); err != nil {
 		return nil, err
@@ -50,7 +51,7 @@ func (h *Handle) Open() (OpenFile, error) {
 	return struct {
 		io.ReaderAt
 		io.Closer
-	}{parquet.Patched{File: f, Patches: h.patches}, f}, nil
+	}{parquet.Patched{File: checkedFile{f, h.check}, Patches: h.patches}, f}, nil
 }
 
 // Release gives the file up. Further calls do nothing.
@@ -71,12 +72,12 @@ func (j *plainJob) rowsetHandle(p *piece) *Handle {
 	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
 	h := &Handle{
 		Name: fmt.Sprintf("%d-%s-%08x%s", t.id, rs.ID, rs.FileChecksum, fileSuffix), Rows: rs.Rows, Bytes: rs.FileBytes,
-		root: t.root, path: t.root.file(t.id, rs.ID),
+		root: t.root, path: t.root.file(t.id, rs.ID), check: j.checkOf(rs),
 	}
 	h.retired = func() bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		return !rs.Live() || t.droppedMs != 0
+		return !rs.Live() || rs.Damaged || t.droppedMs != 0
 	}
 	if p.link == nil || !p.link.tryRef() {
 		p.link = j.link(h.path)
@@ -109,8 +110,9 @@ type derivedFile struct {
 	FileInfo
 	root       *root
 	name, path string
+	check      fileCheck
 	refs       atomic.Int64
-	// pruned says that the cache has given it up.
+	// pruned says that the cache has given it up, or has to because it is damaged.
 	pruned atomic.Bool
 }
 
@@ -130,7 +132,7 @@ func (j *plainJob) newDerived() (*derivedFile, error) {
 
 func (f *derivedFile) handle() *Handle {
 	f.refs.Add(1)
-	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, release: f.unref, retired: f.pruned.Load}
+	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, check: f.check, release: f.unref, retired: f.pruned.Load}
 }
 
 // tryRef reports false if the file is gone.
@@ -166,7 +168,10 @@ func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)
 	if err != nil {
 		return nil, err
 	}
-	if f.FileInfo, err = write(f.path); err != nil {
+	if f.FileInfo, err = write(f.path); err == nil {
+		err = f.noteSums()
+	}
+	if err != nil {
 		r.unlink(f.path)
 		return nil, err
 	}

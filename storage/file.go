@@ -31,7 +31,7 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 			return corrupt("%d rows were written instead of %d", info.Rows, spec.Rows)
 		}
 		rec.Kind = rowset.File
-		rec.FileBytes, rec.FileChecksum, err = e.sum(ctx, tmp)
+		rec.FileBytes, rec.FileChecksum, err = e.sum(ctx, tmp, io.Discard)
 		return err
 	})
 }
@@ -81,15 +81,15 @@ func (e *Engine) makeFile(t *tabletState, id RowsetID, write func(tmp string) er
 	return fsutil.Rename(e.fs, tmp, path)
 }
 
-// sum reads a whole file: its length and its CRC32C.
-func (e *Engine) sum(ctx context.Context, path string) (size int64, checksum uint32, err error) {
+// sum reads a whole file into w, and returns its length and its CRC32C.
+func (e *Engine) sum(ctx context.Context, path string, w io.Writer) (size int64, checksum uint32, err error) {
 	f, err := e.fs.Open(path, vfs.SequentialReadsOption)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	h := rowset.NewHash()
-	size, err = copyThrough(h, ctxReader{ctx, f})
+	size, err = copyThrough(io.MultiWriter(h, w), ctxReader{ctx, f})
 	return size, h.Sum32(), err
 }
 

@@ -204,9 +204,11 @@ func (j *plainJob) offerAll(ctx context.Context) (err error) {
 		}
 	}()
 	defer doriserr.Catch(j.e.opts.Logger, &err)
-	if j.needsFolding() {
+	switch err = j.checkFiles(ctx); {
+	case err != nil:
+	case j.needsFolding():
 		err = j.offerFolded(ctx)
-	} else {
+	default:
 		err = j.offerRowsets(ctx)
 	}
 	panicked = false

@@ -212,6 +212,9 @@ func (j *plainJob) summarize(p *piece) error {
 		return err
 	}
 	defer f.Close()
+	if p.file == nil { // wrong bounds would make readers skip the file unread
+		f = checkedFile{f, j.checkOf(p.sources[0])}
+	}
 	if p.summary, err = parquet.Summarize(f, size, p.columns); err != nil {
 		return err
 	}

@@ -179,9 +179,17 @@ func (s *Snapshot) Files() []File {
 // Damage takes the replica out of service from the rowset's first version on, as
 // Scrub does.
 func (s *Snapshot) CheckFile(ctx context.Context, path string) error {
+	if rs := s.rowsetAt(path); rs != nil {
+		return s.e.noteDamage(s.state, s.e.checkData(ctx, s.db, s.state, rs))
+	}
+	return nil
+}
+
+// rowsetAt is the rowset of one of the snapshot's files, or nil.
+func (s *Snapshot) rowsetAt(path string) *tablet.Rowset {
 	for _, rs := range s.rowsets {
 		if rs.Kind == rowset.File && s.state.root.file(s.state.id, rs.ID) == path {
-			return s.e.noteDamage(s.state, s.e.checkData(ctx, s.db, s.state, rs))
+			return rs
 		}
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 
 	"dorisgo/block"
@@ -166,9 +165,15 @@ func (c *copier) inTurn(ctx context.Context, work func() error) error {
 
 // file sends the live rows of a file.
 func (c *copier) file(ctx context.Context, s *storage.Snapshot, f storage.File) error {
-	file, err := os.Open(f.Path)
+	var file storage.OpenFile
+	err := c.inTurn(ctx, func() (err error) {
+		if file, err = s.OpenChecked(ctx, f.Path); err != nil {
+			return c.unreadable(ctx, s, f, err)
+		}
+		return nil
+	})
 	if err != nil {
-		return c.unreadable(ctx, s, f, err)
+		return err
 	}
 	defer file.Close()
 	r, err := parquet.Open(file, f.Bytes, f.Columns)

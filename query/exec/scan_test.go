@@ -2,6 +2,8 @@ package exec
 
 import (
 	"bytes"
+	"errors"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -105,6 +107,37 @@ func TestLiveRows(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("by address: %t: %d rows, want %d", f.Dead != nil, len(got), len(want))
+		}
+	}
+}
+
+// Parquet's own checksums leave out page headers and the footer.
+func TestScanNoticesAnyDamage(t *testing.T) {
+	for _, readBefore := range []bool{false, true} {
+		b := newBoxes(t, 1, 4)[0]
+		b.load(101, schema1, numbered(t, 0, 300))
+		scan := func() error { return b.Scan(t.Context(), b.picking(101), func(*block.Block) error { return nil }) }
+		s, err := b.engine.Snapshot(t.Context(), part, 101, b.version)
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := s.Files()[0].Path
+		if readBefore {
+			err = scan()
+		}
+		data, unread := os.ReadFile(path)
+		if err := errors.Join(err, unread, s.Close()); err != nil {
+			t.Fatal(err)
+		}
+		data[bytes.LastIndex(data, []byte("name"))] ^= 1
+		if err := os.WriteFile(path, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if place, _ := doriserr.PlaceOf(scan()); place.TabletID != 101 {
+			t.Errorf("read before: %t: the scan blames %v", readBefore, place)
+		}
+		if r := b.engine.Replicas()[0]; r.Hole == 0 {
+			t.Errorf("read before: %t: the replica is in service: %+v", readBefore, r)
 		}
 	}
 }

@@ -1,8 +1,11 @@
 package testcluster
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +19,7 @@ import (
 	"dorisgo/fe/dispatch"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
+	"dorisgo/storage"
 )
 
 // pinFiles pins table d.t through a frontend.
@@ -185,4 +189,28 @@ func TestPinnedFilesLeaveOutWhatIsNotVisible(t *testing.T) {
 	want(2, 3, 4)
 	r.runTo(jobEnd)
 	want(3, 3, 4)
+}
+
+func TestPinnedFilesAvoidADamagedReplica(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, Options{Frontends: 1, Backends: 3, TuneBackend: func(cfg *be.Config) { cfg.Storage.InlineLimitBytes = 1 << 10 }})
+	s := connect(t, c, 0)
+	created(s, "d", "id INT, n BIGINT", "DUPLICATE KEY(id) "+fmt.Sprintf(props, 1, 3, 5))
+	s.exec(`INSERT INTO t SELECT number, number FROM numbers("number" = "500")`)
+	files := c.pinFiles(t, 0)
+	want, f := c.pinnedValues(t, files), files.Files[0]
+	harmed := c.BEs[slices.IndexFunc(c.BEs, func(b *Backend) bool { return b.Node.ID == f.BackendID })]
+	paths, err := filepath.Glob(filepath.Join(harmed.Roots[0], "data", fmt.Sprint(f.TabletId), "*.parquet"))
+	must(t, err)
+	must(t, os.WriteFile(paths[0], make([]byte, f.Bytes), 0o600))
+
+	o, err := c.openPinned(t, files.Table.ID, f.BackendID, f.Name)
+	must(t, err)
+	defer o.Close()
+	if _, err := o.ReadAt(make([]byte, 4), 0); !errors.As(err, new(*storage.BehindError)) {
+		t.Errorf("reading the damaged file: %v", err)
+	}
+	if got := c.pinnedValues(t, c.pinFiles(t, 0)); len(got) != 500 || !slices.Equal(got, want) {
+		t.Errorf("the next load has %d rows, or other ones", len(got))
+	}
 }
