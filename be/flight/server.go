@@ -14,7 +14,6 @@ import (
 	"log/slog"
 	"net"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/flight"
@@ -29,6 +28,7 @@ import (
 
 	"dorisgo/block/arrow"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/query/exec"
 	"dorisgo/query/plan"
 	"dorisgo/query/scan"
@@ -36,8 +36,6 @@ import (
 )
 
 const (
-	// maxStreams is how many parts are sent at a time. Each takes a few megabytes.
-	maxStreams = 128
 	// maxTicket bounds a request in bytes. A tablet takes about 20 of a ticket.
 	maxTicket = 4 << 20
 	// idleTime is how long a connection stays open without a call.
@@ -64,7 +62,7 @@ type Server struct {
 // New returns a Server, which is started and stopped like any gRPC server.
 func New(cfg Config) *Server {
 	options := []grpc.ServerOption{
-		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxTicket), grpc.MaxConcurrentStreams(maxStreams),
+		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxTicket), grpc.MaxConcurrentStreams(scan.MaxSends),
 		grpc.StreamInterceptor(func(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 			return handle(srv, outside.Bounded{ServerStream: stream})
 		}),
@@ -76,14 +74,14 @@ func New(cfg Config) *Server {
 		options = append(options, grpc.Creds(credentials.NewTLS(cfg.TLS)))
 	}
 	s := &Server{grpc.NewServer(options...)}
-	flight.RegisterFlightServiceServer(s.Server, &service{cfg: cfg})
+	flight.RegisterFlightServiceServer(s.Server, &service{cfg: cfg, slots: share.New(scan.MaxSends)})
 	return s
 }
 
 type service struct {
 	flight.BaseFlightServer
-	cfg     Config
-	streams atomic.Int32
+	cfg   Config
+	slots *share.Slots
 }
 
 // Handshake lets everybody in. Drivers expect a token back and may use it in place of the
@@ -134,14 +132,10 @@ func (s *service) send(stream flight.FlightService_DoGetServer, handle []byte) (
 	if err != nil {
 		return err
 	}
-	defer s.streams.Add(-1)
-	if s.streams.Add(1) > maxStreams {
-		return doriserr.New(doriserr.ExceededLimit, "this backend is already serving %d scans, which is its limit: try again later", maxStreams)
-	}
 	if err := t.Check(s.cfg.Catalog(ctx), remoteHost(ctx)); err != nil {
 		return err
 	}
-	return t.Send(ctx, stream, func(ctx context.Context, w *arrow.Writer) error {
+	return t.Send(ctx, s.slots, stream, func(ctx context.Context, w *arrow.Writer) error {
 		return s.cfg.Exec.Scan(ctx, plan.Request(t.Query, s.cfg.Exec.Self), w.Write)
 	})
 }

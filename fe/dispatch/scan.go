@@ -9,6 +9,7 @@ import (
 	"dorisgo/block/arrow"
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
 	"dorisgo/query/scan"
@@ -39,7 +40,7 @@ func (d *Dispatcher) Split(ctx context.Context, r *Query, apart bool) (plans []*
 
 // Relay sends a client the rows of a scan's ticket. Until the first of them, it turns to other
 // replicas after a failure that they may not have.
-func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string, stream arrow.Stream) error {
+func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string, slots *share.Slots, stream arrow.Stream) error {
 	t, err := scan.Open(d.Self.ScanKeys(), handle, time.Now())
 	if err == nil {
 		err = d.Catalog.TryCatchUp(ctx)
@@ -50,7 +51,7 @@ func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string
 	if err != nil {
 		return err
 	}
-	return t.Send(ctx, stream, func(ctx context.Context, w *arrow.Writer) error { return d.readScan(ctx, t.Query, w.Write) })
+	return t.Send(ctx, slots, stream, func(ctx context.Context, w *arrow.Writer) error { return d.readScan(ctx, t.Query, w.Write) })
 }
 
 func (d *Dispatcher) readScan(ctx context.Context, request *bepb.QueryRequest, take func(*block.Block) error) error {

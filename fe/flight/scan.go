@@ -11,13 +11,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"dorisgo/doriserr"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 )
-
-// maxRelays is how many parts of scans pass a frontend at a time. Each takes a few megabytes.
-const maxRelays = 128
 
 // Parts implements result.Splitter.
 func (o *output) Parts(cols []result.Column, parts []result.Part) error {
@@ -98,10 +94,6 @@ func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 
 // relay sends a part of a scan, which any frontend may have planned.
 func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) error {
-	defer s.relays.Add(-1)
-	if s.relays.Add(1) > maxRelays {
-		return doriserr.New(doriserr.ExceededLimit, "this frontend is already relaying %d scans, which is its limit: try again later, or give the backends an arrow_flight_sql_port", maxRelays)
-	}
 	ctx := stream.Context()
 	who := callerOf(ctx)
 	if n := who.knownSession(); n != nil {
@@ -109,5 +101,5 @@ func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) e
 		ctx, done = n.local.Beside(ctx, "sending a part of a scan")
 		defer done()
 	}
-	return s.opt.Relay(ctx, handle, hostOf(who.remote.String()), stream)
+	return s.opt.Relay(ctx, handle, hostOf(who.remote.String()), s.relays, stream)
 }

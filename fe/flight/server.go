@@ -24,6 +24,8 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/internal/retry"
+	"dorisgo/internal/share"
+	"dorisgo/query/scan"
 	"dorisgo/rpc/outside"
 )
 
@@ -53,7 +55,7 @@ type Options struct {
 	// TLS, if set, lets clients encrypt. Sessions says whether they must.
 	TLS *tls.Config
 	// Relay sends the rows of a scan's ticket. RedirectPolicy is streamload_redirect_policy; nil is none.
-	Relay          func(ctx context.Context, ticket []byte, remoteHost string, to flight.DataStreamWriter) error
+	Relay          func(ctx context.Context, ticket []byte, remoteHost string, slots *share.Slots, to flight.DataStreamWriter) error
 	RedirectPolicy func() string
 	// Show lists what a user sees of the catalog.
 	Show    *show.Server
@@ -70,7 +72,7 @@ type Server struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	sent   atomic.Int64
-	relays atomic.Int32
+	relays *share.Slots
 
 	mu sync.Mutex
 	// sessions are by token, cursors by the handle in their ticket.
@@ -82,7 +84,7 @@ type Server struct {
 
 // New makes a server. Serve starts it, Stop ends it.
 func New(opt Options) *Server {
-	s := &Server{opt: opt, sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
+	s := &Server{opt: opt, relays: share.New(scan.MaxSends), sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(
 		grpc.Creds(newTransport(opt.TLS)), grpc.StatsHandler(links{s}), grpc.StreamInterceptor(s.intercept), grpc.WaitForHandlers(true),

@@ -23,6 +23,7 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
 	vars "dorisgo/fe/session"
+	"dorisgo/internal/share"
 	"dorisgo/value"
 )
 
@@ -262,7 +263,7 @@ func TestAStalledSenderLosesItsCall(t *testing.T) {
 
 func TestKillEndsARelay(t *testing.T) {
 	withRig(t, func(r *rig) {
-		r.opt.Relay = func(ctx context.Context, _ []byte, _ string, _ flight.DataStreamWriter) error {
+		r.opt.Relay = func(ctx context.Context, _ []byte, _ string, _ *share.Slots, _ flight.DataStreamWriter) error {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()

@@ -15,6 +15,7 @@
 //     (TestWhoGetsNothing).
 //   - A download that fails midway is shorter than its Content-Length (TestAFailingStore).
 //   - Downloads are bounded in number, memory and time, and hold up no stop (TestSlowReaders).
+//   - No user takes all downloads (TestOneUserLeavesRoomForOthers).
 //
 // Start with path.go, which names objects, and key.go, which says who may read them. server.go
 // handles a request, and access.go has what engines are told.

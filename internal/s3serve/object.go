@@ -19,7 +19,7 @@ import (
 
 const (
 	// maxDownloads is how many objects a node sends at the same time, each through a buffer of
-	// pieceBytes. One more waits for slotWait.
+	// pieceBytes. One that is beyond its user's share of them waits for slotWait.
 	maxDownloads = 1024
 	pieceBytes   = 256 << 10
 	slotWait     = 5 * time.Second
@@ -42,18 +42,19 @@ func etag(p Path) string {
 	return fmt.Sprintf(`"%x-1"`, sum[:16])
 }
 
-func (s *Server) serveObject(w http.ResponseWriter, r *http.Request, p Path) (cut bool, no *refusal) {
+func (s *Server) serveObject(w http.ResponseWriter, r *http.Request, user string, p Path) (cut bool, no *refusal) {
 	ctx, cancel := context.WithTimeout(r.Context(), maxDownloadTime)
 	defer cancel()
 	defer context.AfterFunc(s.stopped, cancel)()
-	select {
-	case s.downloads <- struct{}{}:
-		defer func() { <-s.downloads }()
-	case <-time.After(slotWait):
-		return false, slowDown.because("This node is already sending %d objects. Try again, or read with fewer tasks.", cap(s.downloads))
-	case <-ctx.Done():
-		return false, s.failure(ctx, p, ctx.Err())
+	wait, stop := context.WithTimeout(ctx, slotWait)
+	defer stop()
+	if !s.downloads.Take(wait, user) {
+		if ctx.Err() != nil {
+			return false, s.failure(ctx, p, ctx.Err())
+		}
+		return false, slowDown.because("User %q has no share left of the %d downloads that this node serves at a time. Try again, or read with fewer tasks.", user, maxDownloads)
 	}
+	defer s.downloads.Give(user)
 	o, err := s.o.Store.Open(ctx, p)
 	if err != nil {
 		return false, s.failure(ctx, p, err)

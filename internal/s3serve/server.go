@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dorisgo/internal/metric"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -55,8 +56,8 @@ type Options struct {
 // Server answers the requests for /dorisgo and the paths below it. It is a prometheus.Collector.
 type Server struct {
 	o Options
-	// downloads has an element for each one under way.
-	downloads chan struct{}
+	// downloads are shared among users.
+	downloads *share.Slots
 	stopped   context.Context //nolint:containedctx // ends stopGrace after Stop
 	stop      context.CancelFunc
 
@@ -65,7 +66,7 @@ type Server struct {
 
 // New makes a server.
 func New(o Options) *Server {
-	s := &Server{o: o, downloads: make(chan struct{}, maxDownloads), requests: requests.CounterVec(), sentBytes: sentBytes.CounterVec()}
+	s := &Server{o: o, downloads: share.New(maxDownloads), requests: requests.CounterVec(), sentBytes: sentBytes.CounterVec()}
 	s.stopped, s.stop = context.WithCancel(context.Background())
 	s.requests.WithLabelValues(resultOK)
 	s.sentBytes.WithLabelValues()
@@ -116,15 +117,15 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) (cut bool, no *re
 	if err != nil {
 		return false, invalidRequest.because("The query of the URL cannot be read: %v.", err)
 	}
-	table, no := s.admit(r, query)
+	c, no := s.admit(r, query)
 	if no != nil {
 		return false, no
 	}
 	key := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/"+Bucket), "/")
 	if key == "" {
-		return false, serveBucket(w, r, query, table)
+		return false, serveBucket(w, r, query, c.table)
 	}
-	if no := checkTable(key, table); no != nil {
+	if no := checkTable(key, c.table); no != nil {
 		return false, no
 	}
 	for name := range query {
@@ -136,7 +137,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) (cut bool, no *re
 	if !ok {
 		return false, noSuchKey.because("No object has such a key. The table's manifests name its files.")
 	}
-	return s.serveObject(w, r, p)
+	return s.serveObject(w, r, c.user, p)
 }
 
 // checkTable refuses a key, or a prefix of keys, that is not the table's.
@@ -148,28 +149,28 @@ func checkTable(key string, table int64) *refusal {
 	return nil
 }
 
-// admit returns the table that a request may read.
-func (s *Server) admit(r *http.Request, query url.Values) (table int64, no *refusal) {
+// admit returns who makes a request, and the table that it may read.
+func (s *Server) admit(r *http.Request, query url.Values) (c claim, no *refusal) {
 	sig, no := parseSignature(r, query)
 	if no != nil {
-		return 0, no
+		return c, no
 	}
 	now := time.Now()
 	if no := sig.checkTime(now); no != nil {
-		return 0, no
+		return c, no
 	}
 	c, ok := parseClaim(sig.keyID)
 	if !ok {
-		return 0, invalidKey.because("The access key was not issued by dorisgo. Let the engine use the key that comes with the table from the catalog (vended credentials).")
+		return c, invalidKey.because("The access key was not issued by dorisgo. Let the engine use the key that comes with the table from the catalog (vended credentials).")
 	}
 	if now.Unix() >= c.until {
-		return 0, expiredToken.because("The key expired at %s. Load the table again.", time.Unix(c.until, 0).UTC().Format(time.RFC3339))
+		return c, expiredToken.because("The key expired at %s. Load the table again.", time.Unix(c.until, 0).UTC().Format(time.RFC3339))
 	}
 	// This node may be behind the frontend that made the key.
 	if no = s.check(r, sig, c); no != nil && s.o.Catalog.CatchUp(r.Context()) == nil {
 		no = s.check(r, sig, c)
 	}
-	return c.table, no
+	return c, no
 }
 
 // check compares a request with the catalog. A user who does not exist looks like a wrong secret.

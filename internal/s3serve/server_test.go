@@ -24,6 +24,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -371,7 +372,7 @@ func TestSlowReaders(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig()
-				r.downloads = make(chan struct{}, 1)
+				r.downloads = share.New(1)
 				server, transport := r.listen(t)
 				res, err := transport.RoundTrip(r.request("GET", large))
 				if err != nil {
@@ -406,6 +407,30 @@ func TestSlowReaders(t *testing.T) {
 		r.Stop()
 		if err := server.Shutdown(ctx); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+func TestOneUserLeavesRoomForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig()
+		r.users["ann"] = &meta.User{Name: "ann", Roles: []string{"analyst"}}
+		r.store = func(ctx context.Context, p Path) (Object, error) {
+			if p.Key() == large {
+				<-t.Context().Done()
+			}
+			return openSample(ctx, p)
+		}
+		for range maxDownloads {
+			go r.answer(r.request("HEAD", large))
+		}
+		synctest.Wait()
+		if w, code := r.answer(r.request("GET", small)); code != "SlowDown" || w.Header().Get("Retry-After") == "" {
+			t.Errorf("the same user: %d %s", w.Code, w.Body)
+		}
+		r.key = r.NewKey(Grant{User: r.users["ann"], Table: 7, Until: time.Now().Add(time.Hour)})
+		if w, _ := r.answer(r.request("GET", small)); w.Code != 200 {
+			t.Errorf("another user: %d %s", w.Code, w.Body)
 		}
 	})
 }

@@ -11,7 +11,6 @@ package scan
 
 import (
 	"bytes"
-	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
@@ -20,7 +19,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"dorisgo/block/arrow"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -125,54 +123,4 @@ func (t *Ticket) Check(c Catalog, remoteHost string) error {
 		}
 	}
 	return nil
-}
-
-// Send calls read to write the ticket's rows to a client, within the time that its query had.
-func (t *Ticket) Send(ctx context.Context, stream arrow.Stream, read func(context.Context, *arrow.Writer) error) error {
-	deadline := time.UnixMilli(t.DeadlineMs)
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	fields := make([]arrow.Field, len(t.Columns))
-	for i, c := range t.Columns {
-		column := schema.FromPB([]*bepb.ColumnDesc{c.Desc})[0]
-		fields[i] = arrow.Field{Name: column.Name, Type: column.Type, NotNull: !column.Nullable, Schema: c.Db, Table: c.Table}
-	}
-	w := arrow.NewWriter(bounded{ctx, stream}, fields)
-	err := read(ctx, w)
-	if err == nil {
-		err = w.Close()
-	}
-	switch {
-	case err == nil:
-		return nil
-	case !time.Now().Before(deadline):
-		return doriserr.New(doriserr.Timeout, "query timeout: see query_timeout, which applies to all parts of a scan together")
-	case doriserr.Is(err, doriserr.VersionGone):
-		return doriserr.Wrap(doriserr.VersionGone, err, "the rows were merged with newer ones: run the query again, and begin to read all of its parts within five minutes")
-	default:
-		return err
-	}
-}
-
-// bounded is a stream that stops waiting for its client when a context ends. gRPC has no such
-// bound on a server, and the scan keeps its tablets pinned meanwhile.
-type bounded struct {
-	ctx    context.Context
-	stream arrow.Stream
-}
-
-// Send implements arrow.Stream. A message that is given up waits until the call has ended, which
-// follows from the error.
-func (b bounded) Send(m *arrow.Message) error {
-	if err := context.Cause(b.ctx); err != nil {
-		return err
-	}
-	sent, own := make(chan error, 1), &arrow.Message{DataHeader: bytes.Clone(m.DataHeader), DataBody: m.DataBody}
-	go func() { sent <- b.stream.Send(own) }()
-	select {
-	case err := <-sent:
-		return err
-	case <-b.ctx.Done():
-		return context.Cause(b.ctx)
-	}
 }

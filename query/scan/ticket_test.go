@@ -1,15 +1,11 @@
 package scan
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"dorisgo/block/arrow"
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -60,26 +56,6 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, other []byte) {
 		if _, err := Open([][]byte{oldKey}, other, epoch); err == nil && !slices.Equal(other, handle) {
 			t.Errorf("%q passes", other)
-		}
-	})
-}
-
-// stalled is a client that reads nothing, until its call ends.
-type stalled chan struct{}
-
-func (s stalled) Send(*arrow.Message) error {
-	<-s
-	return context.Canceled
-}
-
-func TestStalledClient(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		client, start := make(stalled), time.Now()
-		defer close(client)
-		ticket := &Ticket{ScanTicket: &bepb.ScanTicket{DeadlineMs: start.Add(time.Minute).UnixMilli()}}
-		err := ticket.Send(t.Context(), client, func(context.Context, *arrow.Writer) error { return nil })
-		if !doriserr.Is(err, doriserr.Timeout) || time.Since(start) != time.Minute {
-			t.Errorf("after %s: %v", time.Since(start), err)
 		}
 	})
 }

@@ -1,0 +1,66 @@
+package share
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func takeAll(s *Slots, owner string) (n int) {
+	for s.TryTake(owner) {
+		n++
+	}
+	return n
+}
+
+func TestShares(t *testing.T) {
+	s, owners := New(128), []string{"a", "b", "c", "d", "e"}
+	var got []int
+	for _, owner := range owners {
+		got = append(got, takeAll(s, owner))
+	}
+	if want := []int{96, 24, 6, 2, 0}; !slices.Equal(got, want) || s.Refusals() != 5 {
+		t.Errorf("got %v and %d refusals, want %v and 5", got, s.Refusals(), want)
+	}
+	for i, owner := range owners {
+		for range got[i] {
+			s.Give(owner)
+		}
+	}
+	if len(s.held) != 0 || takeAll(s, "e") != 96 {
+		t.Errorf("after all were given back: %v", s.held)
+	}
+}
+
+func TestWaiters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(4)
+		takeAll(s, "a")
+		takeAll(s, "b")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		served := make(chan string, 3)
+		for _, name := range []string{"a1", "c1", "a2"} {
+			go func() {
+				if s.Take(ctx, name[:1]) {
+					served <- name
+				}
+			}()
+			synctest.Wait()
+		}
+		// The first slot would be more than the share of a.
+		for _, step := range [][2]string{{"b", "c1"}, {"a", "a1"}} {
+			s.Give(step[0])
+			if got := <-served; got != step[1] {
+				t.Errorf("a slot of %s went to %s, want %s", step[0], got, step[1])
+			}
+		}
+		<-ctx.Done()
+		synctest.Wait()
+		if s.Give("a"); len(served) > 0 || s.free != 1 {
+			t.Errorf("a waiter that had left was served: %d slots are free", s.free)
+		}
+	})
+}
