@@ -18,6 +18,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow/flight"
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
+	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
@@ -38,6 +40,8 @@ import (
 const (
 	// maxTicket bounds a request in bytes. A tablet takes about 20 of a ticket.
 	maxTicket = 4 << 20
+	// maxArriving bounds the unfinished requests of all connections, in bytes. Anybody may send them.
+	maxArriving = 64 << 20
 	// idleTime is how long a connection stays open without a call.
 	idleTime = 5 * time.Minute
 )
@@ -56,27 +60,37 @@ type Config struct {
 
 // Server is a backend's Flight service.
 type Server struct {
-	*grpc.Server
+	*outside.Server
 }
 
 // New returns a Server, which is started and stopped like any gRPC server.
 func New(cfg Config) *Server {
 	options := []grpc.ServerOption{
-		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxTicket), grpc.MaxConcurrentStreams(scan.MaxSends),
-		grpc.StreamInterceptor(func(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-			return handle(srv, outside.Bounded{ServerStream: stream})
-		}),
-		grpc.ConnectionTimeout(10 * time.Second), grpc.WriteBufferSize(256 << 10),
+		grpc.MaxConcurrentStreams(scan.MaxSends),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTime, Time: time.Minute}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 	}
 	if cfg.TLS != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(cfg.TLS)))
 	}
-	s := &Server{grpc.NewServer(options...)}
-	flight.RegisterFlightServiceServer(s.Server, &service{cfg: cfg, slots: share.New(scan.MaxSends)})
+	s := &Server{outside.NewServer(budget{semaphore.NewWeighted(maxArriving)}, maxTicket, options...)}
+	s.RegisterService(&pb.FlightService_ServiceDesc, &service{cfg: cfg, slots: share.New(scan.MaxSends)})
 	return s
 }
+
+// budget implements outside.Budget.
+type budget struct{ bytes *semaphore.Weighted }
+
+// Take implements outside.Budget.
+func (b budget) Take(n int) error {
+	if !b.bytes.TryAcquire(int64(n)) {
+		return status.Errorf(codes.ResourceExhausted, "this backend is already receiving %d MiB of requests, which is its limit: try again later", maxArriving>>20)
+	}
+	return nil
+}
+
+// Give implements outside.Budget.
+func (b budget) Give(n int) { b.bytes.Release(int64(n)) }
 
 type service struct {
 	flight.BaseFlightServer

@@ -16,6 +16,7 @@
 //
 // Invariants:
 //   - No message is read before its sender is known (TestFlightLogins).
+//   - A message counts against the statements' budget as it arrives (TestUnfinishedMessagesCount).
 //   - A result that nobody reads holds up the next statement of its session for seconds at
 //     most, and its memory is part of the statements' budget (TestUnreadResults).
 //   - A statement never joins the transaction of another client with the same token

@@ -34,11 +34,9 @@ const (
 	maxMessageBytes = 64 << 20
 	// freeBytes is the size of messages that the budget does not count: with it used up, results
 	// must still be read and sessions closed.
-	freeBytes      = 16 << 10
-	maxHeaderBytes = 32 << 10
+	freeBytes = 16 << 10
 	// maxCalls is for one connection; further ones wait in the client.
-	maxCalls       = 256
-	connectTimeout = 10 * time.Second
+	maxCalls = 256
 	// pingAfter is the silence after which a client has to show that it is still there.
 	pingAfter = 2 * time.Minute
 	// stopGrace is how long Stop waits for a client to come for its result.
@@ -66,7 +64,7 @@ type Options struct {
 // Server serves Arrow Flight SQL. It is safe for concurrent use.
 type Server struct {
 	opt  Options
-	grpc *grpc.Server
+	grpc *outside.Server
 	// ctx is the parent of every session's, and wg has the goroutines of sessions and statements.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -86,14 +84,12 @@ type Server struct {
 func New(opt Options) *Server {
 	s := &Server{opt: opt, relays: share.New(scan.MaxSends), sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.grpc = grpc.NewServer(
-		grpc.Creds(newTransport(opt.TLS)), grpc.StatsHandler(links{s}), grpc.StreamInterceptor(s.intercept), grpc.WaitForHandlers(true),
-		grpc.MaxRecvMsgSize(maxMessageBytes), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.MaxConcurrentStreams(maxCalls),
-		grpc.ConnectionTimeout(connectTimeout), grpc.WriteBufferSize(256<<10),
+	s.grpc = outside.NewServer(opt.Sessions.Budget(), maxMessageBytes,
+		grpc.Creds(newTransport(opt.TLS)), grpc.StatsHandler(links{s}), grpc.ChainStreamInterceptor(s.intercept), grpc.MaxConcurrentStreams(maxCalls),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: time.Minute}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
 	)
-	s.grpc.RegisterService(onlyStreams(pb.FlightService_ServiceDesc), &service{flightsql.NewFlightServer(newCommands(s)), s})
+	s.grpc.RegisterService(&pb.FlightService_ServiceDesc, &service{flightsql.NewFlightServer(newCommands(s)), s})
 	return s
 }
 
@@ -109,23 +105,6 @@ type commands struct {
 	srv *Server
 	// info has the ids that GetSqlInfo reports.
 	info []uint32
-}
-
-// onlyStreams declares unary methods as streams, which is the same on the wire. gRPC would read
-// their requests before an interceptor could refuse the caller.
-func onlyStreams(d grpc.ServiceDesc) *grpc.ServiceDesc {
-	d.Streams = slices.Clone(d.Streams)
-	for _, m := range d.Methods {
-		d.Streams = append(d.Streams, grpc.StreamDesc{StreamName: m.MethodName, ServerStreams: true, Handler: func(srv any, stream grpc.ServerStream) error {
-			reply, err := m.Handler(srv, stream.Context(), stream.RecvMsg, nil)
-			if err != nil {
-				return err
-			}
-			return stream.SendMsg(reply)
-		}})
-	}
-	d.Methods = nil
-	return &d
 }
 
 // intercept surrounds every call.
@@ -163,7 +142,7 @@ func (c *call) Context() context.Context { return c.ctx }
 // RecvMsg implements grpc.ServerStream.
 func (c *call) RecvMsg(m any) error {
 	c.release()
-	if err := (outside.Bounded{ServerStream: c.ServerStream}).RecvMsg(m); err != nil {
+	if err := c.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
 	size := proto.Size(m.(proto.Message))

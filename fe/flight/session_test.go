@@ -15,7 +15,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/flight"
 	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
@@ -237,29 +236,13 @@ func TestAStalledReaderLosesItsResult(t *testing.T) {
 	})
 }
 
-// silent is the stream of a client that says nothing until its call ends.
+// silent is the stream of a client that says nothing.
 type silent struct {
 	flight.FlightService_DoGetServer
 	ctx context.Context
 }
 
 func (s silent) Context() context.Context { return s.ctx }
-
-func (s silent) RecvMsg(any) error {
-	<-s.ctx.Done()
-	return s.ctx.Err()
-}
-
-func TestAStalledSenderLosesItsCall(t *testing.T) {
-	withRig(t, func(r *rig) {
-		ctx, cancel := context.WithTimeout(r.t.Context(), time.Hour)
-		defer cancel()
-		c := &call{ServerStream: silent{ctx: ctx}, ctx: ctx, srv: r.Server}
-		if err := toStatus(c.RecvMsg(&flight.FlightData{})); status.Code(err) != codes.DeadlineExceeded || ctx.Err() != nil {
-			t.Errorf("got %v, and the call has %v", err, ctx.Err())
-		}
-	})
-}
 
 func TestKillEndsARelay(t *testing.T) {
 	withRig(t, func(r *rig) {

@@ -1,5 +1,5 @@
 // Package outside deals with gRPC clients that are not nodes of the cluster: those of Arrow
-// Flight. They know only gRPC's own codes for errors, and may stall.
+// Flight. They know only gRPC's own codes for errors, and may stall or send too much.
 package outside
 
 import (
