@@ -173,7 +173,6 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: port(n.cfg.HTTPS),
 			Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
-		o.S3, o.BackendRoutes = n.s3.server, n.backendRoutes
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.
 		needsCert := c.RequireTLS.Get() && c.ForceCert.Get()
 		if c.WebPage.Get() && !needsCert {
@@ -195,6 +194,9 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 			closed = "enable_iceberg_catalog is false"
 		} else if needsCert {
 			closed = onlyByCert
+		}
+		if closed == "" { // otherwise the keys from before a restart would still read files here
+			o.S3, o.BackendRoutes = n.s3.server, n.backendRoutes
 		}
 		var s *fehttp.Server
 		o.Iceberg = n.startIceberg(closed, func(r *http.Request, g s3serve.Grant) (s3serve.Access, error) { return s.S3Access(r, g) })

@@ -352,11 +352,13 @@ func TestTicketsNeedAnUpgradedCluster(t *testing.T) {
 	}
 }
 
-func TestOperatorsTurnOffSQLOverHTTPAndTickets(t *testing.T) {
+func TestOperatorsTurnOffPartsOfHTTP(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t, "enable_sql_over_http=false")
+	a := startAlone(t, "enable_sql_over_http=false", "enable_iceberg_catalog=false")
 	k := newConnector(t, &cluster{mysql: a.mysql, feHTTP: a.feHTTP}, "db")
 	k.matches(k.send(http.MethodPost, queryAPI+"db", stmtBody("SELECT 1")), `"code":1,.*enable_sql_over_http is false`)
+	k.matches(k.send(http.MethodGet, "/iceberg/v1/namespaces", ""), "enable_iceberg_catalog is false")
+	k.matches(k.send(http.MethodGet, "/dorisgo/7/be1/a.parquet", ""), "Not Found") // whatever key was issued before
 	k.matches(k.location("/api/db/t/_stream_load"), "@")
 	k.run("ADMIN SET FRONTEND CONFIG ('enable_redirect_ticket' = 'false')")
 	k.matches(k.location("/api/db/t/_stream_load"), `^http://127\.0\.0\.1:`)
