@@ -10,10 +10,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"dorisgo/internal/route"
 )
 
 // Times in which a node that works answers at least something.
@@ -68,7 +69,7 @@ func New(o Options) (*Client, error) {
 	}
 	c := &Client{o: o}
 	for _, e := range o.Endpoints {
-		u, err := ParseEndpoint(e)
+		u, err := route.ParseEndpoint(e)
 		if err != nil {
 			return nil, err
 		}
@@ -90,22 +91,6 @@ func New(o Options) (*Client, error) {
 	}
 	c.http = &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return c, nil
-}
-
-// ParseEndpoint reads the HTTP address of a frontend: host:port or a URL.
-func ParseEndpoint(text string) (*url.URL, error) {
-	s := strings.TrimSpace(text)
-	if !strings.Contains(s, "://") {
-		s = "http://" + s
-	}
-	u, err := url.Parse(s)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" || strings.Trim(u.Path, "/") != "" {
-		return nil, fmt.Errorf("the URL %q is not of the form http://host:port", text)
-	}
-	if u.User != nil {
-		return nil, errors.New("a URL contains a login: use the flags for user and password instead")
-	}
-	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }
 
 // Close ends idle connections.

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dorisgo/client"
-	"dorisgo/client/streamload"
 	"dorisgo/cmd/dorisgo/engines"
 	"dorisgo/cmd/dorisgo/output"
+	"dorisgo/internal/route"
 )
 
 func connectCommand() *cobra.Command {
@@ -54,7 +54,7 @@ func findCatalog(ctx context.Context, l *login, url string) (engines.Catalog, er
 	}
 	catalog := engines.Catalog{User: all[0].User, Password: all[0].Password}
 	if url != "" {
-		u, err := streamload.ParseEndpoint(strings.TrimSuffix(strings.TrimSuffix(url, "/"), "/iceberg"))
+		u, err := route.ParseEndpoint(strings.TrimSuffix(strings.TrimSuffix(url, "/"), "/iceberg"))
 		if err != nil {
 			return catalog, usageError{err}
 		}
