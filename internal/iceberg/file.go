@@ -83,11 +83,12 @@ func singleValue(t value.Type, b []byte, side float64) []byte {
 	case t.Kind == value.Boolean && len(b) == 1:
 		return b
 	case t.Kind == value.Decimal && len(b) == 16:
-		return shortest(b)
+		return decimalBound(t, b)
 	case t.Kind == value.Boolean || len(b) != 4 && len(b) != 8:
 		return nil
 	case t.Kind == value.Decimal:
-		return shortest(binary.BigEndian.AppendUint64(nil, uint64(integer(b))))
+		n, be := integer(b), binary.BigEndian
+		return decimalBound(t, be.AppendUint64(be.AppendUint64(nil, uint64(n>>63)), uint64(n)))
 	case len(b) > max(t.Width(), 4):
 		return nil
 	case !isFloat(t):
@@ -121,9 +122,11 @@ func float(b []byte) float64 {
 	return math.Float64frombits(binary.LittleEndian.Uint64(b))
 }
 
-// shortest drops the bytes of a big-endian number that only repeat its sign.
-func shortest(b []byte) []byte {
-	for len(b) > 1 && b[0] == byte(int8(b[1])>>7) {
+// decimalBound drops the bytes of a big-endian number that only repeat its sign, as the specification
+// asks. Types of more than 18 digits keep all 16: DuckDB before 1.5.2 takes a short bound for
+// the high half of theirs, and skips files that match.
+func decimalBound(t value.Type, b []byte) []byte {
+	for t.Precision <= 18 && len(b) > 1 && b[0] == byte(int8(b[1])>>7) {
 		b = b[1:]
 	}
 	return b

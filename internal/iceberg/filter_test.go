@@ -28,6 +28,7 @@ var domains = []domain{
 	{value.Type{Kind: value.Float}, []any{float32(-1e30), float32(-0.1), float32(0), float32(0.1), float32(0.7)}, nil},
 	{value.Type{Kind: value.Double}, []any{-1e300, -5e-324, 0.0, 0.1, 1e300}, nil},
 	{value.Type{Kind: value.Decimal, Precision: 9, Scale: 2}, []any{int32(-12900), int32(-128), int32(0), int32(127), int32(128)}, []any{-129, "-1.28", "0E-2", 1.27, "1.280"}},
+	{value.Type{Kind: value.Decimal, Precision: 38, Scale: 1}, []any{int64(-129), int64(0), int64(128)}, []any{"-12.9", 0, 12.8}},
 	{value.Type{Kind: value.Date}, []any{int32(-719528), int32(-1), int32(0), int32(1)}, []any{"0000-01-01", "1969-12-31", 0, "1970-01-02"}},
 	{value.Type{Kind: value.DateTime}, []any{int64(-1), int64(0), int64(1), int64(1e6)}, []any{"1969-12-31T23:59:59.999999", "1970-01-01T00:00:00+00:00", 1, "1970-01-01T00:00:01"}},
 	{value.Type{Kind: value.String}, []any{"", "a", "ab", "b", prose, prose + "a", prose + "b", "ê", "\uffff", "🙂"}, nil},

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -160,6 +162,19 @@ func TestSameBytes(t *testing.T) {
 	}
 }
 
+// A reader may have one manifest from an older list in its cache, and take another from a newer one.
+func TestListsAgreeOnSequenceNumbers(t *testing.T) {
+	s, files := sample()
+	var found []string
+	for _, sequence := range []int64{5, 9} {
+		all := avroFiles(t, &Snapshot{ID: sequence, Sequence: sequence, Schema: s}, files)
+		found = append(found, regexp.MustCompile(`sequence_number:\d+`).FindAllString(describeAvro(t, all[len(all)-1]), -1)...)
+	}
+	if len(found) != 8 || len(slices.Compact(slices.Clone(found))) != 1 {
+		t.Errorf("the lists have %q", found)
+	}
+}
+
 func TestBounds(t *testing.T) {
 	text := func(s string) string { return hex.EncodeToString([]byte(s)) }
 	wide := func(fill, last string) string { return strings.Repeat(fill, 16-len(last)) + last }
@@ -191,6 +206,10 @@ func TestBounds(t *testing.T) {
 		if got := fmt.Sprintf("%x %x", m.lower, m.upper); got != tc.want {
 			t.Errorf("%v: got %s", tc, got)
 		}
+	}
+	m := metricsOf(value.Type{Kind: value.Decimal, Precision: 19}, stats(1, 0, wide("\xff", "\xfe"), int64(5)))
+	if string(m.lower) != wide("\xff", "\xfe") || string(m.upper) != wide("\x00", "\x05") {
+		t.Errorf("a decimal of 19 digits has the bounds %x and %x", m.lower, m.upper)
 	}
 	for _, nans := range []*int64{nil, new(int64(1))} {
 		c := stats(1, 0, 1.0, 2.0)

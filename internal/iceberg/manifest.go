@@ -31,6 +31,9 @@ const (
 	statusAdded = 1
 	// The content of a file, and of the manifest that lists it.
 	contentData, contentDeletes = 0, 1
+	// fileSequence is the sequence number of all files in all snapshots. PyIceberg caches it with
+	// each manifest, and would ignore cached deletes that seem older than their data.
+	fileSequence = 1
 	// filePathID is the field of a position delete that names the data file.
 	filePathID = 2147483546
 )
@@ -77,8 +80,8 @@ type (
 	}
 )
 
-// Manifest lists data files, or their delete files. It inherits the id and the sequence number
-// of the snapshot that lists it, so many snapshots can share it.
+// Manifest lists data files, or their delete files. It inherits the id of the snapshot that
+// lists it, so many snapshots can share it.
 type Manifest struct {
 	// Path is for the caller to set.
 	Path string
@@ -133,7 +136,7 @@ func (s *Snapshot) WriteList(manifests []Manifest) ([]byte, error) {
 	list := make([]manifestFile, len(manifests))
 	for i, m := range manifests {
 		list[i] = manifestFile{
-			Path: m.Path, Length: m.length, Content: m.content, Sequence: s.Sequence, MinSequence: s.Sequence, Snapshot: s.ID,
+			Path: m.Path, Length: m.length, Content: m.content, Sequence: fileSequence, MinSequence: fileSequence, Snapshot: s.ID,
 			AddedFiles: m.files, AddedRows: m.rows, Partitions: []struct{}{},
 		}
 	}

@@ -62,7 +62,7 @@ func (t *Table) Metadata() ([]byte, error) {
 	}
 	current, none := t.Snapshots[len(t.Snapshots)-1], []object{}
 	return json.Marshal(object{
-		"format-version": 2, "table-uuid": t.UUID, "location": t.Location, "properties": t.properties(),
+		"format-version": 2, "table-uuid": t.UUID, "location": t.Location, "properties": t.properties(current.Schema),
 		"last-sequence-number": sequence, "last-updated-ms": updated, "last-column-id": lastColumn,
 		"schemas": schemas, "current-schema-id": current.Schema.ID,
 		"partition-specs": []object{{"spec-id": 0, "fields": none}}, "default-spec-id": 0, "last-partition-id": 999,
@@ -74,13 +74,18 @@ func (t *Table) Metadata() ([]byte, error) {
 	})
 }
 
-func (t *Table) properties() map[string]string {
+func (t *Table) properties(s *Schema) map[string]string {
 	p := map[string]string{
 		"write.format.default": "parquet",
 		// Iceberg's vectorized reader for Spark has only recently gained the encodings of Parquet 2.
 		"read.parquet.vectorization.enabled": "false",
 		// Procedures that delete files refuse to start.
 		"gc.enabled": "false",
+	}
+	for _, f := range s.Fields {
+		if isFloat(f.Type) { // or Spark answers min() with the bound, which is -0 where the least value is 0
+			p["write.metadata.metrics.column."+f.Name] = "counts"
+		}
 	}
 	if t.Comment != "" {
 		p["comment"] = t.Comment
