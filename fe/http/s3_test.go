@@ -28,6 +28,7 @@ func TestS3Access(t *testing.T) {
 		{"directly", "http://fe1:8030", "", "Apache Iceberg 1.10.0 (commit a)", plain, "7/=http://fe1:8030 7/be1/=http://be1:8040 7/be2/=http://[fd00::2]:8040"},
 		{"by TLS", "https://fe1", "", "", plain, "7/=https://fe1 7/be1/=https://be1:8040 7/be2/=https://[fd00::2]:8040"},
 		{"a client that takes one credential", "http://fe1:8030", "", "Apache Iceberg 1.9.2 (commit a)", plain, relayed},
+		{"1.9.0, which does not know its version", "http://fe1:8030", "", "Apache Iceberg unspecified (commit 7dbafb4)", plain, relayed},
 		{"proxy", "http://fe1:8030", "proxy", "", plain, relayed},
 		{"a standalone", "http://fe1:8030", "", "", map[int64]Route{1: {Endpoint: be1}}, relayed},
 		{"one public address", "http://fe1:8030", "public", "", map[int64]Route{1: {Endpoint: be1, Public: balancer}, 2: {Endpoint: be2}}, "7/=http://fe1:8030 7/be1/=http://203.0.113.7:80"},

@@ -83,6 +83,9 @@ func (c *Catalog) access(q *call, table int64, backends []int64, renewBy time.Ti
 // offerRefresh says where to get the next key, relative to the catalog's uri. The address names
 // the table by its id too, since a running query must outlive RENAME and REPLACE.
 func offerRefresh(q *call, a s3serve.Access, table int64, moment uint64) {
+	if s3serve.CannotRefresh(q.Request) {
+		return
+	}
 	setProperty(a, refreshProperty, fmt.Sprintf("v1/namespaces/%s/tables/%s/credentials?table-id=%d&moment=%d",
 		url.PathEscape(q.PathValue("namespace")), url.PathEscape(q.PathValue("table")), table, moment))
 }

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// backdate is how far a snapshot's timestamp is set back. DuckDB reads a table as of the
-	// start of its transaction, and fails if the only snapshot is younger.
+	// backdate is how far a snapshot's timestamp lies before the request that made it. DuckDB reads
+	// a table as of the start of its transaction, and fails if the only snapshot is younger.
 	backdate = 10 * time.Second
 	// maxEarlier is how many older snapshots the metadata lists. An engine that refreshes a table in
 	// the middle of planning must still find the one that it began with.
@@ -85,6 +85,7 @@ func (c *Catalog) currentID(table int64) (id int64) {
 // current pins the present files of a table for a user, and returns their snapshot. Backends are
 // asked each time, so that no files of a dead or restarted one are offered.
 func (c *Catalog) current(q *call, table int64) (*snapshot, pin, error) {
+	asked := time.Now() // backends may take long to write files
 	files, err := c.cfg.Files.PinFiles(q.Context(), q.user.Name, table)
 	if err != nil {
 		return nil, pin{}, err
@@ -105,7 +106,7 @@ func (c *Catalog) current(q *call, table int64) (*snapshot, pin, error) {
 			return s, nil
 		}
 		s := c.newSnapshot(files, schema, runs)
-		s.digest = sum
+		s.digest, s.TimestampMs = sum, asked.Add(-backdate).UnixMilli()
 		if err := s.describe(files.Table, c.shelf.readable(table)); err != nil {
 			return nil, fmt.Errorf("cannot describe table %s: %w", files.Table.Name, err)
 		}
@@ -126,7 +127,7 @@ func (c *Catalog) newSnapshot(files *dispatch.TableFiles, schema *iceberg.Schema
 	s := &snapshot{table: dir.Table, stem: newStem()}
 	s.location = dir.String() + s.stem + ".metadata.json"
 	s.Snapshot = iceberg.Snapshot{
-		ID: snapshotID(files.Table, files.Versions), Sequence: int64(files.Moment), TimestampMs: time.Now().Add(-backdate).UnixMilli(),
+		ID: snapshotID(files.Table, files.Versions), Sequence: int64(files.Moment),
 		ManifestList: dir.String() + s.stem + ".avro", Schema: schema,
 	}
 	known := map[digest]*part{}

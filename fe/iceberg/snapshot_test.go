@@ -133,6 +133,17 @@ func TestEarlierSnapshots(t *testing.T) {
 	})
 }
 
+// DuckDB refuses a snapshot that is younger than its transaction, or reads an earlier one.
+func TestSnapshotIsOlderThanItsRequest(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		w.pinDelay = time.Minute
+		want := time.Now().Add(-backdate).UnixMilli()
+		if got := w.load(w.a, ordersT).Metadata.Snapshots[0].Time; got != want {
+			t.Errorf("the snapshot is %d ms too young", got-want)
+		}
+	})
+}
+
 func TestPlanOutlivesTheFrontendOfTheLoad(t *testing.T) {
 	w := newWorld(t)
 	w.apart = true
@@ -184,6 +195,19 @@ func TestRefreshRenewsPins(t *testing.T) {
 		}
 		wantStatus(t, "by a user of the name alone", ask(w.b, "reader", "GET", "/"+l.Config[refreshProperty], ""), 404)
 	})
+}
+
+func TestWhoIsOfferedRefresh(t *testing.T) {
+	w := newWorld(t)
+	for client, want := range map[string]bool{
+		"Apache Iceberg 1.7.1-amzn-0 (commit a)": false, "Apache Iceberg 1.8.1 (commit a)": false,
+		"Apache Iceberg unspecified (commit a)": true, "Apache Iceberg 1.10.0 (commit a)": true, "": true,
+	} {
+		got := ask(w.a, "root", "GET", ordersT, "", "X-Client-Version", client)
+		if l := decoded[loaded](t, got); strings.Contains(got.Body.String(), refreshProperty) != want || l.Config["s3.access-key-id"] == "" {
+			t.Errorf("%q gets %v", client, l.Config)
+		}
+	}
 }
 
 func TestSnapshotsShareManifests(t *testing.T) {

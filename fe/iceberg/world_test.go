@@ -55,6 +55,8 @@ type world struct {
 	closed, broken error
 	apart          bool
 	audited        []string
+	// pinDelay is how long PinFiles takes.
+	pinDelay time.Duration
 }
 
 func newWorld(t testing.TB) *world {
@@ -162,6 +164,7 @@ func (w *world) commit() {
 }
 
 func (w *world) PinFiles(_ context.Context, user string, table int64) (*dispatch.TableFiles, error) {
+	time.Sleep(w.pinDelay)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	f := &dispatch.TableFiles{Table: w.state.Table(table), Moment: w.state.Index(), Versions: []int64{1}, Until: time.Now().Add(pinTime)}

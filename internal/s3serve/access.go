@@ -63,9 +63,15 @@ func NewAccess(k Key, table int64, frontend string, backends map[int64]string) A
 }
 
 // TakesOneCredential recognizes Iceberg Java 1.9, which fails to load a table that has several.
-// Releases before it ignore them, and later ones choose by prefix.
-func TakesOneCredential(r *http.Request) bool {
-	return strings.HasPrefix(r.Header.Get("X-Client-Version"), "Apache Iceberg 1.9.")
+// Releases before it ignore them, and later ones choose by prefix. 1.9.0 was built without its version.
+func TakesOneCredential(r *http.Request) bool { return isJava(r, "1.9.") || isJava(r, "unspecified") }
+
+// CannotRefresh recognizes Iceberg Java 1.7 and 1.8. If they are told where to refresh a key, they
+// ask there without their login, most of them before the first file, and fail.
+func CannotRefresh(r *http.Request) bool { return isJava(r, "1.7.") || isJava(r, "1.8.") }
+
+func isJava(r *http.Request, version string) bool {
+	return strings.HasPrefix(r.Header.Get("X-Client-Version"), "Apache Iceberg "+version)
 }
 
 func (k Key) properties(endpoint string) map[string]string {
