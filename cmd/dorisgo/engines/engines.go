@@ -69,7 +69,7 @@ func Configure(engine string, c Catalog) (*Config, error) {
 }
 
 func spark(c Catalog) (string, error) {
-	credential, err := property(c.credential())
+	credential, err := c.property()
 	return `# For conf/spark-defaults.conf. Spark needs the jars iceberg-spark-runtime and iceberg-aws-bundle.
 # Then: SELECT * FROM dorisgo.db.t
 spark.sql.catalog.dorisgo=org.apache.iceberg.spark.SparkCatalog
@@ -85,8 +85,8 @@ spark.sql.catalog.dorisgo.cache-enabled=false
 }
 
 func trino(c Catalog) (string, error) {
-	credential, err := property(c.credential())
-	return `# For etc/catalog/dorisgo.properties on every node.
+	credential, err := c.property()
+	return `# For etc/catalog/dorisgo.properties on every node of Trino 465 or later.
 # Then: SELECT * FROM dorisgo.db.t
 connector.name=iceberg
 iceberg.catalog.type=rest
@@ -95,7 +95,7 @@ iceberg.rest-catalog.security=OAUTH2
 iceberg.rest-catalog.oauth2.credential=` + credential + `
 iceberg.rest-catalog.vended-credentials-enabled=true
 iceberg.rest-catalog.case-insensitive-name-matching=true
-# If your release of Trino does not know this key, write fs.s3.enabled.
+# Newer releases prefer the name fs.s3.enabled.
 fs.native-s3.enabled=true
 s3.endpoint=` + c.Frontend + `
 s3.region=us-east-1
@@ -104,12 +104,13 @@ s3.path-style-access=true
 }
 
 func duckdb(c Catalog) (string, error) {
-	return `-- For DuckDB 1.3 or later.
+	return `-- For DuckDB 1.3 or later. Before 1.5, or without a password, run this again after an hour.
 -- Then: SELECT * FROM dorisgo.db.t
 INSTALL iceberg; LOAD iceberg;
 INSTALL httpfs; LOAD httpfs;
 CREATE OR REPLACE SECRET dorisgo (TYPE iceberg, CLIENT_ID ` + sqlString(c.User) + `, CLIENT_SECRET ` + sqlString(c.Password) + `,
   OAUTH2_SERVER_URI ` + sqlString(c.tokenURI()) + `);
+DETACH DATABASE IF EXISTS dorisgo;
 ATTACH 'dorisgo' AS dorisgo (TYPE iceberg, ENDPOINT ` + sqlString(c.uri()) + `, SECRET dorisgo);
 `, nil
 }
@@ -126,11 +127,15 @@ catalog = load_catalog("dorisgo", type="rest", uri=` + strconv.Quote(c.uri()) + 
 
 func sqlString(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
-// property is a login as a value in a Java properties file. It is ASCII, since programs differ
+// property is the credential as a value in a Java properties file. It is ASCII, since programs differ
 // in the encoding that they expect.
-func property(login string) (string, error) {
-	if strings.TrimSpace(login) != login || strings.Contains(login, "${") {
-		return "", errors.New("the engine trims blanks from a login and replaces ${…} in it: choose a name and a password without these")
+func (c Catalog) property() (string, error) {
+	login := c.credential()
+	if strings.TrimSpace(c.User)+":"+strings.TrimSpace(c.Password) != login || strings.Contains(login, "${") {
+		return "", errors.New("the engine trims blanks from a name and a password, and replaces ${…} in them: choose others")
+	}
+	if c.User == "env" {
+		return "", errors.New(`the engine takes the password of a user "env" for the name of an environment variable: use another user`)
 	}
 	var b strings.Builder
 	for _, unit := range utf16.Encode([]rune(login)) {

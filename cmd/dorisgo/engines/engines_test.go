@@ -28,6 +28,8 @@ func TestRefusals(t *testing.T) {
 		{"duckdb", "a:b", "", "first colon"},
 		{"pyiceberg", "ann", "\xe9", "UTF-8"},
 		{"spark", "ann", "secret ", "trims blanks"},
+		{"trino", "ann", " secret", "trims blanks"},
+		{"spark", "env", "secret", "environment"},
 		{"trino", "ann", "${ENV:X}", "replaces"},
 	} {
 		if _, err := Configure(tt.engine, Catalog{"http://fe:8030", tt.user, tt.password}); err == nil || !strings.Contains(err.Error(), tt.want) {
