@@ -14,8 +14,12 @@ import (
 	"dorisgo/meta"
 )
 
-// pageFiles is the most files in one reply. The others are offered as plan tasks.
-const pageFiles = 1000
+const (
+	// pageFiles is the most files in one reply. The others are offered as plan tasks.
+	pageFiles = 1000
+	// pageFilterBytes bounds the copies of the filter in one reply, which has one for each file.
+	pageFilterBytes = 4 * iceberg.MaxFilterBytes
+)
 
 // scanRequest is PlanTableScanRequest. Its min-rows-requested is a hint, and ignored.
 type scanRequest struct {
@@ -56,6 +60,7 @@ func (c *Catalog) planScan(q *call) (reply, error) {
 	}
 	// The moment lets any frontend renew the plan's pins.
 	p.id, p.moment = fmt.Sprintf("%d-%s", held.moment, rand.Text()), held.moment
+	p.pageFiles = min(c.pageFiles, pageFilterBytes/max(len(r.Filter), 1))
 	c.plans.add(q.user.Name, p)
 	return c.planResult(q, p, s)
 }
@@ -147,7 +152,7 @@ func (c *Catalog) planResult(q *call, p *plan, s *snapshot) (reply, error) {
 	}
 	offerRefresh(q, a, s.table, p.moment)
 	var tasks []string
-	for page := 1; page*c.pageFiles < len(p.files); page++ {
+	for page := 1; page*p.pageFiles < len(p.files); page++ {
 		tasks = append(tasks, p.id+"."+strconv.Itoa(page))
 	}
 	result := struct {
@@ -156,7 +161,7 @@ func (c *Catalog) planResult(q *call, p *plan, s *snapshot) (reply, error) {
 		iceberg.ScanTasks
 		Tasks       []string             `json:"plan-tasks,omitempty"`
 		Credentials []s3serve.Credential `json:"storage-credentials"`
-	}{"completed", p.id, c.tasks(p, s, 0), tasks, a.Credentials}
+	}{"completed", p.id, p.tasks(s, 0), tasks, a.Credentials}
 	if q.PathValue("plan") != "" {
 		result.ID = ""
 	}
@@ -164,9 +169,9 @@ func (c *Catalog) planResult(q *call, p *plan, s *snapshot) (reply, error) {
 }
 
 // tasks are those of a page of a plan.
-func (c *Catalog) tasks(p *plan, s *snapshot, page int) iceberg.ScanTasks {
+func (p *plan) tasks(s *snapshot, page int) iceberg.ScanTasks {
 	var files []iceberg.DataFile
-	for _, at := range p.files[page*c.pageFiles : min((page+1)*c.pageFiles, len(p.files))] {
+	for _, at := range p.files[page*p.pageFiles : min((page+1)*p.pageFiles, len(p.files))] {
 		files = append(files, s.parts[at.part].files[at.file])
 	}
 	var stats []*iceberg.Field
@@ -240,8 +245,8 @@ func (c *Catalog) fetchTasks(q *call) (reply, error) {
 		return c.elsewhere(q, body, missing)
 	}
 	page, err := strconv.Atoi(digits)
-	if err != nil || page < 1 || page > (len(p.files)-1)/c.pageFiles {
+	if err != nil || page < 1 || page > (len(p.files)-1)/p.pageFiles {
 		return reply{}, missing
 	}
-	return ok(c.tasks(p, s, page)), nil
+	return ok(p.tasks(s, page)), nil
 }

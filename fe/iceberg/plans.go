@@ -20,6 +20,8 @@ type plan struct {
 	stem   string
 	filter *iceberg.Filter
 	files  []place
+	// pageFiles is how many of them a reply has.
+	pageFiles int
 	// stats are the ids of the fields whose metrics are wanted.
 	stats        map[int32]bool
 	requestBytes int

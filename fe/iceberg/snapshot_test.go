@@ -153,6 +153,24 @@ func TestPlanOutlivesTheFrontendOfTheLoad(t *testing.T) {
 	}
 }
 
+// PyIceberg counts all rows of a task that lacks its residual, so a large filter makes small pages.
+func TestEveryTaskHasItsResidual(t *testing.T) {
+	w := newWorld(t)
+	for range 2 {
+		w.addFile()
+	}
+	filter := `{"type":"not-null","term":"k"` + strings.Repeat(" ", pageFilterBytes/5) + "}"
+	first := ask(w.a, "root", "POST", ordersT+"/plan", `{"filter":`+filter+"}")
+	p := decoded[planned](t, first)
+	if len(p.Files) != 4 || len(p.Tasks) != 1 {
+		t.Fatalf("%+v", p)
+	}
+	both := first.Body.String() + ask(w.b, "root", "POST", ordersT+"/tasks", fmt.Sprintf(`{"plan-task":%q}`, p.Tasks[0])).Body.String()
+	if n := strings.Count(both, `"residual-filter":{"type":"not-null"`); n != len(w.files) {
+		t.Errorf("%d of %d tasks have the filter", n, len(w.files))
+	}
+}
+
 func TestPlanAfterColumnsWereRenamed(t *testing.T) {
 	w := newWorld(t)
 	id := w.load(w.a, ordersT).Metadata.Current

@@ -42,19 +42,12 @@ type restMap[T any] struct {
 	Values []T     `json:"values"`
 }
 
-// maxResiduals bounds the bytes of the copies of a filter in one reply.
-const maxResiduals = 32 << 20
-
 // NewScanTasks lists files, which were made for s, with the metrics of the fields stats. It leaves
 // out none: see Filter.MayMatch.
 //
 // Each task repeats the filter as its residual. The protocol lets a client fall back on its own
 // filter, but some take a task without a residual for one whose rows all match.
 func NewScanTasks(s *Schema, files []DataFile, filter *Filter, stats []*Field) ScanTasks {
-	residual := filter.text
-	if len(residual)*len(files) > maxResiduals {
-		residual = nil
-	}
 	var wanted []int
 	for i := range s.Fields {
 		if slices.Contains(stats, &s.Fields[i]) {
@@ -68,7 +61,7 @@ func NewScanTasks(s *Schema, files []DataFile, filter *Filter, stats []*Field) S
 		for _, i := range wanted {
 			m.add(s.Fields[i].ID, f.Rows, &f.metrics[i])
 		}
-		task.Residual = residual
+		task.Residual = filter.text
 		task.File = restFile{
 			Content: "data", Path: f.Path, Format: "parquet", Bytes: f.Bytes, Rows: f.Rows, SplitOffsets: f.SplitOffsets,
 			Sizes: counts(m.Sizes), Values: counts(m.Values), Nulls: counts(m.Nulls), NaNs: counts(m.NaNs), Lower: bounds(m.Lower), Upper: bounds(m.Upper),
