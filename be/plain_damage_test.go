@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -84,7 +85,7 @@ func TestDamagedDerivedFileIsMadeAgain(t *testing.T) {
 		p.load(200, func(i int) int { return i + 1 })
 		files := p.files()
 		want := p.bytesOf(files[0].Data)
-		p.must(flipBit(p.filesIn("derived")[0]))
+		p.must(flipBit(filepath.Join(p.options.Roots[0].Path, "derived", files[0].Data.Name)))
 		p.wantNoWrongBytes(files[0].Data, want)
 		release(files)
 		release(p.compare(p.request()))
