@@ -3,10 +3,13 @@ package lakehouse
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,22 +55,29 @@ func BenchmarkIcebergFreshness(b *testing.B) {
 	})
 }
 
-var roundPairs = flag.Int("pairs", 8, "how many pairs of rounds BenchmarkIcebergWriters runs for each table model")
+var (
+	roundPairs = flag.Int("pairs", 8, "how many pairs of rounds BenchmarkIcebergWriters runs for each table model")
+	roundTime  = flag.Duration("round", 3*time.Second, "how long such a round is; a short one ends before most flushes and merges")
+)
 
 // BenchmarkIcebergWriters measures what writers lose while a reader loads the table and plans a
 // scan every second. Rounds with and without it take turns, each on an empty table, and the loss
-// is the median over pairs of rounds.
+// is the median over pairs of rounds. The server's CPU time for a row depends less on what else
+// the machine does, and includes the flushes and compactions that follow a round.
 func BenchmarkIcebergWriters(b *testing.B) {
 	eachModel(b, func(b *testing.B, c *cluster, cat *rest.Catalog) {
 		db := c.leader.open(b, "d")
 		db.SetMaxIdleConns(writers)
-		var alone, beside, losses []float64
+		var alone, beside, losses, costs, extra []float64
 		for pair := range *roundPairs * b.N {
-			var rates [2]float64
+			var rates, cpu [2]float64
 			for _, reads := range []int{pair % 2, 1 - pair%2} {
 				c.exec(b, "TRUNCATE TABLE d.t")
-				rates[reads] = writeRate(b, db, []*rest.Catalog{nil, cat}[reads])
+				before := c.leader.cpuWhenIdle(b)
+				rows, took := write(b, db, []*rest.Catalog{nil, cat}[reads])
+				rates[reads], cpu[reads] = rows/took.Seconds(), float64(c.leader.cpuWhenIdle(b)-before)/rows
 			}
+			costs, extra = append(costs, cpu[0]), append(extra, 100*cpu[1]/cpu[0]-100)
 			alone, beside, losses = append(alone, rates[0]), append(beside, rates[1]), append(losses, 100-100*rates[1]/rates[0])
 		}
 		b.ReportMetric(median(alone), "alone-rows/s")
@@ -75,16 +85,37 @@ func BenchmarkIcebergWriters(b *testing.B) {
 		b.ReportMetric(median(losses), "loss-%")
 		b.ReportMetric(slices.Min(losses), "least-loss-%")
 		b.ReportMetric(slices.Max(losses), "most-loss-%")
+		b.ReportMetric(median(costs), "alone-cpu-ns/row")
+		b.ReportMetric(median(extra), "more-cpu-%")
 	})
+}
+
+// cpuWhenIdle is the CPU time that a node has used once its background work has ended.
+func (n node) cpuWhenIdle(b *testing.B) (used time.Duration) {
+	const tick = 10 * time.Millisecond // the unit of /proc
+	eventually(b, func() error {
+		time.Sleep(30 * tick)
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Process.Pid))
+		check(b, err)
+		var user, system time.Duration
+		_, err = fmt.Sscan(strings.Join(strings.Fields(string(stat))[13:], " "), &user, &system)
+		check(b, err)
+		before := used
+		if used = (user + system) * tick; used-before > tick {
+			return errors.New("the node is still busy")
+		}
+		return nil
+	})
+	return used
 }
 
 const writers = 16
 
-// writeRate is the rows that are committed in a second, from INSERTs of 1,000. They use async_mode,
-// since those that wait for commits leave the processors idle and would hide the cost. One key
-// in ten is that of an earlier row. There is a reader unless cat is nil.
-func writeRate(b *testing.B, db *sql.DB, cat *rest.Catalog) float64 {
-	const batch, round = 1000, 3 * time.Second
+// write returns how many rows it has committed by INSERTs of 1,000, and in what time. They use
+// async_mode, since those that wait for commits leave the processors idle and would hide the cost.
+// One key in ten is that of an earlier row. There is a reader unless cat is nil.
+func write(b *testing.B, db *sql.DB, cat *rest.Catalog) (rows float64, took time.Duration) {
+	const batch = 1000
 	var next atomic.Int64
 	var writing, reading errgroup.Group
 	start := time.Now()
@@ -96,7 +127,7 @@ func writeRate(b *testing.B, db *sql.DB, cat *rest.Catalog) float64 {
 			}
 			defer conn.Close()
 			_, err = conn.ExecContext(b.Context(), "SET group_commit = async_mode")
-			for err == nil && time.Since(start) < round {
+			for err == nil && time.Since(start) < *roundTime {
 				_, err = conn.ExecContext(b.Context(), insert(next.Add(batch)-batch, batch))
 			}
 			return err
@@ -118,10 +149,10 @@ func writeRate(b *testing.B, db *sql.DB, cat *rest.Catalog) float64 {
 	})
 	check(b, writing.Wait())
 	run(b, db, "DELETE FROM t WHERE k = -1") // waits for the rows that were acknowledged
-	rate := float64(next.Load()) / time.Since(start).Seconds()
+	took = time.Since(start)
 	stop()
 	check(b, reading.Wait())
-	return rate
+	return float64(next.Load()), took
 }
 
 func insert(first, rows int64) string {
