@@ -138,10 +138,8 @@ func (j *plainJob) fold(ctx context.Context, earlier iter.Seq2[*block.Block, err
 		held.AppendBlock(b)
 	}
 	if !more && room >= 0 {
-		if rows, err := j.foldSmall(held, runs); err != nil {
-			return layer{}, err
-		} else if rows != nil {
-			return j.smallLayer(ctx, rows)
+		if l, ok, err := j.foldSmall(held, runs); ok || err != nil {
+			return l, err
 		}
 	}
 	if more || held.Rows() > 0 {
@@ -193,7 +191,7 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 	if err != nil {
 		return nil, err
 	}
-	keys, err := j.keysOf(ctx, runs)
+	keys, err := j.keysOf(ctx, runs, highestKey(layers))
 	if keys == nil {
 		return nil, err
 	}
@@ -278,8 +276,32 @@ func (k *keySet) meets(g parquet.Group) bool {
 	return i < len(k.sorted) && k.sorted[i] <= g.High
 }
 
-// keysOf returns nil if they would take more memory than Options.LargeWorkBytes.
-func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
+// upTo returns the rows whose keys are at most high.
+func (k *keySet) upTo(b *block.Block, high string) *block.Block {
+	var rows []int32
+	for i := range b.Rows() {
+		if string(k.of(b, i)) <= high {
+			rows = append(rows, int32(i))
+		}
+	}
+	if len(rows) == b.Rows() {
+		return b
+	}
+	return b.Gather(rows)
+}
+
+func highestKey(layers []layer) (high string) {
+	for _, l := range layers {
+		for _, g := range l.reader.Groups() {
+			high = max(high, g.High)
+		}
+	}
+	return high
+}
+
+// keysOf leaves out the keys above high, which are most where they begin with a time. It returns nil
+// if the others would take more memory than Options.LargeWorkBytes.
+func (j *plainJob) keysOf(ctx context.Context, runs []Run, high string) (*keySet, error) {
 	k := &keySet{}
 	for _, i := range rowset.KeyColumns(j.req.Columns) {
 		k.columns = append(k.columns, j.req.Columns[i])
@@ -295,7 +317,7 @@ func (j *plainJob) keysOf(ctx context.Context, runs []Run) (*keySet, error) {
 			if err != nil {
 				return nil, err
 			}
-			if rows.AppendBlock(b); size() <= room {
+			if rows.AppendBlock(k.upTo(b, high)); size() <= room {
 				continue
 			}
 			// Keys may repeat. A quarter must be gained, or each further block would cost a sort.

@@ -181,16 +181,26 @@ func (j *plainJob) writePiece(ctx context.Context, sources []*tablet.Rowset, blo
 
 // deriveRows writes rows of cols, in their order, to a file of about the given size.
 func (j *plainJob) deriveRows(ctx context.Context, bytes int64, cols []value.Column, blocks iter.Seq2[*block.Block, error]) (*derivedFile, error) {
-	return j.deriveStream(bytes, func(out io.Writer) (parquet.Info, error) {
-		w := parquet.NewWriter(out, cols, cmp.Or(int(j.e.opts.RowGroupBytes), parquet.GroupBytes(0)))
-		w.OmitPaths()
+	return j.deriveParquet(bytes, cols, func(w *parquet.Writer) error {
 		for b, err := range blocks {
 			if err = cmp.Or(err, ctx.Err()); err == nil {
 				err = w.Write(b)
 			}
 			if err != nil {
-				return parquet.Info{}, err
+				return err
 			}
+		}
+		return nil
+	})
+}
+
+// deriveParquet is deriveStream for the rows that write gives to a Writer of cols.
+func (j *plainJob) deriveParquet(bytes int64, cols []value.Column, write func(*parquet.Writer) error) (*derivedFile, error) {
+	return j.deriveStream(bytes, func(out io.Writer) (parquet.Info, error) {
+		w := parquet.NewWriter(out, cols, cmp.Or(int(j.e.opts.RowGroupBytes), parquet.GroupBytes(0)))
+		w.OmitPaths()
+		if err := write(w); err != nil {
+			return parquet.Info{}, err
 		}
 		return w.Close()
 	})

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -55,77 +56,100 @@ func (j *plainJob) smallFoldRoom(runs []Run) int64 {
 	return room
 }
 
-// foldSmall returns folded rows with their ranks, sorted by key, or nil if it declines. It then
-// leaves earlier, whose rows have ranks, as it was.
-func (j *plainJob) foldSmall(earlier *block.Block, runs []Run) (*block.Block, error) {
-	defer earlier.Truncate(earlier.Rows())
-	for _, r := range runs {
-		if err := j.appendRanked(earlier, r); err != nil {
+// foldSmall makes a layer of earlier rows, which have ranks, and of runs. It reports false if it declines.
+func (j *plainJob) foldSmall(earlier *block.Block, runs []Run) (_ layer, ok bool, _ error) {
+	all, err := joinRanked(earlier, runs, j.req.Columns)
+	if err != nil {
+		return layer{}, false, err
+	}
+	rows, order := foldRanked(all, j.req.Columns)
+	if rows == nil {
+		return layer{}, false, nil
+	}
+	f, err := j.deriveParquet(int64(rows.Bytes()), ranked(j.req.Columns), func(w *parquet.Writer) error { return w.WriteRows(rows, order) })
+	if err != nil {
+		return layer{}, false, err
+	}
+	ranks := 8 * int64(rows.NumCols()-len(j.req.Columns)) * f.Rows // other layers are measured without them
+	l, err := j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes - ranks})
+	return l, true, err
+}
+
+// joinRanked copies earlier rows and those of runs into one block of cols and their ranks.
+func joinRanked(earlier *block.Block, runs []Run, cols []value.Column) (_ *block.Block, err error) {
+	parts := make([]*block.Block, len(runs), len(runs)+1)
+	for n, r := range runs {
+		if parts[n], err = r.Rows.Project(r.Columns, cols); err != nil {
 			return nil, err
 		}
 	}
-	return foldRanked(earlier, j.req.Columns), nil
-}
-
-func (j *plainJob) appendRanked(to *block.Block, r Run) error {
-	b, err := r.Rows.Project(r.Columns, j.req.Columns)
-	if err != nil {
-		return err
-	}
-	for i := range to.NumCols() {
-		if i < b.NumCols() {
-			to.Col(i).AppendColumn(b.Col(i))
-			continue
+	all := withRoomFor(earlier.Types(), append(parts, earlier))
+	all.AppendBlock(earlier)
+	for n, b := range parts {
+		for i := range all.NumCols() {
+			if i < len(cols) {
+				all.Col(i).AppendColumn(b.Col(i))
+				continue
+			}
+			for range b.Rows() {
+				all.Col(i).AppendInt64(runs[n].Rank)
+			}
 		}
-		for range b.Rows() {
-			to.Col(i).AppendInt64(r.Rank)
+		all.EndRows(b.Rows())
+	}
+	return all, nil
+}
+
+// withRoomFor returns an empty block with the memory for parts, and for a quarter more that
+// foldRanked may add. Growing step by step would cost more than the fold.
+func withRoomFor(types []value.Type, parts []*block.Block) *block.Block {
+	b := block.New(types)
+	for i, t := range types {
+		var rows, bytes int
+		for _, p := range parts {
+			if rows += p.Rows(); t.IsVar() {
+				bytes += len(p.Col(i).Data())
+			}
 		}
+		b.Col(i).Allot(rows+rows/4, bytes+bytes/4, nil)
 	}
-	to.EndRows(b.Rows())
-	return nil
+	b.Reset()
+	return b
 }
 
-// smallLayer is fold for rows that foldSmall has folded.
-func (j *plainJob) smallLayer(ctx context.Context, rows *block.Block) (layer, error) {
-	f, err := j.deriveRows(ctx, int64(rows.Bytes()), ranked(j.req.Columns), func(yield func(*block.Block, error) bool) { yield(rows, nil) })
-	if err != nil {
-		return layer{}, err
-	}
-	ranks := 8 * int64(rows.NumCols()-len(j.req.Columns)) * f.Rows // other layers are measured without them
-	return j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes - ranks})
-}
-
-// foldRanked folds rows of cols and their ranks. Of equal ranks, the later row wins. It returns nil
-// if it declines.
-func foldRanked(all *block.Block, cols []value.Column) *block.Block {
+// foldRanked folds rows of cols and their ranks, and may append to them. Of equal ranks, the later row
+// wins. The result is the rows of b that picked names, in the order of their keys. b is nil if it declines.
+func foldRanked(all *block.Block, cols []value.Column) (b *block.Block, picked []int32) {
 	if all.Col(len(cols)).NullCount() > 0 {
-		return nil
+		return nil, nil
 	}
 	keys := rowset.KeyColumns(cols)
 	order, folded := all.SortPermutation(keys), block.New(all.Types())
-	// Most keys have one row, which is copied with the others, column by column.
-	copied, picks := !slices.ContainsFunc(cols, changesAlone), make([]block.Pick, 0, len(order))
+	// Most keys have one row, which stays where it is.
+	stays, first := !slices.ContainsFunc(cols, changesAlone), 0
+	if stays {
+		first = all.Rows()
+	}
 	var rows []int
-	for ; len(order) > 0; order = order[len(rows):] {
+	for picked = order[:0]; len(order) > 0; order = order[len(rows):] {
 		rows = append(rows[:0], int(order[0]))
 		for len(rows) < len(order) && all.CompareRows(keys, rows[0], int(order[len(rows)])) == 0 {
 			rows = append(rows, int(order[len(rows)]))
 		}
 		switch {
-		case copied && len(rows) == 1:
-			picks = append(picks, block.Pick{Row: order[0]})
+		case stays && len(rows) == 1:
+			picked = append(picked, order[0])
 		case foldKey(folded, all, cols, rows):
-			picks = append(picks, block.Pick{Block: 1, Row: int32(folded.Rows() - 1)})
+			picked = append(picked, int32(first+folded.Rows()-1))
 		default:
-			return nil
+			return nil, nil
 		}
 	}
-	if !copied {
-		return folded
+	if !stays {
+		return folded, picked
 	}
-	out := block.New(all.Types())
-	out.AppendPicked([]*block.Block{all, folded}, picks)
-	return out
+	all.AppendBlock(folded)
+	return all, picked
 }
 
 // changesAlone reports whether foldKey may change or decline a column of a key's only row.
