@@ -13,14 +13,16 @@ import (
 	"dorisgo/value"
 )
 
-// countedCodec counts the files that it writes.
+// countedCodec counts the files that it folds.
 type countedCodec struct {
 	storage.Codec
-	written int
+	folded int
 }
 
 func (c *countedCodec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	c.written++
+	if spec.Runs != nil {
+		c.folded++
+	}
 	return c.Codec.WriteParquet(ctx, path, spec)
 }
 
@@ -69,8 +71,8 @@ func TestSmallFoldsAgreeWithQueries(t *testing.T) {
 			release(p.files())
 		}
 	}
-	if release(p.compare(p.request())); codec.written > 0 {
-		t.Errorf("DuckDB wrote %d files", codec.written)
+	if release(p.compare(p.request())); codec.folded > 0 {
+		t.Errorf("DuckDB wrote %d files", codec.folded)
 	}
 
 	for n, tc := range []struct {
@@ -87,13 +89,13 @@ func TestSmallFoldsAgreeWithQueries(t *testing.T) {
 		{value.Double, value.Min, []string{"0", "-0"}},
 		{value.Float, value.Max, []string{"1", "nan"}},
 	} {
-		b, before := block.New(value.Types(cols)), codec.written
+		b, before := block.New(value.Types(cols)), codec.folded
 		for _, v := range tc.values {
 			texts := slices.Insert(make([]string, len(cols)), at[fmt.Sprint(tc.kind, tc.how)], v)
 			row(b, 100+n, func(i int) string { return texts[i] })
 		}
 		p.publish(0, cols, b, 0, nil)
-		if release(p.files()); codec.written == before {
+		if release(p.files()); codec.folded == before {
 			t.Errorf("%v was not left to DuckDB", tc)
 		}
 	}
@@ -123,4 +125,40 @@ func TestLargePiecesAreKept(t *testing.T) {
 			t.Errorf("%s: there were %v files, want %v", model, counts, want)
 		}
 	}
+}
+
+// Many layers become one without a fold. It must have their live rows alone, and keep their ranks.
+func TestLayersAreMerged(t *testing.T) {
+	codec := &countedCodec{}
+	p := newPlainTablet(t, "aggregate", 0, func(o *storage.Options) {
+		codec.Codec, o.Codec, o.InlineLimitBytes, o.RowGroupBytes = o.Codec, codec, 4<<20, 256<<10
+	})
+	p.add(value.Type{Kind: value.Variant}, nil)
+	p.add(value.Type{Kind: value.String}, nil)
+	cols := p.columns()
+	cols[1].Aggregation, cols[2].Aggregation, cols[3].Aggregation = value.Max, value.ReplaceIfNotNull, value.Replace
+	load := func(rows, textBytes int, countsAs int64, key func(i int) int) {
+		texts := block.New(value.Types(cols[3:]))
+		for range rows {
+			texts.Col(0).AppendBytes(bytes.Repeat([]byte{'a' + byte(p.version)}, textBytes))
+			texts.EndRow()
+		}
+		p.publish(2, cols, p.rows(cols[:3], rows, key).Beside(texts), countsAs, nil)
+	}
+	load(40, 30<<10, 0, func(i int) int { return 9 * i })
+	p.compact() // the first layer is a file of the tablet
+	codec.folded = 0
+	var count int
+	for n := 1; n < 9; n++ {
+		// Its keys lie between those of the others, and two are theirs.
+		load(42, 30<<10, 0, func(i int) int { return []int{9*i + n, 9*n + i - 40}[i/40] })
+		files := p.files()
+		count = len(files)
+		release(files)
+	}
+	if count != 1 || codec.folded > 0 {
+		t.Errorf("there are %d files, and DuckDB folded %d", count, codec.folded)
+	}
+	load(90, 1, 6, func(i int) int { return i })
+	release(p.compare(p.request()))
 }

@@ -44,6 +44,20 @@ func (m *bitmap) all(yield func(int64) bool) {
 	}
 }
 
+// without is a rowFilter that drops the rows at the positions.
+func (m *bitmap) without(b *block.Block, position int) (*block.Block, error) {
+	rows := make([]int32, 0, b.Rows())
+	for i := range b.Rows() {
+		if !m.has(int64(position + i)) {
+			rows = append(rows, int32(i))
+		}
+	}
+	if len(rows) == b.Rows() {
+		return b, nil
+	}
+	return b.Gather(rows), nil
+}
+
 // deadSet has the rows of a rowset that delete marks or the predicates of DELETEs hide.
 type deadSet struct {
 	bitmap

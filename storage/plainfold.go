@@ -37,7 +37,7 @@ const (
 	keptFolds = 3
 	// keyBytes is about the memory that sorting a key takes, beside two copies of it.
 	keyBytes = 48
-	// fewLayers is how many layers there may be before large ones are absorbed.
+	// fewLayers is how many layers there may be before large ones are merged.
 	fewLayers = 8
 )
 
@@ -198,7 +198,7 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 	layers, kept := slices.Clone(layers), len(layers)
 	for ; kept > 0; kept-- {
 		live := layers[kept-1].liveBytes()
-		if !absorbs(bytes, live) || live >= largePieceBytes && len(layers) < fewLayers {
+		if !absorbs(bytes, live) || live >= largePieceBytes {
 			break
 		}
 		bytes += live
@@ -213,8 +213,41 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 		}
 	}
 	l, err := j.fold(ctx, taken, runs, bytes)
+	if err != nil {
+		return nil, err
+	}
 	layers = slices.DeleteFunc(layers[:kept], func(l layer) bool { return l.dead.count == l.summary.Rows })
-	return &foldedTablet{j.Version, append(layers, l)}, err
+	layers, err = j.mergeLayers(ctx, append(layers, l))
+	return &foldedTablet{j.Version, layers}, err
+}
+
+// mergeLayers makes one of the last layers if there are too many. They share no live key, so they
+// need no fold, which would cost several times as much.
+func (j *plainJob) mergeLayers(ctx context.Context, layers []layer) ([]layer, error) {
+	kept := len(layers) - 1
+	bytes := layers[kept].liveBytes()
+	for ; kept > 0 && absorbs(bytes, layers[kept-1].liveBytes()); kept-- {
+		bytes += layers[kept-1].liveBytes()
+	}
+	if len(layers) <= fewLayers || kept == len(layers)-1 {
+		return layers, nil
+	}
+	if err := j.spend(ctx, bytes, stepWork); err != nil {
+		return nil, err
+	}
+	spec, onDisk := &FileSpec{Columns: ranked(j.req.Columns), SortKey: rowset.KeyColumns(j.req.Columns)}, int64(0)
+	for _, l := range layers[kept:] {
+		// With a filter every page is read, so damage is not copied unnoticed.
+		in := MergedFile{File{Rows: l.summary.Rows, RowBytes: l.rowBytes, Columns: spec.Columns}, l.dead.without}
+		in.Path, in.Bytes = j.locate(l.piece)
+		spec.Files, spec.Rows, onDisk = append(spec.Files, in), spec.Rows+in.Rows-l.dead.count, onDisk+in.Bytes
+	}
+	f, err := j.derive(onDisk, func(path string) (FileInfo, error) { return j.e.opts.Codec.WriteParquet(ctx, path, spec) })
+	if err != nil {
+		return nil, err
+	}
+	l, err := j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: bytes})
+	return append(layers[:kept], l), err
 }
 
 func (l *layer) liveBytes() int64 {

@@ -206,14 +206,19 @@ func (j *plainJob) deriveParquet(bytes int64, cols []value.Column, write func(*p
 	})
 }
 
+// locate returns the path and the size of a piece's file.
+func (j *plainJob) locate(p *piece) (string, int64) {
+	if p.file != nil {
+		return p.file.path, p.file.Bytes
+	}
+	return j.state.root.file(j.TabletID, p.sources[0].ID), p.sources[0].FileBytes
+}
+
 // open opens a piece's file, and returns its size.
 func (j *plainJob) open(p *piece) (OpenFile, int64, error) {
-	if p.file != nil {
-		f, err := j.e.fs.Open(p.file.path)
-		return f, p.file.Bytes, err
-	}
-	f, err := j.e.fs.Open(j.state.root.file(j.TabletID, p.sources[0].ID))
-	return f, p.sources[0].FileBytes, err
+	path, size := j.locate(p)
+	f, err := j.e.fs.Open(path)
+	return f, size, err
 }
 
 func (j *plainJob) summarize(p *piece) error {
