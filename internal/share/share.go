@@ -15,7 +15,7 @@ type Slots struct {
 	free     int
 	held     map[string]int
 	waiters  []*waiter
-	refusals int64
+	refusals map[string]int64
 }
 
 type waiter struct {
@@ -24,7 +24,9 @@ type waiter struct {
 }
 
 // New returns that many free slots.
-func New(slots int) *Slots { return &Slots{free: slots, held: map[string]int{}} }
+func New(slots int) *Slots {
+	return &Slots{free: slots, held: map[string]int{}, refusals: map[string]int64{}}
+}
 
 // take needs s.mu.
 func (s *Slots) take(owner string) bool {
@@ -36,13 +38,22 @@ func (s *Slots) take(owner string) bool {
 	return true
 }
 
+// refuse needs s.mu.
+func (s *Slots) refuse(owner string) {
+	for other, held := range s.held {
+		if held >= s.held[owner] {
+			s.refusals[other]++
+		}
+	}
+}
+
 // TryTake reports whether the owner got a slot, which Give returns.
 func (s *Slots) TryTake(owner string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	taken := s.take(owner)
 	if !taken {
-		s.refusals++
+		s.refuse(owner)
 	}
 	return taken
 }
@@ -65,7 +76,7 @@ func (s *Slots) Take(ctx context.Context, owner string) bool {
 	i := slices.Index(s.waiters, w)
 	if i >= 0 {
 		s.waiters = slices.Delete(s.waiters, i, i+1)
-		s.refusals++
+		s.refuse(owner)
 	}
 	return i < 0
 }
@@ -77,6 +88,7 @@ func (s *Slots) Give(owner string) {
 	s.free++
 	if s.held[owner]--; s.held[owner] == 0 {
 		delete(s.held, owner)
+		delete(s.refusals, owner)
 	}
 	s.waiters = slices.DeleteFunc(s.waiters, func(w *waiter) bool {
 		taken := s.take(w.owner)
@@ -87,9 +99,10 @@ func (s *Slots) Give(owner string) {
 	})
 }
 
-// Refusals counts the calls that got no slot.
-func (s *Slots) Refusals() int64 {
+// Refusals counts the calls that got no slot while this owner held at least as many as theirs did.
+// So nobody is in the way of one who has more. The count ends with the owner's last slot.
+func (s *Slots) Refusals(owner string) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.refusals
+	return s.refusals[owner]
 }

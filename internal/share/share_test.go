@@ -21,15 +21,19 @@ func TestShares(t *testing.T) {
 	for _, owner := range owners {
 		got = append(got, takeAll(s, owner))
 	}
-	if want := []int{96, 24, 6, 2, 0}; !slices.Equal(got, want) || s.Refusals() != 5 {
-		t.Errorf("got %v and %d refusals, want %v and 5", got, s.Refusals(), want)
+	if want := []int{96, 24, 6, 2, 0}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
+	s.TryTake("a")
 	for i, owner := range owners {
+		if n, want := s.Refusals(owner), []int64{6, 4, 3, 2, 0}[i]; n != want {
+			t.Errorf("%s was in the way of %d calls, want %d", owner, n, want)
+		}
 		for range got[i] {
 			s.Give(owner)
 		}
 	}
-	if len(s.held) != 0 || takeAll(s, "e") != 96 {
+	if len(s.held)+len(s.refusals) != 0 || takeAll(s, "e") != 96 {
 		t.Errorf("after all were given back: %v", s.held)
 	}
 }

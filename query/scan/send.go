@@ -15,8 +15,9 @@ import (
 const (
 	// MaxSends is how many parts a node sends at a time. Each takes a few megabytes.
 	MaxSends = 128
-	// maxStall is how long a client may take for a message while others find no slot. Otherwise it
-	// has its query's time, since drivers open all parts at once and read one after the other.
+	// maxStall is how long a client may take for a message while a user with no more slots than its
+	// own is refused. Otherwise it has its query's time, since drivers open all parts at once and read
+	// one after the other.
 	maxStall = time.Minute
 )
 
@@ -36,7 +37,7 @@ func (t *Ticket) Send(ctx context.Context, slots *share.Slots, stream arrow.Stre
 		column := schema.FromPB([]*bepb.ColumnDesc{c.Desc})[0]
 		fields[i] = arrow.Field{Name: column.Name, Type: column.Type, NotNull: !column.Nullable, Schema: c.Db, Table: c.Table}
 	}
-	w := arrow.NewWriter(bounded{ctx, slots, stream}, fields)
+	w := arrow.NewWriter(bounded{ctx, slots, user, stream}, fields)
 	err := read(ctx, w)
 	if err == nil {
 		err = w.Close()
@@ -58,6 +59,7 @@ func (t *Ticket) Send(ctx context.Context, slots *share.Slots, stream arrow.Stre
 type bounded struct {
 	ctx    context.Context
 	slots  *share.Slots
+	user   string
 	stream arrow.Stream
 }
 
@@ -68,7 +70,7 @@ func (b bounded) Send(m *arrow.Message) error {
 		return err
 	}
 	sent, own := make(chan error, 1), &arrow.Message{DataHeader: bytes.Clone(m.DataHeader), DataBody: m.DataBody}
-	refusals := b.slots.Refusals()
+	refusals := b.slots.Refusals(b.user)
 	go func() { sent <- b.stream.Send(own) }()
 	for {
 		select {
@@ -77,7 +79,7 @@ func (b bounded) Send(m *arrow.Message) error {
 		case <-b.ctx.Done():
 			return context.Cause(b.ctx)
 		case <-time.After(maxStall):
-			if b.slots.Refusals() > refusals {
+			if b.slots.Refusals(b.user) > refusals {
 				return doriserr.New(doriserr.ExceededLimit, "this part of the scan was not read for %s while the node had to refuse others: run the query again, and read without long pauses", maxStall)
 			}
 		}

@@ -64,3 +64,18 @@ func TestStalledClientsGiveWay(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusalsOfALargerShareEndNoPart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slots, paused, ended := share.New(MaxSends), make(client), make(chan error, 1)
+		go func() { ended <- paused.send(t.Context(), slots, "bob") }()
+		synctest.Wait()
+		for slots.TryTake("ann") {
+		}
+		time.Sleep(2 * maxStall)
+		close(paused)
+		if err := <-ended; err != nil {
+			t.Errorf("the only part of one user, after another asked for more than a share: %v", err)
+		}
+	})
+}
