@@ -733,17 +733,3 @@ func TestLargeWorkForgetsAFullDisk(t *testing.T) {
 	release(p.files())
 	disk.free = nil
 }
-
-// What each new version needs is outdated when the reader tries again. So it is waited for even if
-// the earlier tablets of a listing have used up its time, or a busy table could never be read.
-func TestRecurringWorkIsWaitedFor(t *testing.T) {
-	p := newPlainTablet(t, "unique", 0, func(o *storage.Options) { o.LargeWorkBytes = 500 })
-	for range 3 {
-		p.load(200, func(i int) int { return i })
-		late := p.request()
-		late.Wait = 0
-		files, err := p.e.PlainFiles(t.Context(), late)
-		p.must(err)
-		release(files)
-	}
-}

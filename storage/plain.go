@@ -31,9 +31,11 @@ type PlainRequest struct {
 	Columns []value.Column
 	// URLPrefix and a data file's name make the URL by which position deletes refer to it.
 	URLPrefix string
-	// Wait bounds the wait for large work (Options.LargeWorkBytes), such as the copy of a file.
-	// Work that each new version needs again gets at least recurringWait.
+	// Wait bounds the wait for large work (Options.LargeWorkBytes) that is done once, such as the
+	// copy of a file. Work that a later version may need again gets at least recurringWait.
 	Wait time.Duration
+	// Progress, unless it is nil, is called every second of a wait for large work. Its error ends the wait.
+	Progress func() error
 }
 
 // PlainFile is a Parquet file that is read by field id, with NULL for the columns that it lacks.
@@ -60,7 +62,7 @@ type PreparingError struct {
 	TabletID int64
 	// Work says what is being done.
 	Work string
-	// Recurring says that the next version will need such work again.
+	// Recurring says that the next version may need such work again.
 	Recurring bool
 }
 
@@ -78,16 +80,20 @@ const (
 	// What was derived from a tablet is kept this long after the last call, and longer after large work.
 	keepPlain      = 10 * time.Minute
 	keepLargePlain = 25 * time.Hour
-	// recurringWait lets a caller finish a busy table: at its next try, this work would be outdated.
-	recurringWait = 3 * time.Second
+	// recurringWait is most of the time that a frontend gives a listing. Giving up gains nothing
+	// under steady writes: the next try is for a newer version, which needs as much work.
+	recurringWait = 100 * time.Second
 )
 
 // plainWork is a kind of work that may be large.
 type plainWork struct {
 	text string
-	// long is work that is done once and may take minutes. It must not hold up what each call needs.
+	// long is work that may take minutes. It must not hold up what each call needs.
 	long bool
 }
+
+// recurs reports whether steady writes can make each version need the work.
+func (w plainWork) recurs() bool { return !w.long || w == foldWork || w == matchWork }
 
 var (
 	copyWork    = plainWork{"files from before an ALTER TABLE are being copied with a default or a wider type", true}
@@ -154,7 +160,7 @@ type plainJob struct {
 // releases each. Errors are those of Snapshot, a *PreparingError, or doriserr.ExceededLimit if
 // the disk has no room.
 func (e *Engine) PlainFiles(ctx context.Context, req PlainRequest) ([]PlainFile, error) {
-	deadline := time.Now().Add(req.Wait)
+	w := plainWait{began: time.Now(), req: req, ticks: time.Tick(time.Second)}
 	for {
 		s, err := e.pin(ctx, req.PartitionID, req.TabletID, req.Version)
 		if err != nil {
@@ -165,10 +171,10 @@ func (e *Engine) PlainFiles(ctx context.Context, req PlainRequest) ([]PlainFile,
 		}
 		j, started, err := e.startPlain(ctx, s, req)
 		if started {
-			return j.result(j.wait(ctx, deadline))
+			return j.result(w.forJob(ctx, j))
 		}
 		if err = errors.Join(err, s.Close()); err == nil {
-			err = j.wait(ctx, deadline)
+			err = w.forJob(ctx, j)
 		}
 		if err != nil {
 			return nil, err
@@ -271,9 +277,17 @@ func (j *plainJob) endTurn() {
 	}
 }
 
-// wait returns nil when the job is done. The deadline holds for large work.
-func (j *plainJob) wait(ctx context.Context, deadline time.Time) error {
-	var late <-chan time.Time
+// plainWait is the waiting of one call, for the jobs of others and then for its own.
+type plainWait struct {
+	began time.Time
+	req   PlainRequest
+	ticks <-chan time.Time
+}
+
+// forJob returns nil when the job is done. Only large work has a deadline and reports progress, so
+// a disk that hangs in small work is noticed by its silence.
+func (w plainWait) forJob(ctx context.Context, j *plainJob) error {
+	var late, ticks <-chan time.Time
 	for large := j.large; ; large = nil {
 		select {
 		case <-j.done:
@@ -281,13 +295,19 @@ func (j *plainJob) wait(ctx context.Context, deadline time.Time) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-large:
-			left := time.Until(deadline)
-			if !j.work.long {
-				left = max(left, recurringWait)
+			limit := w.req.Wait
+			if j.work.recurs() {
+				limit = max(limit, recurringWait)
 			}
-			late = time.After(left)
+			if late = time.After(limit - time.Since(w.began)); w.req.Progress != nil {
+				ticks = w.ticks
+			}
+		case <-ticks:
+			if err := w.req.Progress(); err != nil {
+				return err
+			}
 		case <-late:
-			return &PreparingError{TabletID: j.TabletID, Work: j.work.text, Recurring: !j.work.long}
+			return &PreparingError{TabletID: j.TabletID, Work: j.work.text, Recurring: j.work.recurs()}
 		}
 	}
 }

@@ -154,6 +154,7 @@ func (c *request) list(ctx context.Context, t *bepb.ScanTablet, out *replies) er
 	files, err := storage.WhenPublished(ctx, c.store, storage.PublishWait(t.Alternatives), func() ([]dataFile, error) {
 		req := c.plain
 		req.PartitionID, req.TabletID, req.Version, req.Wait = t.PartitionId, t.TabletId, t.Version, time.Until(c.deadline)
+		req.Progress = func() error { return out.add(nil) }
 		return c.store.files(ctx, req)
 	})
 	if err != nil {
