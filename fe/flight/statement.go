@@ -38,6 +38,9 @@ func (s *session) run(r request, each func(stmt []byte) error) error {
 	if err := s.checkSize(r.script); err != nil {
 		return err
 	}
+	if err := s.checkTied(); err != nil {
+		return err
+	}
 	budget := s.srv.opt.Sessions.Budget()
 	if err := budget.Take(r.size()); err != nil {
 		return err

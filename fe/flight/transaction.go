@@ -2,6 +2,7 @@ package flight
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 
@@ -24,6 +25,7 @@ var (
 	errNoTransaction = doriserr.New(doriserr.TxnNotFound, "the transaction has ended, or belongs to another session")
 	errLost          = doriserr.New(doriserr.Deadlock, "the transaction was ended by an earlier error: roll it back")
 	errOccupied      = doriserr.New(doriserr.TxnState, "the session is in a transaction, and can have only one: end it, or log in again for another session")
+	errTied          = doriserr.New(doriserr.TxnState, "the transaction was rolled back, since this session would end unnoticed with its connection: use the driver's own transactions, a token or cookies")
 )
 
 // checkNamed refuses an id that is not that of the open transaction. It needs the session's turn.
@@ -32,6 +34,19 @@ func (s *session) checkNamed(id []byte) error {
 		return errNoTransaction
 	}
 	return nil
+}
+
+// checkTied ends a transaction without an id that an earlier call has left open in a session that is
+// tied to its connection. gRPC replaces connections unnoticed: later statements would then commit
+// one by one, and COMMIT would succeed without the earlier ones. It needs the session's turn.
+func (s *session) checkTied() error {
+	s.srv.mu.Lock()
+	tied := s.usage.tied
+	s.srv.mu.Unlock()
+	if !tied || s.txn != nil || !s.local.InTransaction() {
+		return nil
+	}
+	return cmp.Or[error](s.runOwn("ROLLBACK"), errTied)
 }
 
 // within runs a statement of the transaction with an id. Without an id it joins one that its own

@@ -504,6 +504,18 @@ func TestFlightTransactions(t *testing.T) {
 	_, err = f.CloseSession(f.ctx, &flight.CloseSessionRequest{})
 	must(t, err)
 	root.want("SELECT k FROM t ORDER BY k", "1", "4")
+
+	// A client without a token or a cookie would not notice that a new connection has a new session.
+	plain := flightDial(t, address, nil).basic("root:")
+	plain.want("BEGIN; INSERT INTO db.t VALUES (7, 7); COMMIT", "0")
+	plain.want("BEGIN; INSERT INTO db.t VALUES (8, 8)", "0")
+	plain.refused("COMMIT", codes.FailedPrecondition, "rolled back")
+	plain.want("SELECT k FROM db.t WHERE k > 4", "7")
+	cookies := flightDial(t, address, []flight.ClientMiddleware{flight.NewClientCookieMiddleware()}).basic("root:")
+	for _, stmt := range []string{"BEGIN", "INSERT INTO db.t VALUES (9, 9)", "COMMIT"} {
+		cookies.want(stmt, "0")
+	}
+	root.want("SELECT k FROM t WHERE k > 7", "9")
 }
 
 func TestFlightCatalog(t *testing.T) {
