@@ -15,7 +15,7 @@ var (
 	//go:embed dorisgo/files/dashboard.json
 	dashboard string
 
-	jobName = regexp.MustCompile(`^\w[\w./-]{0,99}$`)
+	jobName = regexp.MustCompile(`^\w[\w./-]*$`)
 	pod     = regexp.MustCompile(`\bpod\b`)
 )
 
@@ -24,7 +24,7 @@ var (
 func Monitoring(file, job string) (string, error) {
 	var text string
 	switch {
-	case !jobName.MatchString(job):
+	case len(job) > 100 || !jobName.MatchString(job):
 		return "", errors.New("the name of a job has only letters, digits and _ . / -")
 	case file == "alerts.yml":
 		text = "groups:\n- name: 'TITLE'\n  rules:\n  " + strings.ReplaceAll(strings.TrimSpace(alerts), "\n", "\n  ") + "\n"

@@ -3,7 +3,6 @@ package ingest
 import (
 	"math"
 	"net/textproto"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"dorisgo/load/csv"
 	"dorisgo/load/json"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/sql/httpstream"
 	"dorisgo/value"
 )
@@ -233,20 +233,14 @@ func setMode(h *spec, _, v string, _ Limits) error {
 	return invalid("group_commit can only be [async_mode, sync_mode, off_mode], found: %s", v)
 }
 
-// reservedPrefix starts the labels of groups; clients may not use it, or a replay could take their
-// load for its group.
-const reservedPrefix = "group_commit_"
-
-var labelRule = regexp.MustCompile(`^[\-_A-Za-z0-9:]{1,128}$`)
-
-var errEmptyLabel = doriserr.New(doriserr.LabelFormat, "Label format error. regex: %s, label is empty: leave the header out for a label of the server's choice", labelRule)
+var errEmptyLabel = doriserr.New(doriserr.LabelFormat, "Label format error. regex: %s, label is empty: leave the header out for a label of the server's choice", txn.LabelRegex)
 
 func setLabel(h *spec, _, v string, _ Limits) error {
-	if !labelRule.MatchString(v) {
-		return doriserr.New(doriserr.LabelFormat, "Label format error. regex: %s, label: %s", labelRule, v)
+	if err := txn.CheckLabel(v); err != nil {
+		return err
 	}
-	if strings.HasPrefix(v, reservedPrefix) {
-		return doriserr.New(doriserr.LabelFormat, "Invalid label: %s: labels that start with %s are reserved", v, reservedPrefix)
+	if strings.HasPrefix(v, txn.GroupLabelPrefix) {
+		return doriserr.New(doriserr.LabelFormat, "Invalid label: %s: labels that start with %s are reserved", v, txn.GroupLabelPrefix)
 	}
 	h.label = v
 	return nil

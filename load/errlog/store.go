@@ -61,12 +61,15 @@ func (s *Store) New(db, label string, requestID [16]byte) *Log {
 
 func clip(s string, n int) string { return s[:min(len(s), n)] }
 
-var fileName = regexp.MustCompile(`^__shard_[0-9]{1,3}/error_log_[-_A-Za-z0-9:]{1,300}$`)
+var fileName = regexp.MustCompile(`^__shard_[0-9]{1,3}/error_log_[-_A-Za-z0-9:]+$`)
+
+// maxName is more bytes than any name of ours has.
+const maxName = 320
 
 // Open opens a log by the name in an ErrorURL. Any name that is none of ours,
 // or of a file that is gone, is fs.ErrNotExist.
 func (s *Store) Open(name string) (io.ReadCloser, int64, error) {
-	if !fileName.MatchString(name) {
+	if len(name) > maxName || !fileName.MatchString(name) {
 		return nil, 0, fs.ErrNotExist
 	}
 	f, err := os.Open(filepath.Join(s.o.Dir, filepath.FromSlash(name)))

@@ -119,10 +119,10 @@ func parseZone(d *meta.Dynamic, name, v string) error {
 	return nil
 }
 
-var prefixPattern = regexp.MustCompile(`^[a-zA-Z][\w-]{0,49}$`)
+var prefixPattern = regexp.MustCompile(`^[a-zA-Z][\w-]*$`)
 
 func parsePrefix(d *meta.Dynamic, _, v string) error {
-	if !prefixPattern.MatchString(v) {
+	if len(v) > 50 || !prefixPattern.MatchString(v) {
 		return bad("Invalid dynamic partition prefix: %s.", v)
 	}
 	d.Prefix = v

@@ -45,10 +45,10 @@ func (t *Txn) labelMade() bool {
 	return t.Group != nil || t.Label == InsertLabel(t.RequestID) || t.Label == StreamLabel(t.RequestID)
 }
 
-const (
-	labelRegex     = `^[\-_A-Za-z0-9:]{1,128}$`
-	maxLabelLength = 128
-)
+// LabelRegex is how Doris' errors state the rule of CheckLabel.
+const LabelRegex = `^[\-_A-Za-z0-9:]{1,128}$`
+
+const maxLabelLength = 128
 
 // CheckLabel reports a label that no transaction may have.
 func CheckLabel(label string) error {
@@ -81,7 +81,7 @@ func CheckClientLabel(label string) error {
 }
 
 func labelFormat(label string) error {
-	return doriserr.New(doriserr.LabelFormat, "Label format error. regex: %s, label: %s", labelRegex, label)
+	return doriserr.New(doriserr.LabelFormat, "Label format error. regex: %s, label: %s", LabelRegex, label)
 }
 
 // LabelUsed refuses a label that a transaction has which is not aborted.

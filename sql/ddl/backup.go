@@ -32,10 +32,10 @@ type CancelBackup struct {
 }
 
 // backupName is safe as part of a file's name.
-var backupName = regexp.MustCompile(`^[-\w]{1,128}$`)
+var backupName = regexp.MustCompile(`^[-\w]+$`)
 
 func (p *parser) checkBackupName(name string) string {
-	if !backupName.MatchString(name) {
+	if len(name) > 128 || !backupName.MatchString(name) {
 		p.fail(doriserr.New(doriserr.Analysis, "invalid name %.140q: use up to 128 ASCII letters, digits, _ and -", name))
 	}
 	return name
