@@ -67,7 +67,7 @@ const (
 // newFrontend starts an FE that has decided the commands of a log.
 func newFrontend(t testing.TB, log [][]byte) *frontend {
 	f := &frontend{
-		term: uint64(len(log)) + 1, logger: slog.New(slog.DiscardHandler), pipes: &peer.Pipes{}, st: meta.New(), changed: make(chan struct{}), backends: map[int]net.Listener{firstPort: nil, secondPort: nil},
+		term: uint64(len(log)) + 1, logger: slog.New(slog.DiscardHandler), pipes: &peer.Pipes{BufferBytes: 64 << 10}, st: meta.New(), changed: make(chan struct{}), backends: map[int]net.Listener{firstPort: nil, secondPort: nil},
 	}
 	for _, b := range log {
 		c, err := meta.DecodeCommand(b)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,7 +25,10 @@ import (
 	"dorisgo/value"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // the heap is small, and most of it is garbage
+	goleak.VerifyTestMain(m)
+}
 
 var testColumns = []meta.Column{
 	{UniqueID: 0, Name: "id", Type: value.Type{Kind: value.Int}},

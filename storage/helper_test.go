@@ -8,6 +8,7 @@ import (
 	"io"
 	fs2 "io/fs"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
@@ -23,7 +24,10 @@ import (
 	"dorisgo/value"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // the heap is small, and most of it is garbage
+	goleak.VerifyTestMain(m)
+}
 
 // lockedRand is a deterministic source of ids.
 type lockedRand struct {

@@ -158,12 +158,13 @@ func TestParquetReleasesItsDecodeSlot(t *testing.T) {
 			return openText(path)
 		}
 	})
-	big := "id,s\n" + strings.Repeat("1,abcdefghij\n", 300_000)
+	const rows = 30_000 // enough to need a slot, and to take it more than once
+	big := "id,s\n" + strings.Repeat("1,abcdefghij\n", rows)
 	var wg sync.WaitGroup
 	const waiting = 8
 	for range waiting {
 		wg.Go(func() {
-			if rep := r.put(big, "format", "parquet"); rep.load.NumberLoadedRows != 300_000 {
+			if rep := r.put(big, "format", "parquet"); rep.load.NumberLoadedRows != rows {
 				t.Errorf("a body that waited: %s", rep.text)
 			}
 		})
@@ -171,7 +172,7 @@ func TestParquetReleasesItsDecodeSlot(t *testing.T) {
 	for range waiting {
 		<-opened
 	}
-	if rep := r.put(strings.TrimPrefix(big, "id,s\n"), "columns", "id,s"); rep.load.NumberLoadedRows != 300_000 {
+	if rep := r.put(strings.TrimPrefix(big, "id,s\n"), "columns", "id,s"); rep.load.NumberLoadedRows != rows {
 		t.Errorf("beside bodies that wait: %s", rep.text)
 	}
 	close(hold)

@@ -180,6 +180,8 @@ func agree(hint, got value.Type) bool {
 	return hint.Kind == value.Invalid || hint.Kind == got.Kind || hint.IsVar() && got.IsVar() || whole(hint) && whole(got) && got.Kind < hint.Kind
 }
 
+var escapes = strings.NewReplacer("\n", `\n`, "\t", `\t`, "\x00", `\0`)
+
 func textRows(b *block.Block) []string {
 	var out []string
 	for i := range b.Rows() {
@@ -188,7 +190,7 @@ func textRows(b *block.Block) []string {
 			col := b.Col(c)
 			cells[c] = "NULL"
 			if !col.IsNull(i) {
-				cells[c] = strings.NewReplacer("\n", `\n`, "\t", `\t`, "\x00", `\0`).Replace(string(value.AppendText(nil, col.Type(), col.Raw(i))))
+				cells[c] = escapes.Replace(string(value.AppendText(nil, col.Type(), col.Raw(i))))
 			}
 		}
 		out = append(out, strings.Join(cells, " | "))
