@@ -52,13 +52,19 @@ func echo(_ any, stream grpc.ServerStream) error {
 
 var echoDesc = grpc.StreamDesc{StreamName: "Echo", ClientStreams: true, ServerStreams: true, Handler: echo}
 
+// busyDesc is a call that reads nothing.
+var busyDesc = grpc.StreamDesc{StreamName: "Busy", ClientStreams: true, Handler: func(_ any, stream grpc.ServerStream) error {
+	<-stream.Context().Done()
+	return nil
+}}
+
 // withRig has room for three connections and three calls of one host.
 func withRig(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, l: bufconn.Listen(1 << 16)}
 		r.Server = NewServer(r, 4*megabyte)
 		r.conns, r.calls = share.New(4), share.New(4)
-		r.RegisterService(&grpc.ServiceDesc{ServiceName: "test", Streams: []grpc.StreamDesc{echoDesc}}, nil)
+		r.RegisterService(&grpc.ServiceDesc{ServiceName: "test", Streams: []grpc.StreamDesc{echoDesc, busyDesc}}, nil)
 		go r.Serve(r.l)
 		defer r.Stop()
 		test(r)
@@ -99,12 +105,43 @@ func TestBudget(t *testing.T) {
 		r.want(codes.OK, c, 1) // it goes on waiting, so the count never starts anew
 		r.want(codes.OK, c, megabyte, megabyte, megabyte)
 		r.want(codes.ResourceExhausted, c, 2*megabyte)
+		refused := time.Now()
+		if stream, err := c.NewStream(r.t.Context(), &echoDesc, "/test/Echo"); err == nil {
+			stream.CloseSend()
+			stream.RecvMsg(&wrapperspb.BytesValue{}) // it fails, or gRPC repeats it on a new connection
+		}
+		if waited := time.Since(refused); waited < hangUpGrace || waited > 10*hangUpGrace {
+			r.t.Errorf("the next call ended after %s, and not with the connection", waited)
+		}
 		time.Sleep(2 * hangUpGrace)
 		if err := r.Take(megabyte); err != nil {
 			r.t.Fatalf("%d bytes are held of a refused message", r.used.Load())
 		}
 		defer r.Give(megabyte)
 		r.want(codes.OK, c, 1000, 1000)
+	})
+}
+
+func TestBusyCallsTakeAWindowEach(t *testing.T) {
+	withRig(t, func(r *rig) {
+		const calls, size = 3, 1000
+		c := r.dial()
+		var sent atomic.Int64
+		for range calls {
+			stream, err := c.NewStream(r.t.Context(), &busyDesc, "/test/Busy")
+			if err != nil {
+				r.t.Fatal(err)
+			}
+			go func() {
+				for stream.SendMsg(wrapperspb.Bytes(make([]byte, size))) == nil {
+					sent.Add(size)
+				}
+			}()
+		}
+		// The client queues another window itself.
+		if synctest.Wait(); sent.Load() > calls*3*windowBytes || r.used.Load() != 0 {
+			r.t.Errorf("%d bytes were sent, and %d count against the budget", sent.Load(), r.used.Load())
+		}
 	})
 }
 
