@@ -85,8 +85,15 @@ image: build
 # linker's CPU time, and gold, which Debian's binutils have, in two thirds.
 GOLD_amd64 = $(wildcard /usr/lib/gold-ld)
 FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
+# Nothing loads DuckDB's extensions, for which it exports all its symbols. Test binaries have no
+# DWARF, yet each link would compile a program to learn whether that can be compressed.
+TEST_LDFLAGS = -compressdwarf=false$(if $(STATIC), -extldflags=-Wl$(COMMA)--no-export-dynamic)
+COMMA = ,
 # VET has all checks that go test would run again.
-GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off
+GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -ldflags '$(TEST_LDFLAGS)'
+# Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
+# the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
+TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
 # Clusters of processes that lose nodes under load, and then wait for real timers. make test
 # leaves such faults to test/sim and test/testcluster.
 FAULT_TESTS = ^Test(CrashBackend|CrashFrontend|CrashReplicas|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
@@ -96,7 +103,7 @@ FAULT_TESTS = ^Test(CrashBackend|CrashFrontend|CrashReplicas|JoinAndLeave|LostRo
 ## and often wait, so all others run beside them.
 test: compiler
 	$(VET) ./...
-	@$(MAKE) --no-print-directory --keep-going --jobs=3 test-e2e test-cluster test-others
+	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=3 test-e2e test-cluster test-others
 
 test-e2e:
 	$(GO_TEST) -skip '$(FAULT_TESTS)' ./test/e2e
