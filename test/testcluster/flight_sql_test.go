@@ -64,7 +64,7 @@ func flightDial(t *testing.T, address string, middleware []flight.ClientMiddlewa
 	t.Helper()
 	c, err := flightsql.NewClient(address, nil, middleware, append([]grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}, opts...)...)
 	must(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // for all calls of a test together
 	t.Cleanup(func() {
 		cancel()
 		c.Close()
