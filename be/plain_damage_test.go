@@ -92,6 +92,24 @@ func TestDamagedDerivedFileIsMadeAgain(t *testing.T) {
 	}
 }
 
+// No reader meets the damage here: the next fold does, before any file is offered.
+func TestDamagedLayerIsMadeAgain(t *testing.T) {
+	for name, harm := range map[string]func(string) error{"a bit": flipBit, "missing": os.Remove} {
+		t.Run(name, func(t *testing.T) {
+			p := newPlainTablet(t, "aggregate", 0, nil)
+			p.load(2000, func(i int) int { return i })
+			release(p.files())
+			p.must(harm(p.filesIn("derived")[0]))
+			p.load(200, func(i int) int { return 10 * i })
+			if files, err := p.e.PlainFiles(t.Context(), p.request()); err == nil {
+				release(files)
+				t.Error("the damage was not noticed")
+			}
+			release(p.compare(p.request()))
+		})
+	}
+}
+
 // passCounter counts how often files of rowsets are opened to be read through.
 type passCounter struct {
 	vfs.FS

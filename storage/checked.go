@@ -175,3 +175,19 @@ func (f *derivedFile) noteSums() error {
 	_, err = copyThrough(&f.check.blockSums, struct{ io.Reader }{file})
 	return errors.Join(err, file.Close())
 }
+
+// checkDerived reads the cache's files through. Folds read them too, and would fail at a damaged
+// one for as long as the cache is in use, before any reader could get it and notice.
+func (j *plainJob) checkDerived(ctx context.Context) error {
+	for _, f := range j.derived {
+		var found blockSums
+		_, _, err := j.e.sum(ctx, f.path, &found)
+		if isNotExist(err) || err == nil && !slices.Equal(found.sums, f.check.sums) {
+			return f.check.damaged()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

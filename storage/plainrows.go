@@ -288,7 +288,7 @@ func (p *piece) stats(cols []value.Column) []parquet.ColumnStats {
 	return stats
 }
 
-// blame replaces an error from reading rowsets by the damage that explains it, if there is any.
+// blame replaces an error from reading rowsets or layers by the damage that explains it, if there is any.
 func (j *plainJob) blame(ctx context.Context, err error, rowsets ...*tablet.Rowset) error {
 	if err == nil || doriserr.Is(err, doriserr.ExceededLimit) {
 		return err
@@ -298,5 +298,5 @@ func (j *plainJob) blame(ctx context.Context, err error, rowsets ...*tablet.Rows
 			return damage
 		}
 	}
-	return err
+	return cmp.Or(j.checkDerived(ctx), err)
 }
