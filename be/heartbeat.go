@@ -77,7 +77,10 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 		n.catchUp.to.CompareAndSwap(nil, &reply.Visible)
 		n.cfg.Leader.Learn(reply.Frontends...)
 		for p, v := range r.Durable {
-			reported[p] = v
+			// Only reported partitions get their visible version, without which nothing is merged.
+			if visible, exists := reply.Visible[p]; !exists || visible >= v {
+				reported[p] = v
+			}
 		}
 		reports.acknowledged(replicas, at, reply.Term)
 	}

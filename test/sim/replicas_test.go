@@ -32,6 +32,30 @@ func TestAMajorityOfReplicasIsAway(t *testing.T) {
 	})
 }
 
+// One replica reports the last load as durable seconds before the others have it. It must still
+// hear that the load became visible, or it would merge it only after the next one.
+func TestAReplicaIsAheadOfTheVisibleVersion(t *testing.T) {
+	s := oneCopy
+	s.interval, s.buckets = "50", 1
+	simulate(t, s, func(c *cluster) {
+		cl := c.client()
+		cl.mustSend(&load{mode: synced, stream: true, at: c.be[0]})
+		for _, n := range append(c.be[:1:1], c.fe...) {
+			c.stall(3*time.Second, n, c.be[1:]...)
+		}
+		cl.mustSend(&load{mode: synced, stream: true, at: c.be[0]})
+		c.mend()
+		time.Sleep(10 * time.Second)
+		store := c.be[0].backend().Engine
+		if err := store.Flush(c.t.Context(), store.Replicas()[0].TabletID); err != nil {
+			c.problem("the flush fails: %v", err)
+		}
+		if r := store.Replicas()[0]; r.Rows != 2 || r.Versions != 1 {
+			c.problem("a flush leaves %d rows in %d rowsets, want both loads in one", r.Rows, r.Versions)
+		}
+	})
+}
+
 // awaitRepair waits until all nodes are up, and every replica has every version.
 func (c *cluster) awaitRepair() {
 	c.t.Helper()
