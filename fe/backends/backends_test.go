@@ -68,6 +68,7 @@ func TestARestartedBackendIsDialledAtOnce(t *testing.T) {
 		if _, err := b.Status(t.Context(), &be); err == nil {
 			t.Fatal("a dead backend answered")
 		}
+		synctest.Wait() // gRPC fails the call before it notes the connection's state
 		srv := peer.NewServer(being("be"))
 		bepb.RegisterBackendServer(srv, bepb.UnimplementedBackendServer{})
 		go srv.Serve(pipes.Listen("be:9060"))
