@@ -141,7 +141,7 @@ lakehouse: build
 iceberg-spec: build
 	cd test/lakehouse && ICEBERG_SPEC='$(abspath $(ICEBERG_SPEC))' go test -tags spec -count=1 -run Specification .
 
-## bench-lakehouse: how soon and at what cost to writers those clients read. BENCH=Writers runs one benchmark, PAIRS=3 fewer rounds.
+## bench-lakehouse: how soon and at what cost to writers those clients read. BENCH=Writers runs one benchmark, PAIRS=1 fewer rounds.
 bench-lakehouse: build
 	cd test/lakehouse && go test -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 30m . $(if $(PAIRS),-pairs $(PAIRS))
 
