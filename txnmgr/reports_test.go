@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -114,11 +115,11 @@ func TestReportDuringAnother(t *testing.T) {
 		c.do(second)
 		r := newReports(New(Config{Node: c, Orders: c}))
 		telling, goOn := make(chan struct{}), make(chan struct{})
+		var held atomic.Bool
 		c.refuse = func(meta.Command) error {
-			select {
-			case telling <- struct{}{}:
+			if !held.Swap(true) {
+				close(telling)
 				<-goOn
-			default:
 			}
 			return nil
 		}
