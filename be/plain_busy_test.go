@@ -31,7 +31,7 @@ func (d slowDerivedDisk) MkdirAll(dir string, perm os.FileMode) error {
 }
 
 // A reader that tries again asks for a newer version, which needs as much work. So that work is
-// waited for, while the frontend hears from the backend.
+// awaited, and the backend sends heartbeats to the frontend meanwhile.
 func TestBusyTabletsAreListed(t *testing.T) {
 	const rows = 2000
 	fewKeys := func(p *plainTablet) { p.load(rows, func(i int) int { return rows + i%5 }) }

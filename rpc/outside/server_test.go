@@ -102,7 +102,7 @@ func (r *rig) want(want codes.Code, c *grpc.ClientConn, sizes ...int) grpc.Clien
 func TestBudget(t *testing.T) {
 	withRig(t, func(r *rig) {
 		c := r.dial()
-		r.want(codes.OK, c, 1) // it goes on waiting, so the count never starts anew
+		r.want(codes.OK, c, 1) // this call stays open, so the connection's byte count is never reset
 		r.want(codes.OK, c, megabyte, megabyte, megabyte)
 		r.want(codes.ResourceExhausted, c, 2*megabyte)
 		refused := time.Now()
