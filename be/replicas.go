@@ -86,11 +86,17 @@ func (n *Node) assigned() map[int64]storage.ReplicaInfo {
 // allReplicas includes the replicas that storage does not know because they never got a row:
 // without them their table has no size. Their Through is 0, so they vouch for no version.
 func (n *Node) allReplicas() []storage.ReplicaInfo {
-	unwritten, stored := n.assigned(), n.Engine.Replicas()
-	// One that is being restored has a hole, and the report could arrive after its table.
-	stored = slices.DeleteFunc(stored, func(r storage.ReplicaInfo) bool {
+	unwritten, cloning := n.assigned(), map[int64]bool{}
+	n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, r meta.Replica) {
+		if r.Cloning {
+			cloning[t.ID] = true
+		}
+	})
+	// One that is being restored or cloned has a hole, and the report could arrive when it is
+	// complete and the only replica. So the catalog is read first, and must count it as complete.
+	stored := slices.DeleteFunc(n.Engine.Replicas(), func(r storage.ReplicaInfo) bool {
 		_, known := unwritten[r.TabletID]
-		return !known && r.Hole != 0 && r.Versions == 0
+		return r.Hole != 0 && (cloning[r.TabletID] || !known && r.Versions == 0)
 	})
 	for _, r := range stored {
 		delete(unwritten, r.TabletID)

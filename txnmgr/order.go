@@ -148,8 +148,7 @@ func (o *Order) Events(s *meta.State, bootEpoch uint64, reply *bepb.PublishReply
 		events = append(events, e)
 	}
 	for _, h := range reply.Holes {
-		// A first one that is earlier may be closed by what is reported below.
-		if s.FirstMissing(h.PartitionId, h.TabletId, o.BackendID) != h.Version {
+		if o.isNew(s, h) {
 			add(&meta.ReportReplica{Event: meta.ReplicaMissing, TabletID: h.TabletId, ReplicaID: h.ReplicaId, Version: h.Version})
 		}
 	}
@@ -170,6 +169,21 @@ func (o *Order) Events(s *meta.State, bootEpoch uint64, reply *bepb.PublishReply
 		}
 	}
 	return events
+}
+
+// isNew reports whether the log is to learn of a hole. An earlier one that it knows does not
+// cover it, since the same answer may close that.
+func (o *Order) isNew(s *meta.State, h *bepb.TabletHole) bool {
+	return s.FirstMissing(h.PartitionId, h.TabletId, o.BackendID) != h.Version
+}
+
+// stale reports whether an answer has a new hole in a table that changed after the log index at
+// which the BE was asked. A clone may have closed the hole since, and be the only replica by now.
+func (o *Order) stale(s *meta.State, asked uint64, reply *bepb.PublishReply) bool {
+	return slices.ContainsFunc(reply.Holes, func(h *bepb.TabletHole) bool {
+		t := s.PartitionTable(h.PartitionId)
+		return t != nil && t.ModIndex > asked && o.isNew(s, h)
+	})
 }
 
 // Unreported are those of the transactions that are not VISIBLE yet, of which the

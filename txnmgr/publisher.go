@@ -315,14 +315,15 @@ func (p *publisher) send(ctx context.Context, o *order) error {
 	if o.Empty() {
 		return p.report(ctx, o, &bepb.PublishReply{DoneTxnIds: o.again})
 	}
-	start := time.Now()
-	reply, err := p.m.cfg.Orders.Publish(ctx, o.backend, o.Request)
+	reply, events, err := p.ask(ctx, o)
 	if o.unanswered = err != nil; o.unanswered {
 		return err
 	}
-	p.m.observe("publish", start)
-	if err := p.reportReplicas(ctx, o, reply); err != nil {
-		return err
+	// The log learns of the replicas before it hears that the BE published.
+	for _, e := range events {
+		if _, err := p.m.cfg.Node.Propose(ctx, e); err != nil && !doriserr.Is(err, doriserr.Conflict) {
+			return err
+		}
 	}
 	if err := p.report(ctx, o, reply); err != nil {
 		return err
@@ -333,18 +334,19 @@ func (p *publisher) send(ctx context.Context, o *order) error {
 	return nil
 }
 
-// reportReplicas tells the log, before it hears that the BE published, which
-// replicas lack what they were believed to hold, and which hold what was written
-// after the commit.
-func (p *publisher) reportReplicas(ctx context.Context, o *order, reply *bepb.PublishReply) error {
-	var events []*meta.ReportReplica
-	p.m.cfg.Node.View(func(s *meta.State) { events = o.Events(s, o.backend.BootEpoch, reply) })
-	for _, e := range events {
-		if _, err := p.m.cfg.Node.Propose(ctx, e); err != nil && !doriserr.Is(err, doriserr.Conflict) {
-			return err
+// ask gives the order until its answer is not stale, and returns that with its Events.
+func (p *publisher) ask(ctx context.Context, o *order) (reply *bepb.PublishReply, events []*meta.ReportReplica, err error) {
+	for asked, stale := o.Request.Index, true; stale; {
+		start := time.Now()
+		if reply, err = p.m.cfg.Orders.Publish(ctx, o.backend, o.Request); err != nil {
+			return nil, nil, err
 		}
+		p.m.observe("publish", start)
+		p.m.cfg.Node.View(func(s *meta.State) {
+			events, stale, asked = o.Events(s, o.backend.BootEpoch, reply), o.stale(s, asked, reply), s.Index()
+		})
 	}
-	return nil
+	return reply, events, nil
 }
 
 // report takes down what the BE confirmed, and tells the log of the transactions that it has
