@@ -365,7 +365,11 @@ func TestTwoSpoiledCopiesAreALoss(t *testing.T) {
 		w.start()
 		set(&w.onDisk, diskFails(errorfs.OpRename))
 		synctest.Wait()
+		// A witness that asks before the origin has committed takes the group, and calls its file damaged.
+		set(&w.onCall, failing("TakeOver"))
 		a.start()
+		synctest.Wait()
+		w.onCall.Store(nil)
 		time.Sleep(2 * askEvery)
 		w.onDisk.Store(nil)
 		time.Sleep(time.Minute)
