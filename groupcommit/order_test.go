@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -128,6 +129,7 @@ func TestASealEndsALateBegin(t *testing.T) {
 		if ack := n.mustAdd(newLoad(tb, true, 0, 1)); !ack.Elsewhere() {
 			t.Errorf("the load ran as sync because %q", ack.Switched)
 		}
+		synctest.Wait() // the refused group becomes a stray after its load has moved on
 		stray, err := n.sink.Begin(t.Context(), late.first)
 		if err != nil {
 			t.Fatal(err)
