@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
+	"dorisgo/meta"
 )
 
 // TestStop: an orderly stop commits what is open; when its time is up sync
@@ -210,7 +211,8 @@ func TestNewNeedsItsParts(t *testing.T) {
 // or does not begin; the race detector is the judge.
 func TestStopWhileRecovering(t *testing.T) {
 	f := newFSM(t)
-	disk, _ := crashWith(t, f, nil)
+	// Time is real here, and the group must stay open however long its loads take.
+	disk, _ := crashWith(t, f, func(tb *meta.Table) { tb.Props.GroupCommitIntervalMs = 3600_000 })
 	for i := range 40 {
 		wals, err := wal.Open(disk.CrashClone(vfs.CrashCloneCfg{}), []string{"/wal"}, wal.Options{Rand: &countRand{}, Limit: "1000000000"})
 		if err != nil {
