@@ -85,6 +85,7 @@ func TestReportThatFails(t *testing.T) {
 		if err != nil || out.State != txn.Visible {
 			t.Fatalf("%+v, %v", out, err)
 		}
+		synctest.Wait() // the transaction is VISIBLE before its report is put away
 		for _, id := range c.ids() {
 			if got := len(c.be(id).orders); got > 3 {
 				t.Errorf("BE %d got %d orders", id, got)
