@@ -497,6 +497,9 @@ func TestAnOlderCopy(t *testing.T) {
 			t.Fatal(err)
 		}
 		fes[2].start()
+		if err := <-fes[2].entered; err != nil { // registered before it is admitted, it would look like a copy
+			t.Fatal(err)
+		}
 		w.until("it is back", func() bool { return fes[2].registered() })
 		fes[2].stop()
 		if err := errors.Join(os.RemoveAll(dir), os.Rename(copied, dir)); err != nil {
@@ -611,6 +614,7 @@ func TestACopyOfThisIncarnation(t *testing.T) {
 		}
 		w.until("one cluster", func() bool { return w.voters() == 3 && fes[2].registered() })
 		dir, copied := filepath.Join(w.dir, "fe2"), filepath.Join(w.dir, "copy")
+		synctest.Wait() // a majority has the entry, and fe2 may still be writing it
 		if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
@@ -640,6 +644,7 @@ func TestATwin(t *testing.T) {
 			w.until("one cluster", func() bool {
 				return w.voters() == 3 && fes[0].registered() && fes[1].registered() && fes[2].registered()
 			})
+			synctest.Wait() // a majority has the entries, and fe2 may still be writing them
 			if err := os.CopyFS(filepath.Join(w.dir, "twin"), os.DirFS(filepath.Join(w.dir, "fe2"))); err != nil {
 				t.Fatal(err)
 			}
@@ -655,6 +660,9 @@ func TestATwin(t *testing.T) {
 					t.Errorf("the twin ends with %v", err)
 				}
 				return
+			}
+			if err := <-twin.entered; err != nil { // registered before it is admitted, it would look like an older copy
+				t.Fatal(err)
 			}
 			w.until("the twin is registered", twin.registered)
 			if err := soon(fes[2].left); err == nil || !strings.Contains(err.Error(), "another process has started as this frontend") {
