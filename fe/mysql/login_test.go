@@ -7,7 +7,6 @@ import (
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	driver "github.com/go-sql-driver/mysql"
 
@@ -123,15 +122,17 @@ func TestOddHandshakes(t *testing.T) {
 		packets["cut"+string(rune('a'+i))] = good[:i]
 	}
 	for name, packet := range packets {
-		_, p := serve(t, newFake(), Options{HandshakeTimeout: 50 * time.Millisecond})
-		c := open(t, p.dial(t))
-		if err := c.tryWrite(packet); err != nil {
-			continue // refused before all of it was sent
-		}
-		answer, err := c.tryRead()
-		if err == nil && answer[0] != 0xff {
-			t.Errorf("%s: answer %q", name, answer)
-		}
+		// With fake time: where both sides write, only the timeout of the login ends it.
+		inBubble(t, newFake(), Options{}, func(t *testing.T, _ *Server, p *pipes) {
+			c := open(t, p.dial(t))
+			if err := c.tryWrite(packet); err != nil {
+				return // refused before all of it was sent
+			}
+			answer, err := c.tryRead()
+			if err == nil && answer[0] != 0xff {
+				t.Errorf("%s: answer %q", name, answer)
+			}
+		})
 	}
 	_, p := serve(t, newFake(), Options{})
 	c := open(t, p.dial(t))
