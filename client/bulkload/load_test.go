@@ -105,13 +105,14 @@ func TestRefusedStopsTheRun(t *testing.T) {
 // TestNobodyAnswers: a run against dead addresses ends, and tells nothing as
 // loaded or unknown.
 func TestNobodyAnswers(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	f := newFake(t)
+	// Nobody listens at a client's end of a connection, and nobody else gets its port.
+	held, err := net.Dial("tcp", f.fe.Listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead := ln.Addr().String()
-	ln.Close()
-	f := newFake(t)
+	defer held.Close()
+	dead := held.LocalAddr().String()
 	path, rows := rowsFile(t, t.TempDir(), "a", 100)
 	o := f.options()
 	dial := func(endpoints ...string) {

@@ -37,12 +37,14 @@ func TestHealth(t *testing.T) {
 	defer busy.Close()
 	defer late.Close()
 	defer secure.Close()
-	gone, err := net.Listen("tcp", "127.0.0.1:0")
+	// Nobody listens at a client's end of a connection, and nobody else gets its port.
+	held, err := net.Dial("tcp", up.Listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, closed, err := net.SplitHostPort(gone.Addr().String())
-	if err := errors.Join(err, gone.Close()); err != nil {
+	defer held.Close()
+	_, closed, err := net.SplitHostPort(held.LocalAddr().String())
+	if err != nil {
 		t.Fatal(err)
 	}
 	file := func(text string) string {
