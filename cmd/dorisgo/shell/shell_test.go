@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -230,15 +231,18 @@ func TestInteractive(t *testing.T) {
 		"INSERT INTO t VALUES (1), (2);", "WRONG;", "half a statement", "^C", "SLEEP;", "SELECT 2;", "SET PASSWORD = 'hunter2';", "source missing.sql", "exit",
 	}}
 	typed.before = map[string]func(){"SELECT 2;": first.stop}
+	// Ctrl-C meets the latest context, which is that of SLEEP once it runs.
+	var latest atomic.Value
+	go func() {
+		select {
+		case <-first.running:
+			latest.Load().(context.CancelFunc)()
+		case <-t.Context().Done():
+		}
+	}()
 	cancelSleep := func(ctx context.Context) (context.Context, context.CancelFunc) {
 		ctx, cancel := context.WithCancel(ctx)
-		go func() {
-			select {
-			case <-first.running:
-				cancel()
-			case <-ctx.Done():
-			}
-		}()
+		latest.Store(cancel)
 		return ctx, cancel
 	}
 	session := NewSession([]client.Address{first.address, second.address}, "")
