@@ -134,10 +134,15 @@ func randomTruncate(t *testing.T, seed uint64) {
 	var mu sync.Mutex
 	acked := map[int64]span{}
 	var truncated []span
+	var over atomic.Bool
 	var loads, others sync.WaitGroup
 	for client := range int64(6) {
 		loads.Go(func() {
-			for i := range int64(60) {
+			// The loads outlast the last TRUNCATE, however long that waits, or no row would be left.
+			for i, after := int64(0), 0; i < 60 || after < 10; i++ {
+				if over.Load() {
+					after++
+				}
 				r.pause(2 * time.Second)
 				tb := testTable(1)
 				tb.Epoch = uint64(epoch.Load())
@@ -167,6 +172,7 @@ func randomTruncate(t *testing.T, seed uint64) {
 			s.to = events.Add(1)
 			truncated = append(truncated, s)
 		}
+		over.Store(true)
 	})
 	others.Go(func() {
 		for range 4 {
