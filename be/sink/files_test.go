@@ -17,41 +17,43 @@ import (
 
 // TestLargeRowsetsTravelAsFiles, but not to backends that may be of an older release.
 func TestLargeRowsetsTravelAsFiles(t *testing.T) {
-	tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3})
-	b := blockOf(tb, row{key(2), "b"}, row{nil, "null"}, row{key(1), "a"})
-	for _, tt := range []struct {
-		level uint32
-		from  int64
-		file  bool
-	}{{0, 1, false}, {1, 1, false}, {2, 1, true}, {3, 1, true}, {2, 1000, false}, {2, 0, false}} {
-		w := &writer{}
-		s := newSink(nil, w)
-		s.Files = Files{From: tt.from, GroupBytes: 1 << 20}
-		s.SetFeatureLevel(tt.level)
-		written, err := s.Write(t.Context(), Txn{ID: 9}, tb, b, false)
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) { // a real stall would make a replica late
+		tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3})
+		b := blockOf(tb, row{key(2), "b"}, row{nil, "null"}, row{key(1), "a"})
+		for _, tt := range []struct {
+			level uint32
+			from  int64
+			file  bool
+		}{{0, 1, false}, {1, 1, false}, {2, 1, true}, {3, 1, true}, {2, 1000, false}, {2, 0, false}} {
+			w := &writer{}
+			s := newSink(nil, w)
+			s.Files = Files{From: tt.from, GroupBytes: 1 << 20}
+			s.SetFeatureLevel(tt.level)
+			written, err := s.Write(t.Context(), Txn{ID: 9}, tb, b, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			rs := w.got[1].Rowsets[0]
+			sum := rowset.Checksum(rs.Data)
+			if tt.file != (rs.RowBytes > 0) || rs.Checksum != sum || written.Partitions[0].Tablets[0].Checksum != sum {
+				t.Fatalf("%+v: %v", tt, rs)
+			}
+			if !tt.file {
+				continue
+			}
+			r, err := parquet.Open(bytes.NewReader(rs.Data), int64(len(rs.Data)), tb.Stored())
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := blockOf(tb)
+			if err := r.ReadGroup(got, 0, tb.Stored()); err != nil {
+				t.Fatal(err)
+			}
+			if diff := blocktest.Diff(got, b.Gather([]int32{1, 2, 0})); diff != "" {
+				t.Error(diff)
+			}
 		}
-		rs := w.got[1].Rowsets[0]
-		sum := rowset.Checksum(rs.Data)
-		if tt.file != (rs.RowBytes > 0) || rs.Checksum != sum || written.Partitions[0].Tablets[0].Checksum != sum {
-			t.Fatalf("%+v: %v", tt, rs)
-		}
-		if !tt.file {
-			continue
-		}
-		r, err := parquet.Open(bytes.NewReader(rs.Data), int64(len(rs.Data)), tb.Stored())
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := blockOf(tb)
-		if err := r.ReadGroup(got, 0, tb.Stored()); err != nil {
-			t.Fatal(err)
-		}
-		if diff := blocktest.Diff(got, b.Gather([]int32{1, 2, 0})); diff != "" {
-			t.Error(diff)
-		}
-	}
+	})
 }
 
 // behind asks for a wait of as many seconds as a backend's id.

@@ -103,6 +103,7 @@ func TestHungReplica(t *testing.T) {
 				t.Fatal(w, err)
 			}
 		}
+		synctest.Wait() // nobody has waited for the later writes to begin
 		if n := hung.Load(); n != 3 {
 			t.Errorf("%d writes of 20 MB are on their way, want 3", n)
 		}
@@ -146,13 +147,10 @@ func TestReplicasThatCount(t *testing.T) {
 		if _, err := s.Write(t.Context(), Txn{ID: 2}, tb, blockOf(tb, row{key(1), "a"}), false); err == nil || err.Error() != "tablet 100 has 1 of 3 replicas written, fewer than a majority: backend 2: disk full" {
 			t.Error(err)
 		}
-		wr.fail = nil
+		wr.fail = map[int64]error{2: context.DeadlineExceeded, 3: context.DeadlineExceeded, 4: context.DeadlineExceeded}
 		wr.delay = func(ctx context.Context, id int64) {
 			if id > 1 {
 				<-ctx.Done()
-				wr.mu.Lock()
-				defer wr.mu.Unlock()
-				wr.fail = map[int64]error{id: ctx.Err()}
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -143,67 +144,69 @@ func newSink(l *leader, w *writer) *Sink {
 // TestWriteSplitsAndSorts: each bucket's rows go to its tablet, by key, equal
 // keys in their order, NULL first; all replicas get the same bytes.
 func TestWriteSplitsAndSorts(t *testing.T) {
-	tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3}, []int64{2, 3, 4}, []int64{3, 4, 1})
-	var rows []row
-	for i := range 90 {
-		rows = append(rows, row{key(int64(i * 7 % 30)), strings.Repeat("x", i%3) + string(rune('a'+i%26))})
-	}
-	rows = append(rows, row{nil, "null"})
-	w := &writer{}
-	got, err := newSink(nil, w).Write(t.Context(), Txn{ID: 9, OwnerEpoch: 2}, tb, blockOf(tb, rows...), true)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := map[int64][]row{}
-	for i, n := range blockOf(tb, rows...).Buckets([]int{0}, 3, nil) {
-		want[int64(100+n)] = append(want[int64(100+n)], rows[i])
-	}
-	if len(got.Partitions) != 1 || got.Partitions[0].PartitionId != 50 || len(got.Partitions[0].Tablets) != 3 || got.Rows != 91 {
-		t.Fatalf("written: %v", got)
-	}
-	for _, tw := range got.Partitions[0].Tablets {
-		replicas := tb.Partitions[0].Tablets[tw.TabletId-100].Replicas
-		var first []byte
-		for _, r := range replicas {
-			req := w.got[r.BackendID]
-			if req.TxnId != 9 || req.OwnerEpoch != 2 || req.TableId != 7 || req.SchemaVersion != 4 || !req.Replay {
-				t.Errorf("request to %d: %v", r.BackendID, req)
+	synctest.Test(t, func(t *testing.T) { // a real stall would make a replica late
+		tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3}, []int64{2, 3, 4}, []int64{3, 4, 1})
+		var rows []row
+		for i := range 90 {
+			rows = append(rows, row{key(int64(i * 7 % 30)), strings.Repeat("x", i%3) + string(rune('a'+i%26))})
+		}
+		rows = append(rows, row{nil, "null"})
+		w := &writer{}
+		got, err := newSink(nil, w).Write(t.Context(), Txn{ID: 9, OwnerEpoch: 2}, tb, blockOf(tb, rows...), true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := map[int64][]row{}
+		for i, n := range blockOf(tb, rows...).Buckets([]int{0}, 3, nil) {
+			want[int64(100+n)] = append(want[int64(100+n)], rows[i])
+		}
+		if len(got.Partitions) != 1 || got.Partitions[0].PartitionId != 50 || len(got.Partitions[0].Tablets) != 3 || got.Rows != 91 {
+			t.Fatalf("written: %v", got)
+		}
+		for _, tw := range got.Partitions[0].Tablets {
+			replicas := tb.Partitions[0].Tablets[tw.TabletId-100].Replicas
+			var first []byte
+			for _, r := range replicas {
+				req := w.got[r.BackendID]
+				if req.TxnId != 9 || req.OwnerEpoch != 2 || req.TableId != 7 || req.SchemaVersion != 4 || !req.Replay {
+					t.Errorf("request to %d: %v", r.BackendID, req)
+				}
+				i := slices.IndexFunc(req.Rowsets, func(rs *bepb.Rowset) bool { return rs.TabletId == tw.TabletId })
+				if i < 0 {
+					t.Fatalf("backend %d has nothing of tablet %d", r.BackendID, tw.TabletId)
+				}
+				rs := req.Rowsets[i]
+				if !bytes.Equal(rs.Id, tw.RowsetId) || rs.Rows != tw.Rows || rs.Checksum != tw.Checksum || rs.PartitionId != 50 ||
+					rs.Checksum != crc32.Checksum(rs.Data, crc32.MakeTable(crc32.Castagnoli)) {
+					t.Errorf("rowset %v, written %v", rs, tw)
+				}
+				if first == nil {
+					first = rs.Data
+				}
+				if !bytes.Equal(first, rs.Data) {
+					t.Errorf("tablet %d has other bytes on backend %d", tw.TabletId, r.BackendID)
+				}
+				if !slices.Contains(tw.Backends, r.BackendID) {
+					t.Errorf("tablet %d: backends %v, and %d has it", tw.TabletId, tw.Backends, r.BackendID)
+				}
 			}
-			i := slices.IndexFunc(req.Rowsets, func(rs *bepb.Rowset) bool { return rs.TabletId == tw.TabletId })
-			if i < 0 {
-				t.Fatalf("backend %d has nothing of tablet %d", r.BackendID, tw.TabletId)
+			if !slices.IsSorted(tw.Backends) || len(tw.Backends) != 3 {
+				t.Errorf("backends %v", tw.Backends)
 			}
-			rs := req.Rowsets[i]
-			if !bytes.Equal(rs.Id, tw.RowsetId) || rs.Rows != tw.Rows || rs.Checksum != tw.Checksum || rs.PartitionId != 50 ||
-				rs.Checksum != crc32.Checksum(rs.Data, crc32.MakeTable(crc32.Castagnoli)) {
-				t.Errorf("rowset %v, written %v", rs, tw)
-			}
-			if first == nil {
-				first = rs.Data
-			}
-			if !bytes.Equal(first, rs.Data) {
-				t.Errorf("tablet %d has other bytes on backend %d", tw.TabletId, r.BackendID)
-			}
-			if !slices.Contains(tw.Backends, r.BackendID) {
-				t.Errorf("tablet %d: backends %v, and %d has it", tw.TabletId, tw.Backends, r.BackendID)
+			sorted := slices.Clone(want[tw.TabletId])
+			slices.SortStableFunc(sorted, func(a, b row) int {
+				switch {
+				case a.k == nil || b.k == nil:
+					return map[bool]int{true: -1, false: 1}[a.k == nil]
+				default:
+					return int(*a.k - *b.k)
+				}
+			})
+			if text(decode(t, tb, first)) != text(sorted) {
+				t.Errorf("tablet %d has\n%s, want\n%s", tw.TabletId, text(decode(t, tb, first)), text(sorted))
 			}
 		}
-		if !slices.IsSorted(tw.Backends) || len(tw.Backends) != 3 {
-			t.Errorf("backends %v", tw.Backends)
-		}
-		sorted := slices.Clone(want[tw.TabletId])
-		slices.SortStableFunc(sorted, func(a, b row) int {
-			switch {
-			case a.k == nil || b.k == nil:
-				return map[bool]int{true: -1, false: 1}[a.k == nil]
-			default:
-				return int(*a.k - *b.k)
-			}
-		})
-		if text(decode(t, tb, first)) != text(sorted) {
-			t.Errorf("tablet %d has\n%s, want\n%s", tw.TabletId, text(decode(t, tb, first)), text(sorted))
-		}
-	}
+	})
 }
 
 func text(rows []row) string {
@@ -274,17 +277,19 @@ func TestWriteMajority(t *testing.T) {
 		{"none of one", []int64{1}, map[int64]error{1: full}, nil, doriserr.ExceededLimit},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			tb := table(meta.DuplicateKeys, []int{0}, tc.replicas)
-			got, err := newSink(nil, &writer{fail: tc.fail}).Write(t.Context(), Txn{ID: 9}, tb, blockOf(tb, row{key(1), ""}), false)
-			if tc.want != nil {
-				if err != nil || !slices.Equal(got.Partitions[0].Tablets[0].Backends, tc.want) {
-					t.Errorf("%v, %v, want backends %v", got, err, tc.want)
+			synctest.Test(t, func(t *testing.T) { // a real stall would make a replica late
+				tb := table(meta.DuplicateKeys, []int{0}, tc.replicas)
+				got, err := newSink(nil, &writer{fail: tc.fail}).Write(t.Context(), Txn{ID: 9}, tb, blockOf(tb, row{key(1), ""}), false)
+				if tc.want != nil {
+					if err != nil || !slices.Equal(got.Partitions[0].Tablets[0].Backends, tc.want) {
+						t.Errorf("%v, %v, want backends %v", got, err, tc.want)
+					}
+					return
 				}
-				return
-			}
-			if !doriserr.Is(err, tc.kind) || !strings.Contains(err.Error(), "tablet 100") || !strings.Contains(err.Error(), "backend") {
-				t.Errorf("error %v (%s), want %s that names the tablet and the backend", err, doriserr.KindOf(err), tc.kind)
-			}
+				if !doriserr.Is(err, tc.kind) || !strings.Contains(err.Error(), "tablet 100") || !strings.Contains(err.Error(), "backend") {
+					t.Errorf("error %v (%s), want %s that names the tablet and the backend", err, doriserr.KindOf(err), tc.kind)
+				}
+			})
 		})
 	}
 }
