@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// tracer writes down the calls that change the disk.
+// tracer writes down the calls that change the disk; of Pebble's log only the syncs.
 type tracer struct {
 	mu  sync.Mutex
 	out strings.Builder
@@ -27,6 +27,11 @@ var traced = map[errorfs.OpKind]string{
 }
 
 func (tr *tracer) MaybeError(op errorfs.Op) error {
+	// Pebble's goroutine writes a commit without a sync at once or with the next one, depending on
+	// whether it has gone back to sleep.
+	if op.Kind == errorfs.OpFileWrite && strings.HasSuffix(op.Path, ".log") {
+		return nil
+	}
 	if name, ok := traced[op.Kind]; ok {
 		tr.mu.Lock()
 		fmt.Fprintf(&tr.out, "%s %s\n", name, op.Path)
