@@ -31,7 +31,7 @@ func (b *slowBody) Read(p []byte) (int, error) {
 // TestSlowSendersLeaveRoom: more large bodies that pause than there is memory
 // for do not stop small loads, and come through themselves.
 func TestSlowSendersLeaveRoom(t *testing.T) {
-	r := newRig(t, func(o *options) { o.MemoryBytes, o.MemoryWait = 4<<20, time.Minute })
+	r := newRig(t, func(o *options) { o.MemoryBytes, o.MemoryWait = 4<<20, 5*time.Minute }) // some senders wait for the whole test
 	sent, more, done := make(chan struct{}), make(chan struct{}), make(chan reply)
 	const senders, each = 30, 40000
 	body := rows(each, 0)
