@@ -265,7 +265,8 @@ func TestLoadsAreEvaluatedTogether(t *testing.T) {
 			}
 		})
 	}
-	wg.Go(func() {
+	var givenUp sync.WaitGroup
+	givenUp.Go(func() {
 		if _, err := p.Eval(gone, numbers(0, 1)); !errors.Is(err, context.Canceled) {
 			t.Errorf("a load that was given up: %v", err)
 		}
@@ -277,6 +278,7 @@ func TestLoadsAreEvaluatedTogether(t *testing.T) {
 		runtime.Gosched()
 	}
 	cancel()
+	givenUp.Wait() // or it might find its result ready too
 	first := prog.take()
 	if len(first) != loads+1 {
 		t.Errorf("%d of %d loads are evaluated together", len(first), loads+1)
