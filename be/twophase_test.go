@@ -88,6 +88,7 @@ func startLogged(t *testing.T, logger *slog.Logger) *rig {
 	if err := makeTable(t.Context(), l.f, l.n); err != nil {
 		t.Fatal(err)
 	}
+	synctest.Wait() // the first round of periodic tasks would clean up behind the test
 	return l
 }
 
