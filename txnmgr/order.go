@@ -174,7 +174,19 @@ func (o *Order) Events(s *meta.State, bootEpoch uint64, reply *bepb.PublishReply
 // isNew reports whether the log is to learn of a hole. An earlier one that it knows does not
 // cover it, since the same answer may close that.
 func (o *Order) isNew(s *meta.State, h *bepb.TabletHole) bool {
+	// A new replica lacks everything until its clone, whose report could reach the log first.
+	if h.Version == txn.FirstVersion+1 && o.cloning(s, h) {
+		return false
+	}
 	return s.FirstMissing(h.PartitionId, h.TabletId, o.BackendID) != h.Version
+}
+
+// cloning reports whether the replica with a hole is Cloning.
+func (o *Order) cloning(s *meta.State, h *bepb.TabletHole) bool {
+	part := s.Partition(h.PartitionId)
+	return part != nil && slices.ContainsFunc(part.Tablets, func(t *meta.Tablet) bool {
+		return t.ID == h.TabletId && slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return r.BackendID == o.BackendID && r.Cloning })
+	})
 }
 
 // stale reports whether an answer has a new hole in a table that changed after the log index at

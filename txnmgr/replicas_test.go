@@ -111,6 +111,30 @@ func TestALaterHoleIsReportedFirst(t *testing.T) {
 	}
 }
 
+// TestAnEmptyCloneIsNoHole: the clone ends, and the old replica is dropped, between the answer to a
+// publish and its events.
+func TestAnEmptyCloneIsNoHole(t *testing.T) {
+	c := newCluster(t, 1)
+	part, added := c.table("t1").Partitions[0], c.register(1)
+	tablet := part.Tablets[0]
+	c.do(&meta.AddReplica{TabletID: tablet.ID, BackendID: added})
+	c.do(c.begin("t1"))
+	var events []*meta.ReportReplica
+	c.View(func(s *meta.State) {
+		o := NewOrder(s, added, 1)
+		o.Collect(s, part.ID, map[int64]int64{})
+		events = o.Events(s, 1, &bepb.PublishReply{Holes: []*bepb.TabletHole{{PartitionId: part.ID, TabletId: tablet.ID, Version: 2}}})
+	})
+	c.do(&meta.ReportReplica{Event: meta.ReplicaRepaired, TabletID: tablet.ID, BackendID: added, BootEpoch: 1, Version: 2})
+	c.do(&meta.DropReplica{TabletID: tablet.ID, ReplicaID: tablet.Replicas[0].ID})
+	for _, e := range events {
+		c.do(e)
+	}
+	if v := c.missing("t1", added); v != 0 {
+		t.Errorf("the only replica is said to lack version %d", v)
+	}
+}
+
 // TestBehindTheLog: a BE that was away for longer than the log is kept is told
 // where the log begins, and its holes are known.
 func TestBehindTheLog(t *testing.T) {
