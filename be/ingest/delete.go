@@ -8,6 +8,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
@@ -22,13 +23,17 @@ func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 	if _, err := w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
 		return sink.Outcome{}, w.abort(ctx, tx, err)
 	}
-	written := &sink.Written{}
+	written, backoff := &sink.Written{}, retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	for try := 1; ; try++ {
 		if err := w.writeDelete(ctx, tx, item, written); err != nil {
 			return sink.Outcome{}, w.abort(ctx, tx, err)
 		}
 		out, err := w.Sink.Commit(ctx, tx, written, 0, wait)
 		if doriserr.Is(err, doriserr.Conflict) && try < deleteTries {
+			continue
+		}
+		if doriserr.Is(err, doriserr.FewReplicas) && try < writeTries && backoff.Wait(ctx) {
+			written = &sink.Written{} // the replicas that are there now get all of it
 			continue
 		}
 		w.abortLater(tx, "the DELETE was not committed", err)

@@ -1,8 +1,14 @@
 package testcluster
 
 import (
+	"fmt"
 	"slices"
+	"sync"
 	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
 func TestDeleteWhere(t *testing.T) {
@@ -37,4 +43,42 @@ func TestDeleteWhere(t *testing.T) {
 	c.KillBackend(slices.IndexFunc(c.BEs, func(be *Backend) bool { return be.Node.ID == holder }))
 	s.exec("SET insert_visible_timeout_ms = 1000")
 	s.refused("DELETE FROM t WHERE k > 0", "has not committed yet")
+}
+
+// One tablet moves after it has got the predicate, while the other one's disk holds up the commit.
+func TestDeleteWhereFollowsAMovedReplica(t *testing.T) {
+	t.Parallel()
+	var disks [3]sync.RWMutex
+	c := startWith(t, Options{Frontends: 1, Backends: len(disks), FS: func(i int) vfs.FS {
+		return errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind == errorfs.OpFileSyncData {
+				disks[i].RLock()
+				defer disks[i].RUnlock()
+			}
+			return nil
+		}))
+	}})
+	s, admin := connect(t, c, 0), connect(t, c, 0)
+	created(s, "d", "k INT", "DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2")
+	s.exec("INSERT INTO t VALUES (1), (2), (3), (4), (5), (6), (7), (8)")
+	home := func(bucket int) int {
+		id := c.table(t, "d", "t").Partitions[0].Tablets[bucket].Replicas[0].BackendID
+		return slices.IndexFunc(c.BEs, func(b *Backend) bool { return b.Node.ID == id })
+	}
+	old, slow := home(0), &disks[home(1)]
+	slow.Lock()
+	release := sync.OnceFunc(slow.Unlock)
+	defer release()
+	done := make(chan error, 1)
+	go func() { done <- s.try("DELETE FROM t WHERE k > 1") }()
+	if !poll(t, time.Minute, func() bool { return len(c.BEs[old].Node.Engine.PendingTxns()) > 0 }) {
+		t.Fatal("the predicate is not written")
+	}
+	admin.exec(fmt.Sprintf("ALTER SYSTEM DECOMMISSION BACKEND '%d'", c.BEs[old].Node.ID))
+	if !poll(t, time.Minute, func() bool { return home(0) != old }) {
+		t.Fatal("the tablet does not move")
+	}
+	release()
+	must(t, <-done)
+	s.want("SELECT k FROM t", "1")
 }
