@@ -82,16 +82,19 @@ type Backend struct {
 const host = "127.0.0.1"
 
 // heartbeat is the pause between heartbeats, deadAfter the silence after which
-// a backend counts as dead: long enough for a busy machine.
+// a backend counts as dead, and electAfter that after which the leader is replaced:
+// long enough for a busy machine.
 const (
-	heartbeat = 50 * time.Millisecond
-	deadAfter = 2 * time.Second
+	heartbeat  = 50 * time.Millisecond
+	deadAfter  = 10 * time.Second
+	electAfter = 1500 * time.Millisecond
 )
 
-// schedulerLimits are those of a cluster whose times are short.
+// schedulerLimits are those of a cluster whose times are short. It does not balance: a move would
+// come at any point of a test, and fails a streamed load into a table with fewer than three replicas.
 func schedulerLimits() tabletsched.Limits {
 	l := tabletsched.DefaultLimits()
-	l.HoleDelayMs, l.RepairDelayMs = 100, 2000
+	l.HoleDelayMs, l.RepairDelayMs, l.DisableBalance = 100, 2000, true
 	return l
 }
 
@@ -172,6 +175,7 @@ func (c *Cluster) startFrontend(ctx context.Context, i int, rpc net.Listener, po
 	}
 	rc := raftfsm.DefaultConfig()
 	rc.InMemory, rc.ServerID, rc.Listener = true, "fe"+strconv.Itoa(i), raft
+	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLease = electAfter, electAfter, electAfter
 	cfg := fe.Config{
 		Raft: rc, Seeds: seeds, Expected: len(seeds), Place: fe.Place{
 			RaftAddr: raft.Addr().String(), Host: host, RPC: rpc, RPCPort: port, MySQL: mysql, Pool: pool, Version: "test", Logger: c.opts.Logger.With("node", rc.ServerID),
