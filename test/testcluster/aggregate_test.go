@@ -187,6 +187,7 @@ func (r *rewriting) aggregateClone() {
 	r.all("DELETE FROM t WHERE k = 2", "INSERT INTO t VALUES (2, 8, 'again', NULL)", `ALTER TABLE t SET ("replication_num" = "3")`)
 	r.c.awaitHealthy(r.t.(*testing.T), "t", 3)
 	r.exec("INSERT INTO t VALUES (3, 16, 'last', NULL)")
+	r.c.awaitHealthy(r.t.(*testing.T), "t", 3) // the INSERT waits for two replicas only
 	r.c.sameAggregates(r.t, 3)
 	r.want(allRows, "1,7,newer,1", "2,8,again,NULL", "3,17,last,1")
 }

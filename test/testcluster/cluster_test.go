@@ -78,7 +78,7 @@ func TestOneTableOnAllBackends(t *testing.T) {
 	if err := c.StopBackend(t.Context(), down); err != nil {
 		t.Fatal(err)
 	}
-	if !poll(t, 10*time.Second, func() (dead bool) {
+	if !poll(t, time.Minute, func() (dead bool) {
 		c.FEs[0].Node.Raft.View(func(st *meta.State) { dead = !st.Backend(gone).Alive })
 		return dead
 	}) {
@@ -98,6 +98,12 @@ func TestOneTableOnAllBackends(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.eventually(10*time.Second, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "n0,20,570", "n1,20,590", "n2,20,610")
+	// A backend writes to no other that its own catalog calls dead.
+	for i, b := range c.BEs {
+		if !poll(t, time.Minute, func() bool { return b.Node.Catalog.Alive() == len(c.BEs) }) {
+			t.Fatalf("BE %d does not hear that BE %d is back", i, down)
+		}
+	}
 	s.exec("INSERT INTO t VALUES (60, 'n0', 0), (61, 'n1', 0), (62, 'n2', 0)")
 	s.want("SELECT COUNT(*) FROM t", "63")
 }

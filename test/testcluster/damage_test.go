@@ -7,9 +7,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"dorisgo/fe"
+	"dorisgo/fe/tabletsched"
 	"dorisgo/storage"
 )
 
@@ -18,7 +21,15 @@ import (
 // begin with, and the files are cloned anew.
 func TestDamagedFilesAreReplaced(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	// Repairs wait until the test has seen a hole: one may be over before the query that found it.
+	var held atomic.Bool
+	c := startWith(t, Options{Frontends: 1, Backends: 3, TuneFrontend: func(cfg *fe.Config) {
+		cfg.Scheduler = func() tabletsched.Limits {
+			l := schedulerLimits()
+			l.DisableRepair = held.Load()
+			return l
+		}
+	}})
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 4, 3, 20))
 	for i := range 10 {
@@ -29,6 +40,7 @@ func TestDamagedFilesAreReplaced(t *testing.T) {
 		s.exec("INSERT INTO t VALUES " + strings.Join(values, ","))
 	}
 	c.awaitHealthy(t, "t", 3)
+	held.Store(true)
 	tablets := c.table(t, "d", "t").Partitions[0].Tablets
 	for _, b := range c.BEs {
 		for _, tablet := range tablets {
@@ -49,6 +61,7 @@ func TestDamagedFilesAreReplaced(t *testing.T) {
 	if !noticed {
 		t.Fatal("no query noticed the damage")
 	}
+	held.Store(false)
 	// Each query may notice one tablet's.
 	healed := poll(t, 60*time.Second, func() bool {
 		s.want(query, want)

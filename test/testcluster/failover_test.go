@@ -52,6 +52,7 @@ func TestNoReplicaIsLeft(t *testing.T) {
 	created(s, "d", columns, fmt.Sprintf(props, 2, 3, 50))
 	s.exec("SET group_commit = sync_mode")
 	s.exec("INSERT INTO t VALUES (1, 'n', 1), (2, 'n', 2), (3, 'n', 3)")
+	c.awaitHealthy(t, "t", 3) // the INSERT waits for two replicas only
 	c.KillBackend(0)
 	c.KillBackend(2)
 	for range 4 {
@@ -76,13 +77,14 @@ func TestABackendThatHangs(t *testing.T) {
 	s.want("SELECT SUM(n) FROM t", "15")
 	c.FreezeBackend(1, true)
 	defer c.FreezeBackend(1, false)
+	const takeWait = 3 * time.Second // that of frontends and backends
 	slow := 0
 	for range 12 {
 		begin := time.Now()
 		s.want("SELECT SUM(n) FROM t", "15")
 		if took := time.Since(begin); took > 10*time.Second {
 			t.Errorf("a query took %s", took)
-		} else if took > time.Second {
+		} else if took >= takeWait {
 			slow++
 		}
 	}

@@ -115,6 +115,7 @@ func TestPinnedFilesAreOneMoment(t *testing.T) {
 	if err := write(1); err != nil {
 		t.Fatal(err)
 	}
+	c.awaitHealthy(t, "t", 3) // a backend whose write was late would serve none of the first files
 	pinned := []*dispatch.TableFiles{c.pinFiles(t, 0)}
 	written := make(chan int64, 1)
 	var writer sync.WaitGroup

@@ -268,9 +268,10 @@ func TestScanTickets(t *testing.T) {
 func TestScanFailover(t *testing.T) {
 	t.Parallel()
 	s := startScans(t, Options{Backends: 3}, false)
-	created(s.sql, "db", "id INT, n INT, s STRING", `DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
+	created(s.sql, "d", "id INT, n INT, s STRING", `DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
 	s.sql.exec(numbered(0, 600))
-	const all = "SELECT * FROM db.t"
+	s.awaitHealthy(t, "t", 3) // a backend whose write was late would get no part of the scan
+	const all = "SELECT * FROM d.t"
 	info, want := s.plan(s.root, all), s.engine(all)
 	s.gives(info, want, "", s.backends[1])
 	s.sql.exec(numbered(600, 9))

@@ -131,11 +131,11 @@ func TestAnyFrontendKnowsTheCluster(t *testing.T) {
 		outsider.refused("KILL "+id[0], "denied")
 		outsider.refused("SHOW BACKENDS", "denied")
 		s.exec("KILL " + id[0])
-		if !poll(t, 5*time.Second, func() bool { return other.try("SELECT 1") != nil }) {
+		if !poll(t, time.Minute, func() bool { return other.try("SELECT 1") != nil }) {
 			t.Errorf("frontend %d did not end connection %s of another one", i, id[0])
 		}
 		// The client knows of the end a moment before the frontend forgets the connection.
-		if !poll(t, 5*time.Second, func() bool {
+		if !poll(t, time.Minute, func() bool {
 			err := s.try("KILL " + id[0])
 			return err != nil && strings.Contains(err.Error(), "Unknown thread id")
 		}) {

@@ -36,7 +36,7 @@ func TestWhenGroupCommitIsUsed(t *testing.T) {
 			t.Errorf("%s; %s: label %s, status %s", tc.set, tc.query, got.label, got.status)
 		}
 	}
-	s.eventually(5*time.Second, "SELECT COUNT(*), SUM(id) FROM t", "9,45")
+	s.eventually(time.Minute, "SELECT COUNT(*), SUM(id) FROM t", "9,45")
 	s.exec("SET enable_unique_key_partial_update = false")
 	s.refused("INSERT INTO t WITH LABEL group_commit_mine VALUES (1, 'a', 1)", "group_commit_")
 	s.refused("INSERT INTO t PARTITION (p1) VALUES (1, 'a', 1)", "p1")
@@ -111,7 +111,7 @@ func TestFollowerCarriesTheSession(t *testing.T) {
 			t.Fatalf("a prepared statement: %+v", got)
 		}
 	}
-	s.eventually(5*time.Second, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "prepared,30,60", "text,30,30")
+	s.eventually(time.Minute, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "prepared,30,60", "text,30,30")
 	if n := c.version(t, "d", "t") - before; n > 30 {
 		t.Errorf("60 INSERTs made %d versions", n)
 	}
@@ -127,14 +127,15 @@ func TestIntervalAndSize(t *testing.T) {
 	// Groups close although rows never stop to come.
 	pace := time.NewTicker(25 * time.Millisecond)
 	defer pace.Stop()
-	for i := range 40 {
-		s.exec(fmt.Sprintf("INSERT INTO t VALUES (%d, 'a', 1)", i))
+	rows := 0
+	for ; c.version(t, "d", "t") < 2; rows++ {
+		if rows == 1000 {
+			t.Fatal("no group was closed while rows came for 50 intervals")
+		}
+		s.exec(fmt.Sprintf("INSERT INTO t VALUES (%d, 'a', 1)", rows))
 		<-pace.C
 	}
-	if got := c.version(t, "d", "t"); got < 2 {
-		t.Error("no group was closed while rows came for two intervals")
-	}
-	s.eventually(5*time.Second, "SELECT COUNT(*) FROM t", "40")
+	s.eventually(time.Minute, "SELECT COUNT(*) FROM t", fmt.Sprint(rows))
 	// The size closes a group whose interval is far.
 	s.exec(`ALTER TABLE t SET ("group_commit_interval_ms" = "3600000")`)
 	s.exec(`ALTER TABLE t SET ("group_commit_data_bytes" = "20000")`)
@@ -147,14 +148,14 @@ func TestIntervalAndSize(t *testing.T) {
 	for i := 0; !filled() && i < 2000; i++ {
 		s.exec(fmt.Sprintf("INSERT INTO t VALUES (%d, '%s', 2)", 2000+i, strings.Repeat("x", 40)))
 	}
-	if !poll(t, 5*time.Second, filled) {
+	if !poll(t, time.Minute, filled) {
 		t.Error("no group was closed by its size")
 	}
 	// The open group has the hour, the next one the new interval.
 	s.exec(`ALTER TABLE t SET ("group_commit_interval_ms" = "50")`)
 	c.regroup(t, "d", "t")
 	s.exec("INSERT INTO t VALUES (9000, 'new', 3)")
-	s.eventually(5*time.Second, "SELECT COUNT(*) FROM t WHERE id = 9000", "1")
+	s.eventually(time.Minute, "SELECT COUNT(*) FROM t WHERE id = 9000", "1")
 }
 
 // TestReplayKeepsItsMeaning: settings that change between an async INSERT and

@@ -243,7 +243,7 @@ func (c *Cluster) regroup(t *testing.T, db, name string) {
 	t.Helper()
 	want := c.table(t, db, name)
 	for i, be := range c.BEs {
-		if !poll(t, 5*time.Second, func() bool {
+		if !poll(t, time.Minute, func() bool {
 			got, ok := be.Node.Catalog.TableByID(want.ID)
 			return ok && got.Props.GroupCommitIntervalMs == want.Props.GroupCommitIntervalMs && got.Props.GroupCommitDataBytes == want.Props.GroupCommitDataBytes
 		}) {

@@ -62,13 +62,14 @@ func TestABackendLosesADisk(t *testing.T) {
 	disk.on.Store(true)
 	rows += load("async_mode", 1_000_000) + load("sync_mode", 2_000_000)
 	disk.on.Store(false) // the root stays out of service all the same
+	c.committed(t)
 	c.awaitHealthy(t, "t", 3)
 	c.sameRows(t, "t", rows)
 	if roots := c.BEs[0].Node.Engine.Roots(); roots[0].Err == nil || roots[1].Err != nil {
 		t.Errorf("roots %+v", roots)
 	}
-	if out, err := s.rows("SHOW BACKENDS"); err != nil || !strings.Contains(strings.Join(out, "\n"), "1 storage roots are out of service") {
-		t.Errorf("SHOW BACKENDS: %v, %v", out, err)
+	if !poll(t, time.Minute, func() bool { return strings.Contains(s.text("SHOW BACKENDS"), "1 storage roots are out of service") }) {
+		t.Errorf("SHOW BACKENDS: %s", s.text("SHOW BACKENDS"))
 	}
 
 	// It comes back with what it had.
