@@ -38,6 +38,7 @@ func TestBatches(t *testing.T) {
 		}
 		go call(0)
 		first := <-batches
+		synctest.Wait() // until the end of its write, which resets writing
 		// While a write is under way others gather behind it.
 		c.conn.mu.Lock()
 		c.conn.writing = true
