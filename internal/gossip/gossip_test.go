@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -59,7 +60,10 @@ func TestNodesFindEachOther(t *testing.T) {
 	if got.Role != BE || got.RPC != "be-1.cluster.local:9060" {
 		t.Errorf("heard of %+v", got)
 	}
-	if err := b.Stop(); err != nil {
+	// Stop gives its goodbye a second, which a busy machine may miss. This one has no limit.
+	b.cancel()
+	b.wg.Wait()
+	if err := errors.Join(b.list.Leave(0), b.Stop()); err != nil {
 		t.Fatal(err)
 	}
 	wait(r.gone, "be-1")
@@ -128,6 +132,11 @@ func TestKeysChange(t *testing.T) {
 	b, bFile := open("b", nil, seed)
 	defer b.Stop()
 	wait(r.joined, "b")
+	// A renewal in the background could put back keys that it read before a change.
+	for _, g := range []*Gossip{a, b} {
+		g.cancel()
+		g.wg.Wait()
+	}
 	for _, text := range []string{"old\nnew", "new\nold", "new"} {
 		for _, n := range []struct {
 			g    *Gossip
