@@ -36,6 +36,12 @@ func openDisk(t *testing.T, dir string, change func(*Config)) (*Node, error) {
 	return n, err
 }
 
+// noElections sets raft's timers beyond the end of any test: only a node that does not wait for
+// them is elected, and a busy machine deposes no leader.
+func noElections(c *Config) {
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLease = time.Hour, time.Hour, time.Hour
+}
+
 // found has a node found a cluster.
 func found(t testing.TB, n *Node, cluster string, members ...string) {
 	t.Helper()

@@ -65,7 +65,7 @@ func TestAFormerLeaderProvesNothing(t *testing.T) {
 // TestWhatAFollowerShowedIsCurrent: a member may apply a command, and show it, before the
 // leader does. Whoever reads then must not miss it.
 func TestWhatAFollowerShowedIsCurrent(t *testing.T) {
-	g := newGroup(t, 3, nil) // in real time: the leader hangs in a lock
+	g := newGroup(t, 3, noElections) // in real time: the leader hangs in a lock
 	defer g.close(t)
 	leader, follower := g.nodes[0], g.nodes[1]
 	held, release := make(chan struct{}), make(chan struct{})
@@ -290,6 +290,7 @@ func TestWhoComesLateWaitsForTheNextRound(t *testing.T) {
 		}
 		wg.Wait()
 		close(stop)
+		synctest.Wait() // for run to end, which might else begin another round
 		if _, err := r.join(t.Context(), false); !doriserr.Is(err, doriserr.Stopping) {
 			t.Errorf("after the end: %v", err)
 		}

@@ -224,8 +224,8 @@ func TestHowMuchLogIsKept(t *testing.T) {
 func TestANodeWithoutSpaceRefusesChanges(t *testing.T) {
 	var free atomic.Uint64
 	free.Store(10 << 30)
-	dir := t.TempDir()
-	n := mustOpen(t, dir, func(c *Config) {
+	n := mustOpen(t, "", func(c *Config) {
+		c.InMemory, c.ServerID = true, "a" // so no check in the background overtakes those below
 		c.diskUsage = func(string) (uint64, uint64, error) { return free.Load(), 100 << 30, nil }
 	})
 	leads(t, n)
