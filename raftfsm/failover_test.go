@@ -2,6 +2,7 @@ package raftfsm
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -171,6 +172,32 @@ func TestLeadershipGoesToTheNamedMember(t *testing.T) {
 				t.Errorf("to one that is cut off: %v", err)
 			}
 		}
+	})
+}
+
+// TestCloseEndsAHandover that raft has not taken from its queue, and so never answers.
+func TestCloseEndsAHandover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, 3, func(c *Config) { c.Memory.Log = newHangingStore() })
+		defer g.close(t)
+		n, resume := g.nodes[0], g.cfgs[0].Memory.Log.(*hangingStore).hang()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var wg sync.WaitGroup
+		for _, step := range []func(){
+			func() { _, _ = n.Propose(ctx, &meta.CreateDatabase{Name: "d"}) }, // keeps raft busy
+			func() {
+				if err := n.HandOver(ctx); !errors.Is(err, raft.ErrRaftShutdown) {
+					t.Errorf("the handover ends with %v", err)
+				}
+			},
+			func() { mustClose(t, n) },
+			resume,
+		} {
+			wg.Go(step)
+			synctest.Wait()
+		}
+		wg.Wait()
 	})
 }
 

@@ -107,7 +107,6 @@ func TestDutiesEndWithTheTerm(t *testing.T) {
 		case <-time.After(10 * time.Second):
 			t.Error("duties continue although leadership is gone")
 		}
-		// A barrier that is under way when everything closes never ends.
 		for range 100 {
 			for _, n := range g.nodes {
 				if _, ok := n.Ready(); ok {
@@ -138,6 +137,7 @@ func followerFarBehind(t *testing.T, away time.Duration) {
 		if err := leader.raft.ReloadConfig(rc); err != nil {
 			t.Fatal(err)
 		}
+		synctest.Wait() // an answer that is under way would count as heard later
 		g.cut(2)
 		var last uint64
 		for i := range 600 {

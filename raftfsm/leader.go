@@ -122,7 +122,7 @@ func (n *Node) beginTerm(ctx context.Context) {
 func (n *Node) barrier(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.ProposeBound)
 	defer cancel()
-	return wait(ctx, n.raft.Barrier(n.enqueueBound(ctx)))
+	return wait(ctx, n.untilClosed(n.raft.Barrier(n.enqueueBound(ctx))))
 }
 
 // Term is raft's current term.

@@ -48,7 +48,7 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 }
 
 func (n *Node) change(ctx context.Context, what string, f raft.Future) error {
-	if err := wait(ctx, f); err != nil {
+	if err := wait(ctx, n.untilClosed(f)); err != nil {
 		return n.raftError(err, what)
 	}
 	return nil

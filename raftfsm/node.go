@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,6 +49,9 @@ type Node struct {
 	// dropped is closed once the cluster has dropped this node.
 	dropped     chan struct{}
 	droppedOnce sync.Once
+	// closed is closed at the end of Close.
+	closed     chan struct{}
+	closedOnce sync.Once
 
 	ctx       context.Context //nolint:containedctx // ends with Close
 	cancel    context.CancelFunc
@@ -63,7 +67,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
-	n := &Node{cfg: cfg, id: cfg.ServerID, opened: time.Now(), terms: make(chan LeaderTerm), dropped: make(chan struct{})}
+	n := &Node{cfg: cfg, id: cfg.ServerID, opened: time.Now(), terms: make(chan LeaderTerm), dropped: make(chan struct{}), closed: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.fsm = newFSM(cfg.SnapshotBytes, n.fatal)
 	n.confirmations, n.readIndexes = newRounds(n.ctx.Done()), newRounds(n.ctx.Done())
@@ -273,6 +277,7 @@ func (n *Node) learnCluster() {
 // Close stops the node. Proposals that are under way end as Unknown. It
 // returns the context's error if raft does not stop in time.
 func (n *Node) Close(ctx context.Context) error {
+	defer n.closedOnce.Do(func() { close(n.closed) })
 	n.cancel()
 	if err := wait(ctx, n.raft.Shutdown()); err != nil {
 		return fmt.Errorf("raft did not stop: %w", err)
@@ -287,6 +292,18 @@ func (n *Node) closeStores() error {
 		errs = append(errs, n.disk.Close())
 	}
 	return errors.Join(errs...)
+}
+
+// untilClosed makes a future fail when the node is closed. Raft never answers what is in its
+// queues when it shuts down. Its futures have a field against that, which it leaves empty in those
+// that it hands out, and which only reflection reaches.
+func (n *Node) untilClosed(f raft.Future) raft.Future {
+	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer { // otherwise it has failed already
+		if field := v.Elem().FieldByName("ShutdownCh"); field.CanSet() {
+			field.Set(reflect.ValueOf(n.closed))
+		}
+	}
+	return f
 }
 
 // wait waits for a raft future, which has no deadline of its own.

@@ -221,7 +221,7 @@ func (n *Node) handOver(ctx context.Context, candidates func() []raft.Server) er
 			return err
 		}
 		to := successors[i%len(successors)]
-		if err = wait(ctx, n.raft.LeadershipTransferToServer(to.ID, to.Address)); err == nil {
+		if err = wait(ctx, n.untilClosed(n.raft.LeadershipTransferToServer(to.ID, to.Address))); err == nil {
 			return nil
 		}
 		err = fmt.Errorf("%s did not become the leader: %w", to.ID, err)

@@ -53,7 +53,7 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	decided := make(chan raft.ApplyFuture, 1)
 	go func() {
 		f := n.raft.Apply(data, n.enqueueBound(ctx)) // waits for a main loop that stores
-		_ = f.Error()
+		_ = n.untilClosed(f).Error()
 		decided <- f
 	}()
 	var future raft.ApplyFuture
