@@ -4,8 +4,8 @@
 // frontends and backends use. A seed gives the steps; a model, which knows only
 // the rows of each version, says what must be read.
 //
-// It has tests only. TestReplication runs for a few seconds;
-// REPLICATEST_FOR=30m makes it run longer, REPLICATEST_SEED=n runs one seed, and
+// It has tests only. TestReplication runs a few fixed seeds;
+// REPLICATEST_FOR=30m runs random ones, REPLICATEST_SEED=n runs one seed, and
 // `make model` is the long run. TestFaults puts faults in on purpose, each of
 // which must be noticed.
 //

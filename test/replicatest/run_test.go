@@ -265,23 +265,26 @@ func (c *cluster) describe(ids []int64) string {
 	return strings.Join(out, ", ")
 }
 
-// TestReplication runs seeds for two seconds, or for REPLICATEST_FOR.
+// TestReplication runs fixed seeds, so that a change fails it and no rare draw does, or random
+// ones for REPLICATEST_FOR.
 func TestReplication(t *testing.T) {
-	limit := 2 * time.Second
+	seed, least, limit := uint64(1), 12, time.Duration(0)
+	if testing.Short() {
+		least = 2
+	}
 	if s := os.Getenv("REPLICATEST_FOR"); s != "" {
 		d, err := time.ParseDuration(s)
 		if err != nil {
 			t.Fatal(err)
 		}
-		limit = d
+		seed, least, limit = rand.Uint64(), 1, d
 	}
-	seed, once := rand.Uint64(), false
 	if s := os.Getenv("REPLICATEST_SEED"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 64)
 		if err != nil {
 			t.Fatal(err)
 		}
-		seed, once = n, true
+		seed, least, limit = n, 1, 0
 	}
 	counts := map[string]int{}
 	runs := 0
@@ -289,7 +292,7 @@ func TestReplication(t *testing.T) {
 		if err := run(t.Context(), seed, "", counts); err != nil {
 			t.Fatalf("%v\nagain with REPLICATEST_SEED=%d", err, seed)
 		}
-		if once || !time.Now().Before(end) {
+		if runs+1 >= least && !time.Now().Before(end) {
 			break
 		}
 		seed++
