@@ -165,7 +165,8 @@ func (p *heldPartition) complete() (map[int64][]int64, error) {
 	for _, t := range p.Tablets {
 		most := int64(-1)
 		for _, r := range t.Replicas {
-			if p.backends[r.BackendID] == nil {
+			// A new replica that its backend has not heard of is empty, whatever the tablet has.
+			if p.backends[r.BackendID] == nil || r.Cloning && p.replicas[t.ID][r.BackendID] == nil {
 				continue
 			}
 			has := min(p.published[r.BackendID], p.through) // a tablet that never had rows is not there
