@@ -48,7 +48,8 @@ func (c *cluster) leave(b *backend) {
 		b.crash(nil, unchanged)
 	}
 	b.away = 100 + c.rng.IntN(100)
-	c.do(&meta.SetBackendAlive{ID: b.id, BootEpoch: b.boot})
+	// After the metadata went back they know an earlier incarnation, until it registers.
+	c.do(&meta.SetBackendAlive{ID: b.id, BootEpoch: c.st.Backend(b.id).BootEpoch})
 	c.count("backend away for long")
 	c.note("backend %d: leaves", b.id)
 }
