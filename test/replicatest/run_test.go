@@ -302,3 +302,11 @@ func TestReplication(t *testing.T) {
 		t.Logf("%7d %s", counts[what], what)
 	}
 }
+
+// After the metadata went back, a tablet has a new replica that its backend has not heard of. It
+// must not count as the complete one.
+func TestANewReplicaAfterTheMetadataWentBack(t *testing.T) {
+	if err := run(t.Context(), 9193643899506717242, "", map[string]int{}); err != nil {
+		t.Fatal(err)
+	}
+}
