@@ -94,6 +94,8 @@ GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -ld
 # Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
 # the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
 TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
+# Property tests draw the same cases each time, so that only a change fails them. 0 draws new ones.
+export RAPID_SEED ?= 1
 # Clusters of processes that lose nodes under load, and then wait for real timers. make test
 # leaves such faults to test/sim and test/testcluster.
 FAULT_TESTS = ^Test(CrashBackend|CrashFrontend|CrashReplicas|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
