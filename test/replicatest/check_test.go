@@ -92,6 +92,11 @@ func (c *cluster) checkReplica(b *backend, partition, tablet int64) {
 	if v < c.model.begin(partition) {
 		return // it does not know yet that the partition continued
 	}
+	for _, p := range c.st.Reconciling() {
+		if p.PartitionID == partition && p.Through > 0 {
+			v = min(v, p.Through) // the model still has the later versions, which do not count
+		}
+	}
 	err := c.read(b, partition, tablet, v)
 	if err != nil && !doriserr.Is(err, doriserr.VersionGone) && !b.damaged[tablet] {
 		c.fail("backend %d cannot read tablet %d at version %d: %v", b.id, tablet, v, err)
