@@ -66,6 +66,9 @@ func (c *cluster) recover(copied *meta.Snapshot) bool {
 		c.publish(b)
 		c.beat(b)
 		c.resolve(b)
+		if tries >= 50 { // a backend does it every few seconds, and may refuse repeated orders until then
+			c.removeGone(b)
+		}
 		if c.one(4) {
 			c.term++
 		}
