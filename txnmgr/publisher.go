@@ -319,7 +319,7 @@ func (p *publisher) send(ctx context.Context, o *order) error {
 	if o.unanswered = err != nil; o.unanswered {
 		return err
 	}
-	// The log learns of the replicas before it hears that the BE published.
+	// Holes are committed first, or a replica that lacks the version could count towards VISIBLE.
 	for _, e := range events {
 		if _, err := p.m.cfg.Node.Propose(ctx, e); err != nil && !doriserr.Is(err, doriserr.Conflict) {
 			return err
