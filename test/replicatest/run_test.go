@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -76,7 +77,11 @@ const length = 350
 func run(ctx context.Context, seed uint64, fault string, counts map[string]int) (err error) {
 	c := newCluster(ctx, seed, fault)
 	defer func() {
-		if f, ok := recover().(failure); ok {
+		if r := recover(); r != nil {
+			f, checked := r.(failure)
+			if !checked {
+				f.text = fmt.Sprintf("panic: %v\n%s", r, debug.Stack())
+			}
 			err = fmt.Errorf("%s\nseed %d, after:\n%s", f.text, seed, strings.Join(c.trace[max(0, len(c.trace)-400):], "\n"))
 			_ = c.close() // readers may be open in the middle of something
 		} else if err == nil {
