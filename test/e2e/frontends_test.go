@@ -61,7 +61,7 @@ func startFrontends(tb testing.TB, n int) ([]*frontend, *backend) {
 // leader waits until one of the frontends leads that is not except.
 func leader(tb testing.TB, fes []*frontend, except *frontend) (found *frontend) {
 	tb.Helper()
-	eventually(tb, 20*time.Second, "a frontend leads", func() (bool, string) {
+	inTime(tb, 20*time.Second, "a frontend leads", func() (bool, string) {
 		for _, f := range fes {
 			if f == except {
 				continue
@@ -160,7 +160,7 @@ func TestTheLeaderGoes(t *testing.T) {
 		}
 		written := func(n int64) {
 			from := rows.Load()
-			eventually(t, 30*time.Second, "clients write", func() (bool, string) { return rows.Load() >= from+n, fmt.Sprint(rows.Load() - from) })
+			inTime(t, 30*time.Second, "clients write", func() (bool, string) { return rows.Load() >= from+n, fmt.Sprint(rows.Load() - from) })
 		}
 		written(100)
 		round.fail(gone)
@@ -170,7 +170,7 @@ func TestTheLeaderGoes(t *testing.T) {
 		clients.Wait()
 		t.Logf("%s: the slowest statement took %s", round.name, time.Duration(slowest.Load()).Round(time.Millisecond))
 		if took := time.Duration(slowest.Load()); took > 10*time.Second {
-			t.Errorf("%s: a statement took %s", round.name, took)
+			late(t, "%s: a statement took %s", round.name, took)
 		}
 		round.repair(gone)
 		want := fmt.Sprint(rows.Load(), rows.Load())

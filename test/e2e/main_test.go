@@ -12,13 +12,16 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/go-sql-driver/mysql"
 )
 
-// binary is the path of the dorisgo that TestMain built.
+// binary is the path of the dorisgo under test.
 var binary string
+
+var givenBinary = flag.String("dorisgo", "", "the binary to test, built from these sources; without it the tests build one")
 
 func TestMain(m *testing.M) {
 	// The tests wait for others most of their time.
@@ -26,34 +29,44 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	// The driver reports each connection that a crash cuts.
 	_ = mysql.SetLogger(log.New(io.Discard, "", 0)) // only nil is refused
-	os.Exit(run(m))
+	code := run(m)
+	if code == 0 && anyLate() {
+		code = exitLate
+	}
+	os.Exit(code)
 }
 
 func run(m *testing.M) int {
 	dir, err := os.MkdirTemp("", "dorisgo-e2e-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		binary, err = findOrBuild(dir)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	defer os.RemoveAll(dir)
-	if err := readSources("../.."); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	binary = filepath.Join(dir, "dorisgo")
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", binary, "./cmd/dorisgo")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=1")
-	if out, err := build.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "cannot build the binary: %s\n%s", err, out)
 		return 1
 	}
 	return m.Run()
 }
 
-// readSources opens each source directory, so that the go command, which
-// remembers what a test opened, runs these tests again when any package of the
-// binary changed.
-func readSources(root string) error {
+// findOrBuild returns the binary that was given, or one that it builds in dir.
+func findOrBuild(dir string) (string, error) {
+	if *givenBinary != "" {
+		return filepath.Abs(*givenBinary)
+	}
+	path := filepath.Join(dir, "dorisgo")
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "./cmd/dorisgo")
+	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=1")
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("cannot build the binary: %w\n%s", err, out)
+	}
+	return path, nil
+}
+
+// readSources opens each source directory, so that the go command runs these tests again when any
+// package of the binary has changed. It remembers what a test opens, but not what TestMain does.
+var readSources = sync.OnceValue(func() error {
+	const root = "../.."
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err
@@ -63,4 +76,4 @@ func readSources(root string) error {
 		}
 		return nil
 	})
-}
+})

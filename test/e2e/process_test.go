@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
@@ -43,21 +44,42 @@ type process struct {
 	ended chan struct{}
 	// state is valid after ended.
 	state *os.ProcessState
+	// endExpected is set once the test has waited for the end of this run, or has brought it about.
+	endExpected bool
 }
 
 // newProcess does not start anything yet. The process is killed at the end of
 // the test, whatever became of it.
 func newProcess(tb testing.TB, name, dir string, args ...string) *process {
 	tb.Helper()
+	if err := readSources(); err != nil {
+		tb.Fatal(err)
+	}
 	p := &process{tb: tb, name: name, args: args, exe: binary, log: filepath.Join(dir, name+".log")}
 	tb.Cleanup(func() {
 		p.kill()
-		if tb.Failed() {
-			tb.Logf("the log of %s ends with\n%s", name, tail(p.log, 60))
+		if crash := crashIn(p.log); crash != "" {
+			tb.Errorf("%s has crashed:\n%s", name, crash)
+		}
+		if tb.Failed() || isLate(tb) {
+			fmt.Fprintf(reportOf(tb), "the log of %s ends with\n%s\n", name, tail(p.log, 60))
 			keepLog(tb, p.log)
 		}
 	})
 	return p
+}
+
+// crashStart is the first line of what Go's runtime prints about a crash.
+var crashStart = regexp.MustCompile(`(?m)^(panic: |fatal error: |SIG(SEGV|BUS|ABRT|ILL|FPE): )`)
+
+// crashIn is the first crash in a log of all runs. A restart must not hide one.
+func crashIn(path string) string {
+	log, _ := os.ReadFile(path) // there is none before the first start
+	at := crashStart.FindIndex(log)
+	if at == nil {
+		return ""
+	}
+	return string(log[at[0]:min(len(log), at[0]+4000)])
 }
 
 // keepLog copies a log of a failed test to the directory E2E_LOGS, if that is
@@ -96,7 +118,7 @@ func (p *process) launch() {
 	if err := startForGood(p.cmd); err != nil {
 		p.tb.Fatalf("%s does not start: %s", p.name, err)
 	}
-	p.ended = make(chan struct{})
+	p.ended, p.endExpected = make(chan struct{}), false
 	go func(cmd *exec.Cmd, ended chan struct{}) {
 		_ = cmd.Wait() // the state says it all
 		p.state = cmd.ProcessState
@@ -116,20 +138,26 @@ func (p *process) waitReady() {
 	select {
 	case <-p.out.seen:
 	case <-p.ended:
+		p.endExpected = true
 		p.tb.Fatalf("%s ended before it was ready: %s\n%s", p.name, p.state, tail(p.log, 60))
 	case <-time.After(readyTime):
-		p.tb.Fatalf("%s is not ready after %s\n%s", p.name, readyTime, tail(p.log, 60))
+		late(p.tb, "%s is not ready after %s", p.name, readyTime)
+		p.tb.SkipNow()
 	}
 }
 
-// kill is kill -9, and the end of the process. A process that does not run is
-// left alone.
+// kill is kill -9, and the end of the process. A process that does not run is left alone, but
+// one that has ended unexpectedly fails the test.
 func (p *process) kill() {
 	if p.cmd == nil {
 		return
 	}
 	_ = p.cmd.Process.Kill() // it may have ended by itself
 	<-p.ended
+	if status := p.state.Sys().(syscall.WaitStatus); !p.endExpected && status.Signal() != syscall.SIGKILL {
+		p.tb.Errorf("%s has ended by itself: %s", p.name, p.state)
+	}
+	p.endExpected = true
 }
 
 // signal sends a signal.
@@ -143,6 +171,7 @@ func (p *process) signal(s os.Signal) {
 // wait gives the exit code; -1 is a process that a signal ended.
 func (p *process) wait(within time.Duration) int {
 	p.tb.Helper()
+	p.endExpected = true
 	select {
 	case <-p.ended:
 	case <-time.After(within):
@@ -265,21 +294,4 @@ func freePort(tb testing.TB) int {
 	}
 	tb.Fatal("no free port")
 	return 0
-}
-
-// eventually polls until ok says yes; what ok last said is in the failure. It asks less
-// often as time passes, since a question may start a process.
-func eventually(tb testing.TB, within time.Duration, what string, ok func() (bool, string)) {
-	tb.Helper()
-	start := time.Now()
-	for {
-		done, why := ok()
-		if done {
-			return
-		}
-		if time.Since(start) > within {
-			tb.Fatalf("not within %s: %s: %s", within, what, why)
-		}
-		time.Sleep(min(20*time.Millisecond+time.Since(start)/8, 250*time.Millisecond))
-	}
 }

@@ -161,7 +161,7 @@ func TestRedirectPolicy(t *testing.T) {
 	a.kill()
 	a.start()
 	s = connect(t, a.address("db"))
-	eventually(t, 20*time.Second, "the backend takes loads", func() (bool, string) {
+	inTime(t, 20*time.Second, "the backend takes loads", func() (bool, string) {
 		got := to("redirect-policy", "direct")
 		return got == own, got
 	})

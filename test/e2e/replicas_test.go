@@ -208,7 +208,7 @@ func TestJoinAndLeave(t *testing.T) {
 		y, _ := strconv.Atoi(b)
 		return x - y
 	})
-	eventually(t, repairTime, "the new backend has its share", func() (bool, string) {
+	inTime(t, repairTime, "the new backend has its share", func() (bool, string) {
 		n := replicas()
 		return n[fresh] >= 10, fmt.Sprint(n)
 	})

@@ -62,14 +62,14 @@ func TestSilentBackend(t *testing.T) {
 	defer end()
 	newcomers := func() { // are answered, and not only those who wait already
 		from := sent.Load()
-		eventually(t, 30*time.Second, "clients write", func() (bool, string) {
+		inTime(t, 30*time.Second, "clients write", func() (bool, string) {
 			n := len(slices.DeleteFunc(answered.rows(), func(id int64) bool { return id <= from }))
 			return n >= 50, fmt.Sprint(n)
 		})
 	}
 	newcomers()
 	var taker *backend
-	eventually(t, 10*time.Second, "a backend has a group", func() (bool, string) {
+	inTime(t, 10*time.Second, "a backend has a group", func() (bool, string) {
 		for _, b := range c.be {
 			if len(walFiles(t, filepath.Join(b.root, "wal"))) > 0 {
 				taker = b

@@ -69,7 +69,7 @@ func openWork(tb testing.TB, a client.Address, beHTTP int) *pending {
 		}
 	}
 	tb.Cleanup(p.end)
-	eventually(tb, statementTime, "all loads joined their groups", func() (bool, string) {
+	inTime(tb, statementTime, "all loads joined their groups", func() (bool, string) {
 		n := metric(tb, beHTTP, "dorisgo_be_group_commit_loads_total")
 		return n == strconv.Itoa(asyncRows+syncClients), n
 	})

@@ -293,7 +293,7 @@ func TestLabelsGoBeforeGroups(t *testing.T) {
 	if _, err := io.WriteString(sender, "7,7\n"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, convergeTime, "the load has begun", func() (bool, string) {
+	inTime(t, convergeTime, "the load has begun", func() (bool, string) {
 		got := loadState(t, a.feHTTP, "db", "cut")
 		return got == "PREPARE", got
 	})
