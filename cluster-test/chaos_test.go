@@ -3,7 +3,6 @@ package clustertest
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -71,6 +70,11 @@ func TestChaos(t *testing.T) {
 	defer func() {
 		t.Logf("loads:\n%s\nrefusals without their numbers:\n%s", w.summary(), strings.Join(w.reasons(12), "\n"))
 	}()
+	defer func() { // also after lateness, which must not hide a lost row
+		if !t.Failed() {
+			c.judge(w)
+		}
+	}()
 	start := time.Now()
 	c.recovered(w)
 	r := rand.New(rand.NewPCG(seed, 0))
@@ -99,10 +103,6 @@ func TestChaos(t *testing.T) {
 		}
 	}
 	c.recovered(w)
-	w.stop()
-	w.wait(t)
-	c.note("the clients have ended")
-	c.converge(w)
 }
 
 func createTable(tb testing.TB, c *cluster) {
@@ -129,13 +129,11 @@ func (c *cluster) inflictAll(w *workload, s step) {
 	for _, f := range s.faults {
 		go func() { ended <- c.inflict(c.ctx, f) }()
 	}
-	var all error
+	var errs []error
 	for range s.faults {
-		all = errors.Join(all, <-ended)
+		errs = append(errs, <-ended)
 	}
-	if all != nil {
-		c.tb.Fatal(all)
-	}
+	c.must(errs...)
 	if s.wait {
 		c.note("   every kind of load is acknowledged again after %s", c.recovered(w).Round(time.Millisecond))
 	}
@@ -159,89 +157,3 @@ func (c *cluster) recovered(w *workload) time.Duration {
 		return nil
 	})
 }
-
-// converge waits until the acknowledged rows are there and no WAL is left, and
-// compares all rows with what was sent.
-func (c *cluster) converge(w *workload) {
-	c.tb.Helper()
-	if len(w.problems) > 0 { // before a time-out can hide them
-		c.tb.Errorf("the clients found %d problems:\n%s", len(w.problems), firstOf(w.problems))
-	}
-	var ids []int64
-	took := c.await(convergeTime, "converged", func(ctx context.Context) (err error) {
-		if err := errors.Join(c.healthy(ctx), c.noWALs(ctx), c.replicasHealthy(ctx), c.noneLost(ctx)); err != nil {
-			return err
-		}
-		if ids, err = c.ids(ctx); err != nil {
-			return err
-		}
-		if _, missing := w.check(ids); len(missing) > 0 {
-			return fmt.Errorf("%d acknowledged loads are missing:\n%s", len(missing), firstOf(missing))
-		}
-		return errors.Join(c.checkKeys(ctx, w), c.checkContract(ctx, w))
-	})
-	wrong, missing := w.check(ids)
-	wrong = append(wrong, missing...)
-	for _, e := range w.entries {
-		if strings.Contains(e.err, errUndecided.Error()) {
-			wrong = append(wrong, fmt.Sprintf("%s, label chaos_%d: %s", e.mode, e.first, e.err))
-		}
-	}
-	if len(wrong) > 0 {
-		c.tb.Fatalf("%d problems:\n%s", len(wrong), firstOf(wrong))
-	}
-	c.tb.Logf("%d histories of tables are linearizable", w.checked.Load())
-	c.tb.Logf("%d rows, all as sent, no WAL left, every replica healthy, after %s", len(ids), took.Round(time.Millisecond))
-}
-
-// replicasHealthy is an error while a replica of a lasting table lacks anything.
-func (c *cluster) replicasHealthy(ctx context.Context) error {
-	db := c.open(anyFE, database, nil)
-	defer db.Close()
-	for _, name := range append([]string{table, "contract", rowProbe, keyProbe}, keyTables...) {
-		rows, err := query(ctx, db, "ADMIN SHOW REPLICA STATUS FROM "+name+` WHERE STATUS != "OK"`)
-		if err != nil {
-			return err
-		}
-		if len(rows) > 0 {
-			return fmt.Errorf("%d replicas of %s are not healthy", len(rows), name)
-		}
-	}
-	return nil
-}
-
-// ids are the ids of all rows; each row's note must be its own.
-func (c *cluster) ids(ctx context.Context) ([]int64, error) {
-	db := c.open(anyFE, database, nil)
-	defer db.Close()
-	rows, err := db.QueryContext(ctx, "SELECT id, note FROM "+table)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	var out []int64
-	for rows.Next() {
-		var id int64
-		var text string
-		if err := rows.Scan(&id, &text); err != nil {
-			return nil, err
-		}
-		if text != note(id) {
-			c.tb.Errorf("id %d has the note %q", id, text)
-		}
-		out = append(out, id)
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	var n int
-	if err := db.QueryRowContext(ctx, "SELECT COUNT(*) FROM "+table).Scan(&n); err != nil {
-		return nil, err
-	}
-	if n != len(out) {
-		return nil, fmt.Errorf("COUNT(*) is %d of %d rows", n, len(out))
-	}
-	return out, nil
-}
-
-func firstOf(lines []string) string { return strings.Join(lines[:min(len(lines), 10)], "\n") }

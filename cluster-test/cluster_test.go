@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"bufio"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -253,7 +254,7 @@ func (c *cluster) node(ctx context.Context, name string) (*node, error) {
 
 // leader is the FE that leads, in the eyes of one that answers. It waits for one.
 func (c *cluster) leader(ctx context.Context) (n *node, err error) {
-	err = until(ctx, recoverTime, func(ctx context.Context) (err error) {
+	err = inTime(ctx, recoverTime, func(ctx context.Context) (err error) {
 		n, err = c.leads(ctx)
 		return err
 	})
@@ -312,6 +313,28 @@ func (c *cluster) noWALs(ctx context.Context) error {
 	return nil
 }
 
+// metric is the value of a series at a frontend.
+func (c *cluster) metric(ctx context.Context, fe *node, series string) (int, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+fe.name+":8030/metrics", nil)
+	if err != nil {
+		return 0, err
+	}
+	client := c.http()
+	defer client.CloseIdleConnections()
+	res, err := client.Do(req)
+	if err != nil {
+		return 0, err
+	}
+	defer res.Body.Close()
+	lines := bufio.NewScanner(res.Body)
+	for lines.Scan() {
+		if value, ok := strings.CutPrefix(lines.Text(), series+" "); ok {
+			return strconv.Atoi(value)
+		}
+	}
+	return 0, errors.Join(fmt.Errorf("%s has no metric %s", fe.name, series), lines.Err())
+}
+
 // query returns rows by column name.
 func query(ctx context.Context, db *sql.DB, stmt string) ([]map[string]string, error) {
 	rows, err := db.QueryContext(ctx, stmt)
@@ -341,12 +364,12 @@ func query(ctx context.Context, db *sql.DB, stmt string) ([]map[string]string, e
 	return out, rows.Err()
 }
 
-// await fails the test unless the answer is nil in time.
+// await ends the test as late unless the answer is nil in time.
 func (c *cluster) await(limit time.Duration, what string, ask func(context.Context) error) time.Duration {
 	c.tb.Helper()
 	start := time.Now()
-	if err := until(c.ctx, limit, ask); err != nil {
-		c.tb.Fatalf("not after %s: %s: %s", time.Since(start).Round(time.Second), what, err)
+	if err := inTime(c.ctx, limit, ask); err != nil {
+		c.must(fmt.Errorf("%s: %w", what, err))
 	}
 	return time.Since(start)
 }

@@ -106,8 +106,11 @@ var digits = regexp.MustCompile(`[0-9]+`)
 func (c *cluster) checkContract(ctx context.Context, w *workload) error {
 	db := c.open(anyFE, database, nil)
 	defer db.Close()
-	for text, sent := range map[string]*ledger{"SELECT id AS x FROM contract": w.good, "SELECT line AS x FROM contract$rejected": w.bad} {
-		rows, err := query(ctx, db, text)
+	for _, t := range []struct {
+		name, column string
+		sent         *ledger
+	}{{"contract", "id", w.good}, {"contract$rejected", "line", w.bad}} {
+		rows, err := query(ctx, db, "SELECT "+t.column+" AS x FROM "+t.name)
 		if err != nil {
 			return err
 		}
@@ -117,12 +120,11 @@ func (c *cluster) checkContract(ctx context.Context, w *workload) error {
 				return err
 			}
 		}
-		wrong, missing := sent.check(found)
 		if len(found) == 0 {
-			missing = append(missing, "there are no rows")
+			return fmt.Errorf("%s has no rows", t.name)
 		}
-		if wrong = append(wrong, missing...); len(wrong) > 0 {
-			return fmt.Errorf("%s: %s", text, firstOf(wrong))
+		if err := t.sent.verdict(t.name, found); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func (c *cluster) destroy(ctx context.Context, n, _ *node) (undo, error) {
 	db := c.open(anyFE, database, nil)
 	defer db.Close()
 	var key int64
-	if err := until(ctx, recoverTime, func(ctx context.Context) error {
+	if err := inTime(ctx, recoverTime, func(ctx context.Context) error {
 		key = time.Now().UnixNano()
 		return c.loadProbes(ctx, db, n, key)
 	}); err != nil {
@@ -61,7 +61,7 @@ func (c *cluster) destroy(ctx context.Context, n, _ *node) (undo, error) {
 
 // awaitRedundancy waits until the cluster can spare any backend.
 func (c *cluster) awaitRedundancy(ctx context.Context) error {
-	return until(ctx, recoverTime, func(ctx context.Context) error {
+	return inTime(ctx, recoverTime, func(ctx context.Context) error {
 		level, err := c.level(ctx, c.fes[0])
 		if err == nil && level < witnessLevel {
 			return final{fmt.Errorf("at feature level %d a WAL has one copy: add %s to CHAOS_FAULTS", level, upgrade)}

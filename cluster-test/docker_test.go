@@ -72,7 +72,7 @@ func newDocker(tb testing.TB, most time.Duration) *docker {
 	}
 	d := &docker{tb: tb, cli: cli, run: fmt.Sprintf("dorisgo-chaos-%08x", rand.Uint32()), ctx: ctx}
 	tb.Cleanup(func() {
-		if tb.Failed() {
+		if tb.Failed() || wasLate {
 			d.keep("timeline", d.timeline.Bytes())
 		}
 	})
@@ -301,10 +301,10 @@ func (d *docker) logDir() string {
 	return filepath.Join(os.TempDir(), d.run)
 }
 
-// keepLogs writes a container's log to a file if the test failed. A node that
+// keepLogs writes a container's log to a file if the test failed or was late. A node that
 // still runs ends with the stacks of all goroutines.
 func (d *docker) keepLogs(name, id string) {
-	if !d.tb.Failed() {
+	if !d.tb.Failed() && !wasLate {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), dockerTime)

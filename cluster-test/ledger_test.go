@@ -202,6 +202,19 @@ func (l *ledger) check(found []int64) (wrong, missing []string) {
 	return wrong, missing
 }
 
+// verdict is check as an error, which is final unless rows are only missing: reading again, maybe
+// from another replica, must not forgive a wrong row.
+func (l *ledger) verdict(table string, found []int64) error {
+	wrong, missing := l.check(found)
+	if len(wrong) > 0 {
+		return final{fmt.Errorf("%s has %d wrong loads:\n%s", table, len(wrong), firstOf(wrong))}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("%s lacks %d acknowledged loads:\n%s", table, len(missing), firstOf(missing))
+	}
+	return nil
+}
+
 func TestLedger(t *testing.T) {
 	lost := errors.New("the connection is lost")
 	for _, c := range []struct {

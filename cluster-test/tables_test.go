@@ -148,7 +148,7 @@ func (t *tables) look(ctx context.Context, name string) error {
 	}
 	slices.Sort(ids)
 	if len(slices.Compact(slices.Clone(ids))) != len(ids) {
-		return fmt.Errorf("some rows are there more than once: %v", ids)
+		return final{fmt.Errorf("some rows are there more than once: %v", ids)}
 	}
 	for _, s := range t.rows {
 		have := int64(0)

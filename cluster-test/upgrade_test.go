@@ -1,14 +1,11 @@
 package clustertest
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,7 +22,7 @@ func (n *node) upgraded() bool { return n.id != n.builds[0] }
 // renew restarts a node gracefully, from a container that may have another build, once the
 // cluster is healthy.
 func (c *cluster) renew(ctx context.Context, n *node, id string) error {
-	if err := until(ctx, recoverTime, func(ctx context.Context) error { return errors.Join(c.healthy(ctx), c.replicasHealthy(ctx)) }); err != nil {
+	if err := inTime(ctx, recoverTime, func(ctx context.Context) error { return errors.Join(c.healthy(ctx), c.replicasHealthy(ctx)) }); err != nil {
 		return fmt.Errorf("before the restart of %s: %w", n.name, err)
 	}
 	start, err := c.stop(ctx, n, nil)
@@ -51,9 +48,7 @@ func (c *cluster) upgrade(w *workload, r *rand.Rand, faults func()) {
 	faults()
 	back := pick(r, slices.DeleteFunc(c.nodes(), func(n *node) bool { return !n.upgraded() })...)
 	c.note("%s goes back to the older build", back.name)
-	if err := c.renew(c.ctx, back, back.builds[0]); err != nil {
-		c.tb.Fatal(err)
-	}
+	c.must(c.renew(c.ctx, back, back.builds[0]))
 	for !c.upgradeNext() {
 	}
 	took := c.await(startTime, "a higher feature level", func(ctx context.Context) error {
@@ -69,7 +64,7 @@ func (c *cluster) upgrade(w *workload, r *rand.Rand, faults func()) {
 	for _, n := range []*node{pick(r, c.fes...), pick(r, c.bes...)} {
 		c.note("%s tries the older build", n.name)
 		if err := c.refused(c.ctx, n); err != nil {
-			c.tb.Fatalf("%s with the older build: %s", n.name, err)
+			c.must(fmt.Errorf("%s with the older build: %w", n.name, err))
 		}
 	}
 	c.recovered(w)
@@ -80,15 +75,11 @@ func (c *cluster) upgrade(w *workload, r *rand.Rand, faults func()) {
 func (c *cluster) upgradeNext() bool {
 	c.tb.Helper()
 	leader, err := c.leader(c.ctx)
-	if err != nil {
-		c.tb.Fatal(err)
-	}
+	c.must(err)
 	followers := slices.DeleteFunc(slices.Clone(c.fes), func(n *node) bool { return n == leader })
 	left := slices.DeleteFunc(slices.Concat(c.bes, followers, []*node{leader}), (*node).upgraded)
 	c.note("upgrade %s", left[0].name)
-	if err := c.renew(c.ctx, left[0], left[0].builds[1]); err != nil {
-		c.tb.Fatal(err)
-	}
+	c.must(c.renew(c.ctx, left[0], left[0].builds[1]))
 	return len(left) == 1
 }
 
@@ -122,22 +113,5 @@ func (c *cluster) refused(ctx context.Context, n *node) error {
 
 // level is the cluster's feature level as a frontend knows it.
 func (c *cluster) level(ctx context.Context, fe *node) (int, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+fe.name+":8030/metrics", nil)
-	if err != nil {
-		return 0, err
-	}
-	client := c.http()
-	defer client.CloseIdleConnections()
-	res, err := client.Do(req)
-	if err != nil {
-		return 0, err
-	}
-	defer res.Body.Close()
-	lines := bufio.NewScanner(res.Body)
-	for lines.Scan() {
-		if level, ok := strings.CutPrefix(lines.Text(), "dorisgo_fe_feature_level "); ok {
-			return strconv.Atoi(level)
-		}
-	}
-	return 0, errors.Join(errors.New("no metric has it"), lines.Err())
+	return c.metric(ctx, fe, "dorisgo_fe_feature_level")
 }
