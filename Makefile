@@ -94,6 +94,9 @@ GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -ld
 # Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
 # the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
 TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
+# RETRY is a command that runs the tests which can tell lateness from failure: .ci/retry-if-late in CI.
+RETRY ?=
+E2E_TEST = $(GO_TEST) -exec '$(RETRY)' ./test/e2e -dorisgo ../../bin/dorisgo
 # Property tests draw the same cases each time, so that only a change fails them. 0 draws new ones.
 export RAPID_SEED ?= 1
 # Clusters of processes that lose nodes under load, and then wait for real timers. make test
@@ -107,8 +110,8 @@ test: compiler
 	$(VET) ./...
 	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=3 test-e2e test-cluster test-others
 
-test-e2e:
-	$(GO_TEST) -skip '$(FAULT_TESTS)' ./test/e2e
+test-e2e: build
+	$(E2E_TEST) -skip '$(FAULT_TESTS)'
 
 test-cluster:
 	$(GO_TEST) ./test/testcluster
@@ -117,8 +120,8 @@ test-others:
 	$(GO_TEST) $$(go list ./... | grep -vE '/test/(e2e|testcluster)$$')
 
 ## faults: kills, pauses and restarts the nodes of real clusters under load.
-faults: compiler
-	E2E_CRASH_ROUNDS=4 $(GO_TEST) -run '$(FAULT_TESTS)' ./test/e2e
+faults: build
+	E2E_CRASH_ROUNDS=4 $(E2E_TEST) -run '$(FAULT_TESTS)'
 
 ## race: the same tests under the race detector, but for those that run the real
 ## binary, which is built without it. The longest one starts first.
@@ -127,7 +130,7 @@ race: compiler
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
-	./examples/clients/run.sh
+	$(RETRY) ./examples/clients/run.sh
 
 .PHONY: browser
 ## browser: the web page in a headless Chromium; pictures go to test/browser/screenshots.
@@ -149,8 +152,9 @@ bench-lakehouse: build
 
 .PHONY: pages
 ## pages: what docs/compose.md and docs/three-machines.md have a reader type; needs root and Docker.
+PAGES = docs/compose.md docs/three-machines.md
 pages: build
-	./examples/pages.sh docs/compose.md docs/three-machines.md
+	./examples/pages.sh $(PAGES)
 
 ## bench: the benchmarks behind docs/benchmarks.md.
 bench: build
@@ -178,7 +182,7 @@ bench-small: build
 bench-queries: compiler
 	go test ./test/testcluster -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 0 -scale $(or $(SCALE),1)
 
-## lint: golangci-lint at the version pinned in tools/lint, shellcheck, and tsc and eslint for the web page.
+## lint: golangci-lint, ruff and mypy at the versions pinned in tools/lint, shellcheck, javac, and tsc and eslint for the web page.
 lint:
 	cd tools/lint && GOFLAGS=-trimpath go build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 	./bin/golangci-lint run
@@ -211,8 +215,8 @@ clean:
 .PHONY: crash
 ## crash: 100 rounds of kill -9 under load for a standalone, a backend and a frontend; as many
 ## orderly stops, and 2,000 races for a label.
-crash: compiler
-	E2E_CRASH_ROUNDS=100 go test -count 1 -timeout 30m -v -run 'TestCrash|TestStopUnderLoad|TestOneLabel' ./test/e2e
+crash: build
+	E2E_CRASH_ROUNDS=100 $(E2E_TEST) -count 1 -timeout 30m -v -run 'TestCrash|TestStopUnderLoad|TestOneLabel'
 
 .PHONY: next
 ## next: the binary that the chaos test upgrades to: it knows one feature level more.
@@ -224,7 +228,7 @@ next: compiler
 ## FROM=0.2.0 or FROM=last starts them on that release.
 chaos: build next
 	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)
-	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -count=1 -timeout 0 -v ./...
+	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -exec '$(RETRY)' -count=1 -timeout 0 -v ./...
 
 .PHONY: mutations
 ## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=write-order takes those of one rule.
@@ -267,4 +271,10 @@ sim: compiler
 ## random: half an hour of random queries over several backends against DuckDB and MariaDB.
 ## RANDTEST_FOR and RANDTEST_SEED change the time and the seed; RANDTEST_MARIADB= leaves MariaDB out.
 random: compiler
-	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -v -run TestRandomQueries ./test/randtest
+	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -run TestRandomQueries ./test/randtest
+
+.PHONY: soak
+## soak: model, sim, random, the property tests and the fuzzers side by side, with fresh seeds, for DURATION.
+## ONLY='sim fuzz' takes some of them.
+soak: compiler
+	$(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )./tools/soak $(or $(DURATION),30m) $(ONLY)

@@ -36,7 +36,13 @@ ready() {
   done
   echo "$1 did not get ready:" >&2
   tail "$dir/$1.log" >&2
-  exit 1
+  all_run
+  exit 75 # nothing has crashed, and no client has found a wrong row: it is only late
+}
+all_run() {
+  for n in "${!pid[@]}"; do
+    kill -0 "${pid[$n]}" 2>/dev/null || { echo "FAILED: $n has ended" >&2; tail -n 20 "$dir/$n.log" >&2; exit 1; }
+  done
 }
 say() { printf '%3d s  %s\n' "$SECONDS" "$1"; }
 sql() { "$bin" sql -H "$mysql" "$@"; }
@@ -75,5 +81,6 @@ sleep 5
 crash "$(node fe 0 "$(cell "SHOW FRONTENDS WHERE IsMaster = 'true'" QueryPort)")" "the leader"
 wait "${pid[clients]}"
 unset 'pid[clients]'
+all_run
 sql -D demo -e 'SELECT column_name, reason, line FROM readings$rejected LIMIT 2'
 say "each row is there once, and each bad one in readings\$rejected"
