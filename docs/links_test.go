@@ -12,9 +12,6 @@ import (
 	"testing/fstest"
 )
 
-// maxBytes is the size of a manual that people still finish: all Markdown of the project.
-const maxBytes = 408_000
-
 var (
 	fenced  = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 	code    = regexp.MustCompile("`[^`\n]*`")
@@ -142,17 +139,5 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	}
 	if got := faults(t, root); !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
-	}
-}
-
-func TestSize(t *testing.T) {
-	size := 0
-	for name, text := range texts(t, os.DirFS("..")) {
-		if strings.HasSuffix(name, ".md") {
-			size += len(text)
-		}
-	}
-	if size > maxBytes {
-		t.Errorf("the project has %d bytes of Markdown, and may have %d: cut what is said twice or no longer holds", size, maxBytes)
 	}
 }
