@@ -2,9 +2,12 @@ package mysql
 
 import (
 	"encoding/binary"
+	"errors"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 )
@@ -57,6 +60,7 @@ func TestUnauthenticatedClientsTakeNoSlots(t *testing.T) {
 	inBubble(t, newFake(), Options{MaxConnections: func() int { return 2 }}, func(t *testing.T, s *Server, p *pipes) {
 		logIn(t, p.dial(t), 0)
 		first := open(t, p.dial(t))
+		time.Sleep(time.Second) // the bubble's clock stands still otherwise, and all would be equally old
 		for range maxPending - 1 {
 			open(t, p.dial(t))
 		}
@@ -65,8 +69,10 @@ func TestUnauthenticatedClientsTakeNoSlots(t *testing.T) {
 		if n := s.Connections(); n != maxPending+1 {
 			t.Errorf("%d connections", n)
 		}
-		if _, err := first.tryRead(); err == nil {
-			t.Error("the one that waited longest is still there")
+		// The handshake timeout would end any of them, so only an end without a wait counts.
+		start := time.Now()
+		if _, err := first.tryRead(); !errors.Is(err, io.EOF) || time.Since(start) > 0 {
+			t.Errorf("the one that waited longest was not dropped: %v after %s", err, time.Since(start))
 		}
 	})
 }
