@@ -17,13 +17,14 @@ import (
 //  1. raise FeatureLevel and say here what the new level brings;
 //  2. do it the new way only `if s.featureLevel >= N`, and keep the old way beside it;
 //  3. propose no command, and write no field, of level N before State.FeatureLevel is N;
-//  4. record logs at the new level: go test ./meta -run TestRecordedLogs -record.
+//  4. have recordLogs reach the new rules, and record logs at the new level:
+//     go test ./meta -run TestRecordedLogs -record.
 //
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts
 // as dead. That of an error is not.
 //
-// A level that a release has is frozen (docs/releases.md). Level 1 is that of 0.1.0 and 0.2.0.
-// Level 2 brings:
+// Levels 1 and 2 are released, and so frozen (docs/releases.md): the next new rule takes level 3.
+// Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
 //   - tables in the recycle bin get new replicas and take the commits of their async groups;

@@ -22,7 +22,7 @@ import (
 var record = flag.Bool("record", false, "record logs at the newest feature level, unless a release has it")
 
 // releasedLevel is the newest feature level that a release has.
-const releasedLevel = 1
+const releasedLevel = 2
 
 // A file of recorded logs is compressed; each log is the number of its commands, these
 // with their lengths, and the hash of what they came to.
@@ -120,7 +120,7 @@ func readLogs(t *testing.T, path string) (logs []recordedLog) {
 	}
 }
 
-// recordLogs writes what the model test sends in some runs.
+// recordLogs writes what the model tests send in some runs, and some walks through the catalog.
 func recordLogs(t *testing.T) {
 	if FeatureLevel <= releasedLevel {
 		t.Fatalf("level %d is released and its logs are frozen: raise FeatureLevel", FeatureLevel)
@@ -129,11 +129,16 @@ func recordLogs(t *testing.T) {
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })
 	witnessed := rapid.Custom(func(t *rapid.T) [][]byte { return runWitnesses(t).log })
-	for seed := range 150 {
-		if seed == 100 {
-			runs = witnessed
+	for seed := range 220 {
+		var log [][]byte
+		switch {
+		case seed < 100:
+			log = runs.Example(seed)
+		case seed < 150:
+			log = witnessed.Example(seed)
+		default:
+			log = walkCatalog(t, uint64(seed))
 		}
-		log := runs.Example(seed)
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {
 			b = append(binary.AppendUvarint(b, uint64(len(data))), data...)
