@@ -44,15 +44,22 @@ func startCluster(tb testing.TB, backends int, beSets ...string) *cluster {
 func startClusterWith(tb testing.TB, feSets []string, backends int, beSets ...string) *cluster {
 	tb.Helper()
 	base := tb.TempDir()
+	c := newFrontend(tb, base, feSets...)
+	c.fe.start()
+	for i := range backends {
+		c.be = append(c.be, startBackend(tb, base, "be"+strconv.Itoa(i+1), c.rpc, beSets...))
+	}
+	return c
+}
+
+// newFrontend makes a cluster without backends, whose FE is not started.
+func newFrontend(tb testing.TB, base string, feSets ...string) *cluster {
+	tb.Helper()
 	c := &cluster{mysql: freePort(tb), feHTTP: freePort(tb), rpc: freePort(tb), gossip: freePort(tb)}
 	c.fe = newProcess(tb, "fe", base, "fe", "start", "--conf", writeConf(tb, base, "fe.conf",
 		"listen_host = 127.0.0.1", "advertise_host = 127.0.0.1", tokenLine, "meta_dir = "+filepath.Join(base, "meta"),
 		"default_replication_num = 1", fmt.Sprintf("query_port = %d", c.mysql), fmt.Sprintf("http_port = %d", c.feHTTP), fmt.Sprintf("rpc_port = %d", c.rpc),
 		fmt.Sprintf("edit_log_port = %d", freePort(tb)), fmt.Sprintf("fe_gossip_port = %d", c.gossip), strings.Join(feSets, "\n")))
-	c.fe.start()
-	for i := range backends {
-		c.be = append(c.be, startBackend(tb, base, "be"+strconv.Itoa(i+1), c.rpc, beSets...))
-	}
 	return c
 }
 

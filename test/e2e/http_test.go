@@ -31,7 +31,11 @@ type reply struct {
 // streamLoad sends a body to a node's HTTP port, with headers as key, value, …;
 // a body of unknown length goes in chunks.
 func streamLoad(ctx context.Context, port int, db, table string, body io.Reader, headers ...string) (*reply, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("http://127.0.0.1:%d/api/%s/%s/_stream_load", port, db, table), body)
+	return streamLoadAt(ctx, "127.0.0.1", port, db, table, body, headers...)
+}
+
+func streamLoadAt(ctx context.Context, host string, port int, db, table string, body io.Reader, headers ...string) (*reply, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("http://%s:%d/api/%s/%s/_stream_load", host, port, db, table), body)
 	if err != nil {
 		return nil, err
 	}

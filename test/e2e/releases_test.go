@@ -48,14 +48,7 @@ func TestReleasedData(t *testing.T) {
 					must(t, os.RemoveAll(filepath.Join(p.dir, "fe", "snapshots")))
 				}
 				p.start()
-				for _, s := range readSteps(t, filepath.Join(dir, "answers.txt")) {
-					if strings.HasPrefix(s.text, "DESC ") { // 0.1.0 sent a text for NULL, see the changelog
-						s.answer = strings.ReplaceAll(s.answer, `"NULL"`, `"<NULL>"`)
-					}
-					if got := p.play(s.text); got != s.answer {
-						t.Errorf("%s answers\n%swant\n%s", short(s.text), got, s.answer)
-					}
-				}
+				p.expect(filepath.Join(dir, "answers.txt"))
 				p.stop()
 			})
 		}
@@ -72,18 +65,11 @@ func TestAddRelease(t *testing.T) {
 		t.Fatalf("%s exists, and a release is frozen", out)
 	}
 	old, dir := filepath.Join(*newSource, "bin", "dorisgo"), t.TempDir()
-	record := func(p *player, script string) []byte {
-		var text strings.Builder
-		for _, s := range readSteps(t, filepath.Join(releasesDir, script)) {
-			if slices.Compare(numbers(s.since), numbers(*newRelease)) <= 0 {
-				fmt.Fprintf(&text, "> %s\n%s", s.text, p.play(s.text))
-			}
-		}
-		return []byte(text.String())
-	}
+	recordCluster(t, old, dir)
+
 	p := newPlayer(t, old)
 	p.start()
-	must(t, os.WriteFile(filepath.Join(dir, "filled.txt"), record(p, "fill.txt"), 0o644))
+	p.record("fill.txt", filepath.Join(dir, "filled.txt"))
 	p.kill()
 	if !strings.Contains(fmt.Sprint(filesBelow(t, p.dir)), "_group_commit_") || len(parquets(t, p.dir)) == 0 {
 		t.Fatal("the directory lacks a WAL or a Parquet file")
@@ -92,7 +78,7 @@ func TestAddRelease(t *testing.T) {
 
 	p = openArchive(t, old, dir)
 	p.start()
-	must(t, os.WriteFile(filepath.Join(dir, "answers.txt"), record(p, "ask.txt"), 0o644))
+	p.record("ask.txt", filepath.Join(dir, "answers.txt"))
 	must(t, os.WriteFile(filepath.Join(dir, "interface.txt"), []byte(strings.Join(interfaceOf(p, *newSource), "\n")+"\n"), 0o644))
 	if !t.Failed() {
 		must(t, os.CopyFS(out, os.DirFS(dir)))
@@ -144,13 +130,15 @@ func readSteps(t *testing.T, path string) (steps []step) {
 	return steps
 }
 
-// player is a standalone of any release that plays steps.
+// player plays steps on a standalone of any release, or on the ports of its cluster.
 type player struct {
 	*alone
 	t *testing.T
 	// base has the data directory and the users' files.
 	base string
-	root *session
+	// beHost is where loads go.
+	beHost string
+	root   *session
 }
 
 func newPlayer(t *testing.T, exe string) *player {
@@ -161,7 +149,7 @@ func newPlayer(t *testing.T, exe string) *player {
 		"storage_ballast_bytes=-1", "inline_rowset_max_bytes=4096", "edit_log_roll_num=100")
 	// Unlike --set, the environment may name keys that a release lacks.
 	a.exe, a.env = exe, []string{"DORISGO_ENABLE_OUTFILE_TO_LOCAL=true", "DORISGO_USER_FILES_SECURE_PATH=" + filepath.Join(base, "files"), "DORISGO_ENABLE_PPROF=true"}
-	return &player{alone: a, t: t, base: base}
+	return &player{alone: a, t: t, base: base, beHost: "127.0.0.1"}
 }
 
 func openArchive(t *testing.T, exe, release string) *player {
@@ -171,12 +159,39 @@ func openArchive(t *testing.T, exe, release string) *player {
 	return p
 }
 
+// record plays the steps of a script that the new release knows, and writes them to a file with
+// their answers.
+func (p *player) record(script, path string) {
+	p.t.Helper()
+	var text strings.Builder
+	for _, s := range readSteps(p.t, filepath.Join(releasesDir, script)) {
+		if slices.Compare(numbers(s.since), numbers(*newRelease)) <= 0 {
+			fmt.Fprintf(&text, "> %s\n%s", s.text, p.play(s.text))
+		}
+	}
+	must(p.t, os.WriteFile(path, []byte(text.String()), 0o644))
+}
+
+// expect plays a recording, and compares the answers with those in it.
+func (p *player) expect(path string) {
+	p.t.Helper()
+	for _, s := range readSteps(p.t, path) {
+		if strings.HasPrefix(s.text, "DESC ") { // 0.1.0 sent a text for NULL, see the changelog
+			s.answer = strings.ReplaceAll(s.answer, `"NULL"`, `"<NULL>"`)
+		}
+		if got := p.play(s.text); got != s.answer {
+			p.t.Errorf("%s answers\n%swant\n%s", short(s.text), got, s.answer)
+		}
+	}
+}
+
 // play does a step and returns its answer. A step is a statement that must succeed, or
 //
 //	until TEXT SQL              repeat the statement until its answer has the text
 //	as USER:PASSWORD SQL        the answer of another user, or "refused"
 //	load TABLE KEY:VALUE… "…"   a Stream Load of the quoted text
 //	commit LABEL                the second phase of a load
+//	metric NAME                 a metric of the frontend
 //	snapshot                    wait for a snapshot of the metadata
 func (p *player) play(text string) string {
 	t := p.t
@@ -201,6 +216,8 @@ func (p *player) play(text string) string {
 	case "commit":
 		status, _ := p.request(http.MethodPut, p.beHTTP, "/api/db/_stream_load_2pc", "label", arg, "txn_operation", "commit")
 		return fmt.Sprintln(status)
+	case "metric":
+		return fmt.Sprintln(metric(t, p.feHTTP, arg))
 	case "snapshot":
 		for range 100 {
 			p.root.run("SET GLOBAL init_connect = ''")
@@ -249,7 +266,7 @@ func (p *player) load(table, text string) string {
 	}
 	ctx, cancel := context.WithTimeout(p.t.Context(), statementTime)
 	defer cancel()
-	r, err := streamLoad(ctx, p.beHTTP, "db", table, strings.NewReader(body), headers...)
+	r, err := streamLoadAt(ctx, p.beHost, p.beHTTP, "db", table, strings.NewReader(body), headers...)
 	must(p.t, err)
 	return fmt.Sprintln(r.Status, r.Loaded)
 }
