@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -253,8 +252,9 @@ var killMachine, startMachine = cmp.Or(os.Getenv("NODE_KILL"), "docker kill"), c
 
 func machine(t *testing.T, command, node string) {
 	t.Helper()
-	if out, err := exec.Command("sh", "-c", command+" "+node).CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %s: %s", command, node, err, out)
+	_, err := execute(context.Background(), "sh", "-c", command+" "+node)
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

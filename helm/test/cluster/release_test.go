@@ -22,7 +22,7 @@ const (
 	namespace = "dorisgo-test"
 	name      = "dorisgo"
 	// maxWait is how long the cluster may take for one step.
-	maxWait = 15 * time.Minute
+	maxWait = 5 * time.Minute
 )
 
 // run runs kubectl or helm in the test's namespace and returns what it prints.
@@ -36,9 +36,16 @@ func run(t testing.TB, command string, args ...string) string {
 }
 
 func try(ctx context.Context, command string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, maxWait)
+	return execute(ctx, command, append([]string{"--namespace", namespace}, args...)...)
+}
+
+// execute gives a program a little more than maxWait, so that one with that timeout of its own
+// can say what it waited for.
+func execute(ctx context.Context, command string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, maxWait+10*time.Second)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, command, append([]string{"--namespace", namespace}, args...)...)
+	cmd := exec.CommandContext(ctx, command, args...)
+	cmd.WaitDelay = 10 * time.Second // its children may keep the pipes open
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
@@ -82,7 +89,7 @@ func release(t *testing.T) *sql.DB {
 // connect reaches the frontends by a port of the cluster's nodes.
 func connect(t testing.TB) *sql.DB {
 	t.Helper()
-	db, err := sql.Open("mysql", fmt.Sprintf("root:%s@tcp(%s)/?timeout=3s&readTimeout=30s", rootPassword(t), outside(t, "mysql")))
+	db, err := sql.Open("mysql", fmt.Sprintf("root:%s@tcp(%s)/?timeout=3s&readTimeout=30s&writeTimeout=30s", rootPassword(t), outside(t, "mysql")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,18 +127,23 @@ func until(t testing.TB, what string, ask func(context.Context) error) {
 	}
 }
 
-// poll asks until the answer is nil or the time is over, and returns the last answer.
+// poll asks until the answer is nil or the time is over, and returns the last answer that the
+// limit did not cut short.
 func poll(ctx context.Context, limit time.Duration, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	var last error
 	for {
 		err := ask(ctx)
 		if err == nil {
 			return nil
 		}
+		if last == nil || ctx.Err() == nil {
+			last = err
+		}
 		select {
 		case <-ctx.Done():
-			return err
+			return last
 		case <-time.After(250 * time.Millisecond):
 		}
 	}
