@@ -15,8 +15,7 @@ import (
 
 // TestInstall measures how long a newcomer waits for his first row.
 func TestInstall(t *testing.T) {
-	_, _ = try(t.Context(), "helm", "uninstall", name, "--wait")
-	_, _ = try(t.Context(), "kubectl", "delete", "pvc,secret", "--all", "--wait")
+	report(t, remove())
 	start := time.Now()
 	db := release(t)
 	if _, err := db.ExecContext(t.Context(), "INSERT INTO d.t VALUES (1)"); err != nil {
@@ -35,13 +34,9 @@ func TestInstall(t *testing.T) {
 func TestScaleBackends(t *testing.T) {
 	db := release(t)
 	l := begin(t, db)
-	for _, stmt := range []string{
-		"DROP TABLE IF EXISTS d.single",
-		"CREATE TABLE d.single (id BIGINT NOT NULL) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 8 PROPERTIES ('replication_num' = '1', 'group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = '60000')",
-	} {
-		if _, err := db.ExecContext(t.Context(), stmt); err != nil {
-			t.Fatal(err)
-		}
+	_, err := db.ExecContext(t.Context(), "CREATE TABLE d.single (id BIGINT NOT NULL) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 8 PROPERTIES ('replication_num' = '1', 'group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = '60000')")
+	if err != nil {
+		t.Fatal(err)
 	}
 	stored := 0
 	for range 2 {
@@ -78,7 +73,7 @@ func TestScaleBackends(t *testing.T) {
 		}
 		return err
 	})
-	upgrade(t)
+	run(t, "kubectl", "delete", "pvc", "disk0-"+name+"-be-3")
 }
 
 // TestScaleFrontends: from three to one, whichever leads, and back.
@@ -129,6 +124,7 @@ func TestUpgrade(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var watched sync.WaitGroup
 		watched.Go(func() { oneAtATime(ctx, t, db) })
+		t.Cleanup(watched.Wait) // if the upgrade fails: logging after the test's end panics
 		upgrade(t, sets...)
 		cancel()
 		watched.Wait()
@@ -250,12 +246,29 @@ func TestLostVolumes(t *testing.T) {
 // killMachine and startMachine get the name of a node. The defaults are for kind and k3d.
 var killMachine, startMachine = cmp.Or(os.Getenv("NODE_KILL"), "docker kill"), cmp.Or(os.Getenv("NODE_START"), "docker start")
 
-func machine(t *testing.T, command, node string) {
+// kill stops a machine until restart is called or the test ends.
+func kill(t *testing.T, node string) (restart func()) {
 	t.Helper()
-	_, err := execute(context.Background(), "sh", "-c", command+" "+node)
+	ctx := context.Background() // the test's own ends before its cleanup
+	dead := true
+	restart = func() {
+		t.Helper()
+		if dead {
+			_, err := execute(ctx, "sh", "-c", startMachine+" "+node)
+			if err != nil {
+				t.Fatal(err)
+			}
+			dead = false
+			_, err = try(ctx, "kubectl", "wait", "--for=condition=Ready", "node/"+node, "--timeout="+maxWait.String())
+			report(t, err)
+		}
+	}
+	t.Cleanup(restart)
+	_, err := execute(ctx, "sh", "-c", killMachine+" "+node)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return restart
 }
 
 // TestDeadNode: a machine dies and returns.
@@ -263,11 +276,10 @@ func TestDeadNode(t *testing.T) {
 	db := release(t)
 	l := begin(t, db)
 	node := nodes(t)[1]
-	machine(t, killMachine, node)
+	restart := kill(t, node)
 	run(t, "kubectl", "wait", "--for=condition=Ready=Unknown", "node/"+node, "--timeout="+maxWait.String())
 	l.goesOn()
-	machine(t, startMachine, node)
-	run(t, "kubectl", "wait", "--for=condition=Ready", "node/"+node, "--timeout="+maxWait.String())
+	restart()
 	ready(t)
 	awaitHealthy(t, db)
 	l.done()

@@ -2,7 +2,8 @@
 // that never stops: it scales, upgrades, drains and breaks it. At the end of each test
 // every acknowledged row has to be there once.
 //
-// All tests use one release, which the first one installs; each also runs alone. helm and
+// The tests share one release, and each also runs alone. A test that fails prints the pods' logs
+// and removes the release, so that the next one starts afresh; KEEP=1 leaves it in place. helm and
 // kubectl have to be in PATH, and the addresses of the cluster's nodes have to be reachable.
 // NODE_KILL and NODE_START are the commands that kill a machine and start it again.
 package cluster

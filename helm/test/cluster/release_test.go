@@ -5,11 +5,11 @@ import (
 	"context"
 	"database/sql"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -24,6 +24,9 @@ const (
 	// maxWait is how long the cluster may take for one step.
 	maxWait = 5 * time.Minute
 )
+
+// keep leaves the release in place, to look at it after a test.
+var keep = os.Getenv("KEEP") != ""
 
 // run runs kubectl or helm in the test's namespace and returns what it prints.
 func run(t testing.TB, command string, args ...string) string {
@@ -74,16 +77,66 @@ func ready(t testing.TB) {
 	}
 }
 
-var install sync.Once
-
-// release is the running cluster: three frontends and three backends, which are ready.
+// release is the running cluster: three frontends and three backends, which are ready. A test
+// keeps its tables in the database d, which ends with it. One that fails may leave the cluster in
+// any state, so the next one gets a new release.
 func release(t *testing.T) *sql.DB {
 	t.Helper()
-	install.Do(func() { upgrade(t) })
-	ready(t)
+	t.Cleanup(func() {
+		if !t.Failed() {
+			dropDatabase(t)
+		}
+		if t.Failed() {
+			describe(t)
+			if !keep {
+				report(t, remove())
+			}
+		}
+	})
+	upgrade(t)
 	db := connect(t)
 	awaitHealthy(t, db)
 	return db
+}
+
+// dropDatabase runs in a pod, since the test's connections are closed by then.
+func dropDatabase(t *testing.T) {
+	t.Helper()
+	report(t, poll(context.Background(), failedAfter, func(ctx context.Context) error {
+		_, err := try(ctx, "kubectl", "exec", name+"-fe-0", "--", "/dorisgo", "sql", "-e", "DROP DATABASE IF EXISTS d FORCE")
+		return err
+	}))
+}
+
+// describe logs what is needed to understand a failure once the pods are gone.
+func describe(t *testing.T) {
+	t.Helper()
+	for _, args := range [][]string{
+		{"get", "pods,pvc", "-o", "wide"},
+		{"logs", "-l", "app.kubernetes.io/instance=" + name, "--prefix", "--tail=40", "--ignore-errors"},
+	} {
+		out, err := try(context.Background(), "kubectl", args...)
+		report(t, err)
+		t.Log("\n" + out)
+	}
+}
+
+// remove deletes the release with its volumes. It does not wait for the pods' grace period, which
+// a broken node may use up.
+func remove() error {
+	ctx := context.Background()
+	_, uninstalled := try(ctx, "helm", "uninstall", name, "--ignore-not-found")
+	_, killed := try(ctx, "kubectl", "delete", "pods", "--all", "--grace-period=0", "--force")
+	_, deleted := try(ctx, "kubectl", "delete", "namespace", namespace, "--ignore-not-found")
+	return errors.Join(uninstalled, killed, deleted)
+}
+
+// report fails the test and lets it continue.
+func report(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Error(err)
+	}
 }
 
 // connect reaches the frontends by a port of the cluster's nodes.
@@ -202,10 +255,9 @@ func awaitHealthy(t testing.TB, db *sql.DB) {
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if os.Getenv("KEEP") == "" {
-		ctx := context.Background()
-		_, _ = try(ctx, "helm", "uninstall", name, "--wait")
-		if _, err := try(ctx, "kubectl", "delete", "namespace", namespace, "--ignore-not-found"); err != nil {
+	if !keep {
+		err := remove()
+		if err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
 	}
