@@ -291,6 +291,7 @@ func TestLostQuorum(t *testing.T) {
 	db := release(t)
 	l := begin(t, db)
 	l.goesOn()
+	l.downUntil(time.Now().Add(maxWait))
 	run(t, "kubectl", "scale", "statefulset", name+"-fe", "--replicas=0")
 	for _, n := range []string{"0", "1", "2"} {
 		run(t, "kubectl", "wait", "--for=delete", "pod/"+name+"-fe-"+n, "--timeout="+maxWait.String())
@@ -303,6 +304,7 @@ func TestLostQuorum(t *testing.T) {
 		t.Fatalf("fe recover: %s", text)
 	}
 	run(t, "kubectl", "scale", "statefulset", name+"-fe", "--replicas=3")
+	l.downUntil(time.Now())
 	ready(t)
 	awaitHealthy(t, db)
 	l.done()

@@ -39,6 +39,8 @@ type load struct {
 	// counts loads that were refused when they were repeated, too.
 	refused []string
 	again   int
+	// back is the end of an outage that the test itself causes.
+	back time.Time
 }
 
 // refusal is a Stream Load's answer without success.
@@ -88,7 +90,10 @@ func (l *load) client(ctx context.Context, mode string, send func(ctx context.Co
 				l.refused = append(l.refused, fmt.Sprintf("%s %s: %s", time.Now().Format(time.TimeOnly), mode, err))
 				l.mu.Unlock()
 			}
-			if took > failedAfter {
+			l.mu.Lock()
+			late := min(took, time.Since(l.back)) > failedAfter
+			l.mu.Unlock()
+			if late {
 				l.t.Errorf("a load in %s failed for %s: %s", mode, took.Round(time.Second), err)
 				return
 			}
@@ -96,6 +101,13 @@ func (l *load) client(ctx context.Context, mode string, send func(ctx context.Co
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
+}
+
+// downUntil has failedAfter count from the given time at the earliest.
+func (l *load) downUntil(back time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.back = back
 }
 
 // insert sends one row on a connection that may be new.
