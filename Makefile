@@ -123,10 +123,12 @@ test-others:
 faults: build
 	E2E_CRASH_ROUNDS=4 $(E2E_TEST) -run '$(FAULT_TESTS)'
 
-## race: the same tests under the race detector, but for those that run the real
-## binary, which is built without it. The longest one starts first.
+## race: the tests under the race detector, in the packages whose code or tests have goroutines, locks
+## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest one starts first.
+RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
 race: compiler
-	$(GO_TEST) -race -short -timeout 20m ./test/testcluster $$(go list ./... | grep -v '/e2e$$')
+	$(GO_TEST) -race -short -timeout 20m ./test/testcluster \
+	  $$(for dir in $$(go list -f '{{.Dir}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
