@@ -230,7 +230,7 @@ next: compiler
 ## FROM=0.3.0 or FROM=last starts them on that release.
 chaos: build next
 	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)
-	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -exec '$(RETRY)' -count=1 -timeout 0 -v ./...
+	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -exec '$(RETRY)' -count=1 -timeout 0 -v .
 
 .PHONY: mutations
 ## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=write-order takes those of one rule.

@@ -44,6 +44,7 @@ type docker struct {
 	ctx context.Context
 	// timeline is what note wrote.
 	timeline bytes.Buffer
+	wasLate  bool
 }
 
 // note writes a line of the timeline, with the clock of the nodes' logs. It is not safe for
@@ -72,7 +73,7 @@ func newDocker(tb testing.TB, most time.Duration) *docker {
 	}
 	d := &docker{tb: tb, cli: cli, run: fmt.Sprintf("dorisgo-chaos-%08x", rand.Uint32()), ctx: ctx}
 	tb.Cleanup(func() {
-		if tb.Failed() || wasLate {
+		if tb.Failed() || d.wasLate {
 			d.keep("timeline", d.timeline.Bytes())
 		}
 	})
@@ -304,7 +305,7 @@ func (d *docker) logDir() string {
 // keepLogs writes a container's log to a file if the test failed or was late. A node that
 // still runs ends with the stacks of all goroutines.
 func (d *docker) keepLogs(name, id string) {
-	if !d.tb.Failed() && !wasLate {
+	if !d.tb.Failed() && !d.wasLate {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), dockerTime)

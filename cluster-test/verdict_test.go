@@ -16,12 +16,12 @@ import (
 // a run may be repeated (.ci/retry-if-late).
 const exitLate = 75
 
-// wasLate is written by the goroutine of a test.
-var wasLate bool
+// anyLate says that a test was late. The tests do not run in parallel.
+var anyLate bool
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if code == 0 && wasLate {
+	if code == 0 && anyLate {
 		code = exitLate
 	}
 	os.Exit(code)
@@ -44,7 +44,7 @@ func inTime(ctx context.Context, limit time.Duration, ask func(context.Context) 
 // still decides the exit status.
 func (d *docker) late(problem string) {
 	d.tb.Helper()
-	wasLate = true
+	d.wasLate, anyLate = true, true
 	d.note("LATE: %s", problem)
 }
 
