@@ -9,12 +9,8 @@ host=${HOST:-127.0.0.1} port=${MYSQL_PORT:-9030} events=${EVENTS:-300} size=1000
 client=$(command -v mariadb || command -v mysql)
 sql() { "$client" -h "$host" -P "$port" -u root -N -e "$1"; }
 fail() { echo "FAILED: $*" >&2; exit 1; }
-# Each run gets its own seed. The default is the clock, so two runs within a second would store the same
-# texts: an UPDATE then reports 0 changed rows, which no longer holds at COMMIT if another thread changed the row.
-seed=$RANDOM
 bench() {
-  seed=$((seed + 1))
-  out=$(sysbench --rand-seed=$seed --db-driver=mysql --mysql-host="$host" --mysql-port="$port" --mysql-user=root --mysql-db=sysbench_example \
+  out=$(sysbench --db-driver=mysql --mysql-host="$host" --mysql-port="$port" --mysql-user=root --mysql-db=sysbench_example \
     --tables="$tables" --table-size=$size --events="$events" --time=0 "$@" 2>&1) || fail "$out"
 }
 reported() { awk -F '[:( ]+' "/^ *$1:/ { print \$($2) }" <<<"$out"; }

@@ -16,12 +16,14 @@ type op struct{ kind, k, v int }
 
 const (
 	opAdd = iota
+	opSet
 	opSwap
 	opDelete
 	opInsert
 	opIgnore
 	opReplace
 	opUpsert
+	opUpsertSet
 	// The rest occur only in transactions.
 	opPut
 	opLock
@@ -41,10 +43,15 @@ func (o op) model(rows map[int]int) answer {
 	switch {
 	case o.kind == opPut:
 		rows[o.k] = o.v
-	case !found && o.kind >= opInsert && o.kind <= opUpsert:
+	case !found && o.kind >= opInsert && o.kind <= opUpsertSet:
 		rows[o.k] = o.v
 		return answer{affected: 1}
 	case !found, o.kind == opSwap && n != o.v:
+	case (o.kind == opSet || o.kind == opUpsertSet) && n == o.v:
+		return answer{matched: 1}
+	case o.kind == opSet:
+		rows[o.k] = o.v
+		return answer{matched: 1, affected: 1}
 	case o.kind == opAdd, o.kind == opSwap:
 		rows[o.k] += o.v
 		return answer{matched: 1, affected: min(o.v, 1)}
@@ -55,7 +62,7 @@ func (o op) model(rows map[int]int) answer {
 		return answer{failed: true}
 	case o.kind == opIgnore:
 		return answer{matched: 1}
-	case o.kind == opReplace:
+	case o.kind == opReplace, o.kind == opUpsertSet:
 		rows[o.k] = o.v
 		return answer{matched: 1, affected: 2}
 	case o.kind == opUpsert:
@@ -73,12 +80,16 @@ func (o op) step(w *world) *Step {
 	switch o.kind {
 	case opAdd:
 		return w.update("UPDATE t SET n = n + %d WHERE k = %d", o.v, o.k).ByKey()
+	case opSet:
+		return w.update("UPDATE t SET n = %d WHERE k = %d", o.v, o.k).ByKey()
 	case opSwap:
 		return w.update("UPDATE t SET n = %d WHERE k = %d AND n = %d", 2*o.v, o.k, o.v).ByKey()
 	case opDelete, opLock, opRead:
 		return w.update("DELETE FROM t WHERE k = %d", o.k).ByKey()
 	case opUpsert:
 		return w.insert("t", o.values(), Assign, "n = n + VALUES(n)")
+	case opUpsertSet:
+		return w.insert("t", o.values(), Assign, "n = VALUES(n)")
 	}
 	return w.insert("t", o.values(), OnDuplicate(o.kind-opInsert))
 }
@@ -123,7 +134,10 @@ func randomTxn(w *world, r *rand.Rand, x *Txn) (commit func(map[int]int) bool) {
 	}
 	return func(rows map[int]int) bool {
 		for i, o := range ops {
-			if o.model(rows) != told[i] {
+			// Whether a statement gives a row the values that it has makes no conflict.
+			now := o.model(rows)
+			now.affected = told[i].affected
+			if now != told[i] {
 				return false
 			}
 		}

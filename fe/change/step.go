@@ -78,7 +78,8 @@ func (s *Step) run(ctx context.Context, rows []row) (*outcome, error) {
 		return o, err
 	case err != nil:
 		return nil, Lost("after the changes of another one, its statement on %s fails: %s", s.table.Name, err)
-	case !slices.EqualFunc(o.counts, s.first.counts, func(a, b Counts) bool { return a.Matched == b.Matched && a.Affected == b.Affected }):
+	case !slices.EqualFunc(o.counts, s.first.counts, func(a, b Counts) bool { return a.Matched == b.Matched }):
+		// Affected may differ: two transactions that give a row the same value are in no conflict.
 		return nil, Lost("after the changes of another one, its statement affects other rows of %s", s.table.Name)
 	}
 	return o, nil

@@ -7,7 +7,7 @@ var changeMutations = []mutation{
 	{"change: nothing is built on a failed request", "fe/change/batch.go", `v.finish(err == nil)`, `v.finish(true)`, "fe/change", "TestHistories"},
 	{"change: members share the fate of their batch", "fe/change/batch.go", `if m.batch.err != nil {`, `if m.batch.err != nil && m.err == nil {`, "fe/change", "TestHistories"},
 	{"change: COMMIT computes again", "fe/change/step.go", ` && slices.EqualFunc(rows, s.first.saw, row.equal)`, ``, "fe/change", "TestHistories"},
-	{"change: counts that were reported hold", "fe/change/step.go", `a.Matched == b.Matched && a.Affected == b.Affected`, `true`, "fe/change", "TestHistories"},
+	{"change: rows that matched still do", "fe/change/step.go", `a.Matched == b.Matched`, `true`, "fe/change", "TestHistories"},
 	{"change: so do rows read FOR UPDATE", "fe/change/txn.go", `lock || w.rows[id].loose`, `w.rows[id].loose`, "fe/change", "TestHistories"},
 	{"change: and own rows that were shown", "fe/change/txn.go", `lock || w.rows[id].loose`, `lock || id == ""`, "fe/change", "TestHistories"},
 	{"change: a withdrawn request writes nothing", "fe/change/batch.go", `m.state.Load() == withdrawn`, `false`, "fe/change", "TestGivingUp"},
