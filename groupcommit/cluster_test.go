@@ -124,6 +124,7 @@ func (m *machine) register(wals *wal.Manager) *sink {
 
 func (m *machine) start() {
 	var running atomic.Bool
+	started := make(chan struct{})
 	disk := errorfs.Wrap(m.disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if !running.Load() {
 			return nil
@@ -131,7 +132,7 @@ func (m *machine) start() {
 		return hook(&m.onDisk, op)
 	}))
 	m.node = startWith(m.c.t, disk, m.register, func(n *node, o *Options) {
-		o.Cluster, o.BackendUUID, o.BackendID, o.BootEpoch = view{m, n}, m.name, m.id, n.sink.incarnation
+		o.Cluster, o.BackendUUID, o.BackendID, o.BootEpoch = view{m, n, started}, m.name, m.id, n.sink.incarnation
 		o.Rand.(*countRand).n.Add(uint64(m.id) << 32)
 		m.logged = logLines(o)
 		n.sink.before = func(_ context.Context, op string, _ Txn) error { return hook(&m.onCall, op) }
@@ -141,6 +142,7 @@ func (m *machine) start() {
 	m.mu.Lock()
 	m.up = m.node
 	m.mu.Unlock()
+	close(started)
 	m.c.announce()
 }
 
@@ -248,6 +250,8 @@ func (c *cluster) end() {
 type view struct {
 	m *machine
 	n *node
+	// started is closed once the incarnation is on the network. Its recovery dials before that.
+	started chan struct{}
 }
 
 func (view) HasWitnesses() bool { return true }
@@ -260,6 +264,7 @@ func (v view) Backends() []*meta.Backend {
 }
 
 func (v view) Dial(_ context.Context, b *meta.Backend) (witness.Conn, error) {
+	<-v.started
 	to := v.m.c.holders[b.UUID[0]-'a']
 	there, back, ended := make(chan []byte, 1024), make(chan []byte, 1024), make(chan struct{})
 	end := sync.OnceFunc(func() { close(ended) })

@@ -34,7 +34,7 @@ func (m *Manager) copyClosed(c witness.Closed) {
 	m.starting.Lock()
 	defer m.starting.Unlock()
 	if !m.stopping() {
-		t.watch([]wal.FileInfo{c.FileInfo})
+		t.watch([]wal.FileInfo{c.FileInfo}, false)
 	}
 }
 
@@ -53,8 +53,8 @@ func (m *Manager) isCopy(f wal.FileInfo) bool {
 }
 
 // watch sees closed copies of one origin, oldest first, through to their groups' decisions.
-// m.starting is held.
-func (t *table) watch(files []wal.FileInfo) {
+// unsure is as in parked. m.starting is held.
+func (t *table) watch(files []wal.FileInfo, unsure bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	line := newTable(t.m, t.dbID, t.id, t.name)
@@ -63,7 +63,7 @@ func (t *table) watch(files []wal.FileInfo) {
 	for _, f := range files {
 		t.m.wals.CountAsCopy(f.Path)
 		p := newFound(line, f)
-		p.origin = f.BackendID
+		p.origin, p.unsure = f.BackendID, unsure
 		found = append(found, p)
 	}
 	t.watched = append(t.watched, line)

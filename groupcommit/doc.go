@@ -14,6 +14,7 @@
 //
 // The WAL of an async group may have a second copy on another backend. mirror.go is the side
 // of the origin, copies.go that of the witness, and holder.go what both do with a closed file.
+// After a restart they compare their copies (compare.go).
 //
 // Where to start: Manager.Add (add.go) is a load's way. The package sees only a Sink,
 // the WAL and blocks. Every table has one mutex, table.mu: under it a load gets its place in the
@@ -66,4 +67,6 @@
 //     decision: TestCrashOfAHolderAtEveryFileOperation, TestRandomHolders.
 //  18. Success needs proof: both fsyncs, or this process's own commit of the load:
 //     TestAnotherHoldersCommitProvesNothing, TestAFoundCopyAnswersNoRepeat.
+//  19. A holder that restarts commits all frames that the other one has, if that answers:
+//     TestTheLongerCopyWins.
 package groupcommit

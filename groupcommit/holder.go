@@ -16,7 +16,7 @@ const askEvery = time.Second
 // ask tries to take the group over. unsound is what inspect found.
 func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
 	m := p.t.m
-	r := TakeOverRequest{Header: &p.header, Copy: p.copyState(unsound), Torn: p.torn != nil}
+	r := TakeOverRequest{Header: &p.header, Copy: p.copyState(unsound), Torn: p.torn != nil || p.unsure && p.witnessed}
 	if !p.blockedSince.IsZero() {
 		r.Waited = time.Since(p.blockedSince)
 	}

@@ -43,14 +43,16 @@ func (m *Manager) Recover(ctx context.Context) error {
 			t.admit = make(chan struct{})
 		}
 		t.mu.Lock()
-		found[t] = append(found[t], newFound(t, f))
+		p := newFound(t, f)
+		p.unsure = true
+		found[t] = append(found[t], p)
 		t.mu.Unlock()
 	}
 	for t, files := range found {
 		m.wg.Go(func() { t.takeOver(files) })
 	}
 	for from, files := range copies {
-		from.t.watch(files)
+		from.t.watch(files, true)
 	}
 	close(m.scanned)
 	return nil
@@ -103,7 +105,7 @@ func (m *Manager) Adopt(ctx context.Context) error {
 		m.log.Info("a salvaged wal file is replayed", "table_id", f.TableID, "label", f.Label, "path", f.Path)
 		t := m.tableOf(f)
 		if m.isCopy(f) {
-			t.watch([]wal.FileInfo{f})
+			t.watch([]wal.FileInfo{f}, false)
 			continue
 		}
 		t.mu.Lock()

@@ -40,8 +40,11 @@ type parked struct {
 	// read says that the file was read, or written, by this process: header, rows and
 	// request ids are known.
 	read bool
-	torn error
-	lost string // what is known of acknowledged rows that the file lacks
+	// unsure says that a start found the file, and it is not yet compared with its other copy.
+	// warned says that the log has a failure to do so.
+	unsure, warned bool
+	torn           error
+	lost           string // what is known of acknowledged rows that the file lacks
 	// unsound and detail are what inspect found of a file that waits for the other holder.
 	unsound wal.Reason
 	detail  error
@@ -339,12 +342,9 @@ func (m *Manager) eachRecord(path string, visit func(wal.Record) error) (wal.Hea
 func (p *parked) claim() (err error) {
 	m := p.t.m
 	defer doriserr.Catch(m.log, &err)
-	unsound, detail := p.unsound, p.detail
-	if !p.read && unsound == "" {
-		var err error
-		if unsound, detail, err = p.inspect(); err != nil {
-			return err
-		}
+	unsound, detail, err := p.examine()
+	if err != nil {
+		return err
 	}
 	tx, state, err := p.ask(unsound)
 	if p.asking {
@@ -401,6 +401,23 @@ func (p *parked) claim() (err error) {
 	return nil
 }
 
+// examine inspects the file if that is still to do, and compares it with its other copy.
+func (p *parked) examine() (unsound wal.Reason, detail, err error) {
+	unsound, detail = p.unsound, p.detail
+	if !p.read && unsound == "" {
+		unsound, detail, err = p.inspect()
+	}
+	if state := p.copyState(unsound); err != nil || !p.unsure || state != CopySound && state != CopyEmpty {
+		return unsound, detail, err
+	}
+	changed := p.catchUp()
+	if !changed {
+		return "", nil, nil
+	}
+	p.read, p.torn = false, nil
+	return p.inspect()
+}
+
 // inspect reads a WAL that a recovery found: its header, its request ids, its
 // end. unsound says that it cannot be replayed as it is.
 func (p *parked) inspect() (unsound wal.Reason, detail, err error) {
@@ -427,6 +444,9 @@ func (p *parked) inspect() (unsound wal.Reason, detail, err error) {
 	}
 	if h.Label != p.label || h.TableID != p.t.id {
 		return "", nil, p.lose(wal.Unknown, fmt.Errorf("its header names group %s of table %d", h.Label, h.TableID))
+	}
+	if rows < p.rows && unsound == "" {
+		p.lost = cmp.Or(p.lost, fmt.Sprintf("the WAL has %d of the %d rows that were written to it", rows, p.rows))
 	}
 	p.t.mu.Lock()
 	defer p.t.mu.Unlock()

@@ -148,7 +148,8 @@ type TakeOverRequest struct {
 	// Header has at least what the file's path says.
 	Header *wal.Header
 	Copy   CopyState
-	// Torn says that the last frame does not check. The other copy may have it.
+	// Torn says that the other copy may have more: the last frame does not check, or the two
+	// could not be compared.
 	Torn bool
 	// Waited is for how long the answers have been Blocked.
 	Waited time.Duration

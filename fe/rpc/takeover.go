@@ -70,8 +70,8 @@ func (s *Server) takeOver(ctx context.Context, t *txn.Txn, r *fepb.TakeOverReque
 	return res.Txn, nil
 }
 
-// forWitness gives the group of an origin with a torn tail to its witness, since that frame may
-// have been acknowledged and damaged later. It is nil if the witness cannot be expected to commit.
+// forWitness gives a group to its witness, whose copy may have acknowledged frames that the origin's
+// lacks. It is nil if the witness cannot be expected to commit.
 func forWitness(st *meta.State, txnID, asker int64) *meta.TakeOver {
 	t := st.Txn(txnID)
 	if t == nil || t.Origin() != asker {

@@ -71,8 +71,10 @@ func (s *Server) take(key copyKey, in message) bool {
 	c := s.copies[key]
 	s.mu.Unlock()
 	switch {
-	case in.kind < Create || in.kind > Done, in.kind == Create && c != nil:
+	case in.kind < Create || in.kind > Fetch, in.kind == Create && c != nil:
 		return false
+	case in.kind == Fetch:
+		s.answerFetch(key, in)
 	case in.kind == Create:
 		if !s.start(key, in.number, slices.Clone(in.body)) {
 			key.refuse(errStopping)

@@ -85,6 +85,7 @@ func TestWhatAWitnessAnswers(t *testing.T) {
 		"no frame":            {[][]byte{create, encode(Append, 1, 0, "x")}, nil, []Kind{Stored, Failed}, 1, 0},
 		"a frame twice":       {[][]byte{create, frame, frame}, nil, []Kind{Stored, Stored, Failed}, 1, 0},
 		"an id twice":         {[][]byte{create, create}, nil, []Kind{Stored, Expired}, 1, 0},
+		"a fetch":             {[][]byte{create, encode(Fetch, 1, 1<<63, "g"), encode(Fetch, 1, 0, "other")}, nil, []Kind{Stored, Frames, Frames}, 0, 0},
 		"message 0":           {[][]byte{create, encode(0, 1, 9, "")}, nil, []Kind{Stored, Expired}, 1, 0},
 		"a witness's message": {[][]byte{create, encode(Stored, 1, 9, "")}, nil, []Kind{Stored, Expired}, 1, 0},
 		"a stop":              {[][]byte{create}, func(b *bench) { go b.Stop(); synctest.Wait(); b.say(done) }, []Kind{Stored, Failed}, 1, 9},

@@ -3,13 +3,14 @@
 //
 // An origin has one Link to each witness, and on it a Mirror for each group. The Server at the
 // other end writes the copies. It hands each one over once it is closed; what becomes of it
-// then is the business of package groupcommit.
+// then is the business of package groupcommit. A holder that restarts asks the other one's Server
+// for the frames that it lacks (FramesAfter).
 //
 // # Invariants
 //
 //   - A frame is confirmed only after its fsync, and nothing is sent twice.
 //   - A copy takes frames only over the connection that created it.
-//   - A copy that was handed over never changes, and has every frame that was confirmed.
+//   - A copy that was handed over has every frame that was confirmed, and takes no more.
 package witness
 
 import (
@@ -37,7 +38,7 @@ type Holder struct {
 // each and little endian, and then the body.
 type Kind byte
 
-// The messages of an origin. Only the first two are answered.
+// The messages of an origin. Create and Append are answered by Stored, and Fetch by Frames.
 const (
 	// Create has the origin's boot epoch and the file's header.
 	Create Kind = iota + 1
@@ -47,6 +48,9 @@ const (
 	Begun
 	// Done has the id of the group's transaction, which is decided, or 0 if it never began.
 	Done
+	// Fetch comes from either holder, after its restart. It has a wal.Position, with the checksum
+	// in place of the id, and the group's label.
+	Fetch
 )
 
 // The messages of a witness. After Failed or Expired the copy is closed.
@@ -57,6 +61,8 @@ const (
 	Failed
 	// Expired says that the group's lifetime is over, or that its origin counts as dead.
 	Expired
+	// Frames has the next frames behind the position of a Fetch, if there are any.
+	Frames
 )
 
 const headBytes = 1 + 8 + 8

@@ -3333,7 +3333,7 @@ type TakeOverRequest struct {
 	Copy       WalCopy `protobuf:"varint,10,opt,name=copy,proto3,enum=dorisgo.fepb.WalCopy" json:"copy,omitempty"`
 	// For how long the answer has been Blocked.
 	WaitedMs int64 `protobuf:"varint,11,opt,name=waited_ms,json=waitedMs,proto3" json:"waited_ms,omitempty"`
-	// The file's last frame does not check: a crash interrupted it, or it was damaged later.
+	// The other copy may have more: the file's last frame does not check, or the two could not be compared.
 	Torn          bool `protobuf:"varint,12,opt,name=torn,proto3" json:"torn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

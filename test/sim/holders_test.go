@@ -115,6 +115,17 @@ func (g *group) file(fs vfs.FS) string {
 	return ""
 }
 
+// read returns the copy of a holder that runs.
+func (g *group) read(n *node) []byte {
+	g.c.t.Helper()
+	disk := n.present().disk
+	data, err := readFile(disk, g.file(disk))
+	if err != nil {
+		g.c.t.Fatal(err)
+	}
+	return data
+}
+
 // spoil replaces the copy of a holder that does not run by what harm makes of it; nil removes it.
 func (g *group) spoil(n *node, harm func([]byte) []byte) {
 	g.c.t.Helper()

@@ -65,12 +65,7 @@ func TestABadCopyYieldsToTheSoundOne(t *testing.T) {
 			for _, atOrigin := range []bool{true, false} {
 				loads := []*load{to(c.be[0]), to(c.be[0]), to(c.be[0])}
 				g := c.open(loads[0])
-				disk := g.origin.present().disk
-				data, err := readFile(disk, g.file(disk))
-				if err != nil {
-					c.t.Fatal(err)
-				}
-				firstFrameEnd = len(unpadded(data))
+				firstFrameEnd = len(unpadded(g.read(g.origin)))
 				c.open(loads[1])
 				c.open(loads[2])
 				bad, sound := g.origin, g.witness
@@ -91,19 +86,34 @@ func TestABadCopyYieldsToTheSoundOne(t *testing.T) {
 	})
 }
 
-// A last frame that was damaged after its fsync looks like one that a crash interrupted. The witness
-// has it. An origin whose witness is dead commits what it has, and counts nothing as lost.
-func TestATornOriginLeavesItsGroupToTheWitness(t *testing.T) {
+// An origin comes back with a damaged last frame, or with an earlier state of its file. It gets the
+// rest from the witness, and leaves the group to one that it cannot ask. If that is dead, it commits
+// what it has, and counts nothing as lost.
+func TestAnOriginComparesWithItsWitness(t *testing.T) {
 	simulate(t, longGroups, func(c *cluster) {
-		for _, frames := range []int{1, 3} {
-			var g *group
-			for range frames {
-				g = c.open(to(c.be[0]))
+		var earlier []byte
+		damaged := func(b []byte) []byte { b[len(unpadded(b))-2] ^= 1; return b }
+		putBack := func([]byte) []byte { return earlier }
+		for _, tc := range []struct {
+			frames int
+			harm   func([]byte) []byte
+			apart  bool
+		}{{1, damaged, false}, {3, putBack, false}, {3, putBack, true}} {
+			g := c.open(to(c.be[0]))
+			earlier = g.read(g.origin)
+			for range tc.frames - 1 {
+				c.open(to(c.be[0]))
 			}
 			g.origin.powerOff()
-			g.spoil(g.origin, func(b []byte) []byte { b[len(unpadded(b))-2] ^= 1; return b })
+			g.spoil(g.origin, tc.harm)
+			committer := g.origin
+			if tc.apart {
+				c.cut(g.origin, g.witness)
+				committer = g.witness
+			}
 			g.origin.start()
-			g.await(takeOverTime, txn.Visible, g.witness)
+			g.await(2*takeOverTime, txn.Visible, committer)
+			c.mend()
 			c.awaitQuiet()
 		}
 		g := c.open(to(c.be[0]))
