@@ -155,16 +155,3 @@ func advertiseHost(name, networks string) (string, error) {
 	}
 	return first, nil
 }
-
-// gossipIP is what gossip advertises: it wants an IP; a name is left to it to
-// find out.
-func gossipIP(host string) string {
-	if net.ParseIP(host) != nil {
-		return host
-	}
-	ips, err := net.LookupIP(host) //nolint:noctx // at start, bounded by the resolver
-	if err != nil || len(ips) == 0 {
-		return ""
-	}
-	return ips[0].String()
-}

@@ -90,7 +90,7 @@ func (p *peers) address(l net.Listener) string {
 
 func (p *peers) gossip(role gossip.Role, rpc net.Listener, port int, seeds []string, log *slog.Logger) (*gossip.Gossip, error) {
 	return gossip.Start(gossip.Config{
-		Info: gossip.Info{Role: role, UUID: p.address(rpc), RPC: p.address(rpc)}, BindHost: p.listen, BindPort: port, Advertise: gossipIP(p.host),
+		Info: gossip.Info{Role: role, UUID: p.address(rpc), RPC: p.address(rpc)}, BindHost: p.listen, BindPort: port, Advertise: p.host,
 		Seeds: seeds, Tokens: p.keys.Tokens, RejectedPeers: p.keys.RejectedPeers, Logger: log,
 	})
 }

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -53,10 +54,11 @@ type Events interface {
 // Config is how a node takes part.
 type Config struct {
 	Info Info
-	// Bind is the address to listen on, UDP and TCP.
+	// Bind is the address to listen on, UDP and TCP. A name means one of its addresses, as in net.Listen.
 	BindHost string
 	BindPort int
-	// Advertise is the IP that peers use; empty: the first private one.
+	// Advertise is the IP or name that peers use. If it is empty or unknown, they use that of
+	// BindHost, or else the first private one.
 	Advertise string
 	// Seeds are addresses (host:port) of nodes to join; names are looked up at
 	// each try.
@@ -100,8 +102,13 @@ func Start(cfg Config) (*Gossip, error) {
 		return nil, fmt.Errorf("cannot create a boot nonce: %w", err)
 	}
 	mc.Name = cfg.Info.UUID + "-" + hex.EncodeToString(nonce)
-	mc.BindAddr, mc.BindPort = cfg.BindHost, cfg.BindPort
-	mc.AdvertiseAddr, mc.AdvertisePort = cfg.Advertise, cfg.BindPort
+	// memberlist would listen on all addresses if it were given a name.
+	bind, err := net.ResolveIPAddr("ip", cmp.Or(cfg.BindHost, "0.0.0.0"))
+	if err != nil {
+		return nil, fmt.Errorf("cannot listen for gossip on %s: %w", cfg.BindHost, err)
+	}
+	mc.BindAddr, mc.BindPort = bind.IP.String(), cfg.BindPort
+	mc.AdvertiseAddr, mc.AdvertisePort = advertisedIP(cfg.Advertise, bind.IP), cfg.BindPort
 	mc.DeadNodeReclaimTime = 30 * time.Second
 	mc.Logger = log.New(logWriter{cfg.Logger, cfg.RejectedPeers}, "", 0)
 	// Without it a rejected peer's connection is closed and not answered by an error.
@@ -129,6 +136,18 @@ func Start(cfg Config) (*Gossip, error) {
 	}
 	g.wg.Go(func() { g.keepJoined(ctx, cfg.Seeds, rejoin, cfg.Logger) })
 	return g, nil
+}
+
+// advertisedIP is an address of host: the bound one, if it has several. It is empty if there is none.
+func advertisedIP(host string, bound net.IP) string {
+	ips, err := net.LookupIP(host) //nolint:noctx // at start, bounded by the resolver
+	switch {
+	case err != nil || len(ips) == 0:
+		return ""
+	case slices.ContainsFunc(ips, bound.Equal):
+		return bound.String()
+	}
+	return ips[0].String()
 }
 
 // keysOf derives keys from tokens, none if there is no token.

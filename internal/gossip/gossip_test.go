@@ -201,3 +201,20 @@ func TestUnauthenticatedPeersGetNoReply(t *testing.T) {
 type writer func([]byte) (int, error)
 
 func (f writer) Write(b []byte) (int, error) { return f(b) }
+
+// Without an address to advertise, memberlist names the one that it listens on, or for all
+// addresses a private one.
+func TestAHostNameBindsOneAddress(t *testing.T) {
+	for _, advertise := range []string{"", "localhost"} {
+		g, err := Start(Config{BindHost: "localhost", Advertise: advertise, Tokens: trust.Token(""), Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := g.list.LocalNode().Addr.String(); got != "127.0.0.1" {
+			t.Errorf("with %q to advertise, gossip is at %s", advertise, got)
+		}
+		if err := g.Stop(); err != nil {
+			t.Error(err)
+		}
+	}
+}
