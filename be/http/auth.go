@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/be/ingest"
 	"dorisgo/doriserr"
+	"dorisgo/internal/route"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -30,6 +31,9 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (ingest.User, err
 	name, password, _ := r.BasicAuth()
 	if name, _, _ = strings.Cut(name, "@"); name == "" {
 		return ingest.User{}, errNoLogin
+	}
+	if route.Rebound(r, password, s.o.Host) {
+		return ingest.User{}, doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
 	return ingest.User{Name: name}, s.o.Accounts.Authenticate(r.Context(), name, password, "", p)
 }

@@ -62,6 +62,20 @@ func TestExamples(t *testing.T) {
 	routetest.Examples(t, r.s, Routes())
 }
 
+func TestRoutesRefuseAForeignName(t *testing.T) {
+	r := newRig(t, func(o *options) {
+		o.http.Host, o.http.Settings, o.http.Profiles = "be-1", fakeSettings{}, http.NotFoundHandler()
+	})
+	r.forward = true
+	for _, route := range paths {
+		method, path, ok := strings.Cut(route.Pattern, " ")
+		if ok && !priv.For("BE "+route.Pattern).Open() && path != "/api/_load_error_log" {
+			path = strings.NewReplacer("{db}", "db", "{table}", "t3").Replace(path)
+			routetest.ForeignName(t, r.s, method, path, "be-1", "sql", "insert into db.t3 select * from http_stream('format'='csv')")
+		}
+	}
+}
+
 type fakeSettings struct{}
 
 func (fakeSettings) List() []Setting {

@@ -16,6 +16,8 @@ import (
 type Options struct {
 	Pipeline *ingest.Pipeline
 	Accounts Accounts
+	// Host is the name that this backend advertises.
+	Host string
 	// FinishTwoPhase commits or aborts what a load with two_phase_commit left, wherever it ran.
 	// An Unknown error means that it may have been decided.
 	FinishTwoPhase func(context.Context, sink.TwoPhase) (txn.State, error)

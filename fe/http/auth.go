@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/route"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -44,6 +45,9 @@ func (s *Server) login(r *http.Request) (user string, err error) {
 	}
 	if c.User == "" {
 		return "", doriserr.New(doriserr.AccessDenied, needLogin)
+	}
+	if route.Rebound(r, c.Password, s.o.Host) {
+		return "", doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
 	return c.User, s.o.Frontend.Authenticate(r.Context(), c)
 }

@@ -117,6 +117,7 @@ func serve(ctx context.Context, o Options, target, body string, headers ...strin
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	w := httptest.NewRecorder()
+	o.Host = r.Host
 	New(o).ServeHTTP(w, r)
 	if w.Code != http.StatusOK {
 		return "HTTP " + strconv.Itoa(w.Code)

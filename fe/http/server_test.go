@@ -452,6 +452,16 @@ func TestRoutesDemandPrivileges(t *testing.T) {
 	}
 }
 
+func TestRoutesRefuseAForeignName(t *testing.T) {
+	s := New(Options{Frontend: &fakeFrontend{}, Host: "fe-1", Sessions: sessions(t, &fakeEngine{}, mysql.Options{}), Logger: slog.New(slog.DiscardHandler)})
+	for _, r := range paths {
+		method, path, ok := strings.Cut(r.Pattern, " ")
+		if ok && !priv.For("FE "+r.Pattern).Open() && !strings.HasPrefix(path, "/ui/") {
+			routetest.ForeignName(t, s, method, path, "fe-1", "sql", "insert into db.dt select c1")
+		}
+	}
+}
+
 // TestExamples: each request of docs/http.md gets the answer that is there.
 func TestExamples(t *testing.T) {
 	f := &fakeFrontend{ready: true, to: Route{Endpoint: Endpoint{"be1", 8040}}, ticket: func(priv.Purpose) string { return "ticket" }}

@@ -27,8 +27,8 @@ type Files interface {
 type Config struct {
 	Catalog *access.Catalog
 	Files   Files
-	// Node is this frontend in the paths of objects.
-	Node string
+	// Node is this frontend in the paths of objects, Host the name that it advertises.
+	Node, Host string
 	// Admit returns an error if a request must be refused whoever sends it.
 	Admit func(*http.Request) error
 	// Secrets are shared by all frontends. The first one signs tokens.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dorisgo/internal/route"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -32,7 +33,7 @@ func (c *Catalog) login(r *http.Request) (*meta.User, error) {
 		return nil, err
 	}
 	if name, password, ok := r.BasicAuth(); ok {
-		return c.byPassword(name, password)
+		return c.byPassword(r, name, password)
 	}
 	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
 		return c.byToken(strings.TrimSpace(token))
@@ -46,7 +47,10 @@ func (c *Catalog) byToken(token string) (*meta.User, error) {
 
 // byPassword drops a name's "@cluster", as the other routes do. Its error does not repeat the
 // name, which is the password of a client that has left out the user.
-func (c *Catalog) byPassword(name, password string) (*meta.User, error) {
+func (c *Catalog) byPassword(r *http.Request, name, password string) (*meta.User, error) {
+	if route.Rebound(r, password, c.cfg.Host) {
+		return nil, notAuthorized.because(route.ForeignName)
+	}
 	name, _, _ = strings.Cut(name, "@")
 	if u := c.cfg.Catalog.Snapshot().User(name); priv.CheckPassword(u, password) {
 		return u, nil
@@ -100,12 +104,12 @@ func (c *Catalog) client(r *http.Request) (*meta.User, error) {
 	if id == "" { // Iceberg's clients send a credential without a colon as the secret
 		id, secret = secret, ""
 	}
-	u, err := c.byPassword(id, secret)
+	u, err := c.byPassword(r, id, secret)
 	if err != nil && basic { // OAuth2 has both URL-encoded in this header, which most clients ignore
 		id, badID := url.QueryUnescape(id)
 		secret, badSecret := url.QueryUnescape(secret)
 		if badID == nil && badSecret == nil {
-			return c.byPassword(id, secret)
+			return c.byPassword(r, id, secret)
 		}
 	}
 	return u, err

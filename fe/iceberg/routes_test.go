@@ -138,6 +138,25 @@ func TestBasicLoginMayBeEncoded(t *testing.T) {
 	wantStatus(t, "elsewhere", ask(w.a, "encoded", "GET", "/v1/config", ""), 401)
 }
 
+// The requests are for example.com, which is not the frontend's name.
+func TestABrowserNeedsAPasswordUnderAForeignName(t *testing.T) {
+	w := newWorld(t)
+	for _, q := range []struct{ user, method, path, body string }{
+		{"root", "GET", "/v1/namespaces/shop/tables/orders", ""},
+		{"root", "POST", "/v1/oauth/tokens", "grant_type=client_credentials"},
+		{"root", "POST", "/v1/oauth/tokens", "grant_type=" + exchangeGrant},
+		{"-", "POST", "/v1/oauth/tokens", "grant_type=client_credentials&client_id=root"},
+		{"-", "POST", "/v1/oauth/tokens", "grant_type=client_credentials&client_secret=root"},
+	} {
+		wantStatus(t, "an engine", ask(w.a, q.user, q.method, q.path, q.body), 200)
+		got := ask(w.a, q.user, q.method, q.path, q.body, "User-Agent", "Mozilla/5.0")
+		if got.Code == 200 || !strings.Contains(got.Body.String(), "IP address") {
+			t.Errorf("%v: %d %s", q, got.Code, got.Body)
+		}
+	}
+	wantStatus(t, "with a password", ask(w.a, "reader", "GET", "/v1/config", "", "User-Agent", "Mozilla/5.0"), 200)
+}
+
 func TestFailures(t *testing.T) {
 	w := newWorld(t)
 	for err, status := range map[error]int{

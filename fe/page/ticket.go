@@ -3,13 +3,12 @@ package page
 import (
 	"crypto/hmac"
 	"fmt"
-	"net"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/route"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -68,8 +67,8 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) error {
 	if err := readJSON(w, r, loginBytes, &q); err != nil {
 		return err
 	}
-	if q.Password == "" && !p.ownName(r) {
-		return doriserr.New(doriserr.AccessDenied, "To log in without a password, open this page by its IP address or as localhost.")
+	if route.Rebound(r, q.Password, p.cfg.Host) {
+		return doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
 	a, err := p.account(r, q.User)
 	if err != nil {
@@ -82,11 +81,4 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) error {
 	}
 	writeJSON(w, map[string]string{"user": a.Name, "ticket": p.ticket(a, time.Now().Add(ticketLifetime).Unix())})
 	return nil
-}
-
-// ownName reports whether the browser surely meant this server. Any web site can point its
-// own name at a visitor's 127.0.0.1 (DNS rebinding), where root often has no password.
-func (p *Page) ownName(r *http.Request) bool {
-	host := (&url.URL{Host: r.Host}).Hostname()
-	return r.TLS != nil || net.ParseIP(host) != nil || host == "localhost" || strings.EqualFold(host, p.cfg.Host)
 }

@@ -34,9 +34,9 @@ func (v visitor) ask(path, body string, headers ...string) *http.Response {
 		r.Method = "GET"
 	}
 	r.Header.Set("Authorization", "Bearer "+v.Ticket)
-	for _, h := range headers {
+	for h := range strings.Lines(strings.Join(headers, "\n")) {
 		name, value, _ := strings.Cut(h, ": ")
-		r.Header.Set(name, value)
+		r.Header.Set(name, strings.TrimSpace(value))
 	}
 	r.Host = cmp.Or(r.Header.Get("Host"), r.Host)
 	reply, err := (&http.Client{Timeout: time.Minute}).Do(r)
@@ -148,7 +148,7 @@ func TestPage(t *testing.T) {
 		{root, "/ui/events?feed=none", "", "", "400"},
 		{nobody, "/ui/sign-in", `{"user":"ann"}`, "", "401.*wrong user or password"},
 		{nobody, "/ui/sign-in", `{"user":"eve"}`, "", "401.*wrong user or password"},
-		{nobody, "/ui/sign-in", `{"user":"root"}`, "Host: rebound.example", "401.*IP address"},
+		{nobody, "/ui/sign-in", `{"user":"root"}`, "Host: rebound.example\nAccept-Language: en", "401.*IP address"},
 		{nobody, "/ui/sign-in", `{"user":"root"}` + strings.Repeat(" ", 5000), "", "400.*4 KB"},
 		{nobody, "/", "", "", "200 OK.*doctype"},
 	} {
