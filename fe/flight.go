@@ -1,12 +1,9 @@
 package fe
 
 import (
-	"context"
-
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dorisgo/fe/flight"
-	fehttp "dorisgo/fe/http"
 )
 
 // newFlight makes the server of Arrow Flight SQL, if it has a listener.
@@ -16,9 +13,7 @@ func (n *Node) newFlight() *flight.Server {
 	}
 	return flight.New(flight.Options{
 		Sessions: n.MySQL, MaxConnections: n.cfg.Protocol.MaxConnections, TLS: n.cfg.Protocol.TLS,
-		Authenticate: func(ctx context.Context, user, password string) error {
-			return frontend{n}.Authenticate(ctx, fehttp.Credentials{User: user, Password: password})
-		},
+		Authenticate: n.logIn, User: n.currentUser,
 		Relay: n.dispatch.Relay, RedirectPolicy: n.cfg.RedirectPolicy,
 		Show: n.show, Version: n.cfg.Version, Logger: n.log,
 	})

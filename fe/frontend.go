@@ -27,24 +27,44 @@ func (n *Node) HTTPFrontend() fehttp.Frontend { return frontend{n} }
 // Authenticate implements fehttp.Frontend. What the request reads after it is as
 // current, unless there is no leader.
 func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) error {
+	if c.Token == "" {
+		_, err := f.n.logIn(ctx, c.User, c.Password)
+		return err
+	}
 	if err := f.n.readiness.open(); err != nil {
 		return err
 	}
 	if err := f.n.Raft.TryCatchUp(ctx); err != nil {
 		return err
 	}
-	if c.Token != "" {
-		if !f.n.cfg.Pool.Self().Accepts(c.Token) {
-			return doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
-		}
-		return nil
-	}
-	var u *meta.User
-	f.n.Raft.View(func(st *meta.State) { u = st.User(c.User) })
-	if u == nil || !priv.CheckPassword(u, c.Password) {
-		return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", c.User, map[bool]string{true: "YES", false: "NO"}[c.Password != ""])
+	if !f.n.cfg.Pool.Self().Accepts(c.Token) {
+		return doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
 	}
 	return nil
+}
+
+// logIn returns the user whose password it is.
+func (n *Node) logIn(ctx context.Context, name, password string) (*meta.User, error) {
+	if err := n.readiness.open(); err != nil {
+		return nil, err
+	}
+	u, err := n.currentUser(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if !priv.CheckPassword(u, password) {
+		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", name, map[bool]string{true: "YES", false: "NO"}[password != ""])
+	}
+	return u, nil
+}
+
+// currentUser sees what another frontend has just done to the user. It is nil if there is none.
+func (n *Node) currentUser(ctx context.Context, name string) (u *meta.User, err error) {
+	if err := n.Raft.TryCatchUp(ctx); err != nil {
+		return nil, err
+	}
+	n.Raft.View(func(st *meta.State) { u = st.User(name) })
+	return u, nil
 }
 
 // ticketLevel is the feature level from which every backend knows tickets. An older one would

@@ -78,11 +78,11 @@ func (s *session) startCursor(run func(context.Context, *cursor) error) (*cursor
 	return c, nil
 }
 
-// cursorOf finds a result of the caller's user, who may have several sessions; nil if there is none.
+// cursorOf finds a result of the caller's login, which may have several sessions; nil if there is none.
 func (s *Server) cursorOf(ctx context.Context, handle []byte) *cursor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := s.cursors[string(handle)]; c != nil && c.session.user == callerOf(ctx).user {
+	if c := s.cursors[string(handle)]; c != nil && c.session.login == callerOf(ctx).login {
 		return c
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 )
 
 const (
@@ -29,12 +30,24 @@ var (
 	errNoLogin = doriserr.New(doriserr.AccessDenied, "Access denied: send a user and password, or the token of a Handshake, in the authorization header")
 	errEnded   = doriserr.New(doriserr.AccessDenied,
 		"the session has ended: it was closed, killed, idle for too long, or belongs to another frontend. Log in again")
+	errVoid = doriserr.New(doriserr.AccessDenied, "the session has ended: its user was dropped, or the password has changed. Log in again")
 )
+
+// login is a user with one password. A session, its token and its results belong to one login.
+type login struct{ user, nativeHash, sha2Hash string }
+
+// loginOf is zero for nil.
+func loginOf(u *meta.User) login {
+	if u == nil {
+		return login{}
+	}
+	return login{u.Name, string(u.NativeHash), string(u.SHA2Hash)}
+}
 
 // caller is the client that makes a call.
 type caller struct {
+	login
 	srv       *Server
-	user      string
 	remote    net.Addr
 	encrypted bool
 	link      *link
@@ -68,22 +81,30 @@ func (s *Server) identify(ctx context.Context) (*caller, error) {
 		if who.bearer = s.find(secret, who.link); who.bearer == nil {
 			return nil, errEnded
 		}
-		who.user = who.bearer.user
+		u, err := s.opt.User(ctx, who.bearer.user)
+		if err != nil {
+			return nil, err
+		}
+		if who.login = loginOf(u); who.login != who.bearer.login {
+			who.bearer.cancel()
+			return nil, errVoid
+		}
 		return who, nil
 	case "basic":
 		// arrow-go leaves the padding out.
-		login, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(secret, "="))
-		user, password, found := strings.Cut(string(login), ":")
+		pair, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(secret, "="))
+		user, password, found := strings.Cut(string(pair), ":")
 		if err != nil || !found {
 			return nil, errNoLogin
 		}
-		if err := s.opt.Authenticate(ctx, user, password); err != nil {
+		u, err := s.opt.Authenticate(ctx, user, password)
+		if err != nil {
 			if doriserr.Is(err, doriserr.AccessDenied) {
 				s.opt.Logger.Info("Flight SQL login refused", "user", user, "remote", who.remote.String(), "err", err)
 			}
 			return nil, err
 		}
-		who.user = user
+		who.login = loginOf(u)
 		return who, nil
 	}
 	return nil, errNoLogin
@@ -139,13 +160,17 @@ func sessionOf(ctx context.Context) (*session, error) {
 		return who.bearer, nil
 	}
 	token, l := cookie(ctx), who.link
-	if s := who.srv.find(token, l); s != nil && s.user == who.user && !s.local.Closing() {
+	if s := who.srv.find(token, l); s != nil && s.login == who.login && !s.local.Closing() {
 		return s, nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := l.sessions[who.user]
-	if s != nil && s.local.Closing() || token != "" && token != l.staleCookie {
+	void := s != nil && s.login != who.login
+	if void {
+		s.cancel()
+	}
+	if void || s != nil && s.local.Closing() || token != "" && token != l.staleCookie {
 		// Once, so that the client does not go on as if it had its variables and its transaction.
 		delete(l.sessions, who.user)
 		l.staleCookie = token

@@ -25,6 +25,7 @@ import (
 	"dorisgo/fe/show"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
+	"dorisgo/meta"
 	"dorisgo/query/scan"
 	"dorisgo/rpc/outside"
 )
@@ -48,8 +49,10 @@ type Options struct {
 	// Sessions opens the sessions, and MaxConnections is its limit; nil is none.
 	Sessions       *mysql.Server
 	MaxConnections func() int
-	// Authenticate refuses a wrong login.
-	Authenticate func(ctx context.Context, user, password string) error
+	// Authenticate returns the user whose password it is, or refuses the login.
+	Authenticate func(ctx context.Context, user, password string) (*meta.User, error)
+	// User returns a user as the cluster has it now, nil if there is none.
+	User func(ctx context.Context, name string) (*meta.User, error)
 	// TLS, if set, lets clients encrypt. Sessions says whether they must.
 	TLS *tls.Config
 	// Relay sends the rows of a scan's ticket. RedirectPolicy is streamload_redirect_policy; nil is none.

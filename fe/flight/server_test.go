@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
+
+	"dorisgo/meta"
 )
 
 // slowLine passes on so many bytes, and then no more until its test ends.
@@ -34,7 +36,7 @@ func TestUnfinishedMessagesCount(t *testing.T) {
 	withRig(t, func(r *rig) {
 		const arrives = 2 << 20
 		budget, l := r.opt.Sessions.Budget(), bufconn.Listen(1<<16)
-		r.opt.Authenticate = func(context.Context, string, string) error { return nil }
+		r.opt.Authenticate = func(_ context.Context, user, _ string) (*meta.User, error) { return &meta.User{Name: user}, nil }
 		go r.Serve(l)
 		ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(r.t.Context(), "authorization", "Basic YW5uOg"))
 		defer cancel()

@@ -22,8 +22,9 @@ type executor interface {
 
 // session is a client's session. Any call may use it.
 type session struct {
-	srv         *Server
-	token, user string
+	login
+	srv   *Server
+	token string
 	// ctx ends its statements for good.
 	ctx    context.Context
 	cancel context.CancelFunc

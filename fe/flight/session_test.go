@@ -83,7 +83,7 @@ func withRig(t *testing.T, test func(*rig)) {
 }
 
 func (r *rig) tryLogin(user string) (*session, error) {
-	return r.open(r.t.Context(), &caller{user: user, remote: &net.TCPAddr{}, link: &link{}}, false)
+	return r.open(r.t.Context(), &caller{login: login{user: user}, remote: &net.TCPAddr{}, link: &link{}}, false)
 }
 
 func (r *rig) login(user string) *session {
@@ -111,7 +111,7 @@ func (r *rig) start(s *session, stmt string) func(pause time.Duration) (megabyte
 	}
 	return func(pause time.Duration) (int, error) {
 		ticket, _ := unpack(info.Endpoint[0].Ticket.Ticket)
-		ctx := context.WithValue(r.t.Context(), callerKey{}, &caller{user: s.user})
+		ctx := context.WithValue(r.t.Context(), callerKey{}, &caller{login: s.login})
 		c, to := r.cursorOf(ctx, ticket.(*pb.TicketStatementQuery).StatementHandle), &slowReader{pause: pause}
 		if c == nil {
 			return 0, errNoResult

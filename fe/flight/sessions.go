@@ -42,7 +42,7 @@ func (s *Server) open(ctx context.Context, who *caller, tied bool) (*session, er
 		return nil, err
 	}
 	n := &session{
-		srv: s, token: rand.Text(), user: who.user, local: local, exec: local.Session().(executor), ctx: life, cancel: cancel,
+		srv: s, token: rand.Text(), login: who.login, local: local, exec: local.Session().(executor), ctx: life, cancel: cancel,
 		turn: make(chan struct{}, 1), wanted: make(chan struct{}, 1), changed: make(chan struct{}, 1), closed: make(chan struct{}),
 		usage: usage{link: who.link, tied: tied}, prepared: map[string]*prepared{},
 	}

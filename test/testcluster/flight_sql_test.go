@@ -289,6 +289,40 @@ func TestFlightLogins(t *testing.T) {
 	root.want("SELECT count(*) FROM information_schema.processlist WHERE id = "+id, "0")
 	bearer.refused("SELECT 1", codes.Unauthenticated, "the session has ended")
 
+	// A session ends with its password and its user, however a call names it.
+	for i, change := range []string{
+		"SET PASSWORD FOR u = PASSWORD('new')",
+		"DROP USER u; CREATE USER u IDENTIFIED BY 'new'",
+	} {
+		root.exec("CREATE USER u")
+		jar := []flight.ClientMiddleware{flight.NewClientCookieMiddleware()}
+		byToken, byLink := flightLogin(t, address, "u"), flightDial(t, address, nil)
+		byToken.want("SELECT 1", "1")
+		byLink.basic("u:").want("SET @a = 1", "0")
+		flightDial(t, address, jar).basic("u:").want("SET @a = 1", "0")
+		unread, err := byLink.Execute(byLink.basic("u:").ctx, "SELECT @a")
+		must(t, err)
+		for step := range strings.SplitSeq(change, "; ") {
+			root.exec(step)
+		}
+		_, err = byLink.basic("u:new").read(unread, nil)
+		if err == nil {
+			t.Errorf("change %d: a result of the old login is read", i)
+		}
+		byToken.refused("SET PASSWORD = PASSWORD('mine')", codes.Unauthenticated, "password has changed")
+		for _, c := range []*flightClient{byLink, flightDial(t, address, jar)} {
+			c.basic("u:new").refused("SELECT @a", codes.Unauthenticated, "the session has ended")
+			c.basic("u:new").want("SELECT @a", "NULL")
+		}
+		root.exec("DROP USER u")
+	}
+	root.exec("CREATE USER u")
+	bearer = flightLogin(t, address, "u")
+	root.exec("GRANT SELECT_PRIV ON *.* TO u")
+	bearer.want("SELECT 1", "1")
+	root.exec("DROP USER u")
+	bearer.refused("SELECT 1", codes.Unauthenticated, "was dropped")
+
 	onlyTLS.Store(true, true)
 	flightDial(t, address, nil).basic("root:").refused("SELECT 1", codes.Unauthenticated, "require_secure_transport")
 	flightLogin(t, address, "root", grpc.WithTransportCredentials(credentials.NewTLS(authority.Client()))).want("SELECT 1", "1")
