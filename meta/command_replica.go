@@ -277,7 +277,7 @@ func (c *ReportDurable) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	for _, v := range c.Versions {
-		s.book.ReportDurable(c.BackendID, v.PartitionID, v.Version)
+		s.book.ReportDurable(c.BackendID, v.PartitionID, v.Version, placement{s})
 	}
 	s.used(c.BackendID, c.Counted)
 	return Result{}, nil

@@ -409,7 +409,7 @@ func (c *Tick) apply(s *State) (Result, error) {
 			s.book.EndOwner(b.ID, b.BootEpoch+1, txn.ReasonDown, c.WallMs)
 		}
 	}
-	s.book.TrimLagging(&s.limits, func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }, s.tabletsOn, placement{s})
+	s.book.TrimLagging(&s.limits, func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }, placement{s})
 	s.sweepPartitions(c.WallMs)
 	if s.sweepRecycled(c.WallMs) {
 		s.catalogIndex = s.index

@@ -23,7 +23,7 @@ import (
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts
 // as dead. That of an error is not.
 //
-// Levels 1 and 2 are released, and so frozen (docs/releases.md): the next new rule takes level 3.
+// Levels 1 and 2 are released, and so frozen (docs/releases.md): a new rule joins level 3.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
@@ -33,7 +33,11 @@ import (
 //   - an async group may have a witness, which keeps a second copy of its WAL;
 //   - columns of type VARIANT, and tickets in the redirects of loads;
 //   - replicas get a large rowset as its finished file, and its checksum is that of the file.
-var FeatureLevel = 2 + uint32(len(trial))
+//
+// Level 3 brings:
+//
+//   - the publish log waits for a replica that a clone has completed.
+var FeatureLevel = 3 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The

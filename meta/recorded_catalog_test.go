@@ -24,13 +24,43 @@ type catalogWalk struct {
 	txns   []int64
 }
 
-func walkCatalog(t *testing.T, seed uint64) [][]byte {
+func newCatalogWalk(t *testing.T, seed uint64) *catalogWalk {
 	w := &catalogWalk{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, s: New()}
 	w.send(&InitCluster{ClusterID: "c", MetaEpoch: 1})
 	w.send(&RaiseFeatureLevel{Level: FeatureLevel})
 	w.owner = txn.Owner{BackendID: w.register("a"), BootEpoch: 1, OwnerEpoch: 1}
 	w.other = w.register("b")
 	w.db = w.send(&CreateDatabase{Name: "d"}).ID
+	return w
+}
+
+// walkClone has the owner report a version durable before the backend of a new clone reports any.
+func walkClone(t *testing.T) [][]byte {
+	w := newCatalogWalk(t, 0)
+	w.create("p")
+	table := w.s.GroupTable(w.tables[0])
+	part, owner := table.Partitions[0], w.owner.BackendID
+	tablet := part.Tablets[0].ID
+	load := func(version int64, backends ...int64) {
+		x := w.send(&BeginTxn{
+			DBID: w.db, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion,
+			Label: fmt.Sprint("l", version), Owner: w.owner, TimeoutMs: 30_000,
+		}).Txn
+		w.send(&CommitTxn{TxnID: x.ID, Owner: w.owner, LoadedRows: 1, Partitions: []txn.PartitionCommit{{
+			PartitionID: part.ID, Tablets: []txn.TabletCommit{{TabletID: tablet, Rows: 1, Backends: backends}},
+		}}})
+		w.send(&PublishDone{TxnID: x.ID, BackendIDs: backends})
+		w.send(&ReportDurable{BackendID: owner, BootEpoch: 1, Versions: []DurableVersion{{PartitionID: part.ID, Version: version}}})
+	}
+	load(2, owner)
+	w.send(&AddReplica{TabletID: tablet, BackendID: w.other})
+	w.send(&ReportReplica{Event: ReplicaRepaired, TabletID: tablet, BackendID: w.other, BootEpoch: 1, Version: 2})
+	load(3, owner, w.other)
+	return w.log
+}
+
+func walkCatalog(t *testing.T, seed uint64) [][]byte {
+	w := newCatalogWalk(t, seed)
 	for range 150 {
 		w.tables = slices.DeleteFunc(w.tables, func(id int64) bool { return w.s.GroupTable(id) == nil })
 		if len(w.tables) < 2 {

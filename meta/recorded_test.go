@@ -129,15 +129,17 @@ func recordLogs(t *testing.T) {
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })
 	witnessed := rapid.Custom(func(t *rapid.T) [][]byte { return runWitnesses(t).log })
-	for seed := range 220 {
+	for seed := range 221 {
 		var log [][]byte
 		switch {
 		case seed < 100:
 			log = runs.Example(seed)
 		case seed < 150:
 			log = witnessed.Example(seed)
-		default:
+		case seed < 220:
 			log = walkCatalog(t, uint64(seed))
+		default:
+			log = walkClone(t)
 		}
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

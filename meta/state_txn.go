@@ -190,6 +190,14 @@ func (p placement) Cloning(partitionID, tabletID int64) []int64 {
 	return nil
 }
 
+// Tablets implements txn.Placement.
+func (p placement) Tablets(partitionID, backendID int64) []int64 {
+	return p.s.tabletsOn(partitionID, backendID)
+}
+
+// LogWaitsForClones implements txn.Placement.
+func (p placement) LogWaitsForClones() bool { return p.s.featureLevel >= 3 }
+
 // PartitionEpoch implements txn.CommitPlacement.
 func (p placement) PartitionEpoch(tableID, partitionID int64) (uint64, bool) {
 	place := p.s.places[partitionID]

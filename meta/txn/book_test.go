@@ -23,6 +23,10 @@ func (p *place) Holders(partition, tablet int64) ([]int64, bool) {
 
 func (p *place) Cloning(int64, int64) []int64 { return p.cloning }
 
+func (p *place) Tablets(int64, int64) []int64 { return []int64{1, 2} }
+
+func (p *place) LogWaitsForClones() bool { return true }
+
 func (p *place) PartitionEpoch(table, partition int64) (uint64, bool) {
 	e, ok := p.epochs[partition]
 	return e, ok && table == 7
@@ -47,6 +51,10 @@ func newDesk(t *testing.T, backends ...int64) *desk {
 		d.AddPartition(p, backends)
 	}
 	return d
+}
+
+func (d *desk) ReportDurable(backend, partition, version int64) {
+	d.Book.ReportDurable(backend, partition, version, d.place)
 }
 
 func (d *desk) begin(label string, group *GroupRecord) *Txn {

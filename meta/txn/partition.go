@@ -44,6 +44,10 @@ type Placement interface {
 	Holders(partitionID, tabletID int64) (backends []int64, ok bool)
 	// Cloning are those of the replicas that are filled from others.
 	Cloning(partitionID, tabletID int64) (backends []int64)
+	// Tablets are those of a partition with a replica on a backend.
+	Tablets(partitionID, backendID int64) []int64
+	// LogWaitsForClones is false at the feature levels that lack the rule in needsLogAfter.
+	LogWaitsForClones() bool
 }
 
 // AddPartition makes a partition known, at version 1, with the backends that
@@ -195,22 +199,36 @@ func (p *partition) dropMissing(r replica, gone func(version int64) bool) {
 	p.missing[r] = m
 }
 
-// keeps is the version through which all those holders for which it counts have
-// published durably: the log is kept for them from there on.
-func (p *partition) keeps(counts func(backend int64) bool) int64 {
+// needsLogAfter is the version after which a holder needs the publish log; false if it needs a
+// clone anyway.
+//
+// A clone brings a replica up to the log before its backend reports anything durable. The replica
+// counts as complete at once, and may soon be its tablet's only one, so the log must not move on
+// without it.
+func (b *Book) needsLogAfter(partitionID, backendID int64, place Placement) (version int64, needs bool) {
+	p := b.parts[partitionID]
+	if d := max(p.durable[backendID], FirstVersion); d >= p.base {
+		return d, true
+	}
+	cloned := func(tablet int64) bool { return p.gapFreeThrough(replica{tablet, backendID}, p.base) }
+	return p.base, place.LogWaitsForClones() && slices.ContainsFunc(place.Tablets(partitionID, backendID), cloned)
+}
+
+// keeps is the version after which the log is kept for those holders that count.
+func (b *Book) keeps(partitionID int64, counts func(backend int64) bool, place Placement) int64 {
+	p := b.parts[partitionID]
 	through := p.visible
 	for _, h := range p.holders {
-		if d := max(p.durable[h], FirstVersion); d >= p.base && counts(h) {
-			through = min(through, d)
+		if after, needs := b.needsLogAfter(partitionID, h, place); needs && counts(h) {
+			through = min(through, after)
 		}
 	}
 	return through
 }
 
-// trim drops what every holder has durably from the publish log, but for those
-// that need a clone anyway.
-func (b *Book) trim(p *partition) {
-	b.trimTo(p, p.keeps(func(int64) bool { return true }))
+// trim drops from the publish log what no holder needs any more.
+func (b *Book) trim(partitionID int64, place Placement) {
+	b.trimTo(b.parts[partitionID], b.keeps(partitionID, func(int64) bool { return true }, place))
 }
 
 // trimTo drops the log through a version.

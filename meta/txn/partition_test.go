@@ -155,19 +155,18 @@ func TestWhomThePublishLogGivesUp(t *testing.T) {
 		}, 4, "[2]"},
 		{"nobody twice", 2, func(d *desk) {
 			d.ReportDurable(1, 100, 4)
-			d.TrimLagging(&d.lim, func(be int64) bool { return be == 1 }, func(int64, int64) []int64 { return []int64{1} }, d.place)
-			d.ReportRepaired(100, 1, 3, 4, 0, d.place)
+			d.TrimLagging(&d.lim, func(be int64) bool { return be == 1 }, d.place)
 			d.ReportRepaired(100, 1, 2, 4, 0, d.place)
 			d.ReportDurable(2, 100, 4)
 			d.versions(3)
 			d.ReportDurable(1, 100, 7)
-		}, 7, "[]"},
+		}, 7, "[2]"},
 	} {
 		d := newDesk(t, 1, 2, 3)
 		d.lim.PublishLogMax = tt.limit
 		d.versions(3)
 		tt.before(d)
-		d.TrimLagging(&d.lim, func(be int64) bool { return be == 1 }, func(int64, int64) []int64 { return []int64{1} }, d.place)
+		d.TrimLagging(&d.lim, func(be int64) bool { return be == 1 }, d.place)
 		d.is(tt.name, []any{d.LogBase(100), d.parts[100].missing[replica{1, 3}]}, []any{tt.base, tt.missing})
 	}
 }

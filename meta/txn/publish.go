@@ -111,7 +111,7 @@ func (p *partition) published(t *Txn, tc *TabletCommit, version int64, holders [
 
 // ReportDurable records the version through which a backend holds a partition
 // durably published, and trims the publish log by it.
-func (b *Book) ReportDurable(backendID, partitionID, version int64) {
+func (b *Book) ReportDurable(backendID, partitionID, version int64, place Placement) {
 	p := b.parts[partitionID]
 	if p == nil || version <= p.durable[backendID] {
 		return
@@ -120,7 +120,7 @@ func (b *Book) ReportDurable(backendID, partitionID, version int64) {
 		return
 	}
 	p.durable[backendID] = min(version, p.committed)
-	b.trim(p)
+	b.trim(partitionID, place)
 }
 
 // ReportWritten records that a backend ended a write of a committed

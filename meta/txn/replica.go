@@ -141,7 +141,7 @@ func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wa
 	if last {
 		p.holders = slices.DeleteFunc(slices.Clone(p.holders), func(h int64) bool { return h == backendID })
 		delete(p.durable, backendID)
-		b.trim(p)
+		b.trim(partitionID, place)
 	}
 	b.recheck(p, wallMs, place)
 }
@@ -150,9 +150,8 @@ func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wa
 // longer than its limit need a clone from then on, those that are not alive at
 // once, the others when it has grown four times as long. But a holder
 // that has the last complete replica of a tablet needs the log, however long it is:
-// there is no one to clone from. tablets are those of a partition with a replica
-// on a backend.
-func (b *Book) TrimLagging(lim *Limits, alive func(backend int64) bool, tablets func(partition, backend int64) []int64, place Placement) {
+// there is no one to clone from.
+func (b *Book) TrimLagging(lim *Limits, alive func(backend int64) bool, place Placement) {
 	for id, p := range b.parts {
 		n := len(p.log)
 		if n <= lim.PublishLogMax {
@@ -160,18 +159,18 @@ func (b *Book) TrimLagging(lim *Limits, alive func(backend int64) bool, tablets 
 		}
 		slow := func(h int64) bool { return !alive(h) || n > 4*lim.PublishLogMax && p.durable[h] < p.visible }
 		lags := func(h int64) bool {
-			return slow(h) && !slices.ContainsFunc(tablets(id, h), func(t int64) bool {
+			return slow(h) && !slices.ContainsFunc(place.Tablets(id, h), func(t int64) bool {
 				holders, _ := place.Holders(id, t)
 				return p.lastComplete(t, h, holders, slow)
 			})
 		}
-		through := p.keeps(func(h int64) bool { return !lags(h) })
+		through := b.keeps(id, func(h int64) bool { return !lags(h) }, place)
 		for _, h := range p.holders {
-			d := max(p.durable[h], FirstVersion)
-			if d < p.base || d >= through {
+			d, needs := b.needsLogAfter(id, h, place)
+			if !needs || d >= through {
 				continue
 			}
-			for _, t := range tablets(id, h) {
+			for _, t := range place.Tablets(id, h) {
 				p.addMissing(replica{t, h}, d+1)
 			}
 		}

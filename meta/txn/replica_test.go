@@ -42,7 +42,7 @@ func TestTheLogWaitsForTheLastReplicas(t *testing.T) {
 		d.ReportDurable(1, 100, 2)
 		d.ReportDurable(2, 100, 5)
 		d.ReportDurable(3, 100, 3)
-		d.TrimLagging(&d.lim, func(b int64) bool { return b == up }, func(int64, int64) []int64 { return []int64{1, 2} }, d.place)
+		d.TrimLagging(&d.lim, func(b int64) bool { return b == up }, d.place)
 		base, missing := d.LogBase(100), d.Missing(100, 1, 1)
 		if up == 0 && (base != 2 || missing != 0) {
 			t.Errorf("with all away the log begins after version %d, and version %d is missing", base, missing)
@@ -50,6 +50,45 @@ func TestTheLogWaitsForTheLastReplicas(t *testing.T) {
 		if up == 2 && (base != 5 || missing != 3) {
 			t.Errorf("with one there the log begins after version %d, and version %d is missing", base, missing)
 		}
+	}
+}
+
+// TestTheLogWaitsForAClone: a backend that has reported nothing durable gets its first replica. If the
+// log moved on before that report, the backend would miss versions while its replica counts as complete.
+func TestTheLogWaitsForAClone(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		cloned        bool
+		then          func(d *desk)
+		base, missing int64
+	}{
+		{"not while it is cloned", false, func(*desk) {}, 6, 2},
+		{"once it is complete", true, func(*desk) {}, 3, 0},
+		{"until its backend reports", true, func(d *desk) { d.ReportDurable(2, 100, 5) }, 5, 0},
+		{"or is dead and known to lack versions", true, func(d *desk) {
+			d.lim.PublishLogMax = 2
+			d.TrimLagging(&d.lim, func(b int64) bool { return b == 1 }, d.place)
+		}, 6, 4},
+	} {
+		d := newDesk(t, 1)
+		load := func(label string, backends ...int64) {
+			d.publish(d.commit(d.begin(label, nil), rows(100, backends...)), backends...)
+		}
+		load("a", 1)
+		load("b", 1)
+		d.ReportDurable(1, 100, 3)
+		d.AddReplica(100, 1, 2)
+		d.AddReplica(100, 2, 2)
+		if c.cloned {
+			d.ReportRepaired(100, 1, 2, 3, 0, d.place)
+			d.place.backends = []int64{1, 2}
+		}
+		for _, label := range []string{"c", "d", "e"} {
+			load(label, d.place.backends...)
+		}
+		d.ReportDurable(1, 100, 6)
+		c.then(d)
+		d.is(c.name, []any{d.LogBase(100), d.Missing(100, 1, 2)}, []any{c.base, c.missing})
 	}
 }
 

@@ -91,6 +91,7 @@ func (b *backend) n0() int64 { return -1 }
 func (b *backend) register(acceptLoss ...string) {
 	r := &meta.RegisterBackend{
 		UUID: fmt.Sprint("be", b.n), Host: fmt.Sprint("h", b.n), HeartbeatPort: 9050, WALsReported: true, AcceptLoss: acceptLoss,
+		FeatureLevel: meta.FeatureLevel,
 	}
 	for _, root := range b.e.Roots() {
 		r.Dirs = append(r.Dirs, meta.BackendDir{UUID: root.UUID.String(), Path: root.Path, BootEpoch: root.BootEpoch})

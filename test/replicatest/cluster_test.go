@@ -87,6 +87,7 @@ func newCluster(ctx context.Context, seed uint64, fault string) *cluster {
 		now: time.UnixMilli(1_700_000_000_000), model: newModel(), visible: map[int64]int64{}, counts: map[string]int{}, tries: map[int64]int{},
 	}
 	c.do(&meta.InitCluster{ClusterID: "c", MetaEpoch: 1})
+	c.do(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
 	c.do(&meta.SetConfig{Key: meta.ConfigPublishLogMax, Value: fmt.Sprint(publishLogMax)})
 	c.do(&meta.SetConfig{Key: meta.ConfigLabelMax, Value: "4"})
 	c.db = c.do(&meta.CreateDatabase{Name: "d"}).ID

@@ -315,3 +315,11 @@ func TestANewReplicaAfterTheMetadataWentBack(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A clone completes a replica whose backend has reported nothing durable, and the old one is dropped.
+// The publish log must not move on without the new one, which would be left with a hole for good.
+func TestTheOnlyReplicaIsANewClone(t *testing.T) {
+	if err := run(t.Context(), 13791523439876303196, "", map[string]int{}); err != nil {
+		t.Fatal(err)
+	}
+}
