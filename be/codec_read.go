@@ -137,7 +137,7 @@ func (c fileCodec) readForeign(ctx context.Context, f storage.File, cols []value
 	if err != nil {
 		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
 	}
-	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Rows: f.Rows, Without: f.Without}}}
+	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Columns: f.Columns, Rows: f.Rows, Without: f.Without}}}
 	q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(cols), Wide: true}
 	if f.Keys != nil {
 		onlyListed(q, f)

@@ -24,6 +24,7 @@
 //     cannot change a limit (TestNoExternalAccess).
 //   - Columns are found in files by field_id = unique column id, so renamed, widened
 //     and later added columns are read from old files (TestSchemaChangeTouchesNoFile).
+//     Filters and joins see a widened column in its present type (TestWidenedColumns).
 //   - A call into C++ never outlives the Go call that made it: it is interrupted
 //     when the context ends, and waited for (TestCancel). Options.MaxConcurrent
 //     bounds how many threads may be in such calls.

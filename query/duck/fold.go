@@ -184,22 +184,27 @@ func (f *folding) names() string {
 	return strings.Join(names, ", ")
 }
 
-// scans are the SELECTs over the files: one for all that have the same rows deleted.
+// scans are the SELECTs over the files: one for all that have the same rows deleted, and are read
+// in the same types.
 func (f *folding) scans() (out []string) {
-	var filters []string
-	runs := map[string][]int{}
+	type shared struct {
+		filter string
+		runs   []int
+	}
+	var all []shared
 	for i, r := range f.runs {
 		if r.Rows != nil {
 			continue
 		}
 		filter := r.filter()
-		if runs[filter] == nil {
-			filters = append(filters, filter)
+		at := slices.IndexFunc(all, func(s shared) bool { return s.filter == filter && r.File.readsLike(&f.runs[s.runs[0]].File, f.cols) })
+		if at < 0 {
+			at, all = len(all), append(all, shared{filter: filter})
 		}
-		runs[filter] = append(runs[filter], i)
+		all[at].runs = append(all[at].runs, i)
 	}
-	for _, filter := range filters {
-		out = append(out, f.scan(runs[filter])+" WHERE "+filter)
+	for _, s := range all {
+		out = append(out, f.scan(s.runs)+" WHERE "+s.filter)
 	}
 	return out
 }

@@ -74,8 +74,11 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 }
 
 func (r *Rows) start(q *Query) error {
-	for i := range q.Tables {
-		if err := r.conn.create(r.ctx, q.Tables[i], !q.mayBeLookup()); err != nil {
+	for _, in := range q.Tables {
+		if q.joinsNothing() {
+			in.markUnjoined()
+		}
+		if err := r.conn.create(r.ctx, in, !q.mayBeLookup()); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,8 @@ import (
 // File is a Parquet file made by WriteParquet.
 type File struct {
 	Path string
+	// Columns are those that it was written with. They may be nil if none has been widened since.
+	Columns []value.Column
 	// Rows is how many rows the file has, by which joins are planned; 0 if that
 	// is not known.
 	Rows int64
@@ -35,6 +37,8 @@ type File struct {
 	hot bool
 	// skipped are set by Skip.
 	skipped []parquet.RowRange
+	// unjoined marks a file of a query that joins nothing.
+	unjoined bool
 }
 
 // TableInput is one relation of a query: the rows of Blocks and of Files
@@ -103,11 +107,13 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 		}
 		parts = append(parts, folded)
 	}
-	scans, err := c.pathScans(ctx, &in)
-	if err != nil {
-		return err
+	for _, alike := range in.byStoredColumns() {
+		scans, err := c.scans(ctx, alike)
+		if err != nil {
+			return err
+		}
+		parts = append(parts, scans...)
 	}
-	parts = append(parts, scans...)
 	return c.exec(ctx, "CREATE TEMP VIEW "+quoteIdent(in.Name)+" AS "+strings.Join(parts, " UNION ALL "))
 }
 
@@ -137,7 +143,22 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput) error {
 	return err
 }
 
-// scans are the SELECTs over the files: one for all files without deleted
+// byStoredColumns divides the files into relations whose files can share a scan: they store the
+// same of the paths, and are read in the same types.
+func (in *TableInput) byStoredColumns() (parts []*TableInput) {
+	for _, f := range in.Files {
+		cols := asStoredIn(f, in.Columns)
+		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) && f.readsLike(&o.Files[0], cols) })
+		if i < 0 {
+			i = len(parts)
+			parts = append(parts, &TableInput{Name: fmt.Sprintf("%s:files:%d", in.Name, i), Columns: cols})
+		}
+		parts[i].Files = append(parts[i].Files, f)
+	}
+	return parts
+}
+
+// scans are the SELECTs over files that can share a scan: one for all without deleted
 // rows, one for all that share an Except, one for each of the others.
 func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 	var out []string
@@ -188,11 +209,11 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 }
 
 // scanFiles reads columns by their unique ids. Column names inside files are
-// for people: the schema map gives each id its present name and type. virtual are
-// further columns that DuckDB's reader has.
+// for people: the schema map gives each id its present name, and its type, which is the
+// same in all files (readsLike). virtual are further columns that DuckDB's reader has.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...string) string {
 	var sel, schema strings.Builder
-	read := withDocuments(cols)
+	read, earlier := withDocuments(cols), list[0].earlierTypes(cols)
 	for i, col := range cols {
 		if i > 0 {
 			sel.WriteString(", ")
@@ -200,7 +221,10 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 		switch name := quoteIdent(col.Name); {
 		case hasPath(col):
 			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(read[withID(read, col.UniqueID)].Name), quoteString(string(col.Path)), name)
-		case fileType(col.Type) != col.Type.EngineName():
+		case earlier[col.UniqueID] != "" && col.Type.Kind <= value.BigInt:
+			// Top-N sees through a plain cast of an integer, and cuts its bound to the file's width.
+			fmt.Fprintf(&sel, "-(-CAST(f.%s AS %s)) AS %[1]s", name, col.Type.EngineName())
+		case earlier[col.UniqueID] != "", fileType(col.Type) != col.Type.EngineName():
 			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name)
 		case col.Type.Kind == value.Float || col.Type.Kind == value.Double:
 			// The same bits, but hidden from Bloom filters, for which -0 is not 0.
@@ -213,12 +237,14 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 		if i > 0 {
 			schema.WriteString(", ")
 		}
-		def := "CAST(NULL AS VARCHAR)"
-		if col.Default != nil {
+		typ, def := fileType(col.Type), "CAST(NULL AS VARCHAR)"
+		if was, widened := earlier[col.UniqueID]; widened {
+			typ = was
+		} else if col.Default != nil {
 			def = textSQL(engineText(col.Type, *col.Default))
 		}
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
-			col.UniqueID, quoteString(col.Name), quoteString(fileType(col.Type)), def)
+			col.UniqueID, quoteString(col.Name), quoteString(typ), def)
 	}
 	for _, name := range virtual {
 		sel.WriteString(", f." + name)

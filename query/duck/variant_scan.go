@@ -2,7 +2,6 @@ package duck
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"slices"
 
@@ -15,25 +14,9 @@ import (
 
 func hasPath(c value.Column) bool { return c.Path != "" }
 
-// pathScans is scans for any relation.
-func (c *conn) pathScans(ctx context.Context, in *TableInput) ([]string, error) {
-	if !slices.ContainsFunc(in.Columns, hasPath) {
-		return c.scans(ctx, in)
-	}
-	var out []string
-	for _, part := range in.byStoredPaths() {
-		scans, err := c.scans(ctx, part)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, scans...)
-	}
-	return out, nil
-}
-
 // pathBytes is ColumnBytes for a relation with paths.
 func (d *DB) pathBytes(ctx context.Context, in *TableInput) (sum int64, err error) {
-	for _, part := range in.byStoredPaths() {
+	for _, part := range in.byStoredColumns() {
 		part.Columns = withDocuments(part.Columns)
 		n, err := d.ColumnBytes(ctx, part)
 		if err != nil {
@@ -42,20 +25,6 @@ func (d *DB) pathBytes(ctx context.Context, in *TableInput) (sum int64, err erro
 		sum += n
 	}
 	return sum, nil
-}
-
-// byStoredPaths divides the files into relations whose files store the same of the paths.
-func (in *TableInput) byStoredPaths() (parts []*TableInput) {
-	for _, f := range in.Files {
-		cols := asStoredIn(f, in.Columns)
-		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) })
-		if i < 0 {
-			i = len(parts)
-			parts = append(parts, &TableInput{Name: fmt.Sprintf("%s:paths:%d", in.Name, i), Columns: cols})
-		}
-		parts[i].Files = append(parts[i].Files, f)
-	}
-	return parts
 }
 
 // asStoredIn replaces the paths among cols that a file stores by its columns, under their names in

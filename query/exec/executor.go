@@ -324,7 +324,7 @@ func (f *fragment) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 func Runs(runs []storage.Run) []duck.Run {
 	out := make([]duck.Run, len(runs))
 	for i, r := range runs {
-		file := duck.File{Path: r.File.Path, Rows: r.File.Rows, Without: r.File.Without}
+		file := duck.File{Path: r.File.Path, Columns: r.File.Columns, Rows: r.File.Rows, Without: r.File.Without}
 		out[i] = duck.Run{Rows: r.Rows, Columns: r.Columns, File: file, Bytes: r.Bytes, Rank: r.Rank}
 	}
 	return out

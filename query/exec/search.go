@@ -56,7 +56,10 @@ func (f *fragment) addFiles(ctx context.Context, in *duck.TableInput, files []st
 		case c.filtered && leftBytes <= siftBytes && left*siftShare <= rows:
 			in.Rows = then(in.Rows, f.sift(ctx, c, in.Columns, words))
 		default:
-			scan := duck.File{Path: c.Path, Rows: c.Rows, RowBytes: c.RowBytes, Deleted: c.Deleted, Except: c.Dead, ExceptBy: storage.AddressColumns, Without: c.Without}
+			scan := duck.File{
+				Path: c.Path, Columns: c.Columns, Rows: c.Rows, RowBytes: c.RowBytes,
+				Deleted: c.Deleted, Except: c.Dead, ExceptBy: storage.AddressColumns, Without: c.Without,
+			}
 			scan.Skip(c.excluded)
 			in.Files = append(in.Files, scan)
 		}

@@ -66,6 +66,9 @@ func startScans(t *testing.T, o Options, encrypted bool) *scans {
 			if s.backends = append(s.backends, c.Flight.Addr().String()); encrypted {
 				c.FlightTLS = certs.Server()
 			}
+			if o.TuneBackend != nil {
+				o.TuneBackend(c)
+			}
 		}})
 	s.sql, s.root = connect(t, s.Cluster, 0), flightLogin(t, s.frontend, "root", s.dial...)
 	if !poll(t, time.Minute, func() bool {
