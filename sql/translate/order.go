@@ -25,8 +25,17 @@ func (t *translator) orderLimit(c *syntax.Clauses, sc *scope, q *query) (err err
 	if q.limit, err = t.limitNumber(c.Limit); err == nil && c.Offset != nil {
 		q.offset, err = t.limitNumber(c.Offset)
 	}
-	q.sortAll = t.outerJoins && len(q.order) > 0 && c.OrderBy[0].NullsFirst && t.mayBePadded(q, q.order[0].key)
+	if len(q.order) > 0 {
+		key := q.order[0].key
+		q.sortAll = t.outerJoins && c.OrderBy[0].NullsFirst && t.mayBePadded(q, key) || t.widenedArms && q.mayBeWideInteger(key)
+	}
 	return err
+}
+
+// mayBeWideInteger reports whether a key of q's ORDER BY may be an integer that a cast has widened.
+func (q *query) mayBeWideInteger(key string) bool {
+	n, err := strconv.Atoi(key)
+	return err != nil || isWideInteger(q.items[n-1].typ)
 }
 
 // mayBePadded reports whether a key of q's ORDER BY may have NULLs that an outer join made up.

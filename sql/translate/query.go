@@ -24,7 +24,8 @@ type query struct {
 	order           []sortItem
 	limit, offset   string
 	// sortAll keeps DuckDB 1.5.6 from using its top-N operator. That drops rows in scans below outer
-	// joins too, whose partners then get NULLs and come first. Correlated queries never use it.
+	// joins too, whose partners then get NULLs and come first. In the arms of a UNION, it cuts its bound
+	// to the width of each scan's integers. Correlated queries never use it.
 	sortAll bool
 	// sortsOutside says that the ORDER BY of a UNION has expressions, which need a SELECT around it.
 	sortsOutside bool

@@ -282,6 +282,8 @@ type translator struct {
 	warnings []string
 	// outerJoins says that the statement has had an outer join so far.
 	outerJoins bool
+	// widenedArms says that it has had a UNION in which an arm may widen an integer.
+	widenedArms bool
 	// timed says that the statement's time was used.
 	timed bool
 	// sleep is the sum of the calls of sleep().

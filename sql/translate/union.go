@@ -40,6 +40,7 @@ func (t *translator) union(u *syntax.SetOp, parent *scope) (*query, error) {
 		it.null = l.null && r.null
 		for _, arm := range q.arms {
 			arm.want(i, it.typ)
+			t.widenedArms = t.widenedArms || t.mayWiden(arm, i, it.typ)
 		}
 		q.items[i] = it
 	}
@@ -49,6 +50,22 @@ func (t *translator) union(u *syntax.SetOp, parent *scope) (*query, error) {
 	}
 	return q, nil
 }
+
+// mayWiden reports whether column i of an arm may be a scan's integer, cast to the wider type typ.
+func (t *translator) mayWiden(arm *query, i int, typ value.Type) bool {
+	if !isWideInteger(typ) {
+		return false
+	}
+	if arm.arms != nil {
+		return t.mayWiden(arm.arms[0], i, typ) || t.mayWiden(arm.arms[1], i, typ)
+	}
+	it := &arm.items[i]
+	c := t.columns[it.sql]
+	stored := c != nil && c.ref != nil && it.typ.Kind == typ.Kind
+	return !stored && it.lit == nil && !it.null
+}
+
+func isWideInteger(t value.Type) bool { return t.Kind >= value.SmallInt && t.Kind <= value.LargeInt }
 
 func unevenArms() error {
 	return doriserr.New(doriserr.Analysis, "The used SELECT statements have a different number of columns")
