@@ -19,17 +19,26 @@ func (t *translator) orderLimit(c *syntax.Clauses, sc *scope, q *query) (err err
 		}
 		q.order = append(q.order, sortItem{e, direction(o)})
 	}
+	t.guardTopN(c, q) // also without a LIMIT: sql_select_limit, or the query around q, may bring one
 	if c.Limit == nil {
 		return nil
 	}
 	if q.limit, err = t.limitNumber(c.Limit); err == nil && c.Offset != nil {
 		q.offset, err = t.limitNumber(c.Offset)
 	}
-	if len(q.order) > 0 {
-		key := q.order[0].key
-		q.sortAll = t.outerJoins && c.OrderBy[0].NullsFirst && t.mayBePadded(q, key) || t.widenedArms && q.mayBeWideInteger(key)
-	}
 	return err
+}
+
+// guardTopN sets q.sortAll where the engine's top-N could lose rows.
+func (t *translator) guardTopN(c *syntax.Clauses, q *query) {
+	if len(q.order) == 0 {
+		// The engine joins a LIMIT with the ORDER BY of a subquery.
+		q.sortAll = t.sortsAll
+		return
+	}
+	key := q.order[0].key
+	q.sortAll = t.outerJoins && c.OrderBy[0].NullsFirst && t.mayBePadded(q, key) || t.widenedArms && q.mayBeWideInteger(key)
+	t.sortsAll = t.sortsAll || q.sortAll && c.Limit == nil
 }
 
 // mayBeWideInteger reports whether a key of q's ORDER BY may be an integer that a cast has widened.

@@ -284,6 +284,8 @@ type translator struct {
 	outerJoins bool
 	// widenedArms says that it has had a UNION in which an arm may widen an integer.
 	widenedArms bool
+	// sortsAll says that it has had a query with sortAll and no LIMIT.
+	sortsAll bool
 	// timed says that the statement's time was used.
 	timed bool
 	// sleep is the sum of the calls of sleep().

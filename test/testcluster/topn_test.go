@@ -17,7 +17,10 @@ func TestTopNOverOuterJoins(t *testing.T) {
 		SELECT (SELECT a.v FROM t a FULL JOIN t b ON a.k = b.k ORDER BY 1 LIMIT 1) => 0
 		SELECT a.v FROM t a FULL JOIN t b ON a.k = b.k UNION ALL SELECT 7 ORDER BY 1 LIMIT 2 => 0 1
 		SELECT a.v FROM t a FULL JOIN t b ON a.k = b.k ORDER BY 1 DESC LIMIT 2 => 399999 399998
-		SELECT v FROM (SELECT a.v, row_number() OVER (ORDER BY a.v) n FROM t a FULL JOIN t b ON a.k = b.k) x WHERE n = 1 => 0`)
+		SELECT v FROM (SELECT a.v, row_number() OVER (ORDER BY a.v) n FROM t a FULL JOIN t b ON a.k = b.k) x WHERE n = 1 => 0
+		SELECT * FROM (SELECT b.v FROM t a LEFT JOIN t b ON a.k = b.k ORDER BY 1) x LIMIT 2 => 0 1
+		SET sql_select_limit = 2
+		SELECT b.v FROM t a LEFT JOIN t b ON a.k = b.k ORDER BY 1 => 0 1`)
 }
 
 // TestTopNOverMixedIntegers: the engine's top-N filters each scan of a UNION by its bound, which it
@@ -33,5 +36,8 @@ func TestTopNOverMixedIntegers(t *testing.T) {
 		SELECT wide FROM t UNION ALL SELECT p FROM (SELECT CAST(narrow AS BIGINT) p FROM t) x ORDER BY 1 LIMIT 1 => 2000000000
 		SELECT wide FROM t UNION ALL (SELECT narrow FROM t UNION ALL SELECT narrow FROM t) ORDER BY 1 LIMIT 1 => 2000000000
 		SELECT wide FROM (SELECT wide FROM t UNION ALL SELECT narrow FROM t) x ORDER BY wide LIMIT 1 => 2000000000
-		WITH x AS (SELECT 'w' s, wide FROM t UNION ALL SELECT 'n', narrow FROM t) SELECT s FROM x ORDER BY wide LIMIT 1 => n`)
+		WITH x AS (SELECT 'w' s, wide FROM t UNION ALL SELECT 'n', narrow FROM t) SELECT s FROM x ORDER BY wide LIMIT 1 => n
+		SELECT * FROM (SELECT wide FROM t UNION ALL SELECT narrow FROM t ORDER BY 1) x LIMIT 1 => 2000000000
+		SET sql_select_limit = 1
+		SELECT wide FROM t UNION ALL SELECT narrow FROM t ORDER BY 1 => 2000000000`)
 }
