@@ -37,10 +37,11 @@ ready() {
   echo "$1 did not get ready:" >&2
   tail "$dir/$1.log" >&2
   all_run
+  [ -z "${pid[clients]-}" ] || wait "${pid[clients]}"
   exit 75 # nothing has crashed, and no client has found a wrong row: it is only late
 }
 all_run() {
-  for n in "${!pid[@]}"; do
+  for n in fe{0..2} be{0..2}; do
     kill -0 "${pid[$n]}" 2>/dev/null || { echo "FAILED: $n has ended" >&2; tail -n 20 "$dir/$n.log" >&2; exit 1; }
   done
 }

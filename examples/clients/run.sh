@@ -36,8 +36,10 @@ start() {
   done
   echo "$name did not get ready" >&2
   cat "$dir/$name.out" "$dir/$name.err" >&2
-  kill -0 "${pids[-1]}" 2>/dev/null || exit 1
-  exit 75 # it still runs, so it is only late
+  for p in "${pids[@]}"; do
+    kill -0 "$p" 2>/dev/null || { tail -n 20 "$dir"/*.err >&2; exit 1; }
+  done
+  exit 75 # all nodes still run, so it is only late
 }
 port() { sed -n "s/.*\"$2\": *\([0-9]*\).*/\1/p" "$1"; }
 

@@ -110,6 +110,11 @@ func TestTheLeaderGoes(t *testing.T) {
 		var stop atomic.Bool
 		var slowest atomic.Int64
 		var clients sync.WaitGroup
+		end := func() {
+			stop.Store(true)
+			clients.Wait()
+		}
+		defer end() // if the test ends early: before their connections are closed
 		for _, f := range fes {
 			if f == gone {
 				continue
@@ -166,8 +171,7 @@ func TestTheLeaderGoes(t *testing.T) {
 		round.fail(gone)
 		leader(t, fes, gone)
 		written(100)
-		stop.Store(true)
-		clients.Wait()
+		end()
 		t.Logf("%s: the slowest statement took %s", round.name, time.Duration(slowest.Load()).Round(time.Millisecond))
 		if took := time.Duration(slowest.Load()); took > 10*time.Second {
 			late(t, "%s: a statement took %s", round.name, took)
