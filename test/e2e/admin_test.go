@@ -78,6 +78,9 @@ func TestAdmin(t *testing.T) {
 			shell(t, dir, n.seek(transfer+" -H fe1:9030"))
 		}
 	})
+	if code := be2.wait(stopTime); code == 0 {
+		t.Error("be2 was decommissioned, and has ended with success")
+	}
 }
 
 // shell runs commands in a directory. dorisgo is the one that is tested.
