@@ -126,8 +126,10 @@ faults: build
 ## race: the tests under the race detector, in the packages whose code or tests have goroutines, locks
 ## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest one starts first.
 RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
+# Long sweeps over inputs, in one goroutine.
+SWEEPS = ^Test(DamagedSnapshotsAreRefused|RecordedLogs|TheLargestStatements)$$
 race: compiler
-	$(GO_TEST) -race -short -timeout 20m ./test/testcluster \
+	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 20m ./test/testcluster \
 	  $$(for dir in $$(go list -f '{{.Dir}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
