@@ -124,13 +124,13 @@ faults: build
 	E2E_CRASH_ROUNDS=4 $(E2E_TEST) -run '$(FAULT_TESTS)'
 
 ## race: the tests under the race detector, in the packages whose code or tests have goroutines, locks
-## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest one starts first.
+## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest ones start first.
 RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
 # Long sweeps over inputs, in one goroutine.
 SWEEPS = ^Test(DamagedSnapshotsAreRefused|RecordedLogs|TheLargestStatements)$$
 race: compiler
-	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 20m ./test/testcluster \
-	  $$(for dir in $$(go list -f '{{.Dir}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 30m ./test/testcluster ./test/sim ./storage \
+	  $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
