@@ -81,6 +81,7 @@ func TestAdmin(t *testing.T) {
 	if code := be2.wait(stopTime); code == 0 {
 		t.Error("be2 was decommissioned, and has ended with success")
 	}
+	be1.endExpected = true // it was dropped last, and ends if a frontend is left to tell it
 }
 
 // shell runs commands in a directory. dorisgo is the one that is tested.
