@@ -43,10 +43,18 @@ func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
 	n.Raft.View(func(st *meta.State) { all = st.Frontends() })
 	q := fehttp.Delegated(r)
 	q.Body = body
+	// Just after a start or a join, a healthy frontend may not have been heard from. It is asked last.
+	var alive, unheard []*meta.Frontend
 	for _, f := range all {
-		if _, alive := n.members.Load().Seen(f.ID); !alive || f.ID == n.Raft.ID() {
-			continue
+		switch seen, answers := n.members.Load().Seen(f.ID); {
+		case f.ID == n.Raft.ID():
+		case answers:
+			alive = append(alive, f)
+		case seen.At.IsZero():
+			unheard = append(unheard, f)
 		}
+	}
+	for _, f := range append(alive, unheard...) {
 		reply, err := n.ask(r.Context(), f, q)
 		if err != nil {
 			n.log.Warn("a frontend does not answer a request to the Iceberg catalog", "frontend", f.ID, "err", doriserr.FromStatus(err))
