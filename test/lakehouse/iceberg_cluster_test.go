@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	icebergio "github.com/apache/iceberg-go/io"
 	"github.com/apache/iceberg-go/table"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -183,19 +183,18 @@ func testAccess(t *testing.T, c *cluster) {
 	expect(anns.Config, "AccessDenied")
 }
 
+// read uses the AWS SDK. The file system of iceberg-go reports "file does not exist" for every
+// refusal whose text has "301" in it, as a port or a table's id may.
 func read(ctx context.Context, from node, config map[string]string, location string) error {
 	config = maps.Clone(config)
 	config["s3.endpoint"] = from.url
-	fs, err := icebergio.LoadFS(ctx, config, location)
+	bucket, key, _ := strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
+	got, err := s3Client(config).GetObject(ctx, &s3.GetObjectInput{Bucket: &bucket, Key: &key})
 	if err != nil {
 		return err
 	}
-	f, err := fs.Open(location)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	_, err = io.Copy(io.Discard, f)
+	defer got.Body.Close()
+	_, err = io.Copy(io.Discard, got.Body)
 	return err
 }
 
