@@ -47,8 +47,9 @@ const (
 // as that took, unless the tablet has enough files for another.
 func (e *Engine) runCompact(ctx context.Context, c compactor) error {
 	failed := map[int64]time.Time{} // when they may be tried again
+	due := newRanking(c.due, e.rowsets)
 	for {
-		id, ok := c.due.next(ctx, e.rowsets)
+		id, ok := due.next(ctx)
 		if !ok {
 			return nil
 		}
