@@ -67,7 +67,8 @@ type Config struct {
 	// ProposeBound how long for its decision if the context has no deadline.
 	EnqueueBound, ProposeBound time.Duration
 	// SnapshotEntries and SnapshotBytes of log since the last snapshot make a
-	// new one; TrailingEntries stay in the log after it.
+	// new one. TrailingEntries stay in the log after it, up to 1.25 times SnapshotBytes: that
+	// reaches back to the snapshot before, in case the new one is damaged.
 	SnapshotEntries, TrailingEntries uint64
 	SnapshotBytes                    int64
 	// SnapshotInterval is how often SnapshotEntries is looked at.
@@ -91,7 +92,7 @@ func DefaultConfig() Config {
 	return Config{
 		HeartbeatTimeout: 500 * time.Millisecond, ElectionTimeout: 500 * time.Millisecond, LeaderLease: 400 * time.Millisecond,
 		CommitTimeout: 5 * time.Millisecond, StoreBound: 10 * time.Second, EnqueueBound: 5 * time.Second, ProposeBound: 30 * time.Second,
-		SnapshotEntries: 8192, TrailingEntries: 20_000, SnapshotBytes: 64 << 20, SnapshotInterval: time.Minute,
+		SnapshotEntries: 8192, TrailingEntries: 20_000, SnapshotBytes: 32 << 20, SnapshotInterval: time.Minute,
 	}
 }
 
@@ -157,7 +158,7 @@ func (c *Config) raftConfig(id string, logger *slog.Logger) *raft.Config {
 	rc.LeaderLeaseTimeout = c.LeaderLease
 	rc.SnapshotThreshold = c.SnapshotEntries
 	rc.SnapshotInterval = c.SnapshotInterval
-	rc.TrailingLogs = c.TrailingEntries
+	rc.TrailingLogs = 1 // raft counts no bytes: watchedStore.DeleteRange keeps more
 	rc.CommitTimeout = c.CommitTimeout
 	rc.MaxAppendEntries = 256
 	rc.NoLegacyTelemetry = true

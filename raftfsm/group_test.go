@@ -129,14 +129,9 @@ func TestTheLogIsKeptForLiveMembers(t *testing.T) {
 
 func followerFarBehind(t *testing.T, away time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, 3, nil)
+		g := newGroup(t, 3, func(c *Config) { c.TrailingEntries = 1 })
 		defer g.close(t)
 		leader := g.nodes[0]
-		rc := leader.raft.ReloadableConfig()
-		rc.TrailingLogs = 1
-		if err := leader.raft.ReloadConfig(rc); err != nil {
-			t.Fatal(err)
-		}
 		synctest.Wait() // an answer that is under way would count as heard later
 		g.cut(2)
 		var last uint64

@@ -85,7 +85,10 @@ func (n *Node) start() error {
 	if err != nil {
 		return err
 	}
-	watched := &watchedStore{store: stores, bound: n.cfg.StoreBound, fail: n.fatal, ctx: n.ctx, logger: n.cfg.Logger, watchdog: n.transport.watchdog, needed: n.needed}
+	watched := &watchedStore{
+		store: stores, bound: n.cfg.StoreBound, fail: n.fatal, ctx: n.ctx, logger: n.cfg.Logger, watchdog: n.transport.watchdog,
+		needed: n.needed, trailingEntries: n.cfg.TrailingEntries, trailingBytes: n.cfg.SnapshotBytes * 5 / 4,
+	}
 	cache, err := raft.NewLogCache(512, watched)
 	if err != nil {
 		return fmt.Errorf("cannot create the log cache: %w", err)

@@ -103,6 +103,39 @@ func snapshotsOf(t *testing.T, n *Node, count int) {
 	}
 }
 
+// TestTheLogIsBoundedInBytes, also that of earlier starts, and still reaches back to the snapshot
+// before the last.
+func TestTheLogIsBoundedInBytes(t *testing.T) {
+	const entry, between = 1000, 20
+	synctest.Test(t, func(t *testing.T) {
+		memory := &Memory{Log: raft.NewInmemStore(), Snapshots: raft.NewInmemSnapshotStore()}
+		for start := range 20 {
+			_, tr := raft.NewInmemTransport("a")
+			n, err := Open(Config{
+				InMemory: true, Memory: memory, ServerID: "a", Transport: tr, Logger: quiet(), SnapshotBytes: between * entry,
+				Fatal: func(err error) { t.Errorf("fatal: %v", err) },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if start == 0 {
+				found(t, n, "c", "a")
+			}
+			leads(t, n)
+			for range between / 2 {
+				propose(t, n, &meta.SetGlobalVar{Name: "v", Value: strings.Repeat("x", entry)})
+				synctest.Wait()
+			}
+			mustClose(t, n)
+			first, _ := memory.Log.FirstIndex()
+			last, _ := memory.Log.LastIndex()
+			if kept := last + 1 - first; kept > 3*between || first > 1 && kept < between {
+				t.Fatalf("after start %d the log has entries %d to %d", start, first, last)
+			}
+		}
+	})
+}
+
 // TestADamagedSnapshotIsNamed when nothing else has what it had.
 func TestADamagedSnapshotIsNamed(t *testing.T) {
 	dir := t.TempDir()

@@ -40,6 +40,9 @@ type watchedStore struct {
 	// stays unless that is more than keepBytes of log.
 	needed func(to uint64) uint64
 	size   logSize
+	// The end of the log stays after a snapshot, as far as it is within both of these.
+	trailingEntries uint64
+	trailingBytes   int64
 }
 
 // do runs one call under watch.
@@ -124,7 +127,7 @@ func (w *watchedStore) StoreLogs(ls []*raft.Log) error {
 	return err
 }
 
-// DeleteRange implements raft.LogStore. What members need of a prefix stays for now.
+// DeleteRange implements raft.LogStore. What trails or members need of a prefix stays for now.
 // It deletes in pieces: a suffix from its upper end, all else from its lower end, so
 // that a crash between two of them leaves no gap in the log, with which raft would
 // not start.
@@ -139,7 +142,12 @@ func (w *watchedStore) DeleteRange(lo, hi uint64) error {
 	}
 	suffix := lo > first
 	if !suffix && hi < last {
-		hi = max(w.needed(hi+1), min(w.size.begin(), hi+1)) - 1
+		keep, err := w.trailing(first, last)
+		if err != nil {
+			return err
+		}
+		keep = min(keep, hi+1)
+		hi = max(w.needed(keep), min(w.size.begin(), keep)) - 1
 	}
 	for lo <= hi {
 		from, to := lo, min(hi, lo+deletePiece-1)
@@ -160,6 +168,24 @@ func (w *watchedStore) DeleteRange(lo, hi uint64) error {
 		lo = max(to+1, first)
 	}
 	return nil
+}
+
+// trailing is the first of the entries that stay after a snapshot. It reads them, since those
+// from before the start count too.
+func (w *watchedStore) trailing(first, last uint64) (uint64, error) {
+	keep, room := last+1, w.trailingBytes
+	for ; keep > first && last+1-keep < w.trailingEntries; keep-- {
+		var entry raft.Log
+		if err := w.GetLog(keep-1, &entry); errors.Is(err, raft.ErrLogNotFound) {
+			break // a snapshot was received in its place
+		} else if err != nil {
+			return 0, err
+		}
+		if room -= int64(len(entry.Data)); room < 0 {
+			break
+		}
+	}
+	return keep, nil
 }
 
 // Set implements raft.StableStore.
