@@ -45,9 +45,16 @@ func (c *Conn) Again(ctx context.Context) error {
 func (c *Conn) Run(ctx context.Context, stmt string) (*Result, error) { return Run(ctx, c.Conn, stmt) }
 
 // UnreachableError says why each frontend let nobody in.
-type UnreachableError struct{ reasons []string }
+type UnreachableError struct {
+	// Full says that a frontend runs, but has no connection left.
+	Full    bool
+	reasons []string
+}
 
 func (e UnreachableError) Error() string {
+	if e.Full {
+		return "no frontend has a connection left: " + strings.Join(e.reasons, "; ")
+	}
 	return "no frontend answers: " + strings.Join(e.reasons, "; ")
 }
 
@@ -64,9 +71,11 @@ func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if refused, ok := errors.AsType[*mysql.MySQLError](err); ok && slices.Contains([]string{"28", "42"}, string(refused.SQLState[:2])) {
+		refused, ok := errors.AsType[*mysql.MySQLError](err)
+		if ok && slices.Contains([]string{"28", "42"}, string(refused.SQLState[:2])) {
 			return nil, err // the classes of wrong logins and names
 		}
+		none.Full = none.Full || ok && refused.Number == 1040
 		none.reasons = append(none.reasons, fmt.Sprintf("%s: %v", net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), err))
 	}
 	return nil, none

@@ -61,7 +61,7 @@ type FE struct {
 
 	_ struct{} `section:"MySQL connections and queries"`
 
-	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"MySQL connections at a time"`
+	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"MySQL connections at a time, without the spare ones of administrators"`
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"prepared statements of all connections at a time"`
 	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory of the statements of all MySQL connections, in bytes: packets over 16 KiB, prepared statements and open transactions; above it they are refused"`
 

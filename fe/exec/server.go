@@ -17,6 +17,7 @@ import (
 	"dorisgo/fe/show"
 	"dorisgo/internal/autoid"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/ddl"
@@ -96,7 +97,7 @@ func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mys
 	}
 	s.Catalog.View(func(st *meta.State) {
 		if u := st.User(user); u != nil {
-			c, found = mysql.Credential{Native: u.NativeHash, SHA2: u.SHA2Hash}, true
+			c, found = mysql.Credential{Native: u.NativeHash, SHA2: u.SHA2Hash, Admin: priv.Of(st, user).Allow(priv.Admin, meta.Scope{})}, true
 		}
 	})
 	return c, found, nil

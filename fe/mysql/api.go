@@ -29,6 +29,8 @@ type Credential struct {
 	// SHA2 is SHA256(SHA256(password)), 32 bytes, if it is known. It serves
 	// caching_sha2_password without asking for the password itself.
 	SHA2 []byte
+	// Admin says that the user may have a spare connection when all others are taken.
+	Admin bool
 }
 
 // ConnInfo is what is known of a client when it has logged in.

@@ -55,6 +55,7 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	case !proved || !found:
 		return accessDenied(r.user, hostOf(c.w.conn.RemoteAddr()), !noPassword(auth))
 	}
+	r.admin = cred.Admin
 	if !inFull && plugin == proto.AUTH_CACHING_SHA2_PASSWORD && !noPassword(auth) {
 		c.w.begin()
 		c.w.out = append(c.w.out, 0x01, proto.CACHE_SHA2_FAST_AUTH)

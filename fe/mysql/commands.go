@@ -85,6 +85,9 @@ func (c *conn) commandChangeUser(ctx context.Context, body []byte) (quit bool, e
 	if err := c.authenticate(ctx, r, true); err != nil {
 		return true, c.finalError(err)
 	}
+	if c.spare && !r.admin {
+		return true, c.finalError(errTooManyConnections)
+	}
 	c.closeStatements()
 	if err := c.session.Reset(ctx); err != nil {
 		return true, c.finalError(err)

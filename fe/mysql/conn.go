@@ -29,6 +29,7 @@ type conn struct {
 	tls     bool
 	session Session
 	counted bool // in Server.loggedIn; Server.mu guards it
+	spare   bool // in Server.spares; set with counted
 
 	stmts     map[uint32]*prepared
 	lastStmt  uint32

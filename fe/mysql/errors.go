@@ -66,7 +66,7 @@ func (e *protocolError) Error() string { return e.text }
 func (e *protocolError) MySQLError() (code uint16, state string) { return e.code, e.state }
 
 var (
-	errTooManyConnections = &protocolError{1040, "08004", "Too many connections"}
+	errTooManyConnections = &protocolError{1040, "08004", "Too many connections: close some, or have an administrator raise qe_max_connection"}
 	errHandshake          = &protocolError{1043, "08S01", "Bad handshake"}
 	errNoCursor           = &protocolError{1421, "HY000", "The statement has no open cursor"}
 	errEmptyQuery         = &protocolError{1065, "42000", "Query was empty"}

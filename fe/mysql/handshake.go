@@ -64,6 +64,8 @@ type login struct {
 	plugin   string
 	auth     []byte
 	attrs    map[string]string
+	// admin is Credential.Admin, once the user is authenticated.
+	admin bool
 }
 
 // handshake takes a client from the greeting to its session.
@@ -79,7 +81,7 @@ func (c *conn) handshake(ctx context.Context) error {
 	if err := c.authenticate(ctx, r, false); err != nil {
 		return c.finalError(err)
 	}
-	if err := c.server.count(c); err != nil {
+	if err := c.server.count(c, r.admin); err != nil {
 		return c.finalError(err)
 	}
 	c.session, err = c.server.handler.Connect(ctx, &ConnInfo{

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -125,19 +126,51 @@ func TestSlowClients(t *testing.T) {
 }
 
 func TestConnectionLimit(t *testing.T) {
-	inBubble(t, newFake(), Options{MaxConnections: func() int { return 2 }}, func(t *testing.T, s *Server, p *pipes) {
-		one := logIn(t, p.dial(t), 0)
-		logIn(t, p.dial(t), 0)
-		c := open(t, p.dial(t))
-		if string(c.greeting) != "\xff\x10\x04Too many connections" {
-			t.Errorf("third: %q", c.greeting)
+	f := newFake()
+	f.users["admin"] = Credential{Admin: true}
+	var limit atomic.Int64
+	limit.Store(2)
+	inBubble(t, f, Options{MaxConnections: func() int { return int(limit.Load()) }}, func(t *testing.T, _ *Server, p *pipes) {
+		try := func(user string, want int) *raw {
+			t.Helper()
+			c := open(t, p.dial(t))
+			c.write(c.response(rawCaps, user, "", proto.AUTH_NATIVE_PASSWORD, nil))
+			if p := c.read(); code(p) != want || want == 1040 && !strings.Contains(string(p), "qe_max_connection") {
+				t.Fatalf("%s: %q, want code %d", user, p, want)
+			}
+			synctest.Wait()
+			return c
 		}
-		_ = one.conn.Close()
-		synctest.Wait()
-		if n := s.Connections(); n != 1 {
-			t.Errorf("%d connections", n)
+		leave := func(c *raw) {
+			_ = c.conn.Close()
+			synctest.Wait()
 		}
-		logIn(t, p.dial(t), 0)
+		one := try("root", 0)
+		try("admin", 0)
+		try("root", 1040)
+		spare := try("admin", 0)
+		leave(one)
+		try("root", 0) // a spare connection takes nobody's place
+
+		limit.Store(1)
+		for range maxPending {
+			open(t, p.dial(t))
+		}
+		time.Sleep(time.Second) // so that those are the oldest
+		for range spareConnections - 1 {
+			try("admin", 0)
+		}
+		try("admin", 1040)
+		leave(spare)
+		spare = try("admin", 0)
+
+		spare.seq = 0
+		spare.write(append([]byte{proto.COM_CHANGE_USER}, "root\x00\x00\x00"...))
+		spare.read() // the new salt
+		spare.write(nil)
+		if p := spare.read(); code(p) != 1040 {
+			t.Errorf("a spare connection is handed to another user: %q", p)
+		}
 	})
 }
 

@@ -93,7 +93,7 @@ func (s *Server) adopt(c *conn) bool {
 func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 	c, s := l.c, l.c.server
 	defer doriserr.Catch(s.opt.Logger, &err)
-	if err := s.count(c); err != nil {
+	if err := s.count(c, false); err != nil { // the spare ones are kept for the MySQL port
 		return err
 	}
 	session, err := s.handler.Connect(ctx, &ConnInfo{ID: c.id, RemoteAddr: who.Remote, Charset: charset, Budget: &s.budget})

@@ -37,7 +37,7 @@ type Options struct {
 	// RequireTLS refuses the others, asked at each connection. Default: no one is.
 	RequireTLS func() bool
 	// MaxConnections is how many connections may be logged in, asked at each new
-	// one; more are refused with error 1040. Default: no limit.
+	// one; more are refused with error 1040, but for spareConnections. Default: no limit.
 	MaxConnections func() int
 	// StatementMem is the size of the Budget, in bytes. Default: no limit.
 	StatementMem func() int64
@@ -71,6 +71,7 @@ type Server struct {
 	lastID    uint32 // without the upper byte
 	conns     map[uint32]*conn
 	loggedIn  int // of conns
+	spares    int // of those
 	listeners map[net.Listener]struct{}
 	stopping  bool
 	// refused counts the connections that were refused since toldRefused, when the log
@@ -206,17 +207,9 @@ func (s *Server) add(nc net.Conn) {
 		return
 	}
 	c.id = s.newID()
-	full := s.full()
-	if !full {
-		s.dropPending()
-		s.conns[c.id] = c
-	}
-	s.wg.Go(func() { s.serve(c, full) })
-}
-
-// full reports whether no further connection may log in. s.mu is held.
-func (s *Server) full() bool {
-	return s.opt.MaxConnections != nil && s.loggedIn >= s.opt.MaxConnections()
+	s.dropPending()
+	s.conns[c.id] = c
+	s.wg.Go(func() { s.serve(c) })
 }
 
 // maxPending is how many connections may be between greeting and login.
@@ -239,12 +232,20 @@ func (s *Server) dropPending() {
 	}
 }
 
+// spareConnections are for administrators, beyond MaxConnections. MySQL has one, but a shell
+// needs a second one to cancel its statement, and a monitor may hold another.
+const spareConnections = 4
+
 // count makes a connection that has proved who it is one of the logged in.
-func (s *Server) count(c *conn) error {
+func (s *Server) count(c *conn, admin bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.full() {
-		return errTooManyConnections
+	if s.opt.MaxConnections != nil && s.loggedIn-s.spares >= s.opt.MaxConnections() {
+		if !admin || s.spares == spareConnections {
+			return errTooManyConnections
+		}
+		c.spare = true
+		s.spares++
 	}
 	c.counted = true
 	s.loggedIn++
@@ -252,7 +253,7 @@ func (s *Server) count(c *conn) error {
 }
 
 // serve runs a connection from its greeting to its end.
-func (s *Server) serve(c *conn, full bool) {
+func (s *Server) serve(c *conn) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.opt.Logger.Error("BUG: a MySQL connection panicked", "conn_id", c.id, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
@@ -260,11 +261,7 @@ func (s *Server) serve(c *conn, full bool) {
 		s.remove(c)
 	}()
 	err := c.w.setReadBy(time.Now().Add(s.opt.HandshakeTimeout))
-	switch {
-	case err != nil:
-	case full:
-		err = c.finalError(errTooManyConnections)
-	default:
+	if err == nil {
 		ctx, cancel := context.WithTimeout(c.ctx, s.opt.HandshakeTimeout)
 		err = c.handshake(ctx)
 		cancel()
@@ -320,6 +317,9 @@ func (s *Server) remove(c *conn) {
 	delete(s.conns, c.id)
 	if c.counted {
 		s.loggedIn--
+	}
+	if c.spare {
+		s.spares--
 	}
 	s.past += c.count.Load()
 	s.mu.Unlock()
