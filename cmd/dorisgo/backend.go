@@ -42,6 +42,8 @@ func beCommand() *cobra.Command {
 func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	started := watchStart(cmd.Context(), abandonStart)
 	defer started()
+	stopping := &stopWatch{abandon: abandonStop}
+	defer stopping.cancel()
 	spareProcs()
 	machine.FloorHeap()
 	c, warnings, err := loadConf(conf.DefaultBE(), src)
@@ -102,10 +104,11 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	fmt.Fprintf(cmd.OutOrStdout(), "ready backend_id=%d http=%d rpc=%d\n", n.ID, tcpPort(web), tcpPort(rpc))
 	select {
 	case <-ctx.Done():
-		return end(ctx, n, c.StatefulSet.Get(), log)
+		return end(ctx, n, c.StatefulSet.Get(), stopping, log)
 	case err = <-n.Failed():
 		err = unfitError{err}
 	}
+	stopping.begin()
 	stop, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if be.StartsAgain(err) {

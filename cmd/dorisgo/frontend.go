@@ -36,6 +36,8 @@ func feCommand() *cobra.Command {
 func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	started := watchStart(cmd.Context(), abandonStart)
 	defer started()
+	stopping := &stopWatch{abandon: abandonStop}
+	defer stopping.cancel()
 	spareProcs()
 	machine.FloorHeap()
 	c, warnings, err := loadConf(conf.DefaultFE(), src)
@@ -120,10 +122,11 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%d http=%d rpc=%d raft=%d gossip=%d\n", tcpPort(mysqlL), tcpPort(httpL), tcpPort(rpcL), tcpPort(raftL), g.Port())
 	select {
 	case <-ctx.Done():
-		return end(ctx, n, c.StatefulSet.Get(), log)
+		return end(ctx, n, c.StatefulSet.Get(), stopping, log)
 	case err = <-n.Failed():
 		err = unfitError{err}
 	}
+	stopping.begin()
 	stop, cancel := context.WithTimeout(context.Background(), failedStopTimeout)
 	defer cancel()
 	return errors.Join(err, n.Stop(stop))

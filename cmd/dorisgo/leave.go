@@ -19,13 +19,18 @@ type member interface {
 
 // end stops a node gracefully. One whose pod is removed for good leaves its cluster
 // first, however long that takes: Kubernetes bounds it.
-func end(ctx context.Context, n member, inSet bool, log *slog.Logger) (err error) {
+func end(ctx context.Context, n member, inSet bool, stopping *stopWatch, log *slog.Logger) (err error) {
+	stopping.begin()
 	log.Info("stopping")
 	ctx = context.WithoutCancel(ctx)
 	left := false
 	if inSet {
+		stopping.cancel()
 		if left, err = n.Leave(ctx, func() bool { return scaledIn(ctx, log) }); err != nil {
 			err = unfitError{err}
+		}
+		if !left {
+			stopping.begin()
 		}
 	}
 	stop, cancel := context.WithTimeout(ctx, stopTimeout)

@@ -7,7 +7,6 @@ import (
 	"net"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
@@ -16,13 +15,6 @@ import (
 	"dorisgo/internal/trust"
 	"dorisgo/rpc/peer"
 )
-
-// stopTimeout bounds an orderly stop.
-const stopTimeout = 30 * time.Second
-
-// failedStopTimeout bounds that of a frontend that cannot continue: it decides nothing any
-// more, and its clients are better served elsewhere.
-const failedStopTimeout = 2 * time.Second
 
 func listen(ctx context.Context, what, host string, port int) (net.Listener, error) {
 	// A signal must not look like a port that is taken: the steps after this one heed it.

@@ -90,6 +90,8 @@ unless advertise_host names another address.`,
 func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	started := watchStart(cmd.Context(), abandonStart)
 	defer started()
+	stopping := &stopWatch{abandon: abandonStop}
+	defer stopping.cancel()
 	spareProcs()
 	machine.FloorHeap()
 	dir, err := filepath.Abs(f.dir)
@@ -143,6 +145,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	// A start after damage in the storage keeps the ports.
 	f.opened, f.acceptLoss, f.hints, f.greet = &s.Ports, nil, false, false
 	err = s.Failed(ctx)
+	stopping.begin()
 	if err != nil {
 		err = unfitError{err}
 	} else {

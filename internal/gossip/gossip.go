@@ -187,9 +187,27 @@ func (g *Gossip) keepJoined(ctx context.Context, seeds []string, every time.Dura
 		if err := g.renewKeys(); err != nil {
 			log.Warn("gossip cannot change its keys", "err", err)
 		}
-		if missing := g.missing(ctx, seeds); len(missing) > 0 {
-			if _, err := g.list.Join(missing); err != nil {
-				log.Debug("gossip: no seed answers yet", "seeds", strings.Join(missing, ","), "err", err)
+		g.join(ctx, g.missing(ctx, seeds), log)
+	}
+}
+
+// join tries all seeds at once, so that a silent one delays no other. memberlist cannot interrupt
+// a try: when ctx ends, those under way are left to its timeout of ten seconds.
+func (g *Gossip) join(ctx context.Context, seeds []string, log *slog.Logger) {
+	tried := make(chan error, len(seeds))
+	for _, seed := range seeds {
+		go func() {
+			_, err := g.list.Join([]string{seed})
+			tried <- err
+		}()
+	}
+	for range seeds {
+		select {
+		case <-ctx.Done():
+			return
+		case err := <-tried:
+			if err != nil {
+				log.Debug("gossip: a seed does not answer yet", "err", err)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -71,6 +72,32 @@ func TestNodesFindEachOther(t *testing.T) {
 	b = start(t, BE, "be-1", "secret", nil, seed)
 	defer b.Stop()
 	wait(r.joined, "be-1")
+}
+
+// TestSilentSeedsDelayNothing: the node joins and stops while it still waits for their answers.
+func TestSilentSeedsDelayNothing(t *testing.T) {
+	silent, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	heard := newRecorder()
+	a := start(t, FE, "a", "token", heard)
+	defer a.Stop()
+	b := start(t, BE, "b", "token", nil, silent.Addr().String(), net.JoinHostPort("127.0.0.1", strconv.Itoa(a.Port())))
+	asked, err := silent.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer asked.Close()
+	wait(heard.joined, "b")
+	_ = b.Stop() // its goodbye may be late
+	if err := asked.SetReadDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadAll(asked); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the node waited until it gave up on the silent seed: %v", err)
+	}
 }
 
 func TestAnotherTokenIsNotHeard(t *testing.T) {

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"time"
+)
+
+const (
+	// stopTimeout is how long a node that stops waits for its clients.
+	stopTimeout = 30 * time.Second
+	// failedStopTimeout is that of a frontend that cannot continue: it decides nothing any
+	// more, and its clients are better served elsewhere.
+	failedStopTimeout = 2 * time.Second
+	// stopLimit is how long the whole stop may take.
+	stopLimit = stopTimeout + 10*time.Second
+)
+
+// stopWatch abandons a stop that waits for what nothing interrupts, such as DuckDB's planner or a
+// disk that hangs. It belongs to one goroutine.
+type stopWatch struct {
+	abandon func()
+	timer   *time.Timer
+}
+
+// begin gives the stop stopLimit from now.
+func (w *stopWatch) begin() { w.timer = time.AfterFunc(stopLimit, w.abandon) }
+
+// cancel undoes begin, if that was called.
+func (w *stopWatch) cancel() {
+	if w.timer != nil {
+		w.timer.Stop()
+	}
+}
+
+// abandonStop ends the process. That is as safe as a crash.
+func abandonStop() {
+	time.AfterFunc(time.Second, func() { os.Exit(1) }) // the log may be what hangs
+	fmt.Fprintf(os.Stderr, "error: the node was still busy %s after it began to stop, and ends now: the next start recovers as after a crash\n", stopLimit)
+	os.Exit(1)
+}
