@@ -95,7 +95,7 @@ var mutations = []mutation{
 	{"raft: a snapshot is synced in pieces", "raftfsm/snapshots.go", `s.written == syncEvery && err == nil`, `false`, "raftfsm", "TestSnapshotsAreSyncedInPieces"},
 
 	{"odd-voters: the log stays for members that lag", "raftfsm/progress.go", `time.Since(m.heard) < keptFor || time.Since(p.since) < keptFor`, `false`, "raftfsm", "TestTheLogIsKeptForLiveMembers"},
-	{"odd-voters: up to a bound", "raftfsm/watch.go", `max(w.needed(hi+1), min(w.size.begin(), hi+1)) - 1`, `w.needed(hi+1) - 1`, "raftfsm", "TestHowMuchLogIsKept"},
+	{"odd-voters: up to a bound", "raftfsm/watch.go", `max(w.needed(keep), min(w.size.begin(), keep)) - 1`, `w.needed(keep) - 1`, "raftfsm", "TestHowMuchLogIsKept"},
 	{"odd-voters: each snapshot is counted", "raftfsm/progress.go", `m.snapshots++`, ``, "raftfsm", "TestTheLogIsKeptForLiveMembers"},
 
 	{"feature-levels: a level that a build does not know is not applied", "meta/command_cluster.go", `	if err := checkLevel(c.Level); err != nil {
