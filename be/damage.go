@@ -15,7 +15,7 @@ import (
 
 // StartsAgain reports whether an incarnation that failed is followed by another in the same process.
 func StartsAgain(err error) bool {
-	return errors.Is(err, ErrOutdated) || errors.Is(err, storage.ErrDamaged)
+	return errors.Is(err, ErrOutdated) || errors.Is(err, storage.ErrDamaged) || errors.Is(err, storage.ErrRoom)
 }
 
 // reportLoss tells the frontends what a repair of the storage has cost, before anything is served.

@@ -27,22 +27,42 @@ func (l *lines) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func TestADroppedPartitionGoesToTheTrashOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		log := &lines{text: "a dropped partition was moved to the trash"}
-		l := startLogged(t, slog.New(slog.NewTextHandler(log, nil)))
-		if _, err := l.n.Writer.Normal(t.Context(), normalLoad(l.f, "mine", 1, 1, io.EOF)); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := l.f.Propose(t.Context(), &meta.DropTable{DB: "d", Name: "t", Force: true}); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(4 * dropEvery)
-		l.end()
-		if log.n != 1 {
-			t.Errorf("logged %d times, want once", log.n)
-		}
-	})
+func (l *lines) count() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.n
+}
+
+// TestADroppedPartitionGoesOnce: only a backend that has seen it in the catalog skips the trash.
+func TestADroppedPartitionGoesOnce(t *testing.T) {
+	for text, away := range map[string]bool{"a dropped partition was erased": false, "a dropped partition was moved to the trash": true} {
+		synctest.Test(t, func(t *testing.T) {
+			log := &lines{text: text}
+			l := startLogged(t, slog.New(slog.NewTextHandler(log, nil)))
+			if _, err := l.n.Writer.Normal(t.Context(), normalLoad(l.f, "mine", 1, 1, io.EOF)); err != nil {
+				t.Fatal(err)
+			}
+			if away {
+				if err := l.n.Stop(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if _, err := l.f.Propose(t.Context(), &meta.DropTable{DB: "d", Name: "t", Force: true}); err != nil {
+				t.Fatal(err)
+			}
+			if away {
+				l.port = secondPort
+				l.start()
+			}
+			time.Sleep(3 * dropEvery)
+			soon := log.count()
+			time.Sleep(2 * askEvery)
+			l.end()
+			if soon != 1 || log.count() != 1 {
+				t.Errorf("%q was logged %d times soon and %d in all, want once", text, soon, log.count())
+			}
+		})
+	}
 }
 
 func TestADroppedReplicaMakesWayForItsSuccessor(t *testing.T) {

@@ -2,6 +2,7 @@ package be
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -44,6 +45,11 @@ func (n *Node) findFailures() func(context.Context) error {
 			if count[f.Kind]++; count[f.Kind] <= maxFailures {
 				f.Reason, f.Path = peer.Clip(f.Reason), strings.ToValidUTF8(f.Path, "?")
 				list = append(list, f)
+			}
+		}
+		for _, d := range n.Engine.Disks() {
+			if d.Shortage != storage.NoShortage {
+				add(&fepb.Failure{Kind: fepb.Failure_DISK_FULL, Path: d.Path, Reason: fmt.Sprintf("it has %d MB free, and %d MB must stay free", d.Avail>>20, d.Floor>>20)})
 			}
 		}
 		erased := n.orphans.erased()

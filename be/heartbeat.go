@@ -22,8 +22,7 @@ func (n *Node) startPeriodicTasks() {
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", func(ctx context.Context) error { return n.beat(ctx, reported, reports) })
 	n.every(n.cfg.Heartbeat, "cannot list quarantined WAL files", n.findFailures())
 	n.every(resolveEvery, "still waiting for the outcome of transactions", n.resolvePending())
-	dropped := map[int64]bool{}
-	n.every(dropEvery, "cannot remove dropped partitions", func(ctx context.Context) error { return n.dropGone(ctx, dropped) })
+	n.every(dropEvery, "cannot remove dropped partitions", newDropper(n).run)
 	n.every(removeEvery, "cannot remove dropped replicas", n.removeGone)
 	n.every(rebuildEvery, "a tablet without another replica stays out of service", n.rebuildIndexes())
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
@@ -76,6 +75,9 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 		n.orphans.forgotten.Store(&reply.Forgotten)
 		n.catchUp.to.CompareAndSwap(nil, &reply.Visible)
 		n.cfg.Leader.Learn(reply.Frontends...)
+		if n.roomReturns.Swap(reply.RoomReturns) != reply.RoomReturns {
+			n.Groups.Retry()
+		}
 		for p, v := range r.Durable {
 			// Only reported partitions get their visible version, without which nothing is merged.
 			if visible, exists := reply.Visible[p]; !exists || visible >= v {
@@ -111,18 +113,19 @@ func (n *Node) reportStopping(ctx context.Context) {
 // it is. It also adds the Flight port.
 func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
 	r.Flight = n.flightPort()
-	for _, root := range n.Engine.Roots() {
-		u, err := n.cfg.FS.GetDiskUsage(root.Path)
-		if root.Err != nil {
+	var trash int64
+	for _, d := range n.Engine.Disks() {
+		if !d.InService {
 			r.FailedRoots++
+			continue
 		}
-		if root.Err != nil || err != nil {
-			continue // a root that is out of service has nothing to offer
-		}
-		r.AvailBytes += int64(u.AvailBytes)
-		r.TotalBytes += int64(u.TotalBytes)
-		r.DataBytes += int64(u.UsedBytes)
+		r.AvailBytes += int64(d.Avail)
+		r.TotalBytes += int64(d.Total)
+		r.DataBytes += int64(d.Total - min(d.Avail, d.Total))
+		r.Shortage += int32(d.Shortage)
+		trash += d.Trash
 	}
+	r.TrashBytes = &trash
 	n.eachReplica(func(*meta.Partition, *meta.Tablet, meta.Replica) { r.Tablets++ })
 }
 
@@ -167,46 +170,6 @@ func (n *Node) resolve(ctx context.Context, ids []int64) error {
 	return nil
 }
 
-// dropEvery is how often partitions of dropped tables are looked for.
-const dropEvery = 10 * time.Minute
-
-// dropGone removes partitions whose drop is in the log for good; what they held
-// stays in the trash for a while. It passes over those that are done: the engine
-// remembers them.
-func (n *Node) dropGone(ctx context.Context, done map[int64]bool) error {
-	r := &fepb.GonePartitionsRequest{}
-	for _, p := range n.Engine.Partitions() {
-		if !done[p.PartitionID] {
-			r.PartitionIds = append(r.PartitionIds, p.PartitionID)
-		}
-	}
-	tables := n.Groups.Stats()
-	for id := range tables {
-		r.TableIds = append(r.TableIds, id)
-	}
-	if len(r.PartitionIds) == 0 && len(r.TableIds) == 0 {
-		return nil
-	}
-	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.GonePartitions, r)
-	if err != nil {
-		return err
-	}
-	for _, id := range reply.PartitionIds {
-		if err := n.Engine.DropPartition(ctx, id); err != nil {
-			return err
-		}
-		done[id] = true
-		n.log.Info("a dropped partition was moved to the trash", "partition_id", id)
-	}
-	for _, id := range reply.TableIds {
-		if t := tables[id]; t.Groups == 0 {
-			n.Groups.Forget(id)
-			n.WALs.RemoveTable(t.DBID, id)
-		}
-	}
-	return nil
-}
-
 // adoptEvery is how soon a backend takes back what was salvaged of a damaged WAL.
 const adoptEvery = 5 * time.Second
 
@@ -231,10 +194,6 @@ func retryWALs(ctx context.Context, c *catalog.Catalog, replay func()) {
 // sweepWALs removes WAL files that were quarantined long ago and whose rows are
 // in their tables, or whose tables are gone.
 func (n *Node) sweepWALs(ctx context.Context) error {
-	expire := n.cfg.Storage.TrashExpire
-	if expire <= 0 {
-		expire = 72 * time.Hour
-	}
-	_, err := n.WALs.Sweep(ctx, time.Now().Add(-expire))
+	_, err := n.WALs.Sweep(ctx, time.Now().Add(-n.Engine.TrashExpire()))
 	return err
 }

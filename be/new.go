@@ -1,6 +1,7 @@
 package be
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -118,7 +119,7 @@ func config(c *conf.BE, mem memory, roots, wals []string) Config {
 		Storage: storage.Options{
 			InlineLimitBytes: c.InlineLimit.Get(), FlushRowsets: c.FlushRowsets.Int(), FlushBytes: c.FlushBytes.Get(),
 			CompactMinFiles: c.CompactFiles.Int(), CompactMaxBytes: c.CompactBytes.Get(), MaxVersions: c.MaxVersions.Int(),
-			MinFreeBytes: c.FloodLeft.Get(), FullPercent: c.FloodPercent.Int(), BallastBytes: c.Ballast.Get(), TrashExpire: c.TrashSeconds.Seconds(),
+			MinFreeBytes: c.FloodLeft.Get(), FullPercent: c.FloodPercent.Int(), BallastBytes: c.Ballast.Get(), TrashExpire: cmp.Or(c.TrashSeconds.Seconds(), -1),
 			CacheBytes: mem.cache, MaxPublishes: mem.publishes(),
 		},
 		Duck: duck.Options{
@@ -133,7 +134,10 @@ func config(c *conf.BE, mem memory, roots, wals []string) Config {
 		NewHTTP: func(n *Node) http.Handler {
 			return n.Handler(behttp.Options{
 				Forward: c.Forward.Get, ErrorLogBytes: c.ErrorLogBytes.Get, Profiles: profiles.Handler(c.Profiles.Get()),
-				Settings: settings{c, func() { n.Groups.SetLimits(mem.queue(), walLimit(c)) }},
+				Settings: settings{c, func() {
+					n.Groups.SetLimits(mem.queue(), walLimit(c))
+					n.Engine.SetTrashExpire(c.TrashSeconds.Seconds())
+				}},
 			})
 		},
 	}

@@ -135,6 +135,8 @@ type Node struct {
 	level uint32
 	// counted is the boot epoch that the directories have advanced to.
 	counted atomic.Uint64
+	// roomReturns is fepb.HeartbeatReply.RoomReturns of the last heartbeat.
+	roomReturns atomic.Uint64
 	// failures are what findFailures last found.
 	failures atomic.Pointer[[]*fepb.Failure]
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
@@ -181,7 +183,7 @@ func newNode(cfg Config) *Node {
 	if cfg.WaitGroups == nil {
 		cfg.WaitGroups = func() bool { return false }
 	}
-	n := &Node{cfg: cfg, log: cfg.Logger, Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
+	n := &Node{cfg: cfg, log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
 	n.orphans.n = n
 	n.Expressions = exec.NewExpressions(n.openLoadEngine)

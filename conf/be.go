@@ -44,7 +44,7 @@ type BE struct {
 	CompactFiles Int  `key:"compaction_min_files" default:"8" range:"2..64" doc:"number of neighbouring files of similar size in a tablet that starts a compaction"`
 	CompactBytes Int  `key:"compaction_max_bytes" default:"0" range:"0..1099511627776" doc:"largest output of a compaction, in bytes of rows; files larger than half of it are not compacted again. 0 is 256 MiB for UNIQUE and AGGREGATE tables, and up to 64 GiB for DUPLICATE tables, by their columns and flush_memory_limit"`
 	MaxVersions  Int  `key:"max_tablet_version_num" default:"2000" range:"10..1000000" doc:"rowsets of a tablet above which loads into it are refused"`
-	TrashSeconds Int  `key:"trash_file_expire_time_sec" default:"86400" range:"0..2147483647" doc:"how long deleted files stay in the trash directory, in seconds"`
+	TrashSeconds Int  `key:"trash_file_expire_time_sec" default:"86400" range:"0..2147483647" mutable:"true" doc:"how long files stay in the trash directory of a disk that has room, in seconds"`
 	FloodLeft    Int  `key:"storage_flood_stage_left_capacity_bytes" default:"1073741824" range:"0..1099511627776" doc:"free space of a disk at which loads are refused, in bytes"`
 	Ballast      Int  `key:"storage_ballast_bytes" default:"0" range:"-1..1099511627776" doc:"emergency reserve on each disk (file BALLAST), in bytes; 0 chooses 64 MiB to 1 GiB, at most a hundredth of the disk; -1 turns it off"`
 	FloodPercent Int  `key:"storage_flood_stage_usage_percent" default:"90" range:"1..100" doc:"disk usage, in percent, above which a disk gets no new tablets while another one of the backend has room"`

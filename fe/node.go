@@ -269,7 +269,7 @@ func (n *Node) wire(members *member.Members) {
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
-		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, Checks: checks{n},
+		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
@@ -323,7 +323,7 @@ func (n *Node) newestBeats() map[int64]cluster.Beat {
 		return out
 	}
 	for id, b := range n.rpc.Beats() {
-		out[id] = cluster.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalBytes, Findings: b.Findings, FlightPort: int(b.Flight.GetPort())}
+		out[id] = cluster.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalBytes, TrashBytes: b.TrashBytes, Findings: b.Findings, FlightPort: int(b.Flight.GetPort())}
 	}
 	return out
 }

@@ -40,6 +40,14 @@ func (n *Node) watchSpace() {
 	}
 }
 
+// LowOnSpace is the error with which proposals are refused for lack of space, nil while they are not.
+func (n *Node) LowOnSpace() error {
+	if low := n.lowOn.Load(); low != nil {
+		return *low
+	}
+	return nil
+}
+
 func (n *Node) checkSpace() {
 	free, total, err := n.cfg.diskUsage(n.cfg.Dir)
 	if err != nil {

@@ -1,17 +1,13 @@
 package storage
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"dorisgo/internal/retry"
 )
 
 // A root keeps a ballast file: space that no one uses. The floor of free space
@@ -27,8 +23,6 @@ const (
 	// a few memtables and their log, a compaction of Pebble's as much as Pebble has.
 	ballastMin = int64(64 << 20)
 	ballastMax = int64(1 << 30)
-	// spaceEvery is how often the free space of roots is looked at.
-	spaceEvery = time.Second
 )
 
 // ballast is a root's.
@@ -99,6 +93,9 @@ func (e *Engine) keepBallast(r *root) {
 		return
 	}
 	free, held := int64(min(usage.AvailBytes, 1<<62)), b.held.Load()
+	if free < e.lowWater(r) && e.makeRoom(r, e.floor(r)) {
+		return // the trash goes before the ballast
+	}
 	want := max(b.want.Load(), e.sizeBallast(r, usage.TotalBytes))
 	b.want.Store(want)
 	switch {
@@ -210,47 +207,4 @@ func (r *root) ballastSize() (int64, error) {
 		return 0, nil //nolint:nilerr // a file that was not finished
 	}
 	return size, nil
-}
-
-// runSpace maintains the ballast files.
-func (e *Engine) runSpace(ctx context.Context) error {
-	for live := true; live; live = retry.Sleep(ctx, spaceEvery) {
-		for _, r := range e.roots {
-			e.keepBallast(r)
-		}
-	}
-	return nil
-}
-
-// DiskInfo describes the disk of a storage root.
-type DiskInfo struct {
-	Path      string
-	InService bool
-	// Total and Avail are the file system's bytes, 0 if it cannot tell.
-	Total, Avail uint64
-	// Ballast is the size of the ballast file, 0 while there is none; BallastDrops
-	// counts how often it was given up, Refused the writes that were refused for
-	// lack of space, both since the start.
-	Ballast, BallastDrops, Refused int64
-}
-
-// MinFreeBytes is the free space of a disk below which loads are refused, negative for none.
-func (e *Engine) MinFreeBytes() int64 { return e.opts.MinFreeBytes }
-
-// Disks describes the disks of the storage roots, in the order of Options.
-func (e *Engine) Disks() []DiskInfo {
-	out := make([]DiskInfo, len(e.roots))
-	for i, r := range e.roots {
-		out[i] = DiskInfo{
-			Path: r.path, InService: r.err() == nil,
-			Ballast: r.ballast.held.Load(), BallastDrops: r.ballast.drops.Load(), Refused: r.ballast.refused.Load(),
-		}
-		if !out[i].InService {
-			continue
-		}
-		if u, err := r.fs.GetDiskUsage(r.path); err == nil {
-			out[i].Total, out[i].Avail = u.TotalBytes, u.AvailBytes
-		}
-	}
-	return out
 }

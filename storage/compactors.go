@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -63,8 +64,12 @@ func (e *Engine) runCompact(ctx context.Context, c compactor) error {
 		switch {
 		case err != nil && ctx.Err() == nil:
 			e.opts.Logger.Warn("compaction failed, will retry later", "tablet_id", id, "err", err)
-			failed[id] = time.Now().Add(compactRetry)
-			time.AfterFunc(compactRetry, func() { c.due.want(id) })
+			pause := compactRetry
+			if errors.Is(err, errRefused) {
+				pause = flushRetry // it has cost nothing
+			}
+			failed[id] = time.Now().Add(pause)
+			time.AfterFunc(pause, func() { c.due.want(id) })
 		case did:
 			e.compact.want(id) // what came out may be part of the next run
 		}

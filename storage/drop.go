@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -22,17 +23,59 @@ func (e *Engine) DropTablets(ctx context.Context, tabletIDs []int64) error {
 
 // DropPartition drops a partition: its tablets and its publish entries.
 func (e *Engine) DropPartition(ctx context.Context, partitionID int64) error {
-	if err := e.markPartition(partitionID); err != nil {
-		return err
+	return e.DropPartitions(ctx, map[int64]Disposal{partitionID: ToTrash})
+}
+
+// Disposal says what becomes of the rows of a dropped partition.
+type Disposal bool
+
+// Erase frees their space as soon as no snapshot holds them. After a crash they go to the trash all the same.
+const ToTrash, Erase Disposal = false, true
+
+// DropPartitions is DropPartition for several. A full disk has no room to record that: it
+// gives up their files, which may make some, and the call fails and must be repeated.
+func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Disposal) error {
+	var errs []error
+	for _, t := range e.tabletsSorted() {
+		if _, meant := partitions[t.partitionID]; meant && t.root.full() {
+			errs = append(errs, t.removeFiles())
+		}
+	}
+	if r := e.fullRoot(); r != nil && (len(errs) > 0 || e.writesWait()) {
+		return errors.Join(append(errs, r.errFull())...)
+	}
+	for _, id := range slices.Sorted(maps.Keys(partitions)) {
+		if err := e.markPartition(id); err != nil {
+			return err
+		}
 	}
 	var ids []int64
 	for _, t := range e.tabletsSorted() {
-		if t.partitionID == partitionID {
+		if how, meant := partitions[t.partitionID]; meant {
+			t.erased.Store(how == Erase)
 			ids = append(ids, t.id)
 		}
 	}
-	e.forgetLost(func(_ int64, l lostTablet) bool { return l.partitionID == partitionID })
+	e.forgetLost(func(_ int64, l lostTablet) bool {
+		_, meant := partitions[l.partitionID]
+		return meant
+	})
 	return e.DropTablets(ctx, ids)
+}
+
+// LivePartitions are those that have a published version here and were not dropped.
+func (e *Engine) LivePartitions() (ids []int64) {
+	for _, p := range e.partitionsSorted() {
+		dropped := false
+		if e.lockUnlessStuck(p) {
+			dropped = p.dropped
+			p.mu.Unlock()
+		}
+		if !dropped && p.published.Load() > 1 {
+			ids = append(ids, p.id)
+		}
+	}
+	return ids
 }
 
 // Dropped reports whether a partition was dropped here, as long as that is remembered.
@@ -110,9 +153,13 @@ func (e *Engine) markDropped(tabletIDs []int64) error {
 		for _, t := range dropped {
 			t.mu.Lock()
 			t.droppedMs, t.recorded = now, true
+			for _, cancel := range t.merges {
+				cancel()
+			}
 			t.mu.Unlock()
 		}
 	}
+	e.trashDue.Store(true)
 	return nil
 }
 
@@ -144,7 +191,12 @@ func (e *Engine) dropPendingOf(txnID int64) error {
 
 // deleteTablet puts into a batch that all keys of a tablet go, but for its pending rowsets.
 func deleteTablet(b *pebble.Batch, id int64) error {
-	errs := []error{b.Delete(key(keyTablet, id), nil)}
+	return errors.Join(b.Delete(key(keyTablet, id), nil), deleteRows(b, id))
+}
+
+// deleteRows is deleteTablet, but leaves the tablet's own record.
+func deleteRows(b *pebble.Batch, id int64) error {
+	var errs []error
 	for _, letter := range tabletLetters {
 		errs = append(errs, deleteRange(b, key(letter, id)))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
 	"dorisgo/storage/tablet"
 )
 
@@ -61,6 +62,11 @@ type Engine struct {
 	open     atomic.Bool
 	healthy  atomic.Int64
 	rootWake chan struct{}
+	// ending tells writes that wait for room to give up.
+	ending atomic.Bool
+	// trashExpire is a time.Duration; trashDue says that Trash has work.
+	trashExpire atomic.Int64
+	trashDue    atomic.Bool
 	// noted are the roots, by UUID, that others continued without before this start.
 	noted map[UUID]lostRecord
 }
@@ -104,6 +110,10 @@ type tabletState struct {
 	merges map[*tablet.Rowset]context.CancelFunc
 	// snapshots counts readers, who keep files from being moved.
 	snapshots int
+	// erased says of a dropped tablet that it skips the trash, emptied that only its record is left.
+	// flushMu guards emptied.
+	erased  atomic.Bool
+	emptied bool
 }
 
 // RootInfo describes a storage root.
@@ -120,12 +130,26 @@ type RootInfo struct {
 }
 
 // Open opens the storage roots, formats those that are empty directories, and
-// finds what they hold. It repairs a Pebble that is damaged. On an error nothing stays open.
-func Open(ctx context.Context, opts Options) (e *Engine, err error) {
-	opts, err = opts.withDefaults()
+// finds what they hold. It repairs a Pebble that is damaged. If it cannot do without a write to a
+// full disk, it waits for room. On an error nothing stays open.
+func Open(ctx context.Context, opts Options) (*Engine, error) {
+	opts, err := opts.withDefaults()
 	if err != nil {
 		return nil, err
 	}
+	for {
+		e, err := openMending(ctx, opts)
+		if !noSpace(err) {
+			return e, err
+		}
+		opts.Logger.Error("the start waits for free disk space", "err", err)
+		if !retry.Sleep(ctx, flushRetry) {
+			return nil, err
+		}
+	}
+}
+
+func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 	// Damage that one try meets is mended or noted for the next.
 	for range 2*len(opts.Roots) + 1 {
 		if e, err = openOnce(ctx, opts); !errors.Is(err, ErrDamaged) && !pebble.IsCorruptionError(err) {
@@ -152,6 +176,8 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 			e = nil
 		}
 	}()
+	defer e.endWith(ctx)()
+	e.SetTrashExpire(opts.TrashExpire)
 	e.healthy.Store(int64(len(opts.Roots)))
 	for i, ro := range opts.Roots {
 		r, err := e.openRoot(ctx, i, ro.Path)
@@ -186,6 +212,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 // Close makes publishes durable and closes the roots. Nothing may be running,
 // and all Snapshots must be closed.
 func (e *Engine) Close() error {
+	e.ending.Store(true)
 	e.stopPlain()
 	var errs []error
 	for _, r := range e.roots {
@@ -236,7 +263,9 @@ func (r *root) setBootEpoch(epoch uint64) error {
 	}
 	id := r.id
 	id.bootEpoch = epoch
-	if err := writeIdentity(r.last, r.path, id); err != nil {
+	if err := writeIdentity(r.fs, r.path, id); noSpace(err) {
+		return err
+	} else if err != nil {
 		return r.fail(err.Error())
 	}
 	r.id = id

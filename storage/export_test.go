@@ -118,5 +118,12 @@ func (e *Engine) DurableVersion(partitionID int64) int64 {
 	if p == nil {
 		return 1
 	}
-	return p.durableVersion()
+	return e.durableVersion(p)
+}
+
+// HasInlineRows reports whether the first root's Pebble has rows of any tablet.
+func HasInlineRows(e *Engine) bool {
+	it, _ := e.roots[0].db.NewIter(nil)
+	defer it.Close()
+	return it.SeekGE(key(keyData)) && it.Key()[0] == keyData
 }

@@ -146,7 +146,7 @@ func (e *Engine) Sweep(context.Context) error {
 	e.sweepPlain()
 	var errs []error
 	for _, t := range e.tabletsSorted() {
-		if t.root.err() == nil {
+		if t.root.err() == nil && !t.root.full() {
 			errs = append(errs, e.sweepTablet(t, cutoff), t.sweepMarks(), e.sweepIndex(t))
 		}
 	}

@@ -100,7 +100,7 @@ func readIdentity(fsys vfs.FS, dir string) (identity, error) {
 }
 
 func writeIdentity(fsys vfs.FS, dir string, id identity) error {
-	return fsutil.WriteFile(fsys, fsys.PathJoin(dir, identityFile), id.encode())
+	return fsutil.WriteSector(fsys, fsys.PathJoin(dir, identityFile), fsys.PathJoin(dir, identityTmp), id.encode())
 }
 
 func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }

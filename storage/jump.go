@@ -22,6 +22,9 @@ func (e *Engine) Jump(ctx context.Context, partitionID, base int64, replicas []T
 		return nil, err
 	}
 	part := e.partition(partitionID)
+	if err := e.checkWritable(part); err != nil {
+		return nil, err
+	}
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {

@@ -134,6 +134,9 @@ func (e *Engine) findTablets(rowsets []PendingRowset) error {
 }
 
 func (e *Engine) findIn(p *partition, replicas []TabletReplica) error {
+	if err := e.checkWritable(p); err != nil {
+		return err
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.dropped {

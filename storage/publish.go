@@ -61,6 +61,9 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 		}
 	}
 	part := e.partition(p.PartitionID)
+	if err := e.checkWritable(part); err != nil {
+		return nil, err
+	}
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	u, pool, err := e.decideInPool(ctx, e.uniqueRowsets(part, &p), &p)

@@ -222,7 +222,7 @@ func (rec *recovery) owner(k, v []byte) error {
 // dropReplaced removes what was replaced before the start: no one reads it any
 // more, and the decision is durable.
 func (rec *recovery) dropReplaced() error {
-	if len(rec.replaced) == 0 {
+	if len(rec.replaced) == 0 || rec.r.readOnly {
 		return nil
 	}
 	b := rec.r.db.NewBatch()
@@ -256,7 +256,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 	}
 	for _, t := range e.tabletsSorted() {
 		if t.isDropped() && e.beingRemoved(t) {
-			if err := e.RemoveReplica(ctx, t.id, t.replica); err != nil {
+			if err := e.RemoveReplica(ctx, t.id, t.replica); err != nil && !t.root.readOnly {
 				return err
 			}
 			continue
@@ -267,7 +267,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.id, err)
 		}
-		if err := e.fillTablet(t); err != nil {
+		if err := e.fillTablet(t); err != nil && !t.root.readOnly {
 			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.id, err)
 		}
 		t.mu.Lock()

@@ -37,6 +37,7 @@ func (rec *recovery) files() error {
 			r.log.Error("rowset file is missing", "root", r.path, "tablet_id", id, "file", name)
 		}
 	}
+	r.freeTrash(func(trashEntry) bool { return false }) // to measure it
 	return rec.holes()
 }
 
@@ -60,7 +61,7 @@ func (rec *recovery) holes() error {
 				"tablet_id", t.id, "rowset", rs.ID.String(), "version", rs.Start, "root", rec.r.path)
 		}
 	}
-	if b.Empty() {
+	if b.Empty() || rec.r.readOnly { // the next start finds them again
 		return nil
 	}
 	return rec.r.applySync(b)

@@ -37,6 +37,9 @@ func (e *Engine) RemoveReplica(ctx context.Context, tabletID, replicaID int64) e
 // markRemoved makes the decision durable; false if another replica is here, or
 // the tablet was dropped as a whole.
 func (e *Engine) markRemoved(t *tabletState, replicaID int64) (bool, error) {
+	if e.writesWait() {
+		return false, t.root.errFull() // the wait for dropMu would stop the publishes of all roots
+	}
 	e.dropMu.Lock()
 	defer e.dropMu.Unlock()
 	if t.isDropped() {

@@ -122,10 +122,14 @@ func (e *Engine) openStored(r *root) (err error) {
 	}
 	err = e.repairLogs(r, desc.ManifestFilename)
 	if err == nil && r.damage == nil {
-		// Pebble refuses to open if a table is missing or has another size.
-		if err = e.openPebble(r, false); err == nil || r.err() != nil {
+		if err := e.chooseReadOnly(r); err != nil {
 			return err
 		}
+		// Pebble refuses to open if a table is missing or has another size.
+		if err = e.openPebble(r, false); err == nil || r.err() != nil || noSpace(err) {
+			return err
+		}
+		r.readOnly = false
 		r.log.Warn("the key-value store does not open: checking its files", "root", r.path, "err", err)
 		err = nil
 	}

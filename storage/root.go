@@ -23,7 +23,7 @@ type root struct {
 	index int
 	path  string
 	fs    vfs.FS
-	// last is fs for what must not fail for lack of space: it takes the ballast.
+	// last is fs for what must not fail for lack of space: it takes the ballast, and then waits.
 	last vfs.FS
 	log  *slog.Logger
 	// failed is told once that the root went out of service.
@@ -47,6 +47,15 @@ type root struct {
 
 	failure atomic.Pointer[error]
 	ballast ballast
+	trash   trashDirectory
+	// readOnly says that the disk lacked the openBytes that it takes to open Pebble for writes.
+	// Neither changes after Open.
+	readOnly  bool
+	openBytes int64
+	// waiting counts the writes that wait for room.
+	waiting atomic.Int64
+	// refusal is the last write of new rows that was refused for lack of space, nil before.
+	refusal atomic.Pointer[refusal]
 	// abandoned says that the engine continues without the root.
 	abandoned atomic.Bool
 
@@ -116,6 +125,9 @@ func (r *root) setSync(k, v []byte) error {
 func (r *root) commit(b *pebble.Batch, o *pebble.WriteOptions) error {
 	if err := r.err(); err != nil {
 		return err
+	}
+	if r.readOnly {
+		return r.errFull()
 	}
 	if err := r.db.Apply(b, o); err != nil {
 		return r.fail(err.Error())

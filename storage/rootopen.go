@@ -8,7 +8,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/uuid"
 
 	"dorisgo/doriserr"
@@ -41,7 +40,7 @@ func (e *Engine) openRoot(ctx context.Context, index int, path string) (r *root,
 		cols: map[rowset.ColumnsID][]value.Column{}, dirs: map[int64]struct{}{},
 	}
 	r.dur.wake = make(chan struct{}, 1)
-	r.last = vfs.OnDiskFull(r.fs, func() { r.dropBallast("a write found no space") })
+	r.last = waitingFS{r.fs, func(retry func() bool) { e.awaitRoom(r, retry) }}
 	r.options = e.pebbleOptions(r)
 	defer func() {
 		if err != nil {
@@ -155,7 +154,7 @@ func (e *Engine) pebbleOptions(r *root) *pebble.Options {
 
 func (e *Engine) openPebble(r *root, create bool) error {
 	o := r.options.Clone()
-	o.ErrorIfNotExists, o.ErrorIfExists = !create, create
+	o.ErrorIfNotExists, o.ErrorIfExists, o.ReadOnly = !create, create, r.readOnly
 	db, err := pebble.Open(r.metaDir(), o)
 	if err != nil {
 		return fmt.Errorf("cannot open its Pebble: %w", err)

@@ -19,9 +19,11 @@ import (
 // A flush or compaction that fails is logged and tried again.
 // A root that goes out of service is abandoned while there is
 // another one (see abandonRoot); Run ends with an error when none is left, and with ErrDamaged
-// when the engine must be opened again.
+// or ErrRoom when the engine must be opened again.
 func (e *Engine) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
+	e.ending.Store(false)
+	defer e.endWith(ctx)()
 	g.Go(func() error { return e.runRoots(ctx) })
 	g.Go(func() error { return e.runSpace(ctx) })
 	for _, r := range e.roots {
@@ -33,6 +35,7 @@ func (e *Engine) Run(ctx context.Context) error {
 		g.Go(func() error { return e.runCompact(ctx, c) })
 	}
 	g.Go(func() error { return e.runSweep(ctx) })
+	g.Go(func() error { return e.runTrash(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })
 	return g.Wait()
 }
@@ -87,7 +90,10 @@ const sweepInterval = 30 * time.Second
 
 func (e *Engine) runSweep(ctx context.Context) error {
 	for retry.Sleep(ctx, sweepInterval) {
-		err := errors.Join(e.Sweep(ctx), e.Trash(ctx), e.TrimEntries())
+		if e.writesWait() {
+			continue
+		}
+		err := errors.Join(e.Sweep(ctx), e.TrimEntries())
 		e.wantAged()
 		e.wantCleaning()
 		if err != nil && ctx.Err() == nil {
@@ -121,7 +127,7 @@ func (e *Engine) TrimEntries() error {
 		p.mu.Lock()
 		durable := p.durableLocked() // of all homes: what is above it comes again
 		for _, h := range p.homes {
-			if h != nil && !p.dropped && h.root.err() == nil && h.through-h.floor > 2*e.opts.KeepEntries {
+			if h != nil && !p.dropped && h.root.err() == nil && !h.root.full() && h.through-h.floor > 2*e.opts.KeepEntries {
 				errs = append(errs, h.trim(p.id, min(h.through-e.opts.KeepEntries, durable)))
 			}
 		}

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -46,16 +47,48 @@ func (e *Engine) room(r *root) (free uint64, roomy bool) {
 	return usage.AvailBytes, usage.AvailBytes >= floor && !full
 }
 
+// free is the free space of a root's disk in bytes, if that can tell.
+func (r *root) free() (bytes int64, known bool) {
+	usage, err := r.fs.GetDiskUsage(r.path)
+	return int64(min(usage.AvailBytes, 1<<62)), err == nil
+}
+
+// floor is the space that new rows must leave free. What a ballast left behind is not for them.
+func (e *Engine) floor(r *root) int64 { return e.opts.MinFreeBytes + r.ballast.owed() }
+
+// short reports whether a root should give up its trash: it gets no new tablets, or will soon refuse loads.
+func (e *Engine) short(r *root) bool {
+	free, known := r.free()
+	_, roomy := e.room(r)
+	return known && (!roomy || free < e.floor(r)+e.opts.MinFreeBytes)
+}
+
+// errRefused is a write that was not begun for lack of space.
+var errRefused = fmt.Errorf("refused: %w", syscall.ENOSPC)
+
+// spaceError is errRefused with a text for the client.
+type spaceError struct{ error }
+
+// Unwrap gives both the kind and errRefused.
+func (e spaceError) Unwrap() []error { return []error{e.error, errRefused} }
+
+func errNoSpace(format string, args ...any) error {
+	return spaceError{doriserr.New(doriserr.ExceededLimit, format, args...)}
+}
+
 // checkSpace refuses to add bytes to a root if that would take its free space
-// below the floor. reserve allows three quarters of what lies below: commits of
+// below the floor even without its trash. reserve allows three quarters of what lies below: commits of
 // acknowledged rows, which free more than they take.
 func (e *Engine) checkSpace(r *root, bytes int64, reserve bool) error {
 	if e.opts.MinFreeBytes < 0 {
 		return nil
 	}
+	if r.full() {
+		r.ballast.refused.Add(1)
+		return r.errFull()
+	}
 	for {
-		// The space that a ballast left behind is not for new rows.
-		floor := e.opts.MinFreeBytes + r.ballast.owed()
+		floor := e.floor(r)
 		if reserve {
 			floor = e.opts.MinFreeBytes / 4
 		}
@@ -69,12 +102,18 @@ func (e *Engine) checkSpace(r *root, bytes int64, reserve bool) error {
 		if usage.AvailBytes >= uint64(floor)+uint64(bytes) {
 			return nil
 		}
+		if e.makeRoom(r, floor+bytes) {
+			continue
+		}
 		if reserve && r.ballast.held.Load() > 0 {
 			r.dropBallast(fmt.Sprintf("only %d MB are free; replays and compactions need %d MB", usage.AvailBytes>>20, (floor+bytes)>>20))
 			continue
 		}
 		r.ballast.refused.Add(1)
-		return doriserr.New(doriserr.ExceededLimit,
+		if !reserve {
+			r.refusal.Store(&refusal{e.opts.Now(), bytes})
+		}
+		return errNoSpace(
 			"disk %s exceed capacity limit, path: %s: it has %d MB free, and %d MB must stay free; free disk space or add a storage root, then try again",
 			r.id.uuid, r.path, usage.AvailBytes>>20, floor>>20)
 	}

@@ -3,14 +3,15 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
+	"math"
+	"slices"
 	"strconv"
-	"strings"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"dorisgo/internal/fsutil"
+	"dorisgo/internal/retry"
 )
 
 // tabletOfDir reads the name of a tablet's directory.
@@ -19,56 +20,126 @@ func tabletOfDir(name string) (int64, bool) {
 	return id, err == nil && id > 0 && strconv.FormatInt(id, 10) == name
 }
 
-// toTrash moves dir/name into the root's trash, where it stays for TrashExpire:
-// nothing is removed because no record names it.
-func (e *Engine) toTrash(r *root, dir, name, why string) error {
-	trash := r.fs.PathJoin(r.path, dirTrash)
-	target := fmt.Sprintf("%d-%s-%s", e.opts.Now().UnixMilli(), why, name)
-	from := r.fs.PathJoin(dir, name)
-	if err := fsutil.Rename(r.fs, from, r.fs.PathJoin(trash, target)); err != nil {
-		return fmt.Errorf("cannot move %s to the trash: %w", from, err)
+// rememberDropped is the least time for which a dropped tablet is known as such. Once it is
+// forgotten, it looks like an empty one to a query that was planned before the drop.
+const rememberDropped = time.Hour
+
+// SetTrashExpire changes Options.TrashExpire; 0 is at once.
+func (e *Engine) SetTrashExpire(d time.Duration) {
+	e.trashExpire.Store(int64(max(d, 0)))
+	e.trashDue.Store(true)
+}
+
+// TrashExpire is how long files stay in the trash of a disk that has room.
+func (e *Engine) TrashExpire() time.Duration { return time.Duration(e.trashExpire.Load()) }
+
+// runTrash calls Trash soon after it has got work, and when a disk runs short.
+func (e *Engine) runTrash(ctx context.Context) error {
+	var last time.Time
+	for wasShort := false; retry.Sleep(ctx, spaceEvery); {
+		short := slices.ContainsFunc(e.roots, e.short)
+		if e.trashDue.Swap(false) || short && !wasShort || time.Since(last) >= sweepInterval {
+			last = time.Now()
+			if err := e.Trash(ctx); err != nil && ctx.Err() == nil {
+				e.opts.Logger.Warn("cannot remove dropped or expired files", "err", err)
+			}
+		}
+		wasShort = short
 	}
-	r.log.Warn("moved to the trash", "root", r.path, "path", from, "as", target)
 	return nil
 }
 
-// Trash moves the files of dropped tablets into the trash once no snapshot
-// holds them, and removes for good what has been there for TrashExpire.
-func (e *Engine) Trash(ctx context.Context) error {
-	cutoff := e.opts.Now().Add(-max(e.opts.TrashExpire, 0)).UnixMilli()
-	errs := []error{ctx.Err()}
+// Trash takes away the files of dropped tablets once no snapshot holds them, and removes for good
+// what has been in the trash for TrashExpire. A disk that is short of space gives up more.
+func (e *Engine) Trash(ctx context.Context) error { return e.trashOlder(ctx, e.TrashExpire()) }
+
+// EmptyTrash is Trash as if everything had expired.
+func (e *Engine) EmptyTrash(ctx context.Context) error { return e.trashOlder(ctx, 0) }
+
+func (e *Engine) trashOlder(ctx context.Context, age time.Duration) error {
+	now := e.opts.Now()
+	cutoff, forget := now.Add(-age).UnixMilli(), now.Add(-max(e.TrashExpire(), rememberDropped)).UnixMilli()
+	errs := []error{ctx.Err(), e.trashHeldFiles()}
+	for _, r := range e.roots {
+		if r.err() != nil {
+			continue
+		}
+		if !r.full() {
+			errs = append(errs, e.trashTablets(r, cutoff, forget))
+		}
+		errs = append(errs, r.pruneTrash(func(x trashEntry) bool { return x.sinceMs <= cutoff || e.mayGoEarly(x) && e.short(r) }))
+	}
+	if e.fullRoot() != nil {
+		e.trashDue.Store(true)
+		return errors.Join(errs...)
+	}
+	return errors.Join(append(errs, e.expirePartitions(forget))...)
+}
+
+// trashTablets looks after the dropped tablets of a root. Their rows in Pebble count as trash too.
+func (e *Engine) trashTablets(r *root, cutoffMs, forgetMs int64) error {
+	if e.short(r) {
+		cutoffMs = math.MaxInt64
+	}
+	var errs []error
+	var freed bool
 	for _, t := range e.tabletsSorted() {
-		if t.isDropped() && t.root.err() == nil {
-			errs = append(errs, e.trashTablet(t, cutoff))
+		if t.root == r && t.isDropped() {
+			did, err := e.trashTablet(t, cutoffMs, forgetMs)
+			freed, errs = freed || did, append(errs, err)
 		}
 	}
-	errs = append(errs, e.trashHeldFiles(), e.expirePartitions(cutoff))
-	for _, r := range e.roots {
-		if r.err() == nil {
-			errs = append(errs, e.expireTrash(r, cutoff))
-		}
+	if freed && !r.full() {
+		// Pebble frees nothing for a deletion that is still in its memtable.
+		_, err := r.db.AsyncFlush()
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
-func (e *Engine) trashTablet(t *tabletState, cutoffMs int64) error {
+// trashTablet reports whether it has deleted the tablet's rows in Pebble.
+func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, error) {
 	if !t.flushMu.TryLock() {
-		return nil // a flush is about to notice
+		e.trashDue.Store(true)
+		return false, nil // a flush is about to notice
 	}
 	defer t.flushMu.Unlock()
 	if e.tablet(t.id) != t {
-		return nil // it was removed, and may be here again in the same directory
+		return false, nil // it was removed, and may be here again in the same directory
 	}
 	t.mu.Lock()
 	held, droppedMs := t.snapshots > 0, t.droppedMs
 	t.mu.Unlock()
 	if held {
-		return nil
+		e.trashDue.Store(true)
+		return false, nil
 	}
-	if err := e.trashDir(t.root, t.id, "tablet"); err != nil || droppedMs > cutoffMs {
+	if t.emptied && droppedMs > forgetMs {
+		return false, nil
+	}
+	erased := t.erased.Load()
+	var err error
+	if erased {
+		err = t.removeFiles()
+	} else {
+		err = e.trashDir(t.root, t.id, "tablet")
+	}
+	switch {
+	case err != nil || !erased && droppedMs > cutoffMs:
+		return false, err
+	case droppedMs <= forgetMs:
+		return !t.emptied, e.erase(t)
+	}
+	err = t.root.write(func(b *pebble.Batch) error { return deleteRows(b, t.id) })
+	t.emptied = err == nil
+	return t.emptied, err
+}
+
+func (t *tabletState) removeFiles() error {
+	if err := t.root.fs.RemoveAll(t.root.tabletDir(t.id)); !isNotExist(err) {
 		return err
 	}
-	return e.erase(t)
+	return nil
 }
 
 // trashDir moves a tablet's directory to the trash, if it has one.
@@ -135,27 +206,6 @@ func (e *Engine) forgetRemoved(b *pebble.Batch, partitionID int64) error {
 				errs = append(errs, b.Delete(key(keyRemoved, tabletID, replicaID), nil))
 			}
 		}
-	}
-	return errors.Join(errs...)
-}
-
-// expireTrash removes entries whose names begin with a time at or before the
-// cutoff; others are left alone.
-func (e *Engine) expireTrash(r *root, cutoffMs int64) error {
-	trash := r.fs.PathJoin(r.path, dirTrash)
-	names, err := r.fs.List(trash)
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for _, name := range names {
-		since, _, _ := strings.Cut(name, "-")
-		ms, err := strconv.ParseInt(since, 10, 64)
-		if err != nil || ms > cutoffMs {
-			continue
-		}
-		r.log.Info("removed from the trash", "root", r.path, "name", name)
-		errs = append(errs, r.fs.RemoveAll(r.fs.PathJoin(trash, name)))
 	}
 	return errors.Join(errs...)
 }

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -123,6 +124,32 @@ type Backend struct {
 	HTTPPort    Port     `json:"http_port"`
 	Version     string   `json:"version"`
 	Problem     string   `json:"problem"`
+	// RecycleBin and Trash take disk space besides Data.
+	RecycleBin *Bytes `json:"recycle_bin_bytes" table:"-"`
+	Trash      *Bytes `json:"trash_bytes" table:"-"`
+}
+
+// contents says what takes the space of the disks, as far as that is known. The rest is the
+// backend's logs and reserve, and the files of other programs.
+func (b *Backend) contents() string {
+	var parts []string
+	var rest Bytes
+	complete := b.Total != nil && b.Free != nil
+	if complete {
+		rest = *b.Total - *b.Free
+	}
+	for _, p := range []struct {
+		size *Bytes
+		name string
+	}{{b.Data, "data"}, {b.RecycleBin, "recycle bin"}, {b.Trash, "trash"}} {
+		if complete = complete && p.size != nil; p.size != nil {
+			parts, rest = append(parts, fmt.Sprint(p.name, " ", *p.size)), rest-*p.size
+		}
+	}
+	if complete {
+		parts = append(parts, fmt.Sprint("other files ", max(rest, 0)))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // Backends lists the backends.
@@ -133,7 +160,11 @@ func Backends(ctx context.Context, c Runner) ([]Backend, error) {
 		b := Backend{
 			ID: r.number("BackendId"), Address: r.address("HeartbeatPort"), Alive: r.is("Alive"), Leaving: r.is("SystemDecommissioned"),
 			Replicas: r.number("TabletNum"), Data: r.size("DataUsedCapacity"), Free: r.size("AvailCapacity"), Total: r.size("TotalCapacity"),
-			HTTPPort: Port(r.number("HttpPort")), Version: build(r["Version"]), Problem: r["ErrMsg"],
+			HTTPPort: Port(r.number("HttpPort")), Version: build(r["Version"]), Problem: r["ErrMsg"], Trash: r.size("TrashUsedCapacity"),
+		}
+		var status struct{ RecycleBinBytes *Bytes }
+		if json.Unmarshal([]byte(r["Status"]), &status) == nil {
+			b.RecycleBin = status.RecycleBinBytes
 		}
 		if used, err := strconv.ParseFloat(strings.TrimSuffix(r["UsedPct"], " %"), 64); err == nil {
 			b.UsedPercent = &used

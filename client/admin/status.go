@@ -190,6 +190,10 @@ func (s *Status) WriteText(w io.Writer) error {
 		}
 		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", b.Address, up(b.Alive), disk, state)
 	}
+	fmt.Fprintln(t, "DISK SPACE")
+	for _, b := range s.Backends {
+		fmt.Fprintf(t, "  %s\t%s\n", b.Address, cmp.Or(b.contents(), "not known"))
+	}
 	if err := t.Flush(); err != nil {
 		return err
 	}

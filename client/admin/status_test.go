@@ -55,6 +55,20 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestWhatFillsADisk(t *testing.T) {
+	mb := func(n Bytes) *Bytes { return new(n << 20) }
+	for want, b := range map[string]Backend{
+		"data 5.0 MB, recycle bin 3.0 MB, trash 2.0 MB, other files 80.0 MB": {Total: mb(100), Free: mb(10), Data: mb(5), RecycleBin: mb(3), Trash: mb(2)},
+		"data 5.0 MB": {Total: mb(100), Free: mb(10), Data: mb(5)},
+		"not known":   {},
+	} {
+		var out strings.Builder
+		if err := (&Status{Backends: []Backend{b}}).WriteText(&out); err != nil || !strings.Contains(out.String(), want+"\nTABLETS") {
+			t.Errorf("%v, want %q in\n%s", err, want, &out)
+		}
+	}
+}
+
 // TestNoLeader: to start a frontend helps only if one is down.
 func TestNoLeader(t *testing.T) {
 	for up, want := range map[bool]string{true: "election", false: "dorisgo fe recover"} {

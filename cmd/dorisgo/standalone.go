@@ -18,7 +18,6 @@ import (
 	"dorisgo/internal/machine"
 	"dorisgo/internal/version"
 	"dorisgo/standalone"
-	"dorisgo/storage"
 )
 
 const defaultDataDir = "dorisgo-data"
@@ -70,7 +69,7 @@ unless advertise_host names another address.`,
 			// Programs name a directory, and read the line that begins with "ready".
 			f.greet = onTerminal(cmd.OutOrStdout()) || !cmd.Flags().Changed("data-dir")
 			err := runStandalone(cmd, &f)
-			for errors.Is(err, storage.ErrDamaged) && cmd.Context().Err() == nil {
+			for be.StartsAgain(err) && cmd.Context().Err() == nil {
 				err = runStandalone(cmd, &f)
 			}
 			return err
@@ -142,7 +141,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	if f.hints {
 		printHints(out, host, bc.UserFiles.Get(), s.Ports)
 	}
-	// A start after damage in the storage keeps the ports.
+	// A start in the same process keeps the ports.
 	f.opened, f.acceptLoss, f.hints, f.greet = &s.Ports, nil, false, false
 	err = s.Failed(ctx)
 	stopping.begin()
@@ -153,7 +152,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	}
 	stop, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	if errors.Is(err, storage.ErrDamaged) {
+	if be.StartsAgain(err) {
 		cancel() // open groups cannot be stored: the next start commits them from their WAL
 	}
 	if err = errors.Join(err, s.Stop(stop)); err == nil {

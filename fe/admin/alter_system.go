@@ -26,13 +26,7 @@ func (s *request) alterSystem(st *ddl.AlterSystem) (meta.Command, error) {
 		return s.alterFrontends(st.Action, host)
 	}
 	var be *meta.Backend
-	s.Catalog.View(func(state *meta.State) {
-		for _, b := range state.Backends() {
-			if cluster.HostPort(b.Host, b.HeartbeatPort) == host || strconv.FormatInt(b.ID, 10) == host {
-				be = b
-			}
-		}
-	})
+	s.Catalog.View(func(state *meta.State) { be = cluster.BackendNamed(state, host) })
 	switch st.Action {
 	case ddl.AddBackend:
 		if be != nil {

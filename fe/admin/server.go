@@ -23,6 +23,7 @@ type Changer interface {
 
 // Backends is what administration asks of backends.
 type Backends interface {
+	cluster.TrashKeepers
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
 }
 
@@ -76,6 +77,8 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.setProperties(ctx, st)
 	case *ddl.AlterTable:
 		return s.alterDefinition(ctx, st)
+	case *ddl.AdminCleanTrash:
+		return s.cleanTrash(ctx, st)
 	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.CancelBackup:
 		return s.backupStatement(ctx, st)
 	}

@@ -249,6 +249,11 @@ func (b *Backends) CheckTablet(ctx context.Context, be *meta.Backend, r *bepb.Ch
 	return call(ctx, b, be, bepb.BackendClient.CheckTablet, r)
 }
 
+// Trash asks a BE about its trash, or has it emptied.
+func (b *Backends) Trash(ctx context.Context, be *meta.Backend, r *bepb.TrashRequest) (*bepb.TrashReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.Trash, r)
+}
+
 // BuildIndex has a BE give a replica's files their word filters.
 func (b *Backends) BuildIndex(ctx context.Context, be *meta.Backend, r *bepb.BuildIndexRequest) error {
 	_, err := call(ctx, b, be, bepb.BackendClient.BuildIndex, r)

@@ -22,6 +22,8 @@ type Facts struct {
 	Frontends Frontends
 	// Processes are this frontend's connections. It is set before the first one.
 	Processes *mysql.Server
+	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
+	LowOnSpace func() error
 
 	// The rest is known only to the leader, and is empty elsewhere.
 
@@ -61,6 +63,8 @@ type Beat struct {
 	FailedRoots int64
 	// AvailBytes and TotalBytes are those of its disks; 0 if nothing is known.
 	AvailBytes, TotalBytes int64
+	// TrashBytes is nil if it is not known.
+	TrashBytes *int64
 	// Findings may be nil.
 	Findings *fepb.Findings
 	// FlightPort is its arrow_flight_sql_port, 0 for none.

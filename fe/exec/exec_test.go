@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
@@ -96,6 +98,10 @@ func (w *world) Seal(context.Context, *meta.Backend, *bepb.SealRequest) error { 
 func (w *world) AwaitCatalog(_ context.Context, be *meta.Backend, index uint64) error {
 	w.catalogs.Store(be.ID, index)
 	return nil
+}
+
+func (w *world) Trash(_ context.Context, _ *meta.Backend, _ *bepb.TrashRequest) (*bepb.TrashReply, error) {
+	return nil, doriserr.FromStatus(status.Error(codes.Unimplemented, "as a backend of 0.3.0 answers"))
 }
 
 func (w *world) Groups(context.Context, *meta.Backend, *bepb.GroupsRequest) (*bepb.GroupsReply, error) {

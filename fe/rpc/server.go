@@ -74,6 +74,8 @@ type Server struct {
 
 	mu    sync.Mutex
 	beats map[int64]Beat
+	// roomReturns counts the heartbeats whose shortage has fallen.
+	roomReturns atomic.Uint64
 
 	replicas replicas
 }
@@ -83,6 +85,9 @@ type Beat struct {
 	At                     time.Time
 	BootEpoch              uint64
 	AvailBytes, TotalBytes int64
+	// TrashBytes is nil if the BE does not tell.
+	TrashBytes *int64
+	Shortage   int32
 	// FailedRoots are the storage roots that the BE continues without.
 	FailedRoots int64
 	// Stopping: the BE takes no more loads in this incarnation.
@@ -291,10 +296,13 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	if last := s.beats[r.BackendId]; findings == nil && last.BootEpoch == r.BootEpoch {
 		findings = last.Findings
 	}
+	if r.Shortage < s.beats[r.BackendId].Shortage {
+		s.roomReturns.Add(1)
+	}
 	s.beats[r.BackendId] = Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, AvailBytes: r.AvailBytes, TotalBytes: r.TotalBytes,
 		FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),
-		Findings: findings, Flight: r.Flight,
+		Findings: findings, Flight: r.Flight, TrashBytes: r.TrashBytes, Shortage: r.Shortage,
 	}
 	s.mu.Unlock()
 	s.hint()
@@ -317,7 +325,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	if err := s.reportHoles(ctx, be, r.Replicas); err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level}
+	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
 	if r.Leaving {
 		if err := s.leave(ctx, be, reply); err != nil {
 			return nil, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -67,19 +68,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks"}}
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
-		tablets, data, unreported := map[int64]int{}, map[int64]int64{}, map[int64]bool{}
-		for _, t := range st.Tables(0) {
-			for _, p := range t.AllPartitions() {
-				for _, tablet := range p.Tablets {
-					for _, rep := range tablet.Replicas {
-						tablets[rep.BackendID]++
-						report, ok := s.Cluster.Replica(rep.BackendID, tablet.ID, rep.ID)
-						data[rep.BackendID] += report.Bytes
-						unreported[rep.BackendID] = unreported[rep.BackendID] || !ok
-					}
-				}
-			}
-		}
+		stored := s.storedOn(st)
 		for _, b := range st.Backends() {
 			beat := result.Null
 			told, ok := beats[b.ID]
@@ -98,15 +87,69 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 				avail, total = byteText(told.AvailBytes), byteText(told.TotalBytes)
 				percent = fmt.Sprintf("%.2f %%", 100*float64(told.TotalBytes-told.AvailBytes)/float64(told.TotalBytes))
 			}
-			if !unreported[b.ID] {
-				used = byteText(data[b.ID])
+			has, trash, status := stored[b.ID], "", `{"isActive":`+strconv.FormatBool(b.Alive)
+			if !has.live.unreported {
+				used = byteText(has.live.bytes)
+			}
+			if !has.recycled.unreported {
+				status += `,"recycleBinBytes":` + itoa(has.recycled.bytes)
+			}
+			if told.TrashBytes != nil {
+				trash = byteText(*told.TrashBytes)
 			}
 			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.FlightPort, -1)),
-				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(tablets[b.ID]), used, "", avail, total, percent, "", "",
-				backendTags(b), err, nodeVersion(b.Version), `{"isActive":` + strconv.FormatBool(b.Alive) + `}`, "0", "mix", "", "", wallText(b.LastStartMs), "0"})
+				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", "",
+				backendTags(b), err, nodeVersion(b.Version), status + "}", "0", "mix", "", "", wallText(b.LastStartMs), "0"})
 		}
 	})
 	return r, nil
+}
+
+// stored is what a backend holds, in use and in the recycle bin. tablets leaves out those of dropped tables.
+type stored struct {
+	tablets        int
+	live, recycled reportedSize
+}
+
+type reportedSize struct {
+	bytes      int64
+	unreported bool
+}
+
+// storedOn adds up what the backends have reported of their replicas.
+func (s *request) storedOn(st *meta.State) map[int64]stored {
+	all := map[int64]stored{}
+	add := func(t *meta.Table, p *meta.Partition, dropped bool) {
+		inBin := dropped || slices.ContainsFunc(t.Dropped, func(d *meta.DroppedPartition) bool { return d.Partition == p })
+		for _, tablet := range p.Tablets {
+			for _, rep := range tablet.Replicas {
+				on := all[rep.BackendID]
+				size := &on.live
+				if inBin {
+					size = &on.recycled
+				}
+				if !dropped {
+					on.tablets++
+				}
+				report, ok := s.Cluster.Replica(rep.BackendID, tablet.ID, rep.ID)
+				size.bytes, size.unreported = size.bytes+report.Bytes, size.unreported || !ok
+				all[rep.BackendID] = on
+			}
+		}
+	}
+	for _, t := range st.Tables(0) {
+		for _, p := range t.AllPartitions() {
+			add(t, p, false)
+		}
+	}
+	for _, r := range st.RecycledTables() {
+		if !r.Erased {
+			for _, p := range r.Table.AllPartitions() {
+				add(r.Table, p, true)
+			}
+		}
+	}
+	return all
 }
 
 func showFrontendConfig(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {

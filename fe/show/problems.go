@@ -28,11 +28,13 @@ const (
 	problemUnreconciled   = "unsettled"
 	problemErased         = "erased"
 	problemOrphans        = "orphans"
+	problemDiskFull       = "disk_full"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans,
+	problemDiskFull,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -57,6 +59,11 @@ func (s *Server) Problems() (list []Problem) {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
 	})
+	if low := s.Cluster.LowOnSpace; low != nil {
+		if err := low(); err != nil {
+			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
+		}
+	}
 	return list
 }
 
@@ -129,6 +136,8 @@ func damagedTablets(st *meta.State) (list []Problem) {
 	return list
 }
 
+const cureFull = "remove other programs' files, drop tables with FORCE, empty the recycle bin (SHOW CATALOG RECYCLE BIN), or add a disk or a backend. Loads resume by themselves"
+
 const cureWork = "remove the reason, mostly a full disk or too low a mem_limit; the backend tries again by itself"
 
 // failedWork has the words for work that keeps failing.
@@ -155,6 +164,8 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 		case f.Kind == fepb.Failure_WAL_ASIDE:
 			what := fmt.Sprintf("%s has quarantined a WAL file of %s as %s, and its rows may be nowhere else: %s", backend, table, f.Reason, f.Path)
 			list = append(list, Problem{problemWALQuarantined, b.ID, on, what, cureQuarantined(f)})
+		case f.Kind == fepb.Failure_DISK_FULL:
+			list = append(list, Problem{problemDiskFull, b.ID, on, fmt.Sprintf("%s refuses loads for lack of space in %s: %s", backend, f.Path, f.Reason), cureFull})
 		case !known || on.Table == "": // of a newer build, or of rows that were given up
 		case !slices.ContainsFunc(list, func(p Problem) bool { return p.Kind == work.kind && p.On == on }):
 			list = append(list, Problem{work.kind, b.ID, on, fmt.Sprintf("%s cannot %s %s: %s", backend, work.verb, table, f.Reason), work.cure})

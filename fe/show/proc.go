@@ -22,6 +22,7 @@ func init() {
 var procs = map[string]func(context.Context, *request, *ddl.Show) (*Result, error){
 	"/backends":                        showBackends,
 	"/frontends":                       showFrontends,
+	"/trash":                           showTrash,
 	"/colocation_group":                showColocations,
 	"/cluster_health/problems":         showProblems,
 	"/cluster_health/tablet_health":    showTabletHealth,

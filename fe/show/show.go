@@ -33,6 +33,7 @@ type Result struct {
 
 // Backends is what SHOW asks of backends.
 type Backends interface {
+	cluster.TrashKeepers
 	Groups(ctx context.Context, be *meta.Backend, r *bepb.GroupsRequest) (*bepb.GroupsReply, error)
 	StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 }

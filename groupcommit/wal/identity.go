@@ -173,5 +173,5 @@ func writeIdentity(fs vfs.FS, dir string, id identity) error {
 	text := fmt.Sprintf("dorisgo wal directory %d\nuuid %s\nboot_epoch %d\n", identityVersion, id.uuid, id.bootEpoch)
 	text += fmt.Sprintf("crc32c %08x\n", crc32.Checksum([]byte(text), castagnoli))
 	path := fs.PathJoin(dir, identityFile)
-	return fsutil.WriteFileVia(fs, path, path+".new", []byte(text))
+	return fsutil.WriteSector(fs, path, path+".new", []byte(text))
 }

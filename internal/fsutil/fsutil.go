@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -41,6 +43,32 @@ func WriteFileVia(fs vfs.FS, path, tmp string, data []byte) error {
 	}
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	return nil
+}
+
+// sectorBytes is what a disk writes whole or not at all.
+const sectorBytes = 512
+
+// WriteSector is WriteFileVia for a file of less than a sector that must change on a full disk too.
+// There it overwrites the file, unless that would have to shrink.
+func WriteSector(fs vfs.FS, path, tmp string, data []byte) error {
+	err := WriteFileVia(fs, path, tmp, slices.Clone(data))
+	if !errors.Is(err, syscall.ENOSPC) || len(data) > sectorBytes {
+		return err
+	}
+	if old, unknown := fs.Stat(path); unknown != nil || old.Size() > int64(len(data)) {
+		return err
+	}
+	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	if err == nil {
+		if _, err = f.WriteAt(data, 0); err == nil {
+			err = f.Sync()
+		}
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("cannot overwrite %s: %w", path, err)
 	}
 	return nil
 }

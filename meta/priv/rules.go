@@ -100,6 +100,7 @@ var rules = []Rule{
 
 	{"ALTER SYSTEM", cluster, []Privilege{Node}},
 	{"ADMIN SET CONFIG", cluster, []Privilege{Admin}},
+	{"ADMIN CLEAN TRASH", cluster, []Privilege{Admin}},
 	{"ADMIN CHECK TABLET", cluster, []Privilege{Admin}},
 
 	{"SHOW DATABASES", login, nil}, // those that the user sees
@@ -127,6 +128,7 @@ var rules = []Rule{
 	{"SHOW QUERY PROFILE", login, nil}, // of those whose connections the user sees
 	{"SHOW PROCESSLIST", login, nil},   // connections of one's own
 	{"SHOW PROCESSLIST OF OTHERS", cluster, []Privilege{Admin}},
+	{"SHOW TRASH", cluster, []Privilege{Admin, Node}},
 	{"SHOW BACKENDS", cluster, []Privilege{Admin, Node}},
 	{"SHOW FRONTENDS", cluster, []Privilege{Admin, Node}},
 	{"SHOW FRONTENDS DISKS", cluster, []Privilege{Admin, Node}},

@@ -5257,6 +5257,155 @@ func (x *LoadSecond) GetLatencies() []uint32 {
 	return nil
 }
 
+type TrashRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Clean         bool                   `protobuf:"varint,1,opt,name=clean,proto3" json:"clean,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrashRequest) Reset() {
+	*x = TrashRequest{}
+	mi := &file_bepb_be_proto_msgTypes[72]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrashRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrashRequest) ProtoMessage() {}
+
+func (x *TrashRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[72]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
+func (*TrashRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+}
+
+func (x *TrashRequest) GetClean() bool {
+	if x != nil {
+		return x.Clean
+	}
+	return false
+}
+
+type TrashReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Roots         []*RootTrash           `protobuf:"bytes,1,rep,name=roots,proto3" json:"roots,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrashReply) Reset() {
+	*x = TrashReply{}
+	mi := &file_bepb_be_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrashReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrashReply) ProtoMessage() {}
+
+func (x *TrashReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
+func (*TrashReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *TrashReply) GetRoots() []*RootTrash {
+	if x != nil {
+		return x.Roots
+	}
+	return nil
+}
+
+// RootTrash is the trash of a storage root.
+type RootTrash struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	InService     bool                   `protobuf:"varint,2,opt,name=in_service,json=inService,proto3" json:"in_service,omitempty"`
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RootTrash) Reset() {
+	*x = RootTrash{}
+	mi := &file_bepb_be_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootTrash) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootTrash) ProtoMessage() {}
+
+func (x *RootTrash) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
+func (*RootTrash) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *RootTrash) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *RootTrash) GetInService() bool {
+	if x != nil {
+		return x.InService
+	}
+	return false
+}
+
+func (x *RootTrash) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 type StreamLoadsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// db limits the list to one database.
@@ -5271,7 +5420,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5283,7 +5432,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5296,7 +5445,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -5329,7 +5478,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5490,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5503,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -5392,7 +5541,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5404,7 +5553,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5417,7 +5566,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -6006,7 +6155,17 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05loads\x18\x01 \x01(\x03R\x05loads\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\x03R\x06failed\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x1c\n" +
-	"\tlatencies\x18\x04 \x03(\rR\tlatencies\"Y\n" +
+	"\tlatencies\x18\x04 \x03(\rR\tlatencies\"$\n" +
+	"\fTrashRequest\x12\x14\n" +
+	"\x05clean\x18\x01 \x01(\bR\x05clean\";\n" +
+	"\n" +
+	"TrashReply\x12-\n" +
+	"\x05roots\x18\x01 \x03(\v2\x17.dorisgo.bepb.RootTrashR\x05roots\"T\n" +
+	"\tRootTrash\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1d\n" +
+	"\n" +
+	"in_service\x18\x02 \x01(\bR\tinService\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"Y\n" +
 	"\x12StreamLoadsRequest\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x16\n" +
 	"\x06flawed\x18\x02 \x01(\bR\x06flawed\x12\x1b\n" +
@@ -6037,7 +6196,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\xa8\r\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\xe7\r\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -6058,7 +6217,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12O\n" +
 	"\rUseRepository\x12\x1f.dorisgo.bepb.RepositoryRequest\x1a\x1d.dorisgo.bepb.RepositoryReply\x12L\n" +
 	"\vSaveTablets\x12 .dorisgo.bepb.SaveTabletsRequest\x1a\x19.dorisgo.bepb.SavedTablet0\x01\x12U\n" +
-	"\rRestoreTablet\x12\".dorisgo.bepb.RestoreTabletRequest\x1a .dorisgo.bepb.RestoreTabletReply\x12Q\n" +
+	"\rRestoreTablet\x12\".dorisgo.bepb.RestoreTabletRequest\x1a .dorisgo.bepb.RestoreTabletReply\x12=\n" +
+	"\x05Trash\x12\x1a.dorisgo.bepb.TrashRequest\x1a\x18.dorisgo.bepb.TrashReply\x12Q\n" +
 	"\vStreamLoads\x12 .dorisgo.bepb.StreamLoadsRequest\x1a\x1e.dorisgo.bepb.StreamLoadsReply0\x01\x12D\n" +
 	"\x06Insert\x12\x1b.dorisgo.bepb.InsertRequest\x1a\x19.dorisgo.bepb.InsertReply(\x010\x01\x12J\n" +
 	"\bLoadData\x12\x1d.dorisgo.bepb.LoadDataRequest\x1a\x1b.dorisgo.bepb.LoadDataReply(\x010\x01\x12H\n" +
@@ -6078,7 +6238,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
 var file_bepb_be_proto_goTypes = []any{
 	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
 	(*Overwrite)(nil),              // 1: dorisgo.bepb.Overwrite
@@ -6152,25 +6312,28 @@ var file_bepb_be_proto_goTypes = []any{
 	(*TableActivity)(nil),          // 69: dorisgo.bepb.TableActivity
 	(*OpenGroup)(nil),              // 70: dorisgo.bepb.OpenGroup
 	(*LoadSecond)(nil),             // 71: dorisgo.bepb.LoadSecond
-	(*StreamLoadsRequest)(nil),     // 72: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 73: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 74: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 75: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 76: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 77: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 78: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 79: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 80: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 81: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 82: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 83: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 84: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 85: dorisgo.bepb.RenewFilesRequest
-	(*RepositoryReply)(nil),        // 86: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 87: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 88: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 89: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 90: dorisgo.bepb.RenewFilesReply
+	(*TrashRequest)(nil),           // 72: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 73: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 74: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 75: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 76: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 77: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 78: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 79: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 80: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 81: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 82: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 83: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 84: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 85: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 86: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 87: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 88: dorisgo.bepb.RenewFilesRequest
+	(*RepositoryReply)(nil),        // 89: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 90: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 91: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 92: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 93: dorisgo.bepb.RenewFilesReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	15, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -6182,11 +6345,11 @@ var file_bepb_be_proto_depIdxs = []int32{
 	0,  // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	3,  // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	11, // 8: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	75, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	78, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	13, // 10: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	14, // 11: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	22, // 12: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	76, // 13: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	79, // 13: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	25, // 14: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	29, // 15: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	27, // 16: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -6196,7 +6359,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	23, // 20: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	32, // 21: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	30, // 22: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	77, // 23: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	80, // 23: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	31, // 24: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	22, // 25: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	30, // 26: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -6204,7 +6367,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	40, // 28: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
 	13, // 29: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	47, // 30: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	78, // 31: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	81, // 31: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	50, // 32: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	13, // 33: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	51, // 34: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -6223,65 +6386,68 @@ var file_bepb_be_proto_depIdxs = []int32{
 	13, // 47: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
 	59, // 48: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	60, // 49: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	79, // 50: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	82, // 50: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	13, // 51: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	80, // 52: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	83, // 52: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	13, // 53: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
 	62, // 54: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	81, // 55: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	84, // 55: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
 	69, // 56: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
 	71, // 57: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
 	70, // 58: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	74, // 59: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	20, // 60: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	58, // 61: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	67, // 62: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	4,  // 63: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	65, // 64: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	63, // 65: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	35, // 66: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	37, // 67: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	41, // 68: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	16, // 69: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	18, // 70: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	43, // 71: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	45, // 72: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	24, // 73: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	82, // 74: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	83, // 75: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	84, // 76: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	72, // 77: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	7,  // 78: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	10, // 79: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	48, // 80: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	85, // 81: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	21, // 82: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	61, // 83: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	68, // 84: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	5,  // 85: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	66, // 86: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	64, // 87: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	36, // 88: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	38, // 89: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	42, // 90: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	17, // 91: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	19, // 92: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	44, // 93: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	46, // 94: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	26, // 95: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	86, // 96: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	87, // 97: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	88, // 98: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	73, // 99: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	9,  // 100: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	12, // 101: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	89, // 102: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	90, // 103: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	82, // [82:104] is the sub-list for method output_type
-	60, // [60:82] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	74, // 59: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	77, // 60: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	20, // 61: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	58, // 62: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	67, // 63: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	4,  // 64: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	65, // 65: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	63, // 66: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	35, // 67: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	37, // 68: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	41, // 69: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	16, // 70: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	18, // 71: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	43, // 72: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	45, // 73: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	24, // 74: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	85, // 75: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	86, // 76: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	87, // 77: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	72, // 78: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	75, // 79: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	7,  // 80: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	10, // 81: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	48, // 82: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	88, // 83: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	21, // 84: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	61, // 85: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	68, // 86: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	5,  // 87: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	66, // 88: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	64, // 89: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	36, // 90: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	38, // 91: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	42, // 92: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	17, // 93: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	19, // 94: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	44, // 95: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	46, // 96: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	26, // 97: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	89, // 98: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	90, // 99: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	91, // 100: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	73, // 101: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	76, // 102: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	9,  // 103: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	12, // 104: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	92, // 105: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	93, // 106: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	84, // [84:107] is the sub-list for method output_type
+	61, // [61:84] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -6298,7 +6464,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   82,
+			NumMessages:   85,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -38,6 +38,7 @@ const (
 	Backend_UseRepository_FullMethodName   = "/dorisgo.bepb.Backend/UseRepository"
 	Backend_SaveTablets_FullMethodName     = "/dorisgo.bepb.Backend/SaveTablets"
 	Backend_RestoreTablet_FullMethodName   = "/dorisgo.bepb.Backend/RestoreTablet"
+	Backend_Trash_FullMethodName           = "/dorisgo.bepb.Backend/Trash"
 	Backend_StreamLoads_FullMethodName     = "/dorisgo.bepb.Backend/StreamLoads"
 	Backend_Insert_FullMethodName          = "/dorisgo.bepb.Backend/Insert"
 	Backend_LoadData_FullMethodName        = "/dorisgo.bepb.Backend/LoadData"
@@ -83,6 +84,8 @@ type BackendClient interface {
 	SaveTablets(ctx context.Context, in *SaveTabletsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SavedTablet], error)
 	// RestoreTablet fills a replica of a new tablet from a repository, durably.
 	RestoreTablet(ctx context.Context, in *RestoreTabletRequest, opts ...grpc.CallOption) (*RestoreTabletReply, error)
+	// Trash tells the size of the trash, after emptying it if asked. A BE of 0.3.0 lacks this call.
+	Trash(ctx context.Context, in *TrashRequest, opts ...grpc.CallOption) (*TrashReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error)
 	// Insert writes the result of a query into a table. The FE sends the job, the BE
@@ -307,6 +310,16 @@ func (c *backendClient) RestoreTablet(ctx context.Context, in *RestoreTabletRequ
 	return out, nil
 }
 
+func (c *backendClient) Trash(ctx context.Context, in *TrashRequest, opts ...grpc.CallOption) (*TrashReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TrashReply)
+	err := c.cc.Invoke(ctx, Backend_Trash_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *backendClient) StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[4], Backend_StreamLoads_FullMethodName, cOpts...)
@@ -419,6 +432,8 @@ type BackendServer interface {
 	SaveTablets(*SaveTabletsRequest, grpc.ServerStreamingServer[SavedTablet]) error
 	// RestoreTablet fills a replica of a new tablet from a repository, durably.
 	RestoreTablet(context.Context, *RestoreTabletRequest) (*RestoreTabletReply, error)
+	// Trash tells the size of the trash, after emptying it if asked. A BE of 0.3.0 lacks this call.
+	Trash(context.Context, *TrashRequest) (*TrashReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error
 	// Insert writes the result of a query into a table. The FE sends the job, the BE
@@ -493,6 +508,9 @@ func (UnimplementedBackendServer) SaveTablets(*SaveTabletsRequest, grpc.ServerSt
 }
 func (UnimplementedBackendServer) RestoreTablet(context.Context, *RestoreTabletRequest) (*RestoreTabletReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method RestoreTablet not implemented")
+}
+func (UnimplementedBackendServer) Trash(context.Context, *TrashRequest) (*TrashReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Trash not implemented")
 }
 func (UnimplementedBackendServer) StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error {
 	return status.Error(codes.Unimplemented, "method StreamLoads not implemented")
@@ -804,6 +822,24 @@ func _Backend_RestoreTablet_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_Trash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TrashRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).Trash(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_Trash_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).Trash(ctx, req.(*TrashRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Backend_StreamLoads_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(StreamLoadsRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -916,6 +952,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RestoreTablet",
 			Handler:    _Backend_RestoreTablet_Handler,
+		},
+		{
+			MethodName: "Trash",
+			Handler:    _Backend_Trash_Handler,
 		},
 		{
 			MethodName: "RenewFiles",

@@ -141,18 +141,21 @@ const (
 	Failure_WAL_ASIDE  Failure_Kind = 5
 	// The BE has erased a partition that metadata which went back still have.
 	Failure_ERASED Failure_Kind = 6
+	// The storage root at path refuses loads for lack of space.
+	Failure_DISK_FULL Failure_Kind = 20
 )
 
 // Enum value maps for Failure_Kind.
 var (
 	Failure_Kind_name = map[int32]string{
-		0: "UNKNOWN",
-		1: "PUBLISH",
-		2: "FLUSH",
-		3: "COMPACTION",
-		4: "REPLAY",
-		5: "WAL_ASIDE",
-		6: "ERASED",
+		0:  "UNKNOWN",
+		1:  "PUBLISH",
+		2:  "FLUSH",
+		3:  "COMPACTION",
+		4:  "REPLAY",
+		5:  "WAL_ASIDE",
+		6:  "ERASED",
+		20: "DISK_FULL",
 	}
 	Failure_Kind_value = map[string]int32{
 		"UNKNOWN":    0,
@@ -162,6 +165,7 @@ var (
 		"REPLAY":     4,
 		"WAL_ASIDE":  5,
 		"ERASED":     6,
+		"DISK_FULL":  20,
 	}
 )
 
@@ -1200,7 +1204,11 @@ type HeartbeatRequest struct {
 	// Missing if the leader has them already.
 	Findings *Findings `protobuf:"bytes,30,opt,name=findings,proto3" json:"findings,omitempty"`
 	// Missing if the backend serves no Arrow Flight.
-	Flight        *FlightPort `protobuf:"bytes,14,opt,name=flight,proto3" json:"flight,omitempty"`
+	Flight *FlightPort `protobuf:"bytes,14,opt,name=flight,proto3" json:"flight,omitempty"`
+	// Missing if the backend is of 0.3.0 or older.
+	TrashBytes *int64 `protobuf:"varint,40,opt,name=trash_bytes,json=trashBytes,proto3,oneof" json:"trash_bytes,omitempty"`
+	// The sum of the storage.Shortage of its roots. It falls when one of them takes more writes.
+	Shortage      int32 `protobuf:"varint,41,opt,name=shortage,proto3" json:"shortage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1345,6 +1353,20 @@ func (x *HeartbeatRequest) GetFlight() *FlightPort {
 		return x.Flight
 	}
 	return nil
+}
+
+func (x *HeartbeatRequest) GetTrashBytes() int64 {
+	if x != nil && x.TrashBytes != nil {
+		return *x.TrashBytes
+	}
+	return 0
+}
+
+func (x *HeartbeatRequest) GetShortage() int32 {
+	if x != nil {
+		return x.Shortage
+	}
+	return 0
 }
 
 // FlightPort is where a backend serves Arrow Flight.
@@ -1868,7 +1890,9 @@ type HeartbeatReply struct {
 	// The cluster's feature level; 0 is 1.
 	FeatureLevel uint32 `protobuf:"varint,9,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// The ids that may have been given out before the metadata went back.
-	Forgotten     []*IDRange `protobuf:"bytes,30,rep,name=forgotten,proto3" json:"forgotten,omitempty"`
+	Forgotten []*IDRange `protobuf:"bytes,30,rep,name=forgotten,proto3" json:"forgotten,omitempty"`
+	// It changes when the shortage of any backend falls: a replay may have waited for that.
+	RoomReturns   uint64 `protobuf:"varint,40,opt,name=room_returns,json=roomReturns,proto3" json:"room_returns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1957,6 +1981,13 @@ func (x *HeartbeatReply) GetForgotten() []*IDRange {
 		return x.Forgotten
 	}
 	return nil
+}
+
+func (x *HeartbeatReply) GetRoomReturns() uint64 {
+	if x != nil {
+		return x.RoomReturns
+	}
+	return 0
 }
 
 type BeginRequest struct {
@@ -5522,7 +5553,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"meta_epoch\x18\x04 \x01(\x04R\tmetaEpoch\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12#\n" +
-	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"\x95\x05\n" +
+	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"\xe7\x05\n" +
 	"\x10HeartbeatRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -5545,10 +5576,14 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aleaving\x18\r \x01(\bR\aleaving\x12\x17\n" +
 	"\awall_ms\x18d \x01(\x03R\x06wallMs\x122\n" +
 	"\bfindings\x18\x1e \x01(\v2\x16.dorisgo.fepb.FindingsR\bfindings\x120\n" +
-	"\x06flight\x18\x0e \x01(\v2\x18.dorisgo.fepb.FlightPortR\x06flight\x1a:\n" +
+	"\x06flight\x18\x0e \x01(\v2\x18.dorisgo.fepb.FlightPortR\x06flight\x12$\n" +
+	"\vtrash_bytes\x18( \x01(\x03H\x00R\n" +
+	"trashBytes\x88\x01\x01\x12\x1a\n" +
+	"\bshortage\x18) \x01(\x05R\bshortage\x1a:\n" +
 	"\fDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"r\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x0e\n" +
+	"\f_trash_bytes\"r\n" +
 	"\n" +
 	"FlightPort\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\x05R\x04port\x12\x10\n" +
@@ -5559,13 +5594,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"v\n" +
 	"\bFindings\x121\n" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
-	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\"\x87\x02\n" +
+	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\"\x96\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"b\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\"q\n" +
 	"\x04Kind\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\v\n" +
 	"\aPUBLISH\x10\x01\x12\t\n" +
@@ -5576,7 +5611,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x06REPLAY\x10\x04\x12\r\n" +
 	"\tWAL_ASIDE\x10\x05\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x06\"\xd1\x02\n" +
+	"\x06ERASED\x10\x06\x12\r\n" +
+	"\tDISK_FULL\x10\x14\"\xd1\x02\n" +
 	"\x0fOrphanPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x14\n" +
@@ -5608,7 +5644,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bversions\x18\b \x01(\x03R\bversions\x12\x1a\n" +
 	"\bchecksum\x18\t \x01(\x04R\bchecksum\x12)\n" +
 	"\x10checksum_version\x18\n" +
-	" \x01(\x03R\x0fchecksumVersion\"\xec\x02\n" +
+	" \x01(\x03R\x0fchecksumVersion\"\x8f\x03\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -5617,7 +5653,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04left\x18\x05 \x01(\bR\x04left\x12\x12\n" +
 	"\x04term\x18\b \x01(\x04R\x04term\x12#\n" +
 	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\x123\n" +
-	"\tforgotten\x18\x1e \x03(\v2\x15.dorisgo.fepb.IDRangeR\tforgotten\x1a:\n" +
+	"\tforgotten\x18\x1e \x03(\v2\x15.dorisgo.fepb.IDRangeR\tforgotten\x12!\n" +
+	"\froom_returns\x18( \x01(\x04R\vroomReturns\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x91\x04\n" +
@@ -6157,6 +6194,7 @@ func file_fepb_fe_proto_init() {
 	if File_fepb_fe_proto != nil {
 		return
 	}
+	file_fepb_fe_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

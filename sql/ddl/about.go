@@ -158,6 +158,8 @@ func others(s Statement) string {
 		return "ALTER SYSTEM"
 	case *AdminSetConfig:
 		return "ADMIN SET CONFIG"
+	case *AdminCleanTrash:
+		return "ADMIN CLEAN TRASH"
 	case *AdminCheckTablets:
 		return "ADMIN CHECK TABLET"
 	}

@@ -22,9 +22,26 @@ func (p *parser) admin() Statement {
 		return p.show()
 	case p.accept("CHECK", "TABLET"):
 		return p.checkTablets()
+	case p.accept("CLEAN", "TRASH"):
+		return &AdminCleanTrash{Backends: p.backendList()}
 	}
-	p.refuse("ADMIN", "{'CHECK', 'SET', 'SHOW'}")
+	p.refuse("ADMIN", "{'CHECK', 'CLEAN', 'SET', 'SHOW'}")
 	return nil
+}
+
+// backendList reads [ON "host:port" | ON ("host:port", ...)].
+func (p *parser) backendList() (names []string) {
+	if !p.accept("ON") {
+		return nil
+	}
+	if !p.acceptSign('(') {
+		return []string{p.node()}
+	}
+	for more := true; more; more = p.acceptSign(',') {
+		names = append(names, p.node())
+	}
+	p.expectSign(')')
+	return names
 }
 
 // checkTablets reads what follows ADMIN CHECK TABLET.

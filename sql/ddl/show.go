@@ -23,6 +23,8 @@ type Show struct {
 	// Name is the object of forms such as SHOW CREATE DATABASE; the path of
 	// SHOW PROC; the id of SHOW TABLET.
 	Name string
+	// Backends are those of SHOW TRASH ON.
+	Backends []string
 	// User is that of SHOW GRANTS FOR; nil for the session's own.
 	User *UserName
 	// Like is the pattern of LIKE, nil without one.
@@ -113,6 +115,8 @@ func (p *parser) showObject(o showObject, s *Show) {
 		if p.acceptOne("FROM", "IN") != "" {
 			p.tableFrom(s)
 		}
+	case onBackends:
+		s.Backends = p.backendList()
 	case namedTable:
 		s.Table = p.table()
 	case namedDatabase:

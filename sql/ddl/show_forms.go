@@ -36,6 +36,7 @@ const (
 	ShowPartitions      ShowKind = "PARTITIONS"
 	ShowDynamicTables   ShowKind = "DYNAMIC PARTITION TABLES"
 	ShowRecycleBin      ShowKind = "CATALOG RECYCLE BIN"
+	ShowTrash           ShowKind = "TRASH"
 	ShowTablets         ShowKind = "TABLETS"
 	ShowTablet          ShowKind = "TABLET"
 	ShowReplicaStatus   ShowKind = "REPLICA STATUS"
@@ -78,6 +79,7 @@ const (
 	onTable                  // FROM|IN table [FROM|IN db]
 	onMaybeTable             // [FROM|IN table [FROM|IN db]]
 	onPartitions             // FROM|IN table [[TEMPORARY] PARTITION[S] (p, ...)]
+	onBackends               // [ON "host:port" | ON ("host:port", ...)]
 	namedTable               // table
 	namedDatabase            // db
 	namedRepo                // repository
@@ -152,6 +154,7 @@ var showForms = []showForm{
 	form(ShowPartitions, onTable, "TEMPORARY", "PARTITIONS"),
 	form(ShowDynamicTables, onDatabase, "DYNAMIC", "PARTITION", "TABLES"),
 	form(ShowRecycleBin, onNothing, "CATALOG", "RECYCLE", "BIN"),
+	form(ShowTrash, onBackends, "TRASH"),
 	form(ShowTablets, onPartitions, "TABLETS"),
 	form(ShowTablet, namedID, "TABLET"),
 	form(ShowReplicaStatus, onPartitions, "REPLICA", "STATUS"),

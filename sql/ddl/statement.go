@@ -176,6 +176,9 @@ type AdminSetConfig struct {
 	Config []Property
 }
 
+// AdminCleanTrash is ADMIN CLEAN TRASH [ON (...)]. Without Backends it means all.
+type AdminCleanTrash struct{ Backends []string }
+
 // AdminCheckTablets is ADMIN CHECK TABLET (...) [PROPERTIES (...)].
 type AdminCheckTablets struct {
 	Tablets    []int64

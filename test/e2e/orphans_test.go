@@ -109,12 +109,10 @@ func TestOrphans(t *testing.T) {
 			names, _ := os.ReadFile(filepath.Join(be.root, "NAMES"))
 			return strings.Contains(string(names), `"sums"`), string(names)
 		})
-		// Its next incarnation erases the truncated partition, which the copy still has.
-		be.stop()
-		be.start()
+		// The copy of the metadata still has that partition.
 		eventually(t, time.Minute, "the backend has erased the truncated partition", func() (bool, string) {
 			log := tail(be.log, 1000)
-			return strings.Contains(log, "a dropped partition was moved to the trash"), log
+			return strings.Contains(log, "a dropped partition was erased"), log
 		})
 	}
 	c.fe.kill()

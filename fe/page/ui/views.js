@@ -68,6 +68,8 @@ function figures(c, activity) {
     share('Backends up', sum(backends, b => b.alive), backends.length),
     share('Healthy tablets', sum(databases, d => d.healthy), sum(databases, d => d.tablets)),
     figure('Data', total('data_bytes')),
+    figure('Recycle bin', total('recycle_bin_bytes')),
+    figure('Trash', total('trash_bytes')),
     figure('Free disk space', total('disk_free_bytes')),
     figure('WAL files', count(activity && sum(activity.wals, w => w.files))));
 }

@@ -1,0 +1,89 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// BackendNamed finds a backend by host:heartbeat_port or by id, nil if there is none.
+func BackendNamed(st *meta.State, name string) *meta.Backend {
+	for _, b := range slices.Backward(st.Backends()) {
+		if HostPort(b.Host, b.HeartbeatPort) == name || strconv.FormatInt(b.ID, 10) == name {
+			return b
+		}
+	}
+	return nil
+}
+
+// TrashKeepers are the backends, as statements about their trash reach them.
+type TrashKeepers interface {
+	Trash(ctx context.Context, be *meta.Backend, r *bepb.TrashRequest) (*bepb.TrashReply, error)
+}
+
+// Trash is what a backend has said of its trash, or why it has not.
+type Trash struct {
+	Backend *meta.Backend
+	Roots   []*bepb.RootTrash
+	Err     error
+}
+
+// Bytes is the size of the trash in all roots.
+func (t Trash) Bytes() (sum int64) {
+	for _, r := range t.Roots {
+		sum += r.Bytes
+	}
+	return sum
+}
+
+// AskTrash sends a request to the named backends, or to all if none is named, at the same time.
+func (f *Facts) AskTrash(ctx context.Context, via TrashKeepers, names []string, r *bepb.TrashRequest) (all []Trash, err error) {
+	f.Catalog.View(func(st *meta.State) {
+		named := map[*meta.Backend]bool{}
+		for _, name := range names {
+			b := BackendNamed(st, name)
+			if named[b] = true; b == nil {
+				err = doriserr.New(doriserr.Analysis, "Backend does not exist[%s]: give its Host and HeartbeatPort of SHOW BACKENDS as host:port", name)
+			}
+		}
+		for _, b := range st.Backends() {
+			if named[b] || len(names) == 0 {
+				all = append(all, Trash{Backend: b})
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	var calls sync.WaitGroup
+	for i := range all {
+		calls.Go(func() { all[i].ask(ctx, via, r) })
+	}
+	calls.Wait()
+	return all, nil
+}
+
+func (t *Trash) ask(ctx context.Context, via TrashKeepers, r *bepb.TrashRequest) {
+	err := errors.New("it is not alive")
+	if t.Backend.Alive {
+		var reply *bepb.TrashReply
+		reply, err = via.Trash(ctx, t.Backend, r)
+		t.Roots = reply.GetRoots()
+	}
+	if status.Code(err) == codes.Unimplemented {
+		err = errors.New("its release is too old for that, upgrade it")
+	}
+	if err != nil {
+		t.Err = fmt.Errorf("backend %s: %w", HostPort(t.Backend.Host, t.Backend.HeartbeatPort), err)
+	}
+}
