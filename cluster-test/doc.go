@@ -5,7 +5,7 @@
 //
 // It is a module of its own, so that the database does not depend on the Docker
 // client. Start at chaos_test.go: plan_test.go chooses the faults, faults_test.go
-// and destroy_test.go inflict them, upgrade_test.go changes the nodes' build, cluster_test.go has the nodes,
+// and destroy_test.go inflict them, upgrade_test.go changes the nodes' build, mixed_test.go asks queries meanwhile, cluster_test.go has the nodes,
 // docker_test.go what it takes to make and remove them, clients_test.go and stream_test.go
 // the load, keys_test.go that of UNIQUE KEY tables, ledger_test.go the bookkeeping,
 // verdict_test.go the checks at the end, and what counts as late rather than failed.

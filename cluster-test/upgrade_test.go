@@ -19,10 +19,15 @@ const refusalTime = time.Minute
 // upgraded reports whether a node runs the newer build.
 func (n *node) upgraded() bool { return n.id != n.builds[0] }
 
+// settled says whether all nodes and replicas are healthy.
+func (c *cluster) settled(ctx context.Context) error {
+	return errors.Join(c.healthy(ctx), c.replicasHealthy(ctx))
+}
+
 // renew restarts a node gracefully, from a container that may have another build, once the
 // cluster is healthy.
 func (c *cluster) renew(ctx context.Context, n *node, id string) error {
-	if err := inTime(ctx, recoverTime, func(ctx context.Context) error { return errors.Join(c.healthy(ctx), c.replicasHealthy(ctx)) }); err != nil {
+	if err := inTime(ctx, recoverTime, c.settled); err != nil {
 		return fmt.Errorf("before the restart of %s: %w", n.name, err)
 	}
 	start, err := c.stop(ctx, n, nil)
@@ -33,8 +38,8 @@ func (c *cluster) renew(ctx context.Context, n *node, id string) error {
 	return start(ctx)
 }
 
-// upgrade gives all nodes the newer build under load, as docs/operations.md says, with
-// faults while the nodes have two builds. Then the cluster uses what only the newer one
+// upgrade gives all nodes the newer build under load, with faults and a survey
+// while the nodes have two builds. Then the cluster uses what only the newer one
 // knows, and refuses the older one.
 func (c *cluster) upgrade(w *workload, r *rand.Rand, faults func()) {
 	c.tb.Helper()
@@ -42,15 +47,19 @@ func (c *cluster) upgrade(w *workload, r *rand.Rand, faults func()) {
 	if err != nil {
 		c.tb.Fatal(err)
 	}
-	for range 1 + r.IntN(len(c.nodes())-1) {
-		c.upgradeNext()
+	s := c.newSurvey()
+	c.upgradeFrontendFirst(r.IntN(2) == 0)
+	s.ask()
+	for range r.IntN(len(c.nodes()) - 1) {
+		c.upgradeNext(s)
 	}
 	faults()
 	back := pick(r, slices.DeleteFunc(c.nodes(), func(n *node) bool { return !n.upgraded() })...)
 	c.note("%s goes back to the older build", back.name)
 	c.must(c.renew(c.ctx, back, back.builds[0]))
-	for !c.upgradeNext() {
+	for !c.upgradeNext(s) {
 	}
+	s.end()
 	took := c.await(startTime, "a higher feature level", func(ctx context.Context) error {
 		for _, fe := range c.fes {
 			if now, err := c.level(ctx, fe); err != nil || now <= level {
@@ -70,9 +79,30 @@ func (c *cluster) upgrade(w *workload, r *rand.Rand, faults func()) {
 	c.recovered(w)
 }
 
+// upgradeFrontendFirst gives a follower the newer build before any backend has it, as Helm may, and
+// may have it lead.
+func (c *cluster) upgradeFrontendFirst(lead bool) {
+	c.tb.Helper()
+	leader, err := c.leader(c.ctx)
+	c.must(err)
+	fe := c.fes[(slices.Index(c.fes, leader)+1)%len(c.fes)]
+	c.note("upgrade %s", fe.name)
+	c.must(c.renew(c.ctx, fe, fe.builds[1]))
+	if !lead {
+		return
+	}
+	c.note("%s is to lead", fe.name)
+	db := c.open(anyFE, "", nil)
+	defer db.Close()
+	c.await(recoverTime, "the transfer of leadership", func(ctx context.Context) error {
+		_, err := db.ExecContext(ctx, fmt.Sprintf(`ALTER SYSTEM TRANSFER MASTER TO "%s:9010"`, fe.name))
+		return err
+	})
+}
+
 // upgradeNext gives one node more the newer build, backends first and the leader
-// last, and reports whether it was the last one.
-func (c *cluster) upgradeNext() bool {
+// last, and reports whether it was the last one. The survey follows each backend.
+func (c *cluster) upgradeNext(s *survey) bool {
 	c.tb.Helper()
 	leader, err := c.leader(c.ctx)
 	c.must(err)
@@ -80,6 +110,9 @@ func (c *cluster) upgradeNext() bool {
 	left := slices.DeleteFunc(slices.Concat(c.bes, followers, []*node{leader}), (*node).upgraded)
 	c.note("upgrade %s", left[0].name)
 	c.must(c.renew(c.ctx, left[0], left[0].builds[1]))
+	if slices.Contains(c.bes, left[0]) {
+		s.ask()
+	}
 	return len(left) == 1
 }
 

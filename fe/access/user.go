@@ -69,6 +69,11 @@ func (u *User) TableOf(n ddl.TableName) (*meta.Table, error) {
 	return t, err
 }
 
+func (c *Catalog) featureLevel() (level uint32) {
+	c.View(func(st *meta.State) { level = st.FeatureLevel() })
+	return level
+}
+
 // Env is what a statement depends on besides its text.
 func (u *User) Env() *translate.Env {
 	return &translate.Env{
@@ -87,6 +92,7 @@ func (u *User) Env() *translate.Env {
 			return plainValue(v), nil
 		},
 		UserVariable: func(name string) any { return plainValue(u.Vars.UserVar(name)) },
+		FeatureLevel: u.Catalog.featureLevel,
 		ViewCatalog:  u.Catalog,
 		ShowHidden:   u.Vars.Bool("show_hidden_columns"),
 		NoIndexes:    !u.Vars.Bool("enable_inverted_index_query"),

@@ -28,6 +28,7 @@ onePerHost: true
 
 fe:
   replicas: 3
+  holdUpgrade: false
   config:
     mysql_statement_mem_limit: 268435456
   disk:

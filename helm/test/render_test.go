@@ -171,6 +171,18 @@ func TestTags(t *testing.T) {
 	}
 }
 
+func TestHoldUpgrade(t *testing.T) {
+	c := loadChart(t)
+	for values, held := range map[string]bool{``: false, `{fe: {replicas: 5, holdUpgrade: true}}`: true} {
+		for _, set := range db.objects(t, c, values).sets {
+			rolling := set.Spec.UpdateStrategy.RollingUpdate
+			if want := held && strings.HasSuffix(set.Name, "-fe"); want != (rolling != nil) || want && *rolling.Partition != 5 {
+				t.Errorf("%s with %q: %+v", set.Name, values, rolling)
+			}
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	c := loadChart(t)
 	for _, tt := range []struct{ values, want string }{

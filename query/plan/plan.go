@@ -67,7 +67,12 @@ func (p *Plan) TabletOn(backend int64) (table int64, t *bepb.ScanTablet) {
 func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 	r := &reader{Query: q, gathers: map[string]float64{}}
 	var at *meta.Backend
-	if view(func(st *meta.State) { at, err = r.read(st) }); err != nil {
+	var level uint32
+	view(func(st *meta.State) {
+		level = st.FeatureLevel()
+		at, err = r.read(st)
+	})
+	if err != nil {
 		return nil, err
 	}
 	r.at = at.ID
@@ -88,6 +93,9 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 		for _, part := range p.Request.Tables[0].Parts {
 			part.Query.ResultTypes = p.Request.ResultTypes
 		}
+	}
+	if err := Added.Check(p.Request, level); err != nil {
+		return nil, err
 	}
 	return p, nil
 }

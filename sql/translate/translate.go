@@ -69,6 +69,9 @@ type Env struct {
 	// Params allows parameters (?) whose values are not known yet. The translation
 	// then serves for its columns alone.
 	Params bool
+	// FeatureLevel is the cluster's; nil if only this build runs the translation. Below the level that
+	// plan.Added gives a function of the engine, a backend may lack it.
+	FeatureLevel func() uint32
 	// Ended is the Err of the statement's context, with which the translation stops; nil for none.
 	Ended func() error
 }

@@ -20,7 +20,12 @@ spec:
   # The first frontends wait for each other, and so does a whole cluster that returns.
   podManagementPolicy: Parallel
   # Upgrades continue once the node before is ready, which it is when it has caught up.
+  {{- if $v.holdUpgrade }}
+  # No pod is at or above the partition, so all keep their revision, also when they restart.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: {{ $v.replicas }} } }
+  {{- else }}
   updateStrategy: {type: RollingUpdate}
+  {{- end }}
   minReadySeconds: 5
   selector:
     matchLabels:
