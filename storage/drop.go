@@ -35,14 +35,8 @@ const ToTrash, Erase Disposal = false, true
 // DropPartitions is DropPartition for several. A full disk has no room to record that: it
 // gives up their files, which may make some, and the call fails and must be repeated.
 func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Disposal) error {
-	var errs []error
-	for _, t := range e.tabletsSorted() {
-		if _, meant := partitions[t.partitionID]; meant && t.root.full() {
-			errs = append(errs, t.removeFiles())
-		}
-	}
-	if r := e.fullRoot(); r != nil && (len(errs) > 0 || e.writesWait()) {
-		return errors.Join(append(errs, r.errFull())...)
+	if err := e.dropUnrecorded(partitions); err != nil {
+		return err
 	}
 	for _, id := range slices.Sorted(maps.Keys(partitions)) {
 		if err := e.markPartition(id); err != nil {
@@ -61,6 +55,26 @@ func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Dispos
 		return meant
 	})
 	return e.DropTablets(ctx, ids)
+}
+
+// dropUnrecorded removes the files of partitions from roots without room, and fails if there were any or writes wait.
+func (e *Engine) dropUnrecorded(partitions map[int64]Disposal) error {
+	var errs []error
+	for _, r := range e.roots {
+		if !r.exhausted() {
+			continue
+		}
+		refuse := r.waiting.Load() > 0 // whoever waits may hold dropMu
+		for _, t := range e.tabletsSorted() {
+			if _, meant := partitions[t.partitionID]; meant && t.root == r {
+				refuse, errs = true, append(errs, t.removeFiles())
+			}
+		}
+		if refuse {
+			errs = append(errs, r.errFull())
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // LivePartitions are those that have a published version here and were not dropped.

@@ -57,25 +57,28 @@ func (e *Engine) endWith(ctx context.Context) (stop func() bool) {
 // full reports whether nothing can be written to a root now.
 func (r *root) full() bool { return r.readOnly || r.waiting.Load() > 0 }
 
-func (r *root) errFull() error {
-	return errNoSpace("disk %s exceed capacity limit, path: %s: it is full; free disk space, then try again", r.id.uuid, r.path)
+// exhausted reports whether a root is full or nearly so. Work that frees space begins no write then,
+// since it would wait for itself.
+func (r *root) exhausted() bool {
+	if r.err() != nil {
+		return false // its disk may hang
+	}
+	free, known := r.free()
+	return r.full() || known && free < openMargin
 }
 
-// fullRoot is a root that is full, nil if there is none.
-func (e *Engine) fullRoot() *root {
-	if i := slices.IndexFunc(e.roots, (*root).full); i >= 0 {
-		return e.roots[i]
-	}
-	return nil
+func (r *root) errFull() error {
+	return errNoSpace("disk %s exceed capacity limit, path: %s: it is full; free disk space, then try again", r.id.uuid, r.path)
 }
 
 // checkWritable refuses to change a partition that lies on a full root. It does not wait for the
 // partition's lock, whose holder may be waiting for room.
 func (e *Engine) checkWritable(p *partition) error {
-	full := e.fullRoot()
-	if full == nil {
+	first := slices.IndexFunc(e.roots, (*root).full)
+	if first < 0 {
 		return nil
 	}
+	full := e.roots[first]
 	if e.lockUnlessStuck(p) {
 		defer p.mu.Unlock()
 		i := slices.IndexFunc(p.homes, func(h *home) bool { return h != nil && h.root.full() })
@@ -144,6 +147,9 @@ func (e *Engine) chooseReadOnly(r *root) error {
 
 // mayReopen reports whether a read-only root could now be opened for writes, with some space to spare.
 func (r *root) mayReopen() bool {
+	if !r.readOnly || r.err() != nil {
+		return false
+	}
 	free, known := r.free()
-	return r.readOnly && r.err() == nil && known && free >= r.openBytes+r.openBytes/4
+	return known && free >= r.openBytes+r.openBytes/4
 }

@@ -126,9 +126,16 @@ func TestWritesWaitForRoom(t *testing.T) {
 		e := opened(t, o)
 		load(t, e, 2, 1, rows(1, 1, 11, 1))
 		write(t, e, 2, rows(2, 2, 11, 2))
+		dropped := many(3, 3, 21, 0)
+		dropped.PartitionID = part + 1
+		write(t, e, 3, dropped)
 		disk.others.Store(disk.total)
 		for _, epoch := range []uint64{9, 10} {
 			check(t, e.SetBootEpoch(t.Context(), epoch))
+		}
+		// A drop must not be the write that waits, or it would free nothing.
+		if err := e.DropPartition(t.Context(), part+1); !doriserr.Is(err, doriserr.ExceededLimit) || len(list(t, disk, "/r1/data")) > 0 {
+			t.Errorf("drop: %v, files %v", err, list(t, disk, "/r1/data"))
 		}
 		jumped := make(chan error)
 		go func() { // it syncs, with the partition's lock

@@ -58,6 +58,9 @@ func (e *Engine) floor(r *root) int64 { return e.opts.MinFreeBytes + r.ballast.o
 
 // short reports whether a root should give up its trash: it gets no new tablets, or will soon refuse loads.
 func (e *Engine) short(r *root) bool {
+	if r.err() != nil {
+		return false
+	}
 	free, known := r.free()
 	_, roomy := e.room(r)
 	return known && (!roomy || free < e.floor(r)+e.opts.MinFreeBytes)

@@ -64,12 +64,12 @@ func (e *Engine) trashOlder(ctx context.Context, age time.Duration) error {
 		if r.err() != nil {
 			continue
 		}
-		if !r.full() {
+		if !r.exhausted() {
 			errs = append(errs, e.trashTablets(r, cutoff, forget))
 		}
 		errs = append(errs, r.pruneTrash(func(x trashEntry) bool { return x.sinceMs <= cutoff || e.mayGoEarly(x) && e.short(r) }))
 	}
-	if e.fullRoot() != nil {
+	if slices.ContainsFunc(e.roots, (*root).exhausted) {
 		e.trashDue.Store(true)
 		return errors.Join(errs...)
 	}
