@@ -14,19 +14,21 @@ func (t *translator) expr(e syntax.Expr, sc *scope) (expr, error) {
 		return expr{}, err
 	}
 	defer t.leave()
-	volatile := t.volatile
+	volatile, first := t.volatile, len(t.args)
 	out, err := t.traced(e, sc)
-	if err != nil {
+	args := t.args[first:]
+	if t.args = t.args[:first]; err != nil {
 		return expr{}, err
 	}
-	// Some functions mention an argument more than once: nested, they double the text. A nested
-	// type counts too, since each use parses it.
+	out = t.bindRepeated(e, out, args, sc)
+	// A nested type counts too, since each use parses it.
 	if t.room -= len(out.sql) + len(out.typ.Of); t.room < 0 {
 		return expr{}, tooComplex("functions are nested too deeply in " + nodeName(e))
 	}
 	if out.lit == nil && !out.null {
 		out.sql = mark(out.sql)
 		t.types[out.sql] = out.typ
+		t.args = append(t.args, out)
 	}
 	if t.volatile != volatile || t.volatiles[out.sql] { // the latter through an alias
 		t.volatiles[out.sql] = true
@@ -117,7 +119,11 @@ func (t *translator) logic(e *syntax.Logic, sc *scope) (expr, error) {
 	if e.Op == syntax.Or {
 		return t.shaped(anyOf(conds).sql, t.either(parts)), nil
 	}
-	return t.shaped(joinedBy(" AND ", parts), shape{and: parts}), nil
+	all := t.shaped(joinedBy(" AND ", parts), shape{and: parts})
+	if n := len(t.conjuncts(mark(all.sql))); n > maxConjuncts {
+		return expr{}, tooComplex("AND joins " + itoa(n) + " conditions, more than " + itoa(maxConjuncts) + ": use NOT IN, or join a table")
+	}
+	return all, nil
 }
 
 // maxSubqueries bounds how deep subqueries nest within expressions: DuckDB's planner,

@@ -50,6 +50,7 @@ const mappedAddress = "00000000000000000000FFFF"
 
 // ofDigits is the text whose bytes SQL gives as hexadecimal digits.
 func ofDigits(sql string) expr {
+	sql = mark(sql)
 	return expr{sql: "decode(unhex(" + sql + "))", typ: stringType, digits: sql}
 }
 

@@ -59,7 +59,7 @@ var mathFuncs = map[string]function{
 	"atanh": formula(doubleType, "CASE WHEN abs($1) < 1 THEN atanh($1) END", aDouble),
 	"isnan": formula(boolType, "isnan($1)", aDouble),
 	"isinf": formula(boolType, "isinf($1)", aDouble),
-	"fmod":  formula(doubleType, "$1 % nullif($2, 0)", aDouble, aDouble),
+	"fmod":  formula(doubleType, "$1 % CASE WHEN $2 <> 0 THEN $2 END", aDouble, aDouble),
 	"pmod": {2, 2, func(t *translator, a []expr) (expr, error) {
 		rest := t.arithmetic(syntax.Mod, a[0], a[1])
 		return t.arithmetic(syntax.Mod, t.arithmetic(syntax.Add, rest, a[1]), a[1]), nil

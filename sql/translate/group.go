@@ -102,6 +102,9 @@ func (t *translator) groupBy(s *syntax.Select, sc *scope, q *query) (string, err
 	if s.GroupBy == nil {
 		return "", nil
 	}
+	if len(s.GroupBy) > maxKeys {
+		return "", tooComplex("GROUP BY has more than " + itoa(maxKeys) + " keys")
+	}
 	sc.mode = aliasLast
 	defer func() { sc.mode = noAlias }()
 	groups := map[string]bool{}

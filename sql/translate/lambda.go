@@ -52,14 +52,28 @@ func (o *operands) add(sql string) string {
 func operandsOf(args []expr, parts []part) (*operands, error) {
 	o := &operands{}
 	for _, x := range args {
-		for _, p := range parts {
-			c, err := p.of(x)
-			if err != nil {
+		whole := x.sql
+		if len(parts) > 1 {
+			x.sql = "__m" // it is evaluated once for all of them
+		}
+		columns, lists := make([]column, len(parts)), make([]string, len(parts))
+		for i, p := range parts {
+			var err error
+			if columns[i], err = p.of(x); err != nil {
 				return nil, err
 			}
 			// Without the cast a constant NULL would lose its type.
-			o.columns = append(o.columns, column{o.add("CAST(" + c.tokens + " AS VARCHAR[])"), c.typ})
+			lists[i] = "CAST(" + columns[i].tokens + " AS VARCHAR[])"
 		}
+		if len(parts) == 1 {
+			columns[0].tokens = o.add(lists[0])
+		} else {
+			all := o.add(let(x.sql, whole, "row("+strings.Join(lists, ", ")+")"))
+			for i := range columns {
+				columns[i].tokens = all + "[" + itoa(i+1) + "]"
+			}
+		}
+		o.columns = append(o.columns, columns...)
 	}
 	return o, nil
 }
@@ -169,7 +183,9 @@ func checkLambda(l *syntax.Lambda) error {
 const maxLambdas = 4
 
 // hasLambda reports whether SQL may have a call with a lambda.
-func hasLambda(sql string) bool { return strings.Contains(sql, "lambda __a:") }
+func hasLambda(sql string) bool {
+	return strings.Contains(sql, "lambda __a:") || strings.Contains(sql, "lambda "+boundName+":")
+}
 
 // lambdaBody translates the body with values for the parameters.
 func (t *translator) lambdaBody(l *syntax.Lambda, values []expr, sc *scope) (expr, error) {

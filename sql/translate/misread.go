@@ -197,10 +197,11 @@ func firstOf(probes ...string) string {
 func givesNull(x expr) string { return "TRY(" + x.sql + ") IS NULL" }
 
 // of is the probe of an operation and of all that it evaluates.
-func (p *prober) of(op *operation) string {
-	if op.constant() {
+func (p *prober) of(op *operation) (probe string) {
+	if op.constant() || p.room < 0 {
 		return ""
 	}
+	defer func() { p.room -= len(probe) }()
 	if p.doubt != nil {
 		return firstOf(p.doubt(op), p.below(op))
 	}

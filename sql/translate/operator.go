@@ -69,41 +69,47 @@ func (t *translator) comparison(e *syntax.Binary, sc *scope) (expr, error) {
 	if e.Quantifier != "" {
 		return t.quantified(e, sc)
 	}
-	lt, lok := e.Left.(*syntax.Tuple)
-	rt, rok := e.Right.(*syntax.Tuple)
-	if lok && rok {
-		return t.tupleEqual(lt.Items, rt.Items, e.Op, sc)
-	}
-	word := comparisonWords[e.Op]
-	l, r, err := t.pair(e.Left, e.Right, sc)
-	if err == nil && orders(e.Op) {
-		err = scalars(word, l, r)
-	}
+	l, err := t.operand(e.Left, sc)
 	if err != nil {
 		return expr{}, err
+	}
+	r, err := t.operand(e.Right, sc)
+	if err != nil {
+		return expr{}, err
+	}
+	return t.compareOperands(l, e.Op, r)
+}
+
+// compare is a comparison of two values.
+func (t *translator) compare(l expr, op syntax.Op, r expr) (_ expr, err error) {
+	word := comparisonWords[op]
+	if orders(op) {
+		if err := scalars(word, l, r); err != nil {
+			return expr{}, err
+		}
 	}
 	hasLiteral := r.lit != nil
 	left, lit := l, r.lit
 	if !hasLiteral {
 		left, lit = r, l.lit
 	}
-	if !orders(e.Op) {
+	if !orders(op) {
 		l, r = asStored(l, r)
 	}
 	if l, r, err = t.coerce(l, r); err != nil {
 		return expr{}, err
 	}
-	s := shape{limits: t.limits(l, e.Op, r)}
-	if e.Op == syntax.Equal {
+	s := shape{limits: t.limits(l, op, r)}
+	if op == syntax.Equal {
 		s.equal = []string{l.sql, r.sql}
 	}
 	// A literal that does not convert has become NULL, which <=> finds.
-	nullSafe := e.Op == syntax.NullSafeEqual && (l.lit != nil || r.lit != nil)
+	nullSafe := op == syntax.NullSafeEqual && (l.lit != nil || r.lit != nil)
 	if (s.equal != nil || nullSafe) && lit != nil && (l.sql == left.sql || r.sql == left.sql) {
 		s.among = &among{left.sql, []*literal{lit}}
 	}
 	out := t.shaped("("+l.sql+" "+word+" "+r.sql+")", s)
-	if e.Op == syntax.Equal && hasLiteral {
+	if op == syntax.Equal && hasLiteral {
 		out.equal = &[2]expr{l, r}
 	}
 	return out, nil
@@ -167,33 +173,6 @@ func (t *translator) pair(l, r syntax.Expr, sc *scope) (a, b expr, err error) {
 	return a, b, err
 }
 
-// tupleEqual compares (a, b) with (c, d) element by element.
-func (t *translator) tupleEqual(l, r []syntax.Expr, op syntax.Op, sc *scope) (expr, error) {
-	if len(l) != len(r) {
-		return expr{}, operandColumns(len(l))
-	}
-	if orders(op) {
-		return expr{}, unsupported("the order of row values")
-	}
-	parts := make([]string, len(l))
-	for i := range l {
-		each := op
-		if op == syntax.NotEqual {
-			each = syntax.Equal
-		}
-		e, err := t.expr(&syntax.Binary{Op: each, Left: l[i], Right: r[i]}, sc)
-		if err != nil {
-			return expr{}, err
-		}
-		parts[i] = e.sql
-	}
-	s := "(" + strings.Join(parts, " AND ") + ")"
-	if op == syntax.NotEqual {
-		return expr{sql: "(NOT " + s + ")", typ: boolType}, nil
-	}
-	return t.shaped(s, shape{and: parts}), nil
-}
-
 func (t *translator) in(e *syntax.Binary, sc *scope) (expr, error) {
 	if _, ok := e.Right.(*syntax.Subquery); ok {
 		return t.withRows(e, string(e.Op), sc)
@@ -206,8 +185,8 @@ func (t *translator) in(e *syntax.Binary, sc *scope) (expr, error) {
 	if !ok {
 		return expr{}, unsupported("IN %s", nodeName(e.Right))
 	}
-	if lt, ok := e.Left.(*syntax.Tuple); ok {
-		return t.tupleIn(lt.Items, list.Items, not, sc)
+	if _, ok := e.Left.(*syntax.Tuple); ok {
+		return t.rowIn(e.Left, list.Items, not, sc)
 	}
 	l, err := t.expr(e.Left, sc)
 	if err != nil {
@@ -265,22 +244,6 @@ func (t *translator) in(e *syntax.Binary, sc *scope) (expr, error) {
 	return t.shaped(s, shape{among: &among{l.sql, lits}}), nil
 }
 
-func (t *translator) tupleIn(l, list []syntax.Expr, not string, sc *scope) (expr, error) {
-	parts := make([]expr, len(list))
-	for i, x := range list {
-		r, ok := x.(*syntax.Tuple)
-		if !ok {
-			return expr{}, operandColumns(len(l))
-		}
-		e, err := t.tupleEqual(l, r.Items, syntax.Equal, sc)
-		if err != nil {
-			return expr{}, err
-		}
-		parts[i] = e
-	}
-	return expr{sql: "(" + not + anyOf(parts).sql + ")", typ: boolType}, nil
-}
-
 // quantified is a comparison with ANY or ALL rows of a subquery.
 func (t *translator) quantified(e *syntax.Binary, sc *scope) (expr, error) {
 	_, row := e.Left.(*syntax.Tuple)
@@ -327,6 +290,8 @@ func (t *translator) withRows(e *syntax.Binary, word string, sc *scope) (expr, e
 		if err != nil {
 			return expr{}, err
 		}
+		// The subquery keeps the comparison as a whole from being bound.
+		l = t.bindRepeated(e, expr{sql: l.sql}, ls[i:i+1], sc)
 		parts[i], columns[i], converted = l.sql, r.sql, converted || r.sql != column.sql
 	}
 	s, rows := strings.Join(parts, ", "), t.inside(q)

@@ -5,8 +5,8 @@ import (
 	"dorisgo/sql/syntax"
 )
 
-// What a statement becomes can be far larger than its text: functions repeat their arguments,
-// and a name stands for a whole expression or table. So all that is made is taken from
+// What a statement becomes can be far larger than its text: functions repeat their arguments
+// (bind.go), and a name stands for a whole expression or table. So all that is made is taken from
 // translator.room, and a rule that repeats something as often as the statement likes takes
 // its room first.
 

@@ -27,23 +27,37 @@ func numbered(form string, n int) string {
 	return strings.Join(parts, ", ")
 }
 
-// TestRepetitionIsBounded: short statements that would become gigabytes are refused.
+// TestRepetitionIsBounded: statements that would become gigabytes, or be planned for long, are refused.
 func TestRepetitionIsBounded(t *testing.T) {
 	large := nest("greatest(x, 1)", "id", 13)
 	wide := "with w as (select " + numbered("1 c%d", 1000) + ") "
 	for name, sql := range map[string]string{
-		"CASE":      "select case " + large + strings.Repeat(" when 1 then 1", 5000) + " end from users",
-		"field":     "select field(" + large + strings.Repeat(", 1", 5000) + ") from users",
-		"IN":        "select " + large + " in (1" + strings.Repeat(", 1", 5000) + ") from users",
+		"ANDs":      "select 1 from users where " + strings.Repeat("(id <> 1 and id <> 2) and ", 2048) + "flag",
+		"keys":      "select 1 from users group by " + numbered("id + %d", 4097),
+		"a sum":     "select id" + strings.Repeat(" + id", 490) + " from users",
+		"concat":    "select concat(name" + strings.Repeat(", name", 900) + ") from users",
+		"rows":      "select 1 from users where (id, score) in (" + numbered("(1, %d)", 25000) + ")",
 		"positions": "select " + large + " from users group by 1" + strings.Repeat(", 1", 5000),
 		"stars":     wide + "select w.*" + strings.Repeat(", w.*", 5000) + " from w",
 		"tables":    wide + "select 1" + strings.Repeat(", (select 1 from w)", 5000),
 		"joins":     wide + "select 1 from " + numbered("w w%d", 5000),
 		"windows":   "select 1 from users window " + numbered("w%d as ()", 5000),
-		"divisors":  "select " + nest("1 / (x)", "id", 40) + " from users",
-		"BETWEEN":   "select " + nest("(x) between false and true", "flag", 40) + " from users",
 	} {
 		if _, err := translate.Select(sql, env(t)); !doriserr.Is(err, doriserr.Analysis) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestOrdinaryLargeStatementsAreAccepted(t *testing.T) {
+	for name, where := range map[string]string{
+		"ORs":      strings.Repeat("id = 1 and score = 2 or ", 10000) + "flag",
+		"ANDs":     strings.Repeat("id <> 1 and ", 4095) + "flag",
+		"decimals": "balance in (" + numbered("-%d.5", 70000) + ")",
+		"a sum":    "id" + strings.Repeat(" + id", 300),
+		"quotes":   "name = ')''(' or name = '\"'",
+	} {
+		if _, err := translate.Select("select 1 as `)\"'` from users where "+where, env(t)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -80,7 +80,13 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 		root.x.typ = o.Want
 	}
 	out.Probes = t.probes(root)
+	if t.room < 0 {
+		return nil, tooComplex("the checks of what its conversions cannot read are repeated too often")
+	}
 	out.SQL, out.Timed = t.tried(sql), t.timed
+	if err := checkEffort(out.SQL); err != nil {
+		return nil, err
+	}
 	for i := range ref.used {
 		out.Uses = append(out.Uses, i)
 	}

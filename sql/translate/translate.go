@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -213,7 +214,7 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 	if out.SQL = out.whole.SQL; room < 0 {
 		return nil, tooComplex("subqueries and functions are repeated too often")
 	}
-	if err := t.ended(); err != nil {
+	if err := cmp.Or(t.ended(), checkEffort(out.SQL)); err != nil {
 		return nil, err
 	}
 	for _, ref := range t.tables {
@@ -275,6 +276,8 @@ type translator struct {
 	// lambdas counts those around it, and bindings are their parameters.
 	lambdas  int
 	bindings []binding
+	// args are the translated arguments of the nodes under way, without literals.
+	args []expr
 	// room is how many bytes of SQL all expressions may still have.
 	room int
 	// volatile counts the calls of functions that return a different value each time.

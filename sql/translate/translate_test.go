@@ -179,13 +179,6 @@ func TestDeepNesting(t *testing.T) {
 			t.Errorf("%.20s: %v", sql, err)
 		}
 	}
-	nested := "name"
-	for range 100 {
-		nested = "greatest(" + nested + ", 'a')" // mentions its arguments twice
-	}
-	if _, err := translate.Select("select "+nested+" from users", e); !doriserr.Is(err, doriserr.Analysis) {
-		t.Errorf("functions that double the text: %v", err)
-	}
 	for n, ok := range map[int]bool{12: true, 13: false} {
 		for _, sql := range []string{
 			"select " + strings.Repeat("(select ", n) + "1" + strings.Repeat(")", n),

@@ -61,6 +61,8 @@ type expr struct {
 	// digits is SQL for the hexadecimal digits of a text that may be no UTF-8. The text
 	// itself is then an error, as DuckDB has none of the kind.
 	digits string
+	// copies is how often sql has the part of the statement that it repeats most (bind.go).
+	copies int
 	// window says that the item of a select list has a window function in it.
 	window bool
 	// column is the column that sql was made of; see document.

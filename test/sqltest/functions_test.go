@@ -12,25 +12,35 @@ import (
 	"dorisgo/value"
 )
 
-// TestEveryFunctionHasItsType calls each documented scalar function with the first arguments
-// that it accepts. Backends exchange results by the translator's types, so each function
-// needs one, and run checks that it is the engine's.
-func TestEveryFunctionHasItsType(t *testing.T) {
+// scalarFunctions are those of the manual, which a test of package translate compares with its table.
+func scalarFunctions(t *testing.T) (names []string) {
 	page, err := os.ReadFile("../../docs/functions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, list, _ := strings.Cut(string(page), "## Scalar")
 	list, _, _ = strings.Cut(list, "\n## ")
+	for _, m := range regexp.MustCompile("`([a-z0-9_]+)`").FindAllStringSubmatch(list, -1) {
+		names = append(names, m[1])
+	}
+	return names
+}
+
+// arguments are lists of which each function accepts some, over table users.
+var arguments = []string{
+	"id", "seen", "1", "", "id, id", "seen, id", "seen, seen", "doc, '$.a'", "id, 1", "name, 512", "seen, 'day'", "name, 'host'",
+	"id, id, id", "name, 'a', 0", "seen, city, city", "id, id, id, id", "id AS INT", "id, CHAR", "'a' IN name", "DAY FROM seen", "DAY, seen, seen",
+	"[id]", "[id], 1", "{id: 1}", "{id: 1}, 1", "{id, id}, 1", "'a', id", "doc, '$.a', 1", "seen, INTERVAL 1 DAY",
+	"x -> x, [id]", "(k, v) -> v, {id: 1}", "(k, v) -> (k, v), {id: 1}", "[id], [id]", "[id], 1, 1", "(x, y) -> x, [id], [id]",
+}
+
+// TestEveryFunctionHasItsType calls each documented scalar function with the first arguments
+// that it accepts. Backends exchange results by the translator's types, so each function
+// needs one, and run checks that it is the engine's.
+func TestEveryFunctionHasItsType(t *testing.T) {
 	r := newRunner(t)
 	env := translatetest.Env(r.cat)
 	env.Client = &translate.Client{SelectLimit: -1}
-	arguments := []string{
-		"id", "seen", "1", "", "id, id", "seen, id", "seen, seen", "doc, '$.a'", "id, 1", "name, 512", "seen, 'day'", "name, 'host'",
-		"id, id, id", "name, 'a', 0", "seen, city, city", "id, id, id, id", "id AS INT", "id, CHAR", "'a' IN name", "DAY FROM seen", "DAY, seen, seen",
-		"[id]", "[id], 1", "{id: 1}", "{id: 1}, 1", "{id, id}, 1", "'a', id", "doc, '$.a', 1", "seen, INTERVAL 1 DAY",
-		"x -> x, [id]", "(k, v) -> v, {id: 1}", "(k, v) -> (k, v), {id: 1}",
-	}
 	call := func(name string) bool {
 		for _, args := range arguments {
 			sql := "SELECT " + name + "(" + args + ") FROM users WHERE id = 1"
@@ -48,9 +58,9 @@ func TestEveryFunctionHasItsType(t *testing.T) {
 		}
 		return false
 	}
-	for _, m := range regexp.MustCompile("`([a-z0-9_]+)`").FindAllStringSubmatch(list, -1) {
-		if !call(m[1]) {
-			t.Errorf("%s accepts none of the arguments", m[1])
+	for _, name := range scalarFunctions(t) {
+		if !call(name) {
+			t.Errorf("%s accepts none of the arguments", name)
 		}
 	}
 }
