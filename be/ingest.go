@@ -33,7 +33,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	}
 	n.Resolver = &ingest.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
 	n.Writer = ingest.NewWriter(ingest.WriterOptions{
-		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Sink: n.Sink, HasKeys: peers.HasKeys,
+		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
 		PublishWait: cmp.Or(cfg.Groups.CommitTimeout, 180*time.Second) / 2, ForceSync: cfg.WaitGroups, Logger: n.log,
 	})
 	n.loads = ingest.NewService(n.Writer, &n.inflight)

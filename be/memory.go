@@ -11,9 +11,9 @@ type memory struct {
 	// rest of the limit is for Go and for publishes, which cannot be refused.
 	engines                   int64
 	query, flush, load, cache int64
-	// queue, body and line are group_commit_queue_mem_limit, group_commit_body_mem_limit and
-	// csv_max_line_bytes as they are now.
-	queue, body, line func() int64
+	// queue, body, line and row are group_commit_queue_mem_limit, group_commit_body_mem_limit,
+	// csv_max_line_bytes and max_row_bytes as they are now.
+	queue, body, line, row func() int64
 }
 
 func divideMemory(c *conf.BE, machine int64) memory {
@@ -47,7 +47,7 @@ func divideMemory(c *conf.BE, machine int64) memory {
 	m.query, m.flush = share("query_memory_limit", &c.QueryMemory), share("flush_memory_limit", &c.FlushMemory)
 	m.load, m.cache = share("load_memory_limit", &c.LoadMemory), share("storage_page_cache_limit", &c.PageCache)
 	m.queue, m.body = atMost("group_commit_queue_mem_limit", &c.QueueMem, 16), atMost("group_commit_body_mem_limit", &c.BodyMem, 6)
-	m.line = atMost("csv_max_line_bytes", &c.LineBytes, 16)
+	m.line, m.row = atMost("csv_max_line_bytes", &c.LineBytes, 16), atMost("max_row_bytes", &c.RowBytes, 16)
 	return m
 }
 

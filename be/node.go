@@ -59,6 +59,8 @@ type Config struct {
 	LoadMemory  int64
 	// BlockBytes makes the blocks of large loads smaller than their defaults; 0 does not.
 	BlockBytes int64
+	// MaxRowBytes is the largest row that a write may make; nil for no limit.
+	MaxRowBytes func() int
 	// QueueTimeout bounds a statement's wait for a slot; nil means unbounded.
 	QueueTimeout func() time.Duration
 	// SpillLimit bounds what queries spill to Duck.TempDir, in bytes; 0 leaves it to DuckDB.

@@ -170,6 +170,7 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 	if err != nil {
 		return nil, err
 	}
+	defer w.growing.end(tx.ID)
 	written, err := w.Sink.WriteStream(ctx, tx, t, w.partial(tx, t, partialOf(job.Load), w.visibleWait(job.Load), func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
 		b, err, ok := next()

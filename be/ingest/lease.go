@@ -41,6 +41,9 @@ func (s *Service) plannedTable(ctx context.Context, item *bepb.LoadItem) (*meta.
 }
 
 func (s *Service) writeUnderLease(ctx context.Context, lease *bepb.Turn, t *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
+	if err := s.w.checkSize(t, rows); err != nil {
+		return nil, err
+	}
 	written, err := s.w.Sink.Write(ctx, leaseTxn(lease), t, rows, false)
 	if err != nil {
 		return nil, err

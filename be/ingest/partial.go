@@ -35,6 +35,7 @@ type partialUpdate struct {
 	load.Partial
 	w     *Writer
 	table *meta.Table
+	txnID int64
 	epoch uint64
 	cols  []value.Column
 	keys  []int
@@ -65,13 +66,14 @@ func (w *Writer) visibleWait(item *bepb.LoadItem) time.Duration {
 	return cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, w.Sink.VisibleWait)
 }
 
-// partial turns the blocks of a load into those of the partial update p, unless p is nil.
-// Before the first one it waits for earlier async rows, at most for wait.
+// partial turns the blocks of a load into those of the partial update p, unless p is nil, and checks the size
+// of their rows. Before the first one it waits for earlier async rows, at most for wait. The caller calls
+// w.growing.end once the transaction is decided.
 func (w *Writer) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, next groupcommit.Stream) groupcommit.Stream {
-	if p == nil {
+	if next = w.sized(t, next); p == nil {
 		return next
 	}
-	u := &partialUpdate{Partial: *p, w: w, table: t, epoch: tx.TableEpoch, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
+	u := &partialUpdate{Partial: *p, w: w, table: t, txnID: tx.ID, epoch: tx.TableEpoch, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
 	u.keys = rowset.KeyColumns(u.cols)
 	return func(ctx context.Context) (b *block.Block, err error) {
 		if u.versions == nil {
@@ -86,7 +88,10 @@ func (w *Writer) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.
 			u.borrow(b)
 		}
 		b, toCheck := u.mark(b)
-		return u.check(ctx, b, toCheck)
+		if b, err = u.check(ctx, b, toCheck); err != nil {
+			return nil, err
+		}
+		return b, u.checkGrowth(ctx, b)
 	}
 }
 
@@ -212,11 +217,11 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 			for size := 0; size < keysBytes && len(r.Keys) < len(rows); size += len(r.Keys[len(r.Keys)-1]) {
 				r.Keys = append(r.Keys, pk.AppendKey(nil, asked, u.keys, int(rows[len(r.Keys)])))
 			}
-			found, err := u.ask(ctx, t.Tablet, r)
+			reply, err := u.ask(ctx, t.Tablet, r)
 			if err != nil {
 				return nil, err
 			}
-			for i, ok := range found {
+			for i, ok := range reply.Found {
 				isNew[toCheck[rows[i]]] = !ok
 			}
 			rows = rows[len(r.Keys):]
@@ -234,16 +239,16 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 }
 
 // ask tries a tablet's replicas, this backend's first.
-func (u *partialUpdate) ask(ctx context.Context, t *meta.Tablet, r *bepb.HasKeysRequest) (found []bool, err error) {
+func (u *partialUpdate) ask(ctx context.Context, t *meta.Tablet, r *bepb.HasKeysRequest) (reply *bepb.HasKeysReply, err error) {
 	for _, local := range []bool{true, false} {
 		for _, replica := range t.Replicas {
 			if replica.Cloning || local != (replica.BackendID == u.w.BackendID) {
 				continue
 			}
 			call, cancel := context.WithTimeout(ctx, keysWait)
-			found, err = u.w.HasKeys(call, replica.BackendID, r)
+			reply, err = u.w.HasKeys(call, replica.BackendID, r)
 			if cancel(); err == nil || ctx.Err() != nil {
-				return found, ctx.Err()
+				return reply, ctx.Err()
 			}
 		}
 	}

@@ -125,7 +125,7 @@ func (s *Service) tryJoin(item *bepb.LoadItem) (j groupcommit.Joined, ok bool) {
 	if !known || t.SchemaVersion != item.SchemaVersion || meta.CommitMode(item.Mode) != meta.AsyncMode || s.w.ForceSync() || len(item.RequestId) != 16 {
 		return j, false
 	}
-	rows, err := checkItem(t, item)
+	rows, err := s.checkItem(t, item)
 	if err != nil {
 		return j, false
 	}
@@ -143,17 +143,17 @@ func rowsOf(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
 	return rows, err
 }
 
-// checkItem is checkRowsFit for a frontend's load. It decodes and returns the rows only if the
-// table has partitions or a schema change; all others go into the WAL as they came.
-func checkItem(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
-	if t.Rewrite == nil && !t.Partitioned() {
+// checkItem is checkSize and checkRowsFit for a frontend's load. It decodes and returns the rows only if they
+// are large, or the table has partitions or a schema change; all others go into the WAL as they came.
+func (s *Service) checkItem(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
+	if _, share := s.w.rowLimits(t); len(item.Block) <= share && t.Rewrite == nil && !t.Partitioned() {
 		return nil, nil
 	}
 	rows, err := rowsOf(t, item)
 	if err != nil {
 		return nil, err
 	}
-	return rows, checkRowsFit(t, rows)
+	return rows, cmp.Or(s.w.checkSize(t, rows), checkRowsFit(t, rows))
 }
 
 func (s *Service) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadReply, err error) {
@@ -169,7 +169,7 @@ func (s *Service) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRe
 		return s.normal(ctx, t, item)
 	}
 	for {
-		rows, err := checkItem(t, item)
+		rows, err := s.checkItem(t, item)
 		if err == nil && t.Partitioned() { // the frontend has filtered by its own catalog
 			t, err = s.w.Sink.Cover(ctx, t, 0, rows)
 		}
@@ -240,6 +240,7 @@ func (s *Service) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, row
 	if item.Delete != nil {
 		return w.deleteWhere(ctx, tx, item, wait)
 	}
+	defer w.growing.end(tx.ID)
 	rows, err = w.partial(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
 	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err != nil {
 		return sink.Outcome{}, w.abort(ctx, tx, err)

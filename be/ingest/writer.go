@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"log/slog"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -26,7 +27,9 @@ type WriterOptions struct {
 	Groups    *groupcommit.Manager
 	Sink      *sink.Sink
 	// HasKeys asks a replica which keys of a partial update it has.
-	HasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) ([]bool, error)
+	HasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error)
+	// MaxRowBytes is max_row_bytes as it is now; nil for no limit.
+	MaxRowBytes func() int
 	// PublishWait is how long a Stream Load waits for VISIBLE before its answer
 	// is Publish Timeout: half of txn_commit_rpc_timeout_ms, as in Doris.
 	PublishWait time.Duration
@@ -40,10 +43,14 @@ type Writer struct {
 	WriterOptions
 	aborter *aborter
 	ids     autoid.Filler
+	growing growing
 }
 
 // NewWriter returns a writer, whose Run the caller must start.
 func NewWriter(o WriterOptions) *Writer {
+	if o.MaxRowBytes == nil {
+		o.MaxRowBytes = func() int { return math.MaxInt }
+	}
 	return &Writer{WriterOptions: o, aborter: newAborter(o.Sink, o.Logger), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
 }
 
@@ -63,6 +70,9 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (GroupResult, er
 		}
 	}
 	if g.Block != nil {
+		if err := w.checkSize(g.Plan.Table, g.Block); err != nil {
+			return GroupResult{}, err
+		}
 		if _, err := w.ids.Fill(ctx, g.Plan.Table, g.Block, false); err != nil {
 			return GroupResult{}, err
 		}
@@ -88,7 +98,7 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum
 		ack, err = w.Groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
 			used.Store(true)
-			rows, err := w.withIDs(g.Plan.Table, g.Own.Next)(ctx)
+			rows, err := w.withIDs(g.Plan.Table, w.sized(g.Plan.Table, g.Own.Next))(ctx)
 			if err != nil {
 				return nil, err
 			}
@@ -169,6 +179,7 @@ func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error
 	if err != nil {
 		return NormalResult{}, err
 	}
+	defer w.growing.end(tx.ID)
 	res := NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
 	t := w.placed(ctx, n.Plan.Table, tx)
 	written, err := w.Sink.WriteStream(ctx, tx, t, w.partial(tx, t, n.Partial, w.Sink.VisibleWait, w.withIDs(t, n.Blocks.Next)))

@@ -5,17 +5,18 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 )
 
 // HasKeys implements bepb.BackendServer.
 func (s *Server) HasKeys(ctx context.Context, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error) {
-	found, err := hasKeys(ctx, s.Engine, r)
-	return &bepb.HasKeysReply{Found: found}, doriserr.ToStatus(err)
+	reply, err := hasKeys(ctx, s.Engine, r)
+	return reply, doriserr.ToStatus(err)
 }
 
 // HasKeys asks a backend which keys have a row.
-func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) ([]bool, error) {
+func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error) {
 	if id == p.Self {
 		return hasKeys(ctx, p.Engine, r)
 	}
@@ -27,12 +28,22 @@ func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) (
 		return nil, err
 	}
 	reply, err := c.HasKeys(ctx, r)
-	return reply.GetFound(), doriserr.FromStatus(err)
+	return reply, doriserr.FromStatus(err)
 }
 
-func hasKeys(ctx context.Context, e *storage.Engine, r *bepb.HasKeysRequest) ([]bool, error) {
+func hasKeys(ctx context.Context, e *storage.Engine, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error) {
 	if err := e.WaitPublished(ctx, r.PartitionId, r.LeastVersion); err != nil {
 		return nil, err
 	}
-	return e.HasKeys(ctx, r.PartitionId, r.TabletId, r.Keys)
+	found, err := e.HasKeys(ctx, r.PartitionId, r.TabletId, r.Keys)
+	reply := &bepb.HasKeysReply{Found: found}
+	if err != nil || len(r.Measure) == 0 {
+		return reply, err
+	}
+	l := storage.Lookup{PartitionID: r.PartitionId, TabletID: r.TabletId, Version: e.PublishedVersion(r.PartitionId), Columns: schema.FromPB(r.Measure)}
+	rows, _, err := e.RowsByKey(ctx, l, r.Keys)
+	for i := 0; err == nil && rows.Rows() > 0 && i < rows.NumCols(); i++ {
+		reply.Sizes = append(reply.Sizes, int64(len(rows.Col(i).Raw(0))))
+	}
+	return reply, err
 }

@@ -1421,7 +1421,9 @@ type HasKeysRequest struct {
 	// The replica waits until it has published this version.
 	LeastVersion int64 `protobuf:"varint,3,opt,name=least_version,json=leastVersion,proto3" json:"least_version,omitempty"`
 	// As in the key index.
-	Keys          [][]byte `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
+	Keys [][]byte `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
+	// Asks for the sizes of these columns too, in the row of the only key.
+	Measure       []*ColumnDesc `protobuf:"bytes,5,rep,name=measure,proto3" json:"measure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1484,9 +1486,18 @@ func (x *HasKeysRequest) GetKeys() [][]byte {
 	return nil
 }
 
+func (x *HasKeysRequest) GetMeasure() []*ColumnDesc {
+	if x != nil {
+		return x.Measure
+	}
+	return nil
+}
+
 type HasKeysReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Found         []bool                 `protobuf:"varint,1,rep,packed,name=found,proto3" json:"found,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Found []bool                 `protobuf:"varint,1,rep,packed,name=found,proto3" json:"found,omitempty"`
+	// In bytes. There are none if the key has no row, or from a backend before 0.4.0.
+	Sizes         []int64 `protobuf:"varint,2,rep,packed,name=sizes,proto3" json:"sizes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1524,6 +1535,13 @@ func (*HasKeysReply) Descriptor() ([]byte, []int) {
 func (x *HasKeysReply) GetFound() []bool {
 	if x != nil {
 		return x.Found
+	}
+	return nil
+}
+
+func (x *HasKeysReply) GetSizes() []int64 {
+	if x != nil {
+		return x.Sizes
 	}
 	return nil
 }
@@ -5827,14 +5845,16 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\trow_bytes\x18\b \x01(\x03R\browBytes\"Q\n" +
 	"\rPartialUpdate\x12\x18\n" +
 	"\aomitted\x18\x01 \x03(\x05R\aomitted\x12&\n" +
-	"\x0frefuse_new_keys\x18\x02 \x01(\bR\rrefuseNewKeys\"\x89\x01\n" +
+	"\x0frefuse_new_keys\x18\x02 \x01(\bR\rrefuseNewKeys\"\xbd\x01\n" +
 	"\x0eHasKeysRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12#\n" +
 	"\rleast_version\x18\x03 \x01(\x03R\fleastVersion\x12\x12\n" +
-	"\x04keys\x18\x04 \x03(\fR\x04keys\"$\n" +
+	"\x04keys\x18\x04 \x03(\fR\x04keys\x122\n" +
+	"\ameasure\x18\x05 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\ameasure\":\n" +
 	"\fHasKeysReply\x12\x14\n" +
-	"\x05found\x18\x01 \x03(\bR\x05found\"\xc3\x01\n" +
+	"\x05found\x18\x01 \x03(\bR\x05found\x12\x14\n" +
+	"\x05sizes\x18\x02 \x03(\x03R\x05sizes\"\xc3\x01\n" +
 	"\x11CopyTabletRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\x12\x1b\n" +
@@ -6346,108 +6366,109 @@ var file_bepb_be_proto_depIdxs = []int32{
 	3,  // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	11, // 8: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
 	78, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
-	13, // 10: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	14, // 11: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	22, // 12: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	79, // 13: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	25, // 14: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	29, // 15: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	27, // 16: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	28, // 17: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	25, // 18: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	22, // 19: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	23, // 20: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	32, // 21: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	30, // 22: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	80, // 23: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	31, // 24: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	22, // 25: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	30, // 26: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	39, // 27: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	40, // 28: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	13, // 29: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	47, // 30: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	81, // 31: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
-	50, // 32: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	13, // 33: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	51, // 34: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	47, // 35: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	53, // 36: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	13, // 37: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	47, // 38: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	57, // 39: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	13, // 40: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	55, // 41: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	55, // 42: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	58, // 43: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	58, // 44: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	56, // 45: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	54, // 46: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	13, // 47: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	59, // 48: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	60, // 49: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	82, // 50: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	13, // 51: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	83, // 52: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	13, // 53: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	62, // 54: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	84, // 55: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	69, // 56: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	71, // 57: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	70, // 58: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	74, // 59: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	77, // 60: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	20, // 61: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	58, // 62: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	67, // 63: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	4,  // 64: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	65, // 65: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	63, // 66: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	35, // 67: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	37, // 68: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	41, // 69: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	16, // 70: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	18, // 71: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	43, // 72: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	45, // 73: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	24, // 74: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	85, // 75: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	86, // 76: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	87, // 77: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	72, // 78: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	75, // 79: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	7,  // 80: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	10, // 81: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	48, // 82: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	88, // 83: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	21, // 84: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	61, // 85: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	68, // 86: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	5,  // 87: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	66, // 88: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	64, // 89: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	36, // 90: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	38, // 91: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	42, // 92: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	17, // 93: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	19, // 94: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	44, // 95: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	46, // 96: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	26, // 97: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	89, // 98: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	90, // 99: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	91, // 100: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	73, // 101: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	76, // 102: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	9,  // 103: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	12, // 104: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	92, // 105: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	93, // 106: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	84, // [84:107] is the sub-list for method output_type
-	61, // [61:84] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	13, // 10: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
+	13, // 11: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	14, // 12: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	22, // 13: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	79, // 14: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	25, // 15: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	29, // 16: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	27, // 17: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	28, // 18: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	25, // 19: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	22, // 20: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	23, // 21: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	32, // 22: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	30, // 23: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	80, // 24: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	31, // 25: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	22, // 26: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	30, // 27: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	39, // 28: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	40, // 29: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	13, // 30: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	47, // 31: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
+	81, // 32: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	50, // 33: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	13, // 34: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	51, // 35: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	47, // 36: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	53, // 37: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	13, // 38: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	47, // 39: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	57, // 40: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	13, // 41: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	55, // 42: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	55, // 43: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	58, // 44: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	58, // 45: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	56, // 46: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	54, // 47: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	13, // 48: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	59, // 49: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	60, // 50: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	82, // 51: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	13, // 52: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	83, // 53: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	13, // 54: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	62, // 55: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	84, // 56: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	69, // 57: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	71, // 58: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	70, // 59: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	74, // 60: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	77, // 61: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	20, // 62: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	58, // 63: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	67, // 64: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	4,  // 65: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	65, // 66: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	63, // 67: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	35, // 68: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	37, // 69: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	41, // 70: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	16, // 71: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	18, // 72: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	43, // 73: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	45, // 74: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	24, // 75: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	85, // 76: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	86, // 77: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	87, // 78: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	72, // 79: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	75, // 80: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	7,  // 81: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	10, // 82: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	48, // 83: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	88, // 84: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	21, // 85: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	61, // 86: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	68, // 87: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	5,  // 88: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	66, // 89: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	64, // 90: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	36, // 91: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	38, // 92: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	42, // 93: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	17, // 94: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	19, // 95: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	44, // 96: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	46, // 97: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	26, // 98: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	89, // 99: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	90, // 100: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	91, // 101: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	73, // 102: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	76, // 103: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	9,  // 104: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	12, // 105: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	92, // 106: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	93, // 107: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	85, // [85:108] is the sub-list for method output_type
+	62, // [62:85] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
