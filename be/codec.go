@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/fulltext"
 	"dorisgo/query/duck"
 	"dorisgo/query/exec"
@@ -67,22 +68,14 @@ func (c fileCodec) Fold(ctx context.Context, runs []storage.Run, cols []value.Co
 
 // openParquet returns parquet.ErrForeign for a file of an older release. The caller closes the
 // file unless there is an error.
-func openParquet(f storage.File) (*os.File, *parquet.Reader, error) {
-	file, err := os.Open(f.Path)
+func openParquet(ctx context.Context, f storage.File) (filesum.File, *parquet.Reader, error) {
+	file, err := filesum.Open(ctx, f.Path, f.Source)
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := readFooter(file, f.Columns)
+	r, err := parquet.Open(file, f.Bytes, f.Columns)
 	if err != nil {
 		return nil, nil, errors.Join(err, file.Close())
 	}
 	return file, r, nil
-}
-
-func readFooter(file *os.File, cols []value.Column) (*parquet.Reader, error) {
-	st, err := file.Stat()
-	if err != nil {
-		return nil, err
-	}
-	return parquet.Open(file, st.Size(), cols)
 }

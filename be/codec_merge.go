@@ -3,11 +3,13 @@ package be
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage"
 )
@@ -21,7 +23,7 @@ type fileMerge struct {
 	// fields are those of its word filters.
 	fields []fulltext.Field
 	// files are the open inputs.
-	files map[*parquet.Reader]*os.File
+	files map[*parquet.Reader]io.Closer
 }
 
 // mergeGroups is how many row groups of the largest size a merge may hold.
@@ -40,7 +42,7 @@ func (m *fileMerge) release(r *parquet.Reader) {
 }
 
 func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, err error) {
-	m.files = map[*parquet.Reader]*os.File{}
+	m.files = map[*parquet.Reader]io.Closer{}
 	inputs := make([]parquet.Input, len(m.spec.Files))
 	for i, f := range m.spec.Files {
 		if inputs[i], err = m.input(ctx, f); err != nil {
@@ -52,7 +54,7 @@ func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, e
 
 // input opens a file. One from an older release, or with other key columns, is rewritten first.
 func (m *fileMerge) input(ctx context.Context, f storage.MergedFile) (parquet.Input, error) {
-	file, r, err := openParquet(f.File)
+	file, r, err := openParquet(ctx, f.File)
 	if err == nil {
 		if m.files[r] = file; r.SortedBy(m.spec.Columns) {
 			return parquet.Input{Reader: r, Keep: f.Keep}, nil
@@ -99,11 +101,13 @@ func (m *fileMerge) temporary(write func(io.Writer) (parquet.Info, error)) (parq
 		return parquet.Input{}, err
 	}
 	var r *parquet.Reader
+	var sums filesum.Sums
 	if err = os.Remove(file.Name()); err == nil {
-		_, err = write(file)
+		_, err = write(io.MultiWriter(file, &sums))
 	}
 	if err == nil {
-		r, err = readFooter(file, m.spec.Columns)
+		source := &filesum.Source{Damaged: func(how string) error { return fmt.Errorf("temporary file %s is %s", file.Name(), how) }}
+		r, err = parquet.Open(filesum.Check(file, source, sums), sums.Size, m.spec.Columns)
 	}
 	if err != nil {
 		return parquet.Input{}, errors.Join(err, file.Close())

@@ -19,7 +19,7 @@ import (
 // ReadParquet implements storage.Codec.
 func (c fileCodec) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
-		file, r, err := openParquet(f)
+		file, r, err := openParquet(ctx, f)
 		if errors.Is(err, parquet.ErrForeign) {
 			c.readForeign(ctx, f, cols)(yield)
 			return
@@ -137,7 +137,7 @@ func (c fileCodec) readForeign(ctx context.Context, f storage.File, cols []value
 	if err != nil {
 		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
 	}
-	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Columns: f.Columns, Rows: f.Rows, Without: f.Without}}}
+	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Source: f.Source, Columns: f.Columns, Rows: f.Rows, Without: f.Without}}}
 	q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(cols), Wide: true}
 	if f.Keys != nil {
 		onlyListed(q, f)

@@ -84,6 +84,14 @@ func (n *Node) freshCatalog(ctx context.Context) error {
 	return n.Catalog.Wait(ctx, reply.CatalogIndex)
 }
 
+// onlyReplica reports whether the catalog has no replica of a tablet but the one here.
+func (n *Node) onlyReplica(tabletID int64) (only bool) {
+	n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, _ meta.Replica) {
+		only = only || t.ID == tabletID && len(t.Replicas) == 1
+	})
+	return only
+}
+
 // rebuildEvery is how often lost key indexes are looked for.
 const rebuildEvery = 10 * time.Second
 
@@ -92,15 +100,9 @@ const rebuildEvery = 10 * time.Second
 func (n *Node) rebuildIndexes() func(context.Context) error {
 	unrecoverable := map[int64]bool{}
 	return func(ctx context.Context) error {
-		lost := n.Engine.LostIndexes()
-		if len(lost) == 0 {
-			return nil
-		}
-		only := map[int64]bool{}
-		n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, _ meta.Replica) { only[t.ID] = len(t.Replicas) == 1 })
 		var errs []error
-		for _, id := range lost {
-			if only[id] && !unrecoverable[id] {
+		for _, id := range n.Engine.LostIndexes() {
+			if !unrecoverable[id] && n.onlyReplica(id) {
 				err := n.Engine.RebuildIndex(ctx, id)
 				unrecoverable[id], errs = doriserr.Is(err, doriserr.Corrupt), append(errs, err)
 			}

@@ -279,7 +279,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so := n.cfg.Storage
 	so.FS = n.cfg.FS
 	n.policies = newPolicies(n.Catalog)
-	so.TimeSeries = n.policies.of
+	so.TimeSeries, so.OnlyReplica = n.policies.of, n.onlyReplica
 	if so.Codec == nil {
 		so.Codec, so.RowGroupBytes = fileCodec{n.flushes, &n.reserve, n.policies.fieldsOf}, int64(n.flushes.GroupBytes())
 	}

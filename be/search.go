@@ -19,7 +19,7 @@ func (n *Node) buildIndex(ctx context.Context, r *bepb.BuildIndexRequest) error 
 		return nil
 	}
 	return n.Engine.RewriteFiles(ctx, r.TabletId, func(f storage.File) (bool, error) {
-		file, reader, err := openParquet(f)
+		file, reader, err := openParquet(ctx, f)
 		if errors.Is(err, parquet.ErrForeign) {
 			return true, nil
 		}

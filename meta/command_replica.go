@@ -50,6 +50,15 @@ func (s *State) tabletAt(tabletID int64) (at replicaAt, ok bool) {
 	return replicaAt{}, false
 }
 
+// FindTablet walks the partitions and temporary partitions of all tables; the tablet is nil if none has it.
+func (s *State) FindTablet(id int64) (*Table, *Partition, *Tablet) {
+	at, ok := s.tabletAt(id)
+	if !ok || at.recycled || !slices.Contains(at.table.Partitions, at.partition) && !slices.Contains(at.table.Temporary, at.partition) {
+		return nil, nil, nil
+	}
+	return at.table, at.partition, at.tablet
+}
+
 // replicaOf finds the replica of a tablet on a BE.
 func (s *State) replicaOf(tabletID, backendID int64) (at replicaAt, ok bool) {
 	if at, ok = s.tabletAt(tabletID); !ok {

@@ -21,7 +21,7 @@ type ContentSum struct {
 }
 
 // Checksum reads all rows that a replica has at a version, and its key index. Its errors are those
-// of Snapshot; doriserr.Conflict says that this BE has another replica.
+// of Snapshot and of Scrub; doriserr.Conflict says that this BE has another replica.
 func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID, version int64) (out ContentSum, err error) {
 	if t := e.tablet(tabletID); t != nil && !t.isReplica(replicaID) {
 		return out, conflict("this backend's replica of tablet %d is not replica %d", tabletID, replicaID)
@@ -30,9 +30,13 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	if err != nil {
 		return out, err
 	}
-	defer func() { err = errors.Join(err, s.Close()) }()
+	defer func() { err = errors.Join(e.noteDamage(s.state, err), s.Close()) }()
 	if len(s.rowsets) == 0 {
 		return out, nil
+	}
+	// Files also have bytes that no row needs, such as filters.
+	if err := e.checkAll(ctx, s.db, s.state, s.rowsets); err != nil {
+		return out, err
 	}
 	cols := tablet.Newest(s.rowsets).Columns
 	if s.aggregated() {
@@ -43,7 +47,7 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 		for _, rs := range s.rowsets {
 			err := out.addAll(s.liveBlocks(ctx, rs, cols), slices.Concat(cols, AddressColumns), tabletID, rs.Rows-int64(len(s.dead[rs])))
 			if err != nil {
-				return out, e.noteDamage(s.state, err)
+				return out, err
 			}
 		}
 		// The index is held against the rows and not summed up: replicas trim theirs at

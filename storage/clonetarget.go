@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -152,9 +153,11 @@ func (c *CloneTarget) addInline(ctx context.Context, rec *rowset.Record, r io.Re
 		c.data[rec.ID] = data
 		return nil
 	}
-	if err := c.e.writeFile(ctx, c.state, rec, encodedSpec(&rec.Meta, data)); err != nil {
+	sums, err := c.e.writeFile(ctx, c.state, rec, encodedSpec(&rec.Meta, data))
+	if err != nil {
 		return err
 	}
+	c.data[rec.ID] = sums
 	c.made = append(c.made, c.state.root.file(rec.TabletID, rec.ID))
 	return nil
 }
@@ -165,9 +168,9 @@ func (c *CloneTarget) addFile(ctx context.Context, rec *rowset.Record, r io.Read
 		if err != nil {
 			return err
 		}
-		h := rowset.NewHash()
+		h, sums := rowset.NewHash(), &filesum.Sums{}
 		// A vfs.File may change what it is given to write, so the hash comes first.
-		n, err := copyThrough(io.MultiWriter(h, f), io.LimitReader(ctxReader{ctx, r}, rec.FileBytes+1))
+		n, err := copyThrough(io.MultiWriter(h, sums, f), io.LimitReader(ctxReader{ctx, r}, rec.FileBytes+1))
 		if err := errors.Join(err, f.Close()); err != nil {
 			return err
 		}
@@ -176,6 +179,7 @@ func (c *CloneTarget) addFile(ctx context.Context, rec *rowset.Record, r io.Read
 			return corrupt("its file arrived damaged: its length or checksum differs")
 		}
 		rec.FileChecksum = sum
+		c.data[rec.ID] = encodeSums(rec, *sums)
 		return nil
 	})
 	if err == nil {
@@ -304,9 +308,7 @@ func (c *CloneTarget) batch(b *pebble.Batch, rec tabletRecord, old []*tablet.Row
 	}
 	for _, rs := range c.rowsets {
 		errs = append(errs, b.Set(liveKey(t.id, t.gen, rs.End, rs.Seq), rowset.AppendRecord(nil, &rs.Record), nil))
-		if rs.Kind == rowset.Inline {
-			errs = append(errs, b.Set(dataKey(t.id, rs.TxnID, rs.ID), c.data[rs.ID], nil))
-		}
+		errs = append(errs, b.Set(dataKey(t.id, rs.TxnID, rs.ID), c.data[rs.ID], nil))
 	}
 	return errors.Join(errs...)
 }

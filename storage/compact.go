@@ -165,12 +165,6 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	if err := e.checkSpace(t.root, fileBytes(inputs), true); err != nil {
 		return err
 	}
-	// The output gets a checksum of its own, so damage must not get into it.
-	for _, in := range inputs {
-		if err := e.checkData(ctx, t.root.db, t, in); err != nil {
-			return e.noteDamage(t, err)
-		}
-	}
 	replaced, err := e.merge(ctx, t, inputs, out)
 	if replaced {
 		e.stats.compactions.Add(1)
@@ -182,6 +176,6 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 func fileOf(t *tabletState, rs *tablet.Rowset) File {
 	return File{
 		Path: t.root.file(t.id, rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
-		Columns: storedColumns(rs), Start: rs.Start, End: rs.End,
+		Columns: storedColumns(rs), Start: rs.Start, End: rs.End, Source: t.source(rs),
 	}
 }

@@ -15,8 +15,14 @@ import (
 
 // Contents yields, as rows of cols, what a new tablet must be given to behave like this one: the
 // live rows and, with a sequence column, the deletes above the version forgotten. It ends with
-// the first error.
+// the first error; a *BehindError says that data are damaged.
 func (s *Snapshot) Contents(ctx context.Context, cols []value.Column, forgotten int64) iter.Seq2[*block.Block, error] {
+	return func(yield func(*block.Block, error) bool) {
+		s.contents(ctx, cols, forgotten)(func(b *block.Block, err error) bool { return yield(b, s.e.noteDamage(s.state, err)) })
+	}
+}
+
+func (s *Snapshot) contents(ctx context.Context, cols []value.Column, forgotten int64) iter.Seq2[*block.Block, error] {
 	if s.aggregated() {
 		return s.folded(ctx, cols)
 	}

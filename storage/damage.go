@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -31,11 +30,11 @@ func damaged(rs *tablet.Rowset, what string) error {
 // noteDamage checks whether an error says that a rowset of a tablet is damaged.
 // If so, and if the rowset is not replaced, the replica goes out of service from
 // the rowset's first version on, durably: it has a hole there, is not read at or
-// above it, and a clone replaces what is there. It returns the error, which is
+// above it, and a clone replaces what is there, unless it heals. It returns the error, which is
 // then a *BehindError too. No lock is held.
 func (e *Engine) noteDamage(t *tabletState, err error) error {
 	d, ok := errors.AsType[*damageError](err)
-	if !ok {
+	if _, noted := errors.AsType[*BehindError](err); !ok || noted {
 		return err
 	}
 	part := e.partition(t.partitionID)
@@ -45,19 +44,43 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 	defer e.dropMu.RUnlock()
 	t.mu.Lock()
 	live, hole, version := d.rs.Live() && t.droppedMs == 0, t.hole, d.rs.Start
-	if live {
-		d.rs.Damaged = true
-	}
+	d.rs.Damaged = d.rs.Damaged || live
 	t.mu.Unlock()
 	if !live || e.tablet(t.id) != t {
 		return err
 	}
 	if hole == 0 || version < hole {
-		err = errors.Join(err, t.storeHole(version, t.root.writeSync, nil))
+		t.mu.Lock()
+		t.damageFrom(version, part.throughOn(t.root))
+		rec := t.tabletRecord
+		t.mu.Unlock()
+		err = errors.Join(err, t.root.writeSync(func(b *pebble.Batch) error { return b.Set(key(keyTablet, t.id), rec.encode(), nil) }))
 		e.opts.Logger.Error("tablet is out of service on this backend: a rowset is damaged",
 			"tablet_id", t.id, "rowset", d.rs.ID.String(), "version", version, "root", t.root.path, "err", err)
 	}
 	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.id, Version: d.rs.End, Hole: version}, err)
+}
+
+// damageFrom moves the hole down to a damaged rowset, in a partition that is published through a
+// version. The base keeps how far the tablet had come, for resumeAt. t.mu is held.
+func (t *tabletState) damageFrom(version, published int64) {
+	t.base, t.hole = max(t.base, t.gapFree(published)), version
+}
+
+// IsDamage reports whether an error says that the data of a rowset are damaged.
+func IsDamage(err error) bool {
+	_, ok := errors.AsType[*damageError](err)
+	return ok
+}
+
+// checkAll is checkData up to the first error.
+func (e *Engine) checkAll(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset) error {
+	for _, rs := range rowsets {
+		if err := e.checkData(ctx, db, t, rs); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkData reads all of a rowset's data; a *damageError says that they are not
@@ -66,19 +89,6 @@ func (e *Engine) checkData(ctx context.Context, db pebble.Reader, t *tabletState
 	if rs.Kind == rowset.Inline {
 		return inlineData(ctx, db, []*tablet.Rowset{rs}, func(*tablet.Rowset, []byte) bool { return true })
 	}
-	return e.checkFile(ctx, t, rs, io.Discard)
-}
-
-// checkFile is checkData for a file, whose bytes also go to w.
-func (e *Engine) checkFile(ctx context.Context, t *tabletState, rs *tablet.Rowset, w io.Writer) error {
-	bytes, sum, err := e.sum(ctx, t.root.file(t.id, rs.ID), w)
-	switch {
-	case isNotExist(err):
-		return damaged(rs, "missing")
-	case err != nil:
-		return err
-	case bytes != rs.FileBytes || rs.FileChecksum != 0 && sum != rs.FileChecksum:
-		return damaged(rs, "damaged")
-	}
-	return nil
+	_, err := t.checkFile(ctx, rs)
+	return err
 }

@@ -195,7 +195,7 @@ func (e *Engine) mergeLimit(t *tabletState) int64 {
 }
 
 // writeLive is writeMerged for a UNIQUE tablet.
-func (e *Engine) writeLive(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (err error) {
+func (e *Engine) writeLive(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	t.mu.Lock()
 	out.Purged = max(e.mergeLimit(t), out.End)
 	all, x, db := slices.Collect(t.graph.Live()), t.index(t.indexGen), t.root.db.NewSnapshot()
@@ -206,7 +206,7 @@ func (e *Engine) writeLive(ctx context.Context, t *tabletState, inputs []*tablet
 	}
 	dead, err := readDead(db, x, all, out.Purged)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	spec := &FileSpec{Columns: slices.Concat(out.Columns, AddressColumns)}
 	for _, rs := range inputs {

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -86,14 +85,14 @@ func (e *Engine) purge(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rows
 }
 
 // writeUndeleted is writeMerged for a DUPLICATE tablet.
-func (e *Engine) writeUndeleted(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (err error) {
+func (e *Engine) writeUndeleted(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	db := t.root.db.NewSnapshot()
 	defer func() { err = errors.Join(err, db.Close()) }()
 	h, spec := e.purge(t, inputs, out), &FileSpec{Columns: out.Columns}
 	for _, in := range inputs {
 		n, err := e.rowsLeft(ctx, db, t, in, h[in])
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if spec.Rows += n; n == in.Rows {
 			delete(h, in)
@@ -123,7 +122,7 @@ func (e *Engine) clean(ctx context.Context, t *tabletState, file []*tablet.Rowse
 	t.mu.Unlock()
 	left, err := e.rowsLeft(ctx, t.root.db, t, rs, predicates)
 	if err != nil {
-		return cmp.Or(e.noteDamage(t, e.checkData(ctx, t.root.db, t, rs)), err)
+		return e.noteDamage(t, err)
 	}
 	if left < rs.Rows {
 		return e.compactRun(ctx, t, file)

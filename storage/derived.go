@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/storage/tablet"
 )
 
@@ -20,9 +22,10 @@ type Handle struct {
 	Name        string
 	Rows, Bytes int64
 
-	root  *root
-	path  string
-	check fileCheck
+	root   *root
+	path   string
+	source *filesum.Source
+	sums   filesum.Sums
 	// patches are part of what Name stands for: a release that makes others must make other names.
 	patches  []parquet.Patch
 	retired  func() bool
@@ -31,10 +34,7 @@ type Handle struct {
 }
 
 // OpenFile is a file that Handle.Open opened. It stays readable after Release.
-type OpenFile interface {
-	io.ReaderAt
-	io.Closer
-}
+type OpenFile = filesum.File
 
 // Open opens the file, whose reads fail where it is damaged. After Release the error is doriserr.VersionGone.
 func (h *Handle) Open() (OpenFile, error) {
@@ -44,14 +44,14 @@ func (h *Handle) Open() (OpenFile, error) {
 	if h.released.Load() {
 		return nil, doriserr.New(doriserr.VersionGone, "file %s is no longer held", h.Name)
 	}
-	f, err := h.root.fs.Open(h.path)
+	f, err := filesum.OpenWith(h.path, h.source, h.sums)
 	if err != nil {
 		return nil, err
 	}
 	return struct {
 		io.ReaderAt
 		io.Closer
-	}{parquet.Patched{File: checkedFile{f, h.check}, Patches: h.patches}, f}, nil
+	}{parquet.Patched{File: f, Patches: h.patches}, f}, nil
 }
 
 // Release gives the file up. Further calls do nothing.
@@ -72,8 +72,10 @@ func (j *plainJob) rowsetHandle(p *piece) *Handle {
 	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
 	h := &Handle{
 		Name: fmt.Sprintf("%d-%s-%08x%s", t.id, rs.ID, rs.FileChecksum, fileSuffix), Rows: rs.Rows, Bytes: rs.FileBytes,
-		root: t.root, path: t.root.file(t.id, rs.ID), check: j.checkOf(rs),
+		root: t.root, path: t.root.file(t.id, rs.ID), source: t.source(rs), sums: j.comparedSums(rs),
 	}
+	e := j.e
+	h.source.Damaged = func(how string) error { return e.noteDamage(t, damaged(rs, how)) }
 	h.retired = func() bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -110,7 +112,7 @@ type derivedFile struct {
 	FileInfo
 	root       *root
 	name, path string
-	check      fileCheck
+	sums       filesum.Sums
 	refs       atomic.Int64
 	// pruned says that the cache has given it up, or has to because it is damaged.
 	pruned atomic.Bool
@@ -132,7 +134,7 @@ func (j *plainJob) newDerived() (*derivedFile, error) {
 
 func (f *derivedFile) handle() *Handle {
 	f.refs.Add(1)
-	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, check: f.check, release: f.unref, retired: f.pruned.Load}
+	return &Handle{Name: f.name, Rows: f.Rows, Bytes: f.Bytes, root: f.root, path: f.path, source: f.source(), sums: f.sums, release: f.unref, retired: f.pruned.Load}
 }
 
 // tryRef reports false if the file is gone.
@@ -169,7 +171,7 @@ func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)
 		return nil, err
 	}
 	if f.FileInfo, err = write(f.path); err == nil {
-		err = f.noteSums()
+		f.sums, _, err = r.sum(context.Background(), f.path) // far less work than it was to write it
 	}
 	if err != nil {
 		r.unlink(f.path)

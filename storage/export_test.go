@@ -127,3 +127,13 @@ func HasInlineRows(e *Engine) bool {
 	defer it.Close()
 	return it.SeekGE(key(keyData)) && it.Key()[0] == keyData
 }
+
+// Heal is one round of what Run does for a damaged tablet.
+func Heal(ctx context.Context, e *Engine, tabletID int64) error {
+	return e.heal(ctx, e.tablet(tabletID))
+}
+
+// ForgetSums makes the files of a tablet without inline rowsets those of an earlier release.
+func ForgetSums(e *Engine, tabletID int64) error {
+	return e.roots[0].db.DeleteRange(key(keyData, tabletID), key(keyData, tabletID+1), nil)
+}

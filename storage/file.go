@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/buffer"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/rowset"
 )
@@ -17,10 +18,12 @@ import (
 // writeFile makes a rowset's Parquet file, durably: the codec writes it under a
 // temporary name, then come fsync, rename and the directory's fsync. The caller
 // records it afterwards. A failed fsync is never repeated: the file goes and the
-// write fails. It sets the record's fields that describe the file.
-func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Record, spec *FileSpec) error {
+// write fails. It sets the record's fields that describe the file, and returns the
+// sums that are stored with the record.
+func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Record, spec *FileSpec) ([]byte, error) {
 	spec.PartitionID = rec.PartitionID
-	return e.makeFile(t, rec.ID, func(tmp string) error {
+	var sums filesum.Sums
+	err := e.makeFile(t, rec.ID, func(tmp string) error {
 		info, err := e.opts.Codec.WriteParquet(ctx, tmp, spec)
 		if err != nil {
 			return err
@@ -31,14 +34,18 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 			return corrupt("%d rows were written instead of %d", info.Rows, spec.Rows)
 		}
 		rec.Kind = rowset.File
-		rec.FileBytes, rec.FileChecksum, err = e.sum(ctx, tmp, io.Discard)
+		sums, rec.FileChecksum, err = t.root.sum(ctx, tmp)
+		rec.FileBytes = sums.Size
 		return err
 	})
+	return encodeSums(rec, sums), err
 }
 
 // storeFile is writeFile for a file that another has made.
-func (e *Engine) storeFile(t *tabletState, id RowsetID, data []byte) error {
-	return e.makeFile(t, id, func(tmp string) error {
+func (e *Engine) storeFile(t *tabletState, rec *rowset.Record, data []byte) ([]byte, error) {
+	var sums filesum.Sums
+	_, _ = sums.Write(data) // never fails
+	return encodeSums(rec, sums), e.makeFile(t, rec.ID, func(tmp string) error {
 		f, err := e.fs.Create(tmp, vfs.WriteCategoryUnspecified)
 		if err != nil {
 			return err
@@ -79,18 +86,6 @@ func (e *Engine) makeFile(t *tabletState, id RowsetID, write func(tmp string) er
 		return err
 	}
 	return fsutil.Rename(e.fs, tmp, path)
-}
-
-// sum reads a whole file into w, and returns its length and its CRC32C.
-func (e *Engine) sum(ctx context.Context, path string, w io.Writer) (size int64, checksum uint32, err error) {
-	f, err := e.fs.Open(path, vfs.SequentialReadsOption)
-	if err != nil {
-		return 0, 0, err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	h := rowset.NewHash()
-	size, err = copyThrough(io.MultiWriter(h, w), ctxReader{ctx, f})
-	return size, h.Sum32(), err
 }
 
 // copyThrough is io.Copy in larger steps. The buffer is borrowed, since most files are far smaller.

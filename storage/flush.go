@@ -40,7 +40,6 @@ func (e *Engine) Flush(ctx context.Context, tabletID int64) (err error) {
 			return nil
 		}
 		if err := e.flushRun(ctx, t, inputs); err != nil {
-			err = e.noteDamage(t, err)
 			return fmt.Errorf("cannot flush tablet %d: %w", tabletID, err)
 		}
 	}
@@ -66,10 +65,11 @@ func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.
 // merge writes the file of out and puts it into the place of the inputs. It reports false
 // without an error if one of them is not live any more.
 func (e *Engine) merge(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (bool, error) {
-	if err := e.writeMerged(ctx, t, inputs, out); err != nil {
-		return false, err
+	sums, err := e.writeMerged(ctx, t, inputs, out)
+	if err != nil {
+		return false, e.noteDamage(t, err)
 	}
-	switched, err := e.switchInputs(t, inputs, out)
+	switched, err := e.switchInputs(t, inputs, out, sums)
 	if err == nil && !switched {
 		t.root.unlink(t.root.file(t.id, out.ID)) // nothing names the file
 	}
@@ -105,14 +105,14 @@ func (e *Engine) newID(id *rowset.ID) error {
 // switchInputs replaces the inputs by the output in one synced batch under the
 // tablet's lock. It reports false, and changes nothing, if an input is not live
 // any more. After an error the output's file stays: the batch may be durable.
-func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (bool, error) {
+func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.droppedMs != 0 || t.hole != 0 && t.hole <= out.End || !t.graph.Replaceable(inputs) {
 		return false, nil
 	}
 	now := e.opts.Now().UnixMilli()
-	if err := t.root.writeSync(func(b *pebble.Batch) error { return switchBatch(b, t.gen, inputs, out, now) }); err != nil {
+	if err := t.root.writeSync(func(b *pebble.Batch) error { return switchBatch(b, t.gen, inputs, out, sums, now) }); err != nil {
 		return false, err
 	}
 	t.graph.Replace(inputs, out, now)
@@ -120,8 +120,8 @@ func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tabl
 	return true, nil
 }
 
-func switchBatch(b *pebble.Batch, gen uint32, inputs []*tablet.Rowset, out *tablet.Rowset, nowMs int64) error {
-	var errs []error
+func switchBatch(b *pebble.Batch, gen uint32, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte, nowMs int64) error {
+	errs := []error{b.Set(dataKey(out.TabletID, out.TxnID, out.ID), sums, nil)}
 	for _, in := range inputs {
 		errs = append(errs, replaceRecord(b, gen, in, out.ID, nowMs))
 	}
@@ -184,9 +184,5 @@ func (e *Engine) sweepTablet(t *tabletState, cutoffMs int64) error {
 }
 
 func deleteReplaced(b *pebble.Batch, gen uint32, rec *rowset.Record) error {
-	err := b.Delete(replacedKey(rec.TabletID, gen, rec.ID), nil)
-	if rec.Kind == rowset.Inline {
-		err = errors.Join(err, b.Delete(dataKey(rec.TabletID, rec.TxnID, rec.ID), nil))
-	}
-	return err
+	return errors.Join(b.Delete(replacedKey(rec.TabletID, gen, rec.ID), nil), b.Delete(dataKey(rec.TabletID, rec.TxnID, rec.ID), nil))
 }

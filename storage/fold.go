@@ -85,7 +85,7 @@ func withRows(rowsets []*tablet.Rowset) []*tablet.Rowset {
 func (s *Snapshot) folded(ctx context.Context, cols []value.Column) iter.Seq2[*block.Block, error] {
 	runs, err := runsOf(ctx, s.db, s.state, s.rowsets, s.hidden)
 	if err != nil {
-		return func(yield func(*block.Block, error) bool) { yield(nil, s.e.noteDamage(s.state, err)) }
+		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
 	}
 	return s.e.opts.Codec.Fold(ctx, runs, cols)
 }
@@ -101,10 +101,10 @@ func (s *Snapshot) foldedSum(ctx context.Context, cols []value.Column) (out Cont
 }
 
 // writeFolded is writeMerged for an AGGREGATE tablet.
-func (e *Engine) writeFolded(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) error {
+func (e *Engine) writeFolded(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	runs, err := runsOf(ctx, t.root.db, t, inputs, e.purge(t, inputs, out))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	return e.writeFile(ctx, t, &out.Record, &FileSpec{Columns: out.Columns, Runs: runs})
 }

@@ -19,7 +19,7 @@ const (
 	keyOwner     = 'o' // txn -> owner epoch that fences off older owners
 	keyLive      = 'r' // tablet, generation, end, seq -> record
 	keyReplaced  = 'x' // tablet, generation, rowset -> record
-	keyData      = 'd' // tablet, txn, rowset -> rows in the block codec
+	keyData      = 'd' // tablet, txn, rowset -> rows in the block codec, or the sums of a file
 	keyLost      = 'l' // UUID of a root that the others continued without -> when, where
 	keyIndex     = 'k' // tablet, index generation, then package pk's keys
 	keyIndexGen  = 'b' // tablet -> index generation, 0 without the record

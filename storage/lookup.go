@@ -282,7 +282,7 @@ func (a *answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 	var key []byte
 	for b, err := range a.s.e.opts.Codec.ReadParquet(ctx, f, cols) {
 		if err != nil {
-			return errors.Join(err, a.s.e.checkData(ctx, a.s.db, a.s.state, rs))
+			return err
 		}
 		wanted, err := b.Project(cols, a.decoder.Columns)
 		if err != nil {
@@ -306,7 +306,7 @@ func (a *answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 		}
 	}
 	if len(places) > 0 {
-		return errors.Join(errNotInRowset(rs), a.s.e.checkData(ctx, a.s.db, a.s.state, rs))
+		return errNotInRowset(rs)
 	}
 	return nil
 }

@@ -206,7 +206,7 @@ func TestWritesBesideAFill(t *testing.T) {
 		noError(t, err)
 		path := s.Files()[0].Path
 		noError(t, r.o.FS.Remove(path))
-		s.CheckFile(t.Context(), path)
+		r.Scrub(t.Context(), uniqueTablet)
 		return s.Close()
 	}
 	if r.write(5); r.hole() != 2 {

@@ -16,7 +16,7 @@ import (
 
 // writeMerged writes the file of a flush or compaction: the inputs' rows that are alive
 // at the visible version. The inputs are all inline or all files.
-func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) error {
+func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	switch {
 	case value.Aggregated(out.Columns):
 		return e.writeFolded(ctx, t, inputs, out)
@@ -30,7 +30,7 @@ func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tabl
 // writeKept writes what filters keep of the inputs. spec has the columns and the number of those rows.
 func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec,
 	filterOf func(*tablet.Rowset) rowFilter,
-) error {
+) (sums []byte, err error) {
 	spec.SortKey = rowset.KeyColumns(out.Columns)
 	if inputs[0].Kind == rowset.Inline {
 		spec.Blocks = keptInline(ctx, db, inputs, value.Types(spec.Columns), false, filterOf)

@@ -85,6 +85,9 @@ type Options struct {
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
 	TimeSeries func(partitionID int64) (TimeSeries, bool)
+	// OnlyReplica reports whether a tablet has no replica elsewhere; nil for never. It is asked
+	// only of damaged ones.
+	OnlyReplica func(tabletID int64) bool
 	// MaxVersions is max_tablet_version_num: how many rowsets a tablet may have
 	// before writes to it are refused; default 2000.
 	MaxVersions int

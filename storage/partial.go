@@ -79,9 +79,6 @@ func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rows
 
 // read returns all of a pending rowset, which came in one message.
 func (c *completion) read(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
-	if err := c.e.checkData(ctx, c.t.root.db, c.t, rs); err != nil {
-		return nil, err
-	}
 	rows := block.New(value.Types(rs.Columns))
 	for b, err := range c.e.blocks(ctx, c.t.root.db, c.t, rs, rs.Columns) {
 		if err != nil {
@@ -165,11 +162,12 @@ func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset
 		}
 		spec.Rows = out.Rows
 	}
-	if failed := c.e.writeFile(ctx, c.t, &out.Record, spec); failed != nil {
+	sums, failed := c.e.writeFile(ctx, c.t, &out.Record, spec)
+	if failed != nil {
 		return cmp.Or(err, failed)
 	}
 	c.files = append(c.files, c.t.root.file(c.t.id, out.ID))
-	return nil
+	return c.staged.Set(dataKey(out.TabletID, out.TxnID, out.ID), sums, nil)
 }
 
 // completer completes one rowset in steps, since a few narrow rows may meet very wide ones.

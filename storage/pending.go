@@ -176,6 +176,9 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 	} else if old != nil && old.OwnerEpoch != w.epoch {
 		return conflict("rowset %s of transaction %d was written by an earlier owner", rs.ID, rs.TxnID)
 	}
+	if err := w.e.refuseIfDamaged(t); err != nil {
+		return err
+	}
 	if versions >= w.e.opts.MaxVersions && !w.reserve {
 		return doriserr.New(doriserr.TooManyVersions, "failed to init rowset builder. version count: %d, exceed limit: %d, tablet: %d. Please reduce the frequency of loading data or adjust the max_tablet_version_num in be.conf to a larger value.",
 			versions, w.e.opts.MaxVersions, t.id)
@@ -250,26 +253,27 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 				inline += rs.Bytes
 				continue
 			}
-			if err := w.writeFile(ctx, rs, p.data[i]); err != nil {
+			sums, err := w.writeFile(ctx, rs, p.data[i])
+			if err != nil {
 				return err
 			}
-			p.data[i] = nil
+			p.data[i] = sums
 		}
 	}
 	return nil
 }
 
-func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []byte) (err error) {
+func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []byte) (sums []byte, err error) {
 	if rs.Kind == rowset.File {
-		err = w.e.storeFile(rs.tablet, rs.ID, data)
+		sums, err = w.e.storeFile(rs.tablet, &rs.Record, data)
 	} else {
-		err = w.e.writeFile(ctx, rs.tablet, &rs.Record, encodedSpec(&rs.Meta, data))
+		sums, err = w.e.writeFile(ctx, rs.tablet, &rs.Record, encodedSpec(&rs.Meta, data))
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	w.made = append(w.made, rs.tablet.root.file(rs.TabletID, rs.ID))
-	return nil
+	return sums, nil
 }
 
 // undo removes the files of a call that failed before it committed anything.
@@ -331,9 +335,7 @@ func (p *pendingPart) commit(w *pendingWrite) error {
 		rs.tablet.mu.Unlock()
 		buf = rowset.AppendRecord(buf[:0], &rs.Record)
 		set(pendingKey(rs.TxnID, rs.TabletID, rs.ID), buf)
-		if rs.Kind == rowset.Inline {
-			set(dataKey(rs.TabletID, rs.TxnID, rs.ID), p.data[i])
-		}
+		set(dataKey(rs.TabletID, rs.TxnID, rs.ID), p.data[i])
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
@@ -342,11 +344,7 @@ func (p *pendingPart) commit(w *pendingWrite) error {
 }
 
 func deletePending(b *pebble.Batch, rs *pendingRowset) error {
-	err := b.Delete(pendingKey(rs.TxnID, rs.TabletID, rs.ID), nil)
-	if rs.Kind == rowset.Inline {
-		err = errors.Join(err, b.Delete(dataKey(rs.TabletID, rs.TxnID, rs.ID), nil))
-	}
-	return err
+	return errors.Join(b.Delete(pendingKey(rs.TxnID, rs.TabletID, rs.ID), nil), b.Delete(dataKey(rs.TabletID, rs.TxnID, rs.ID), nil))
 }
 
 // done takes a durable part into memory.

@@ -127,7 +127,7 @@ func (j *plainJob) findMarked(ctx context.Context) error {
 	}
 	for rs, d := range j.deadSets {
 		if err := j.mark(ctx, rs, d, marked[rs]); err != nil {
-			return j.blame(ctx, err, rs)
+			return err
 		}
 		d.through = max(d.through, j.Version)
 	}
@@ -275,7 +275,7 @@ func (j *plainJob) findMatched(ctx context.Context) error {
 		if predicates = predicates[max(len(predicates)-untried, 0):]; len(predicates) > 0 {
 			d.changed = max(d.changed, versions[len(versions)-1])
 			if err := j.match(ctx, rs, d, predicates); err != nil {
-				return j.blame(ctx, err, rs)
+				return err
 			}
 		}
 		d.through = max(d.through, j.Version)

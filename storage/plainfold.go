@@ -57,7 +57,7 @@ func (j *plainJob) offerFolded(ctx context.Context) error {
 		f, err = j.fromAll(ctx)
 	}
 	if err != nil {
-		return j.blame(ctx, err, j.rowsets...)
+		return err
 	}
 	if !slices.Contains(j.folds, f) {
 		j.folds = append(j.folds, f)
@@ -151,7 +151,7 @@ func (j *plainJob) fold(ctx context.Context, earlier iter.Seq2[*block.Block, err
 		if err != nil {
 			return layer{}, err
 		}
-		file := File{Path: f.path, Rows: f.Rows, Bytes: f.Bytes, RowBytes: f.RowBytes, Columns: cols}
+		file := File{Path: f.path, Source: f.source(), Rows: f.Rows, Bytes: f.Bytes, RowBytes: f.RowBytes, Columns: cols}
 		runs, bytes = slices.Insert(runs, 0, Run{File: file, Columns: j.req.Columns, Bytes: f.RowBytes}), bytes+f.Bytes
 	}
 	f, err := j.derive(bytes, func(path string) (FileInfo, error) {
@@ -237,9 +237,8 @@ func (j *plainJob) mergeLayers(ctx context.Context, layers []layer) ([]layer, er
 	}
 	spec, onDisk := &FileSpec{Columns: ranked(j.req.Columns), SortKey: rowset.KeyColumns(j.req.Columns)}, int64(0)
 	for _, l := range layers[kept:] {
-		// With a filter every page is read, so damage is not copied unnoticed.
 		in := MergedFile{File{Rows: l.summary.Rows, RowBytes: l.rowBytes, Columns: spec.Columns}, l.dead.without}
-		in.Path, in.Bytes = j.locate(l.piece)
+		in.Path, in.Bytes, in.Source = j.locate(l.piece)
 		spec.Files, spec.Rows, onDisk = append(spec.Files, in), spec.Rows+in.Rows-l.dead.count, onDisk+in.Bytes
 	}
 	f, err := j.derive(onDisk, func(path string) (FileInfo, error) { return j.e.opts.Codec.WriteParquet(ctx, path, spec) })

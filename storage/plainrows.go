@@ -10,7 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
-	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -124,7 +124,7 @@ func (j *plainJob) filePiece(ctx context.Context, rs *tablet.Rowset) (p *piece, 
 	} else if err = j.spend(ctx, rs.Bytes, copyWork); err == nil {
 		p, err = j.writePiece(ctx, p.sources, j.e.blocks(ctx, j.db, j.state, rs, j.req.Columns))
 	}
-	return p, j.blame(ctx, err, rs)
+	return p, err
 }
 
 // addInline writes one piece of inline rowsets, and of the pieces that it absorbs.
@@ -206,18 +206,23 @@ func (j *plainJob) deriveParquet(bytes int64, cols []value.Column, write func(*p
 	})
 }
 
-// locate returns the path and the size of a piece's file.
-func (j *plainJob) locate(p *piece) (string, int64) {
+// locate returns the path, the size and the source of a piece's file.
+func (j *plainJob) locate(p *piece) (string, int64, *filesum.Source) {
 	if p.file != nil {
-		return p.file.path, p.file.Bytes
+		return p.file.path, p.file.Bytes, p.file.source()
 	}
-	return j.state.root.file(j.TabletID, p.sources[0].ID), p.sources[0].FileBytes
+	rs := p.sources[0]
+	return j.state.root.file(j.TabletID, rs.ID), rs.FileBytes, j.state.source(rs)
 }
 
 // open opens a piece's file, and returns its size.
 func (j *plainJob) open(p *piece) (OpenFile, int64, error) {
-	path, size := j.locate(p)
-	f, err := j.e.fs.Open(path)
+	path, size, source := j.locate(p)
+	if p.file != nil {
+		f, err := filesum.OpenWith(path, source, p.file.sums)
+		return f, size, err
+	}
+	f, err := filesum.OpenWith(path, source, j.comparedSums(p.sources[0]))
 	return f, size, err
 }
 
@@ -227,9 +232,6 @@ func (j *plainJob) summarize(p *piece) error {
 		return err
 	}
 	defer f.Close()
-	if p.file == nil { // wrong bounds would make readers skip the file unread
-		f = checkedFile{f, j.checkOf(p.sources[0])}
-	}
 	if p.summary, err = parquet.Summarize(f, size, p.columns); err != nil {
 		return err
 	}
@@ -286,17 +288,4 @@ func (p *piece) stats(cols []value.Column) []parquet.ColumnStats {
 		}
 	}
 	return stats
-}
-
-// blame replaces an error from reading rowsets or layers by the damage that explains it, if there is any.
-func (j *plainJob) blame(ctx context.Context, err error, rowsets ...*tablet.Rowset) error {
-	if err == nil || doriserr.Is(err, doriserr.ExceededLimit) {
-		return err
-	}
-	for _, rs := range rowsets {
-		if damage := j.e.checkData(ctx, j.db, j.state, rs); damage != nil {
-			return damage
-		}
-	}
-	return cmp.Or(j.checkDerived(ctx), err)
 }

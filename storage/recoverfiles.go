@@ -53,7 +53,7 @@ func (rec *recovery) holes() error {
 			if !rs.Damaged || t.hole != 0 && t.hole <= rs.Start {
 				continue
 			}
-			t.hole = rs.Start
+			t.damageFrom(rs.Start, rec.e.partition(t.partitionID).throughOn(rec.r))
 			if err := b.Set(key(keyTablet, t.id), t.encode(), nil); err != nil {
 				return err
 			}

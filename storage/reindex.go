@@ -105,10 +105,8 @@ func keptEntries(part *partition, r *root) (map[int64]*entryRecord, error) {
 // publishAgain repeats what each version did to the index.
 func (s *Snapshot) publishAgain(ctx context.Context, x pk.Index, entries map[int64]*entryRecord) error {
 	// Reset takes the marks, so what is left must be enough.
-	for _, rs := range s.rowsets {
-		if err := s.e.checkData(ctx, s.db, s.state, rs); err != nil {
-			return err
-		}
+	if err := s.e.checkAll(ctx, s.db, s.state, s.rowsets); err != nil {
+		return err
 	}
 	if err := x.Reset(); err != nil {
 		return err
@@ -138,7 +136,11 @@ func (s *Snapshot) restoreKeys(ctx context.Context, x pk.Index, entries map[int6
 	if s.dead, err = readDead(s.db, x, s.rowsets, s.last); err != nil {
 		return err
 	}
-	if err := x.CutAt(s.last); err != nil {
+	salvaged := func(row pk.Row) bool {
+		rs := tablet.Covering(s.rowsets, row)
+		return rs != nil && rs.Rows == 0
+	}
+	if err := x.CutAt(s.last, salvaged); err != nil {
 		return err
 	}
 	countsAs := func(version int64) int64 {
@@ -149,11 +151,7 @@ func (s *Snapshot) restoreKeys(ctx context.Context, x pk.Index, entries map[int6
 	}
 	for _, rs := range s.rowsets {
 		cols := pk.Needed(rs.Columns)
-		err := s.e.checkData(ctx, s.db, s.state, rs)
-		if err == nil {
-			err = s.eachLive(ctx, rs, cols, func(b *block.Block) error { return x.Restore(cols, b, countsAs) })
-		}
-		if err != nil {
+		if err := s.eachLive(ctx, rs, cols, func(b *block.Block) error { return x.Restore(cols, b, countsAs) }); err != nil {
 			return err
 		}
 	}
@@ -230,12 +228,6 @@ func (s *Snapshot) auditIndex(ctx context.Context) error {
 	}
 	if !errors.Is(err, pk.ErrDiffers) {
 		return err
-	}
-	// A damaged file may be read without an error, and then the index is right.
-	for _, rs := range s.rowsets {
-		if err := s.e.checkData(ctx, s.db, s.state, rs); err != nil {
-			return s.e.noteDamage(s.state, err)
-		}
 	}
 	return errors.Join(err, s.e.loseIndex(s.state, s.indexGen))
 }

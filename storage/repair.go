@@ -236,7 +236,7 @@ func (e *Engine) noteLoss(r *root, why string, gaps ...mend.Gap) error {
 	}
 	if r.damage.Kept == "" {
 		// Nothing expires under a name that does not begin with a time.
-		r.damage.Kept = fmt.Sprintf("damaged-%d", e.opts.Now().UnixMilli())
+		r.damage.Kept = e.keptName()
 		if err := r.keepPebble(); err != nil {
 			return fmt.Errorf("cannot keep its damaged Pebble: %w", err)
 		}

@@ -71,10 +71,10 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 	defer release()
 	r.done[placeOf(rs)] = true
 	old, err := r.outdated(fileOf(t, rs))
-	if old && err == nil {
-		err = r.e.compactRun(ctx, t, inputs)
+	if err != nil || !old {
+		return true, false, r.e.noteDamage(t, err)
 	}
-	return true, false, err
+	return true, false, r.e.compactRun(ctx, t, inputs)
 }
 
 // next is the file to look at. t.mu is held.

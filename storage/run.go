@@ -14,7 +14,7 @@ import (
 
 // Run does the background work until ctx ends: it makes publishes durable soon
 // after they return, flushes tablets that have many inline rowsets, and removes
-// what was replaced or expired, and scrubs. The engine starts no goroutine of its own but
+// what was replaced or expired, scrubs and heals. The engine starts no goroutine of its own but
 // those of PlainFiles, which Close ends; the caller stops Run before it closes the engine.
 // A flush or compaction that fails is logged and tried again.
 // A root that goes out of service is abandoned while there is
@@ -37,6 +37,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	g.Go(func() error { return e.runSweep(ctx) })
 	g.Go(func() error { return e.runTrash(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })
+	g.Go(func() error { return e.runHeal(ctx) })
 	return g.Wait()
 }
 
@@ -122,10 +123,14 @@ func (e *Engine) rootsErr() error {
 // TrimEntries removes old publish entries of partitions that have more than
 // twice Options.KeepEntries.
 func (e *Engine) TrimEntries() error {
+	needed := e.entriesNeeded()
 	var errs []error
 	for _, p := range e.partitionsSorted() {
 		p.mu.Lock()
 		durable := p.durableLocked() // of all homes: what is above it comes again
+		if first := needed[p.id]; first != 0 {
+			durable = min(durable, first-1)
+		}
 		for _, h := range p.homes {
 			if h != nil && !p.dropped && h.root.err() == nil && !h.root.full() && h.through-h.floor > 2*e.opts.KeepEntries {
 				errs = append(errs, h.trim(p.id, min(h.through-e.opts.KeepEntries, durable)))

@@ -16,7 +16,7 @@ import (
 // Scrub reads all data of a tablet and compares lengths and checksums. The first
 // rowset that is damaged or missing takes the replica out of service from its
 // first version on, and is the error. So does a key index that does not match the rows. A tablet that is not here is not an error.
-func (e *Engine) Scrub(ctx context.Context, tabletID int64) (err error) {
+func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
 	t := e.tablet(tabletID)
 	if t == nil {
 		return nil
@@ -24,26 +24,25 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) (err error) {
 	if err := t.root.err(); err != nil {
 		return err
 	}
+	rowsets := t.refLive()
+	defer t.unref(rowsets)
+	if err := e.checkAll(ctx, t.root.db, t, rowsets); err != nil {
+		return e.noteDamage(t, err)
+	}
+	return e.scrubIndex(ctx, t)
+}
+
+// refLive keeps the live rowsets that are not known to be damaged, until unref.
+func (t *tabletState) refLive() (rowsets []*tablet.Rowset) {
 	t.mu.Lock()
-	var rowsets []*tablet.Rowset
+	defer t.mu.Unlock()
 	for rs := range t.graph.Live() {
 		if t.droppedMs == 0 && !rs.Damaged {
 			rowsets = append(rowsets, rs)
 		}
 	}
 	t.ref(rowsets)
-	db := t.root.db.NewSnapshot()
-	t.mu.Unlock()
-	defer func() {
-		t.unref(rowsets)
-		err = errors.Join(err, db.Close())
-	}()
-	for _, rs := range rowsets {
-		if err := e.checkData(ctx, db, t, rs); err != nil {
-			return e.noteDamage(t, err)
-		}
-	}
-	return e.scrubIndex(ctx, t)
+	return rowsets
 }
 
 func (e *Engine) scrubIndex(ctx context.Context, t *tabletState) error {
@@ -114,6 +113,11 @@ func (e *Engine) runTableScrub(ctx context.Context, r *root) error {
 func (e *Engine) runScrub(ctx context.Context) error {
 	if e.opts.ScrubInterval < 0 {
 		return nil
+	}
+	for _, t := range e.tabletsSorted() {
+		if err := e.makeSums(ctx, t); err != nil && ctx.Err() == nil {
+			e.opts.Logger.Warn("tablet failed its checksum", "tablet_id", t.id, "err", err)
+		}
 	}
 	last := int64(-1)
 	for {

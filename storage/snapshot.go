@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -42,9 +44,12 @@ type InlineRowset struct {
 
 // File is a Parquet file of a snapshot.
 type File struct {
-	Path  string
-	Rows  int64
-	Bytes int64
+	Path string
+	// Source checks what is read of it: readers open it with filesum.Open, and give their errors to
+	// Snapshot.Damage.
+	Source *filesum.Source
+	Rows   int64
+	Bytes  int64
 	// RowBytes is about the size of its rows in the block codec.
 	RowBytes int64
 	// Columns are those that the file was written with; UniqueID is the
@@ -174,23 +179,11 @@ func (s *Snapshot) Files() []File {
 	return files
 }
 
-// CheckFile reads one of the snapshot's files and compares it with its record, for
-// a reader that could make no sense of it. nil says that it is as it was written.
-// Damage takes the replica out of service from the rowset's first version on, as
-// Scrub does.
-func (s *Snapshot) CheckFile(ctx context.Context, path string) error {
-	if rs := s.rowsetAt(path); rs != nil {
-		return s.e.noteDamage(s.state, s.e.checkData(ctx, s.db, s.state, rs))
-	}
-	return nil
-}
-
-// rowsetAt is the rowset of one of the snapshot's files, or nil.
-func (s *Snapshot) rowsetAt(path string) *tablet.Rowset {
-	for _, rs := range s.rowsets {
-		if rs.Kind == rowset.File && s.state.root.file(s.state.id, rs.ID) == path {
-			return rs
-		}
+// Damage is nil unless a reader's error says that one of the snapshot's files is damaged. Then the
+// replica goes out of service from that rowset's first version on, as in Scrub.
+func (s *Snapshot) Damage(err error) error {
+	if d, ok := errors.AsType[*damageError](err); ok && slices.Contains(s.rowsets, d.rs) {
+		return s.e.noteDamage(s.state, err)
 	}
 	return nil
 }

@@ -156,7 +156,10 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	if err != nil && whole != nil {
 		whole.close()
 	}
-	if _, ok := errors.AsType[*damageError](err); ok {
+	if d, ok := errors.AsType[*damageError](err); ok {
+		t.mu.Lock()
+		d.rs.Damaged = d.rs.Live() // an older one, which a partial update reads: heal takes it from here
+		t.mu.Unlock()
 		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
 		return false, nil
 	}
@@ -168,11 +171,6 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 }
 
 func (e *Engine) addPart(ctx context.Context, p *pk.Publish, t *tabletState, rs *tablet.Rowset) error {
-	if rs.Kind == rowset.File {
-		if err := e.checkData(ctx, t.root.db, t, rs); err != nil {
-			return err
-		}
-	}
 	cols, position := pk.Needed(rs.Columns), 0
 	for b, err := range e.blocks(ctx, t.root.db, t, rs, cols) {
 		if err == nil {

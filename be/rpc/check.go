@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
@@ -11,6 +12,9 @@ import (
 // CheckTablet implements bepb.BackendServer.
 func (s *Server) CheckTablet(ctx context.Context, r *bepb.CheckTabletRequest) (*bepb.CheckTabletReply, error) {
 	sum, err := s.Engine.Checksum(ctx, r.PartitionId, r.TabletId, r.ReplicaId, r.Version)
+	if storage.IsDamage(err) {
+		err = doriserr.New(doriserr.Corrupt, "%v", err)
+	}
 	if err != nil {
 		return nil, doriserr.ToStatus(err)
 	}
@@ -26,4 +30,22 @@ func (s *Server) DistrustReplica(ctx context.Context, r *bepb.DistrustReplicaReq
 		return nil, doriserr.ToStatus(err)
 	}
 	return &bepb.DistrustReplicaReply{}, nil
+}
+
+// Salvage implements bepb.BackendServer.
+func (s *Server) Salvage(ctx context.Context, r *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
+	replica, reply := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}, &bepb.SalvageReply{}
+	if r.Step == bepb.SalvageRequest_GIVE_UP {
+		return reply, doriserr.ToStatus(s.Engine.GiveUpDamaged(ctx, r.PartitionId, replica))
+	}
+	lost, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() ([]storage.LostRowset, error) {
+		return s.Engine.Salvage(ctx, r.PartitionId, replica, r.Version, r.Step == bepb.SalvageRequest_ACCEPT_LOSS)
+	})
+	for _, l := range lost {
+		reply.Lost = append(reply.Lost, &bepb.LostRowset{
+			Path: strings.ToValidUTF8(l.Path, "?"), KeysPath: strings.ToValidUTF8(l.KeysPath, "?"), Start: l.Start, End: l.End, Rows: l.Rows,
+			FirstKey: []byte(l.FirstKey), LastKey: []byte(l.LastKey), Unpublished: l.Unpublished,
+		})
+	}
+	return reply, doriserr.ToStatus(err)
 }

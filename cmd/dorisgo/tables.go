@@ -40,7 +40,7 @@ func first(args []string) string {
 }
 
 func tabletCommand() *cobra.Command {
-	c := &cobra.Command{Use: "tablet", Short: "See the tablets of a table, and compare their replicas"}
+	c := &cobra.Command{Use: "tablet", Short: "See the tablets of a table, check them, and salvage a damaged one"}
 	var unhealthy bool
 	list := askCluster(&cobra.Command{
 		Use: "list DATABASE.TABLE", Short: "List the replicas of a table's tablets", Args: cobra.ExactArgs(1),
@@ -63,7 +63,7 @@ func tabletCommand() *cobra.Command {
 		}
 		return found(admin.FindTablet(ctx, s, ids[0]))
 	}), askCluster(&cobra.Command{
-		Use: "check TABLET_ID…", Short: "Start comparing the replicas of tablets; those that differ from a majority are copied again", Args: cobra.MinimumNArgs(1),
+		Use: "check TABLET_ID…", Short: "Start checking the files of tablets and comparing their replicas; damaged or differing ones are copied again", Args: cobra.MinimumNArgs(1),
 		Example: "  dorisgo tablet check 10007 10011 -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		ids, err := tabletIDs(args)
@@ -71,7 +71,23 @@ func tabletCommand() *cobra.Command {
 			return nil, err
 		}
 		return found(admin.CheckTablets(ctx, s, ids))
-	}))
+	}), salvageTabletCommand())
+	return c
+}
+
+func salvageTabletCommand() *cobra.Command {
+	var accept bool
+	c := askCluster(&cobra.Command{
+		Use: "salvage TABLET_ID", Short: "Name the rows in the damaged files of a tablet without a sound replica, or give them up and keep the rest", Args: cobra.ExactArgs(1),
+		Example: "  dorisgo tablet salvage 10007 --accept-loss -H db1",
+	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+		ids, err := tabletIDs(args)
+		if err != nil {
+			return nil, err
+		}
+		return found(admin.SalvageTablet(ctx, s, ids[0], accept))
+	})
+	c.Flags().BoolVar(&accept, "accept-loss", false, "set the damaged files aside, and put the tablet back into service without their rows")
 	return c
 }
 

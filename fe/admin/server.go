@@ -12,6 +12,7 @@ import (
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 )
 
@@ -25,6 +26,7 @@ type Changer interface {
 type Backends interface {
 	cluster.TrashKeepers
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
+	Salvage(ctx context.Context, be *meta.Backend, r *bepb.SalvageRequest) (*bepb.SalvageReply, error)
 }
 
 // Server is safe for concurrent use, once its exported fields are set.

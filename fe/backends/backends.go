@@ -260,6 +260,11 @@ func (b *Backends) BuildIndex(ctx context.Context, be *meta.Backend, r *bepb.Bui
 	return err
 }
 
+// Salvage has a BE name, or give up, the damaged rowsets of a replica.
+func (b *Backends) Salvage(ctx context.Context, be *meta.Backend, r *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.Salvage, r)
+}
+
 // DistrustReplica orders a BE to take a replica out of service.
 func (b *Backends) DistrustReplica(ctx context.Context, be *meta.Backend, r *bepb.DistrustReplicaRequest) error {
 	_, err := call(ctx, b, be, bepb.BackendClient.DistrustReplica, r)

@@ -91,7 +91,7 @@ func (f *failover) noPlan(err error) error {
 	return err
 }
 
-// suspectFor is how long a backend that a query could not reach is not asked by
+// suspectFor is how long a backend that a query could not reach or read is not asked by
 // others, as long as they have a choice: by then it answers or counts as dead.
 const suspectFor = 10 * time.Second
 

@@ -82,7 +82,8 @@ func (d *Dispatcher) tryAgain(ctx context.Context, f *failover, p *plan.Plan, at
 	if !ok || ctx.Err() != nil {
 		return false
 	}
-	if place.TabletID == 0 {
+	// A disk that has damaged one tablet may have damaged more than a query has plans.
+	if place.TabletID == 0 || doriserr.Is(err, doriserr.Corrupt) {
 		d.suspects.add(place.BackendID, time.Now())
 	}
 	if !f.again(p, place, at, err) {

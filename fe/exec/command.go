@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
+	"dorisgo/fe/admin"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
@@ -73,6 +74,9 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	switch st := stmt.(type) {
 	case *ddl.CreateTableAs:
 		return s.createTableAs(ctx, id, st, w)
+	case *ddl.AdminSalvageTablet:
+		rows, err := s.srv.Admin.Salvage(ctx, s.user, st)
+		return s.sendShown(w, &show.Result{Columns: admin.SalvageColumns, Rows: rows}, err)
 	case *ddl.PutView:
 		err = s.putView(ctx, st)
 	default:

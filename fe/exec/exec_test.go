@@ -586,3 +586,7 @@ func TestShowForms(t *testing.T) {
 		t.Errorf("an unknown column in SHOW: %v", err)
 	}
 }
+
+func (*world) Salvage(context.Context, *meta.Backend, *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
+	return &bepb.SalvageReply{}, nil
+}

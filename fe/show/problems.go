@@ -99,10 +99,14 @@ func invisibleCommits(st *meta.State, now time.Time) (list []Problem) {
 			continue
 		}
 		seen[t.TableID] = true
+		cure := "start the backends that are down, and cure those that cannot publish. The rows are safe: do not load them again"
+		if damagedIn(st, st.Table(t.TableID)) != nil {
+			cure = "repair the table's damaged tablets. These rows become visible then, so do not load them again, unless you restore or truncate the table"
+		}
 		list = append(list, Problem{
 			Kind: problemInvisible, On: on,
 			What: fmt.Sprintf("rows of %s were committed %s ago and are not visible, nor are later ones of their partitions: transaction %d", table, age.Truncate(time.Second), t.ID),
-			Cure: "start the backends that are down, and cure those that cannot publish. The rows are safe: do not load them again",
+			Cure: cure,
 		})
 	}
 	return list
@@ -111,32 +115,40 @@ func invisibleCommits(st *meta.State, now time.Time) (list []Problem) {
 // damagedTablets has a problem for each table with tablets that no backend's return would repair.
 func damagedTablets(st *meta.State) (list []Problem) {
 	for _, t := range st.Tables(0) {
-		var ids []int64
-		for _, p := range t.Partitions {
-			v, _ := st.PartitionVersion(p.ID)
-			for _, tablet := range p.Tablets {
-				if len(tablet.Replicas) > 0 && !slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool {
-					missing := st.FirstMissing(p.ID, tablet.ID, r.BackendID)
-					return !r.Cloning && (missing == 0 || missing > v.Visible)
-				}) {
-					ids = append(ids, tablet.ID)
-				}
-			}
-		}
+		ids := damagedIn(st, t)
 		if len(ids) == 0 {
 			continue
 		}
 		on, table := namedTable(st, t.ID)
 		list = append(list, Problem{
 			Kind: problemDamaged, On: on,
-			What: fmt.Sprintf("every replica of %d tablets of %s is damaged or lost, first of tablet %d: queries that read them fail", len(ids), table, ids[0]),
-			Cure: "a backend rebuilds a key index by itself. If it stays, restore the table from a backup, or give it up with TRUNCATE TABLE or DROP TABLE … FORCE",
+			What: fmt.Sprintf("every replica of %d tablets of %s is damaged or lost, first of tablet %d: queries and loads that need them fail", len(ids), table, ids[0]),
+			Cure: fmt.Sprintf("dorisgo tablet salvage %d names the damaged files. Put copies of them back, and the tablet heals by itself, "+
+				"or give up only their rows with --accept-loss. A lost key index is rebuilt by itself. If more is lost, restore the table from a backup", ids[0]),
 		})
 	}
 	return list
 }
 
 const cureFull = "remove other programs' files, drop tables with FORCE, empty the recycle bin (SHOW CATALOG RECYCLE BIN), or add a disk or a backend. Loads resume by themselves"
+
+// damagedIn are the tablets of a table of which every replica lacks a version.
+func damagedIn(st *meta.State, t *meta.Table) (ids []int64) {
+	for _, p := range t.Partitions {
+		for _, tablet := range p.Tablets {
+			if isDamaged(st, p.ID, tablet) {
+				ids = append(ids, tablet.ID)
+			}
+		}
+	}
+	return ids
+}
+
+func isDamaged(st *meta.State, partitionID int64, tablet *meta.Tablet) bool {
+	return len(tablet.Replicas) > 0 && !slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool {
+		return !r.Cloning && st.FirstMissing(partitionID, tablet.ID, r.BackendID) == 0
+	})
+}
 
 const cureWork = "remove the reason, mostly a full disk or too low a mem_limit; the backend tries again by itself"
 

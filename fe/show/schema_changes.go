@@ -60,10 +60,15 @@ func (s *Server) rewriteState(t *meta.Table) (state, msg string) {
 		}
 		for _, sh := range t.Rewrite.Shadows {
 			i := slices.IndexFunc(sh.Left, func(tablet int64) bool { return st.Copiers(sh.Source, tablet, sh.Cut) == nil })
-			if i >= 0 && st.Partition(sh.Source) != nil {
-				notes = append(notes, fmt.Sprintf("tablet %d has no healthy replica", sh.Left[i]))
-				break
+			if i < 0 || st.Partition(sh.Source) == nil {
+				continue
 			}
+			note := fmt.Sprintf("tablet %d has no healthy replica", sh.Left[i])
+			if _, _, tablet := st.FindTablet(sh.Left[i]); tablet != nil && isDamaged(st, sh.Source, tablet) {
+				note += ": it is damaged, and the job waits for its repair (dorisgo cluster status)"
+			}
+			notes = append(notes, note)
+			break
 		}
 	})
 	if t.Rewrite.Blocks() {

@@ -58,29 +58,16 @@ func showTablet(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	}
 	row := []string{result.Null, result.Null, result.Null, result.Null, "-1", "-1", "-1", "-1", "false", "-1", "0", result.Null}
 	s.Catalog.View(func(state *meta.State) {
-		db, t, p, tablet := findTablet(state, id)
+		t, p, tablet := state.FindTablet(id)
 		if tablet == nil {
 			return
 		}
+		db := state.Database(t.DBID)
 		row = []string{db.Name, t.Name, p.Name, t.Name, itoa(db.ID), itoa(t.ID), itoa(p.ID), itoa(t.ID), "true", itoa(tablet.Bucket), "0",
 			fmt.Sprintf("SHOW TABLETS FROM `%s`.`%s` WHERE TabletId = %d;", db.Name, t.Name, id)}
 	})
 	return &Result{Columns: []string{"DbName", "TableName", "PartitionName", "IndexName", "DbId", "TableId", "PartitionId", "IndexId", "IsSync", "Order",
 		"QueryHits", "DetailCmd"}, Rows: [][]string{row}}, nil
-}
-
-// findTablet walks all tables; the tablet is nil if no table has it.
-func findTablet(st *meta.State, id int64) (*meta.Database, *meta.Table, *meta.Partition, *meta.Tablet) {
-	for _, t := range st.Tables(0) {
-		for _, p := range slices.Concat(t.Partitions, t.Temporary) {
-			for _, tablet := range p.Tablets {
-				if tablet.ID == id {
-					return st.Database(t.DBID), t, p, tablet
-				}
-			}
-		}
-	}
-	return nil, nil, nil, nil
 }
 
 // checked is a tablet's newest comparison as SHOW TABLETS has it.

@@ -53,7 +53,7 @@ type Checked struct {
 	At time.Time
 	// Version is the one at which the replicas were compared.
 	Version int64
-	// Differ says that they were not equal.
+	// Differ says that they were not equal, or that one is damaged.
 	Differ bool
 }
 
@@ -135,8 +135,8 @@ func (c *Checker) next(ctx context.Context, now time.Time) {
 	}
 }
 
-// Check compares the replicas of a tablet that have all of its visible rows, and
-// takes out of service those that most others contradict. It needs leadership.
+// Check compares the replicas of a tablet that have all of its visible rows, each of which also
+// reads its files for damage, and takes out of service those that most others contradict. It needs leadership.
 func (c *Checker) Check(ctx context.Context, tabletID int64) (Checked, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
@@ -159,17 +159,20 @@ func (c *Checker) Check(ctx context.Context, tabletID int64) (Checked, error) {
 			break
 		}
 	}
-	done := Checked{At: time.Now(), Version: k.version, Differ: differ}
-	if k.answers() < 2 {
-		return done, doriserr.New(doriserr.NoBackend, "tablet %d does not have two replicas to compare", tabletID)
+	done := Checked{At: time.Now(), Version: k.version, Differ: differ || len(k.damage) > 0}
+	if k.answers() < min(k.all, 2) && !done.Differ {
+		return done, doriserr.New(doriserr.NoBackend, "too few replicas of tablet %d can be read", tabletID)
 	}
 	c.mu.Lock()
 	c.last[tabletID] = done
 	c.stats.Tablets++
-	if differ {
+	if done.Differ {
 		c.stats.Differ++
 	}
 	c.mu.Unlock()
+	for backend, err := range k.damage {
+		c.cfg.Logger.Error("a replica of a tablet is damaged", "tablet_id", tabletID, "backend_id", backend, "err", err)
+	}
 	if differ {
 		c.cfg.Logger.Error("the replicas of a tablet differ", "tablet_id", tabletID, "version", k.version, "rows_by_backend", k.rows(), "without_majority", len(bad) == 0)
 	}
@@ -188,10 +191,12 @@ type comparison struct {
 	replicas                   []meta.Replica
 	backends                   []*meta.Backend
 	sums                       []*bepb.CheckTabletReply
+	// damage has the errors of the backends that found some.
+	damage map[int64]error
 }
 
 func (c *Checker) plan(tabletID int64) (*comparison, error) {
-	k := &comparison{tablet: tabletID}
+	k := &comparison{tablet: tabletID, damage: map[int64]error{}}
 	c.cfg.Node.View(func(st *meta.State) {
 		for _, t := range st.Tables(0) {
 			for _, p := range t.Partitions {
@@ -216,21 +221,28 @@ func (c *Checker) plan(tabletID int64) (*comparison, error) {
 	return k, nil
 }
 
-// ask has each BE sum up its replica; one that cannot is left out.
+// ask has each BE sum up its replica; one that cannot is left out. A damaged one gets a sum of its
+// own. Its BE takes it out of service, but not in 0.3.0, where it fails the second time too.
 func (k *comparison) ask(ctx context.Context, o CheckOrders) {
 	k.sums = make([]*bepb.CheckTabletReply, len(k.replicas))
+	errs := make([]error, len(k.replicas))
 	var wg sync.WaitGroup
 	for i, r := range k.replicas {
 		wg.Go(func() {
-			sum, err := o.CheckTablet(ctx, k.backends[i], &bepb.CheckTabletRequest{
+			k.sums[i], errs[i] = o.CheckTablet(ctx, k.backends[i], &bepb.CheckTabletRequest{
 				PartitionId: k.partition, TabletId: k.tablet, ReplicaId: r.ID, Version: k.version,
 			})
-			if err == nil {
-				k.sums[i] = sum
-			}
 		})
 	}
 	wg.Wait()
+	for i, err := range errs {
+		if err != nil {
+			k.sums[i] = nil
+		}
+		if doriserr.Is(err, doriserr.Corrupt) {
+			k.sums[i], k.damage[k.backends[i].ID] = &bepb.CheckTabletReply{Sum: uint64(i), Rows: -1}, err
+		}
+	}
 }
 
 func (k *comparison) answers() (n int) {

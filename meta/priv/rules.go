@@ -102,6 +102,7 @@ var rules = []Rule{
 	{"ADMIN SET CONFIG", cluster, []Privilege{Admin}},
 	{"ADMIN CLEAN TRASH", cluster, []Privilege{Admin}},
 	{"ADMIN CHECK TABLET", cluster, []Privilege{Admin}},
+	{"ADMIN SALVAGE TABLET", cluster, []Privilege{Admin}},
 
 	{"SHOW DATABASES", login, nil}, // those that the user sees
 	{"SHOW CATALOGS", login, nil},

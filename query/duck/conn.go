@@ -18,6 +18,8 @@ type conn struct {
 	raw mapping.Connection
 	// hotFiles are removed when the connection closes.
 	hotFiles []string
+	// watched are the files that its query may read.
+	watched []watchedFile
 	// lastQuery is the statement whose result is being fetched.
 	lastQuery string
 }
@@ -26,6 +28,9 @@ func (c *conn) close() {
 	mapping.Disconnect(&c.raw)
 	for _, path := range c.hotFiles {
 		os.Remove(path)
+	}
+	for _, w := range c.watched {
+		w.stop()
 	}
 	c.in.release()
 }

@@ -159,6 +159,7 @@ func (d *DB) run(ctx context.Context, work func(context.Context, *conn) error) e
 		in := c.in
 		err = work(ctx, c)
 		d.inspect(in, err)
+		err = c.blame(ctx, err)
 		c.close()
 		d.leave()
 		if err == nil || attempt > 0 || !wasInvalid(err) {

@@ -25,6 +25,8 @@
 //   - Columns are found in files by field_id = unique column id, so renamed, widened
 //     and later added columns are read from old files (TestSchemaChangeTouchesNoFile).
 //     Filters and joins see a widened column in its present type (TestWidenedColumns).
+//   - No damaged byte of a file with a Source reaches DuckDB: on Linux each of its reads is
+//     checked, elsewhere the file before its use (TestFlippedBits).
 //   - A call into C++ never outlives the Go call that made it: it is interrupted
 //     when the context ends, and waited for (TestCancel). Options.MaxConcurrent
 //     bounds how many threads may be in such calls.

@@ -116,7 +116,7 @@ func (f *folding) rows(ctx context.Context, d *DB) iter.Seq2[*block.Block, error
 				continue
 			}
 			query := "SELECT * EXCLUDE (place) FROM (" + f.scan([]int{i}) + " WHERE " + r.filter() + ")"
-			for b, err := range d.Blocks(ctx, &Query{SQL: query, Types: value.Types(f.cols), Wide: true}) {
+			for b, err := range d.Blocks(ctx, &Query{SQL: query, Types: value.Types(f.cols), Wide: true, named: []File{r.File}}) {
 				if !yield(b, err) {
 					return
 				}

@@ -28,6 +28,9 @@ func (d *DB) ColumnBytes(ctx context.Context, in *TableInput) (n int64, err erro
 		ON s.file_name = m.file_name AND s.name = m.path_in_schema AND s.field_id IN (%[2]s)`,
 		pathList(in.Files), strings.Join(ids, ", "))
 	err = d.run(ctx, func(ctx context.Context, c *conn) error {
+		if err := c.watch(ctx, in); err != nil {
+			return err
+		}
 		n, err = c.bigint(ctx, sql)
 		return err
 	})

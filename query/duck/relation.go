@@ -9,12 +9,15 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/value"
 )
 
 // File is a Parquet file made by WriteParquet.
 type File struct {
 	Path string
+	// Source, if it is set, has all reads of the file checked. A query that meets damage fails with its error.
+	Source *filesum.Source
 	// Columns are those that it was written with. They may be nil if none has been widened since.
 	Columns []value.Column
 	// Rows is how many rows the file has, by which joins are planned; 0 if that
@@ -76,6 +79,9 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 	if len(in.Columns) == 0 {
 		return fmt.Errorf("duck: relation %q has no columns", in.Name)
 	}
+	if err := c.watch(ctx, &in); err != nil {
+		return err
+	}
 	hot, view := in.Name, len(in.Files)+len(in.Runs) > 0
 	if view {
 		hot += ":hot"
@@ -90,7 +96,7 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 			return err
 		}
 		parts = append(parts, "SELECT * FROM "+quoteIdent(hot))
-		if stored, ok := hotColumns(in.Columns); ok && hotFile && c.in.tempDir != "" && in.worthHotFile() {
+		if stored, ok := hotColumns(ctx, in.Columns); ok && hotFile && c.in.tempDir != "" && in.worthHotFile() {
 			// If this fails, as on a full disk, the query reads the table.
 			if path, err := c.writeHotFile(ctx, hot, stored); err == nil {
 				parts, in.Files = nil, append([]File{{Path: path, Rows: rows, hot: true}}, in.Files...)
@@ -107,7 +113,7 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 		}
 		parts = append(parts, folded)
 	}
-	for _, alike := range in.byStoredColumns() {
+	for _, alike := range in.byStoredColumns(ctx) {
 		scans, err := c.scans(ctx, alike)
 		if err != nil {
 			return err
@@ -145,9 +151,9 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput) error {
 
 // byStoredColumns divides the files into relations whose files can share a scan: they store the
 // same of the paths, and are read in the same types.
-func (in *TableInput) byStoredColumns() (parts []*TableInput) {
+func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput) {
 	for _, f := range in.Files {
-		cols := asStoredIn(f, in.Columns)
+		cols := asStoredIn(ctx, f, in.Columns)
 		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) && f.readsLike(&o.Files[0], cols) })
 		if i < 0 {
 			i = len(parts)

@@ -47,7 +47,7 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 			if err != nil {
 				r.done = true
 				r.db.inspect(r.conn.in, err)
-				return nil, clientError(err)
+				return nil, clientError(r.conn.blame(ctx, err))
 			}
 			if chunk.Ptr == nil {
 				r.done = true

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/value"
 )
 
@@ -16,7 +17,7 @@ func hasPath(c value.Column) bool { return c.Path != "" }
 
 // pathBytes is ColumnBytes for a relation with paths.
 func (d *DB) pathBytes(ctx context.Context, in *TableInput) (sum int64, err error) {
-	for _, part := range in.byStoredColumns() {
+	for _, part := range in.byStoredColumns(ctx) {
 		part.Columns = withDocuments(part.Columns)
 		n, err := d.ColumnBytes(ctx, part)
 		if err != nil {
@@ -29,13 +30,13 @@ func (d *DB) pathBytes(ctx context.Context, in *TableInput) (sum int64, err erro
 
 // asStoredIn replaces the paths among cols that a file stores by its columns, under their names in
 // the relation.
-func asStoredIn(f File, cols []value.Column) []value.Column {
+func asStoredIn(ctx context.Context, f File, cols []value.Column) []value.Column {
 	if !slices.ContainsFunc(cols, hasPath) {
 		return cols
 	}
 	stores := func(value.Column) bool { return true }
 	if !f.hot {
-		stores = storedPaths(f.Path)
+		stores = storedPaths(ctx, f)
 	}
 	out := slices.Clone(cols)
 	for i, col := range cols {
@@ -50,11 +51,11 @@ func asStoredIn(f File, cols []value.Column) []value.Column {
 }
 
 // storedPaths finds none in a file that cannot be read: the scan will tell why.
-func storedPaths(path string) func(value.Column) bool {
+func storedPaths(ctx context.Context, f File) func(value.Column) bool {
 	var names []string
-	if file, err := os.Open(path); err == nil {
+	if file, err := filesum.Open(ctx, f.Path, f.Source); err == nil {
 		defer file.Close()
-		if st, err := file.Stat(); err == nil {
+		if st, err := os.Stat(f.Path); err == nil {
 			names = parquet.ColumnNames(file, st.Size())
 		}
 	}
@@ -62,8 +63,8 @@ func storedPaths(path string) func(value.Column) bool {
 }
 
 // hotColumns are the columns of a file of hot rows. It reports false if two paths have the same id.
-func hotColumns(cols []value.Column) ([]value.Column, bool) {
-	stored, ids := asStoredIn(File{hot: true}, cols), map[int32]bool{}
+func hotColumns(ctx context.Context, cols []value.Column) ([]value.Column, bool) {
+	stored, ids := asStoredIn(ctx, File{hot: true}, cols), map[int32]bool{}
 	for _, c := range stored {
 		ids[c.UniqueID] = true
 	}

@@ -214,7 +214,7 @@ func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send s
 	}
 	rows, err := e.Duck.Query(ctx, q)
 	if err != nil {
-		return e.blame(ctx, pins, err)
+		return e.blame(pins, err)
 	}
 	defer rows.Close()
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(rows.Columns())}); err != nil {
@@ -226,7 +226,7 @@ func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send s
 			return nil
 		}
 		if err != nil {
-			return e.blame(ctx, pins, err)
+			return e.blame(pins, err)
 		}
 		if err := send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, b)}); err != nil {
 			return err
@@ -276,7 +276,7 @@ func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableIn
 	f.addFiles(ctx, in, files, schema.WordsFromPB(t.Words))
 	if f.request.Profile {
 		if err := f.profile.read(ctx, f.Duck, in); err != nil {
-			return nil, f.blame(ctx, f.pins, err)
+			return nil, f.blame(f.pins, err)
 		}
 	}
 	for _, p := range t.Blocks {
@@ -324,7 +324,7 @@ func (f *fragment) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 func Runs(runs []storage.Run) []duck.Run {
 	out := make([]duck.Run, len(runs))
 	for i, r := range runs {
-		file := duck.File{Path: r.File.Path, Columns: r.File.Columns, Rows: r.File.Rows, Without: r.File.Without}
+		file := duck.File{Path: r.File.Path, Source: r.File.Source, Columns: r.File.Columns, Rows: r.File.Rows, Without: r.File.Without}
 		out[i] = duck.Run{Rows: r.Rows, Columns: r.Columns, File: file, Bytes: r.Bytes, Rank: r.Rank}
 	}
 	return out

@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
@@ -165,10 +166,10 @@ func (c *copier) inTurn(ctx context.Context, work func() error) error {
 
 // file sends the live rows of a file.
 func (c *copier) file(ctx context.Context, s *storage.Snapshot, f storage.File) error {
-	var file storage.OpenFile
+	var file filesum.File
 	err := c.inTurn(ctx, func() (err error) {
-		if file, err = s.OpenChecked(ctx, f.Path); err != nil {
-			return c.unreadable(ctx, s, f, err)
+		if file, err = filesum.Open(ctx, f.Path, f.Source); err != nil {
+			return c.unreadable(s, f, err)
 		}
 		return nil
 	})
@@ -182,14 +183,14 @@ func (c *copier) file(ctx context.Context, s *storage.Snapshot, f storage.File) 
 		return nil
 	}
 	if err != nil {
-		return c.unreadable(ctx, s, f, err)
+		return c.unreadable(s, f, err)
 	}
 	live := newLiveRows(r, f, c.cols)
 	for range r.Groups() {
 		var b *block.Block
 		err := c.inTurn(ctx, func() (err error) {
 			if b, err = live.next(&c.group); err != nil {
-				return c.unreadable(ctx, s, f, err)
+				return c.unreadable(s, f, err)
 			}
 			return nil
 		})
@@ -204,9 +205,9 @@ func (c *copier) file(ctx context.Context, s *storage.Snapshot, f storage.File) 
 }
 
 // unreadable is the error of a file, whose replica goes out of service if it is damaged.
-func (c *copier) unreadable(ctx context.Context, s *storage.Snapshot, f storage.File, err error) error {
-	if bad := s.CheckFile(ctx, f.Path); bad != nil && ctx.Err() == nil {
-		err = doriserr.New(doriserr.Corrupt, "%v: %v", bad, err)
+func (c *copier) unreadable(s *storage.Snapshot, f storage.File, err error) error {
+	if s.Damage(err) != nil {
+		err = doriserr.New(doriserr.Corrupt, "%v", err)
 	}
 	return c.failed(s.TabletID, fmt.Errorf("file %s: %w", f.Path, err))
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 	"sync"
 
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/fulltext"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
@@ -44,7 +44,7 @@ func (f *fragment) addFiles(ctx context.Context, in *duck.TableInput, files []st
 	for i := range files {
 		c := &candidates[i]
 		if c.File = files[i]; words != nil && ctx.Err() == nil {
-			f.search.consult(c, words)
+			f.search.consult(ctx, c, words)
 		}
 		if c.filtered {
 			rows, left, leftBytes = rows+c.Rows, left+c.left(), leftBytes+c.left()*(c.RowBytes/c.Rows)
@@ -57,7 +57,7 @@ func (f *fragment) addFiles(ctx context.Context, in *duck.TableInput, files []st
 			in.Rows = then(in.Rows, f.sift(ctx, c, in.Columns, words))
 		default:
 			scan := duck.File{
-				Path: c.Path, Columns: c.Columns, Rows: c.Rows, RowBytes: c.RowBytes,
+				Path: c.Path, Source: c.Source, Columns: c.Columns, Rows: c.Rows, RowBytes: c.RowBytes,
 				Deleted: c.Deleted, Except: c.Dead, ExceptBy: storage.AddressColumns, Without: c.Without,
 			}
 			scan.Skip(c.excluded)
@@ -74,8 +74,8 @@ type searchCache struct {
 }
 
 // consult asks a file's filters. If it cannot be read, the scan will say why.
-func (s *searchCache) consult(c *candidate, words *fulltext.Condition) {
-	file, err := os.Open(c.Path)
+func (s *searchCache) consult(ctx context.Context, c *candidate, words *fulltext.Condition) {
+	file, err := filesum.Open(ctx, c.Path, c.Source)
 	if err != nil {
 		return
 	}

@@ -3,12 +3,12 @@ package exec
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage"
 	"dorisgo/value"
@@ -22,8 +22,8 @@ var siftedGroups = sync.Pool{New: func() any { return new(siftedGroup) }}
 // sift yields, as rows of cols, the live rows of a file that may meet words.
 func (f *fragment) sift(ctx context.Context, c *candidate, cols []value.Column, words *fulltext.Condition) rowBlocks {
 	return func(yield func(*block.Block, error) bool) {
-		fail := func(err error) { yield(nil, f.blame(ctx, f.pins, fmt.Errorf("cannot read %s: %w", c.Path, err))) }
-		file, err := os.Open(c.Path)
+		fail := func(err error) { yield(nil, f.blame(f.pins, fmt.Errorf("cannot read %s: %w", c.Path, err))) }
+		file, err := filesum.Open(ctx, c.Path, c.Source)
 		if err != nil {
 			fail(err)
 			return

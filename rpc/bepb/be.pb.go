@@ -23,6 +23,58 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type SalvageRequest_Step int32
+
+const (
+	// LIST names what is damaged.
+	SalvageRequest_LIST SalvageRequest_Step = 0
+	// ACCEPT_LOSS gives that up, and puts the replica back into service.
+	SalvageRequest_ACCEPT_LOSS SalvageRequest_Step = 1
+	// GIVE_UP has a replica that is out of service cloned as a whole, since another was salvaged.
+	SalvageRequest_GIVE_UP SalvageRequest_Step = 2
+)
+
+// Enum value maps for SalvageRequest_Step.
+var (
+	SalvageRequest_Step_name = map[int32]string{
+		0: "LIST",
+		1: "ACCEPT_LOSS",
+		2: "GIVE_UP",
+	}
+	SalvageRequest_Step_value = map[string]int32{
+		"LIST":        0,
+		"ACCEPT_LOSS": 1,
+		"GIVE_UP":     2,
+	}
+)
+
+func (x SalvageRequest_Step) Enum() *SalvageRequest_Step {
+	p := new(SalvageRequest_Step)
+	*p = x
+	return p
+}
+
+func (x SalvageRequest_Step) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SalvageRequest_Step) Descriptor() protoreflect.EnumDescriptor {
+	return file_bepb_be_proto_enumTypes[0].Descriptor()
+}
+
+func (SalvageRequest_Step) Type() protoreflect.EnumType {
+	return &file_bepb_be_proto_enumTypes[0]
+}
+
+func (x SalvageRequest_Step) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SalvageRequest_Step.Descriptor instead.
+func (SalvageRequest_Step) EnumDescriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{47, 0}
+}
+
 type LoadItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     []byte                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -3498,6 +3550,228 @@ func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
+type SalvageRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	ReplicaId   int64                  `protobuf:"varint,3,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
+	// The visible version.
+	Version       int64               `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	Step          SalvageRequest_Step `protobuf:"varint,5,opt,name=step,proto3,enum=dorisgo.bepb.SalvageRequest_Step" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SalvageRequest) Reset() {
+	*x = SalvageRequest{}
+	mi := &file_bepb_be_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SalvageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SalvageRequest) ProtoMessage() {}
+
+func (x *SalvageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SalvageRequest.ProtoReflect.Descriptor instead.
+func (*SalvageRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *SalvageRequest) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *SalvageRequest) GetTabletId() int64 {
+	if x != nil {
+		return x.TabletId
+	}
+	return 0
+}
+
+func (x *SalvageRequest) GetReplicaId() int64 {
+	if x != nil {
+		return x.ReplicaId
+	}
+	return 0
+}
+
+func (x *SalvageRequest) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *SalvageRequest) GetStep() SalvageRequest_Step {
+	if x != nil {
+		return x.Step
+	}
+	return SalvageRequest_LIST
+}
+
+type SalvageReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Lost          []*LostRowset          `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SalvageReply) Reset() {
+	*x = SalvageReply{}
+	mi := &file_bepb_be_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SalvageReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SalvageReply) ProtoMessage() {}
+
+func (x *SalvageReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SalvageReply.ProtoReflect.Descriptor instead.
+func (*SalvageReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *SalvageReply) GetLost() []*LostRowset {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+// LostRowset is storage.LostRowset.
+type LostRowset struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Start         int64                  `protobuf:"varint,2,opt,name=start,proto3" json:"start,omitempty"`
+	End           int64                  `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
+	Rows          int64                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	FirstKey      []byte                 `protobuf:"bytes,5,opt,name=first_key,json=firstKey,proto3" json:"first_key,omitempty"`
+	LastKey       []byte                 `protobuf:"bytes,6,opt,name=last_key,json=lastKey,proto3" json:"last_key,omitempty"`
+	KeysPath      string                 `protobuf:"bytes,7,opt,name=keys_path,json=keysPath,proto3" json:"keys_path,omitempty"`
+	Unpublished   bool                   `protobuf:"varint,8,opt,name=unpublished,proto3" json:"unpublished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostRowset) Reset() {
+	*x = LostRowset{}
+	mi := &file_bepb_be_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LostRowset) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LostRowset) ProtoMessage() {}
+
+func (x *LostRowset) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LostRowset.ProtoReflect.Descriptor instead.
+func (*LostRowset) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *LostRowset) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *LostRowset) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
+func (x *LostRowset) GetEnd() int64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+func (x *LostRowset) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *LostRowset) GetFirstKey() []byte {
+	if x != nil {
+		return x.FirstKey
+	}
+	return nil
+}
+
+func (x *LostRowset) GetLastKey() []byte {
+	if x != nil {
+		return x.LastKey
+	}
+	return nil
+}
+
+func (x *LostRowset) GetKeysPath() string {
+	if x != nil {
+		return x.KeysPath
+	}
+	return ""
+}
+
+func (x *LostRowset) GetUnpublished() bool {
+	if x != nil {
+		return x.Unpublished
+	}
+	return false
+}
+
 type ScanTablet struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
@@ -3513,7 +3787,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3799,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3812,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -3593,7 +3867,7 @@ type PinFilesRequest struct {
 
 func (x *PinFilesRequest) Reset() {
 	*x = PinFilesRequest{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +3879,7 @@ func (x *PinFilesRequest) String() string {
 func (*PinFilesRequest) ProtoMessage() {}
 
 func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3892,7 @@ func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinFilesRequest.ProtoReflect.Descriptor instead.
 func (*PinFilesRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PinFilesRequest) GetUser() string {
@@ -3675,7 +3949,7 @@ type LookupRequest struct {
 
 func (x *LookupRequest) Reset() {
 	*x = LookupRequest{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +3961,7 @@ func (x *LookupRequest) String() string {
 func (*LookupRequest) ProtoMessage() {}
 
 func (x *LookupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +3974,7 @@ func (x *LookupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
 func (*LookupRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LookupRequest) GetReads() []*TableLookup {
@@ -3736,7 +4010,7 @@ type TableLookup struct {
 
 func (x *TableLookup) Reset() {
 	*x = TableLookup{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +4022,7 @@ func (x *TableLookup) String() string {
 func (*TableLookup) ProtoMessage() {}
 
 func (x *TableLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +4035,7 @@ func (x *TableLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
 func (*TableLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TableLookup) GetColumns() []*ColumnDesc {
@@ -3830,7 +4104,7 @@ type TabletLookup struct {
 
 func (x *TabletLookup) Reset() {
 	*x = TabletLookup{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +4116,7 @@ func (x *TabletLookup) String() string {
 func (*TabletLookup) ProtoMessage() {}
 
 func (x *TabletLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +4129,7 @@ func (x *TabletLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
 func (*TabletLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TabletLookup) GetTablet() *ScanTablet {
@@ -3881,7 +4155,7 @@ type LookupReply struct {
 
 func (x *LookupReply) Reset() {
 	*x = LookupReply{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +4167,7 @@ func (x *LookupReply) String() string {
 func (*LookupReply) ProtoMessage() {}
 
 func (x *LookupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +4180,7 @@ func (x *LookupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
 func (*LookupReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LookupReply) GetReads() []*LookupRows {
@@ -3927,7 +4201,7 @@ type LookupRows struct {
 
 func (x *LookupRows) Reset() {
 	*x = LookupRows{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4213,7 @@ func (x *LookupRows) String() string {
 func (*LookupRows) ProtoMessage() {}
 
 func (x *LookupRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4226,7 @@ func (x *LookupRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
 func (*LookupRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LookupRows) GetBlocks() []byte {
@@ -3992,7 +4266,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4004,7 +4278,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4017,7 +4291,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *QueryTable) GetName() string {
@@ -4090,7 +4364,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4102,7 +4376,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4115,7 +4389,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -4165,7 +4439,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4177,7 +4451,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4190,7 +4464,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -4217,7 +4491,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4229,7 +4503,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4242,7 +4516,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{57}
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -4290,7 +4564,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4302,7 +4576,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4315,7 +4589,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{58}
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -4427,7 +4701,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4439,7 +4713,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4452,7 +4726,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -4514,7 +4788,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4526,7 +4800,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4539,7 +4813,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Outfile) GetUri() string {
@@ -4589,7 +4863,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4601,7 +4875,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4614,7 +4888,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -4658,7 +4932,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4944,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4957,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -4762,7 +5036,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4774,7 +5048,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4787,7 +5061,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -4819,7 +5093,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4831,7 +5105,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4844,7 +5118,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 type AwaitCatalogRequest struct {
@@ -4856,7 +5130,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +5142,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +5155,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -4899,7 +5173,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4911,7 +5185,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4924,7 +5198,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 type StatusRequest struct {
@@ -4937,7 +5211,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4949,7 +5223,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4962,7 +5236,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -4986,7 +5260,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5272,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5285,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -5050,7 +5324,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5062,7 +5336,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5075,7 +5349,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -5129,7 +5403,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5141,7 +5415,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5154,7 +5428,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -5219,7 +5493,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5231,7 +5505,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5244,7 +5518,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -5284,7 +5558,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5296,7 +5570,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5309,7 +5583,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -5328,7 +5602,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5340,7 +5614,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5353,7 +5627,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -5375,7 +5649,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5387,7 +5661,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5400,7 +5674,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -5438,7 +5712,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5450,7 +5724,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5463,7 +5737,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -5496,7 +5770,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5782,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5795,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -5559,7 +5833,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5571,7 +5845,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5584,7 +5858,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -6015,7 +6289,30 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\ttablet_id\x18\x05 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x06 \x01(\x03R\treplicaId\"\x16\n" +
-	"\x14DistrustReplicaReply\"\xa9\x01\n" +
+	"\x14DistrustReplicaReply\"\xf0\x01\n" +
+	"\x0eSalvageRequest\x12!\n" +
+	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
+	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
+	"\n" +
+	"replica_id\x18\x03 \x01(\x03R\treplicaId\x12\x18\n" +
+	"\aversion\x18\x04 \x01(\x03R\aversion\x125\n" +
+	"\x04step\x18\x05 \x01(\x0e2!.dorisgo.bepb.SalvageRequest.StepR\x04step\".\n" +
+	"\x04Step\x12\b\n" +
+	"\x04LIST\x10\x00\x12\x0f\n" +
+	"\vACCEPT_LOSS\x10\x01\x12\v\n" +
+	"\aGIVE_UP\x10\x02\"<\n" +
+	"\fSalvageReply\x12,\n" +
+	"\x04lost\x18\x01 \x03(\v2\x18.dorisgo.bepb.LostRowsetR\x04lost\"\xd3\x01\n" +
+	"\n" +
+	"LostRowset\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
+	"\x05start\x18\x02 \x01(\x03R\x05start\x12\x10\n" +
+	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x12\n" +
+	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x1b\n" +
+	"\tfirst_key\x18\x05 \x01(\fR\bfirstKey\x12\x19\n" +
+	"\blast_key\x18\x06 \x01(\fR\alastKey\x12\x1b\n" +
+	"\tkeys_path\x18\a \x01(\tR\bkeysPath\x12 \n" +
+	"\vunpublished\x18\b \x01(\bR\vunpublished\"\xa9\x01\n" +
 	"\n" +
 	"ScanTablet\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
@@ -6216,7 +6513,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\xe7\r\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\xac\x0e\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -6232,7 +6529,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"CopyTablet\x12\x1f.dorisgo.bepb.CopyTabletRequest\x1a\x1d.dorisgo.bepb.CopyTabletReply\x12L\n" +
 	"\n" +
 	"BuildIndex\x12\x1f.dorisgo.bepb.BuildIndexRequest\x1a\x1d.dorisgo.bepb.BuildIndexReply\x12[\n" +
-	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12L\n" +
+	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12C\n" +
+	"\aSalvage\x12\x1c.dorisgo.bepb.SalvageRequest\x1a\x1a.dorisgo.bepb.SalvageReply\x12L\n" +
 	"\n" +
 	"Partitions\x12\x1f.dorisgo.bepb.PartitionsRequest\x1a\x1d.dorisgo.bepb.PartitionsReply\x12O\n" +
 	"\rUseRepository\x12\x1f.dorisgo.bepb.RepositoryRequest\x1a\x1d.dorisgo.bepb.RepositoryReply\x12L\n" +
@@ -6258,217 +6556,226 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 	return file_bepb_be_proto_rawDescData
 }
 
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
+var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_bepb_be_proto_goTypes = []any{
-	(*LoadItem)(nil),               // 0: dorisgo.bepb.LoadItem
-	(*Overwrite)(nil),              // 1: dorisgo.bepb.Overwrite
-	(*Turn)(nil),                   // 2: dorisgo.bepb.Turn
-	(*LoadReply)(nil),              // 3: dorisgo.bepb.LoadReply
-	(*GroupsRequest)(nil),          // 4: dorisgo.bepb.GroupsRequest
-	(*GroupsReply)(nil),            // 5: dorisgo.bepb.GroupsReply
-	(*GroupProgress)(nil),          // 6: dorisgo.bepb.GroupProgress
-	(*InsertRequest)(nil),          // 7: dorisgo.bepb.InsertRequest
-	(*InsertJob)(nil),              // 8: dorisgo.bepb.InsertJob
-	(*InsertReply)(nil),            // 9: dorisgo.bepb.InsertReply
-	(*LoadDataRequest)(nil),        // 10: dorisgo.bepb.LoadDataRequest
-	(*LoadDataHead)(nil),           // 11: dorisgo.bepb.LoadDataHead
-	(*LoadDataReply)(nil),          // 12: dorisgo.bepb.LoadDataReply
-	(*ColumnDesc)(nil),             // 13: dorisgo.bepb.ColumnDesc
-	(*Rowset)(nil),                 // 14: dorisgo.bepb.Rowset
-	(*PartialUpdate)(nil),          // 15: dorisgo.bepb.PartialUpdate
-	(*HasKeysRequest)(nil),         // 16: dorisgo.bepb.HasKeysRequest
-	(*HasKeysReply)(nil),           // 17: dorisgo.bepb.HasKeysReply
-	(*CopyTabletRequest)(nil),      // 18: dorisgo.bepb.CopyTabletRequest
-	(*CopyTabletReply)(nil),        // 19: dorisgo.bepb.CopyTabletReply
-	(*WriteRowsetsRequest)(nil),    // 20: dorisgo.bepb.WriteRowsetsRequest
-	(*WriteRowsetsReply)(nil),      // 21: dorisgo.bepb.WriteRowsetsReply
-	(*TabletReplica)(nil),          // 22: dorisgo.bepb.TabletReplica
-	(*PublishTablet)(nil),          // 23: dorisgo.bepb.PublishTablet
-	(*PartitionsRequest)(nil),      // 24: dorisgo.bepb.PartitionsRequest
-	(*PartitionTxns)(nil),          // 25: dorisgo.bepb.PartitionTxns
-	(*PartitionsReply)(nil),        // 26: dorisgo.bepb.PartitionsReply
-	(*PublishedTxns)(nil),          // 27: dorisgo.bepb.PublishedTxns
-	(*WrittenRowsets)(nil),         // 28: dorisgo.bepb.WrittenRowsets
-	(*HeldReplica)(nil),            // 29: dorisgo.bepb.HeldReplica
-	(*PartitionBase)(nil),          // 30: dorisgo.bepb.PartitionBase
-	(*TabletHole)(nil),             // 31: dorisgo.bepb.TabletHole
-	(*PublishVersion)(nil),         // 32: dorisgo.bepb.PublishVersion
-	(*PublishRequest)(nil),         // 33: dorisgo.bepb.PublishRequest
-	(*PublishReply)(nil),           // 34: dorisgo.bepb.PublishReply
-	(*CloneTabletRequest)(nil),     // 35: dorisgo.bepb.CloneTabletRequest
-	(*CloneTabletReply)(nil),       // 36: dorisgo.bepb.CloneTabletReply
-	(*FetchTabletRequest)(nil),     // 37: dorisgo.bepb.FetchTabletRequest
-	(*FetchTabletChunk)(nil),       // 38: dorisgo.bepb.FetchTabletChunk
-	(*FetchTabletPlan)(nil),        // 39: dorisgo.bepb.FetchTabletPlan
-	(*FetchRowset)(nil),            // 40: dorisgo.bepb.FetchRowset
-	(*CheckTabletRequest)(nil),     // 41: dorisgo.bepb.CheckTabletRequest
-	(*CheckTabletReply)(nil),       // 42: dorisgo.bepb.CheckTabletReply
-	(*BuildIndexRequest)(nil),      // 43: dorisgo.bepb.BuildIndexRequest
-	(*BuildIndexReply)(nil),        // 44: dorisgo.bepb.BuildIndexReply
-	(*DistrustReplicaRequest)(nil), // 45: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 46: dorisgo.bepb.DistrustReplicaReply
-	(*ScanTablet)(nil),             // 47: dorisgo.bepb.ScanTablet
-	(*PinFilesRequest)(nil),        // 48: dorisgo.bepb.PinFilesRequest
-	(*LookupRequest)(nil),          // 49: dorisgo.bepb.LookupRequest
-	(*TableLookup)(nil),            // 50: dorisgo.bepb.TableLookup
-	(*TabletLookup)(nil),           // 51: dorisgo.bepb.TabletLookup
-	(*LookupReply)(nil),            // 52: dorisgo.bepb.LookupReply
-	(*LookupRows)(nil),             // 53: dorisgo.bepb.LookupRows
-	(*QueryTable)(nil),             // 54: dorisgo.bepb.QueryTable
-	(*WordCondition)(nil),          // 55: dorisgo.bepb.WordCondition
-	(*SharedQuery)(nil),            // 56: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 57: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 58: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 59: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 60: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 61: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 62: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 63: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 64: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 65: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 66: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 67: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 68: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 69: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 70: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 71: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 72: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 73: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 74: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 75: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 76: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 77: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 78: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 79: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 80: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 81: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 82: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 83: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 84: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 85: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 86: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 87: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 88: dorisgo.bepb.RenewFilesRequest
-	(*RepositoryReply)(nil),        // 89: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 90: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 91: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 92: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 93: dorisgo.bepb.RenewFilesReply
+	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
+	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
+	(*Overwrite)(nil),              // 2: dorisgo.bepb.Overwrite
+	(*Turn)(nil),                   // 3: dorisgo.bepb.Turn
+	(*LoadReply)(nil),              // 4: dorisgo.bepb.LoadReply
+	(*GroupsRequest)(nil),          // 5: dorisgo.bepb.GroupsRequest
+	(*GroupsReply)(nil),            // 6: dorisgo.bepb.GroupsReply
+	(*GroupProgress)(nil),          // 7: dorisgo.bepb.GroupProgress
+	(*InsertRequest)(nil),          // 8: dorisgo.bepb.InsertRequest
+	(*InsertJob)(nil),              // 9: dorisgo.bepb.InsertJob
+	(*InsertReply)(nil),            // 10: dorisgo.bepb.InsertReply
+	(*LoadDataRequest)(nil),        // 11: dorisgo.bepb.LoadDataRequest
+	(*LoadDataHead)(nil),           // 12: dorisgo.bepb.LoadDataHead
+	(*LoadDataReply)(nil),          // 13: dorisgo.bepb.LoadDataReply
+	(*ColumnDesc)(nil),             // 14: dorisgo.bepb.ColumnDesc
+	(*Rowset)(nil),                 // 15: dorisgo.bepb.Rowset
+	(*PartialUpdate)(nil),          // 16: dorisgo.bepb.PartialUpdate
+	(*HasKeysRequest)(nil),         // 17: dorisgo.bepb.HasKeysRequest
+	(*HasKeysReply)(nil),           // 18: dorisgo.bepb.HasKeysReply
+	(*CopyTabletRequest)(nil),      // 19: dorisgo.bepb.CopyTabletRequest
+	(*CopyTabletReply)(nil),        // 20: dorisgo.bepb.CopyTabletReply
+	(*WriteRowsetsRequest)(nil),    // 21: dorisgo.bepb.WriteRowsetsRequest
+	(*WriteRowsetsReply)(nil),      // 22: dorisgo.bepb.WriteRowsetsReply
+	(*TabletReplica)(nil),          // 23: dorisgo.bepb.TabletReplica
+	(*PublishTablet)(nil),          // 24: dorisgo.bepb.PublishTablet
+	(*PartitionsRequest)(nil),      // 25: dorisgo.bepb.PartitionsRequest
+	(*PartitionTxns)(nil),          // 26: dorisgo.bepb.PartitionTxns
+	(*PartitionsReply)(nil),        // 27: dorisgo.bepb.PartitionsReply
+	(*PublishedTxns)(nil),          // 28: dorisgo.bepb.PublishedTxns
+	(*WrittenRowsets)(nil),         // 29: dorisgo.bepb.WrittenRowsets
+	(*HeldReplica)(nil),            // 30: dorisgo.bepb.HeldReplica
+	(*PartitionBase)(nil),          // 31: dorisgo.bepb.PartitionBase
+	(*TabletHole)(nil),             // 32: dorisgo.bepb.TabletHole
+	(*PublishVersion)(nil),         // 33: dorisgo.bepb.PublishVersion
+	(*PublishRequest)(nil),         // 34: dorisgo.bepb.PublishRequest
+	(*PublishReply)(nil),           // 35: dorisgo.bepb.PublishReply
+	(*CloneTabletRequest)(nil),     // 36: dorisgo.bepb.CloneTabletRequest
+	(*CloneTabletReply)(nil),       // 37: dorisgo.bepb.CloneTabletReply
+	(*FetchTabletRequest)(nil),     // 38: dorisgo.bepb.FetchTabletRequest
+	(*FetchTabletChunk)(nil),       // 39: dorisgo.bepb.FetchTabletChunk
+	(*FetchTabletPlan)(nil),        // 40: dorisgo.bepb.FetchTabletPlan
+	(*FetchRowset)(nil),            // 41: dorisgo.bepb.FetchRowset
+	(*CheckTabletRequest)(nil),     // 42: dorisgo.bepb.CheckTabletRequest
+	(*CheckTabletReply)(nil),       // 43: dorisgo.bepb.CheckTabletReply
+	(*BuildIndexRequest)(nil),      // 44: dorisgo.bepb.BuildIndexRequest
+	(*BuildIndexReply)(nil),        // 45: dorisgo.bepb.BuildIndexReply
+	(*DistrustReplicaRequest)(nil), // 46: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 47: dorisgo.bepb.DistrustReplicaReply
+	(*SalvageRequest)(nil),         // 48: dorisgo.bepb.SalvageRequest
+	(*SalvageReply)(nil),           // 49: dorisgo.bepb.SalvageReply
+	(*LostRowset)(nil),             // 50: dorisgo.bepb.LostRowset
+	(*ScanTablet)(nil),             // 51: dorisgo.bepb.ScanTablet
+	(*PinFilesRequest)(nil),        // 52: dorisgo.bepb.PinFilesRequest
+	(*LookupRequest)(nil),          // 53: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 54: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 55: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 56: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 57: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 58: dorisgo.bepb.QueryTable
+	(*WordCondition)(nil),          // 59: dorisgo.bepb.WordCondition
+	(*SharedQuery)(nil),            // 60: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 61: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 62: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 63: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 64: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 65: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 66: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 67: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 68: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 69: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 70: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 71: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 72: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 73: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 74: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 75: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 76: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 77: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 78: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 79: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 80: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 81: dorisgo.bepb.StreamLoadRecord
+	nil,                            // 82: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 83: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 84: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 85: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 86: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 87: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 88: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 89: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 90: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 91: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 92: dorisgo.bepb.RenewFilesRequest
+	(*RepositoryReply)(nil),        // 93: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 94: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 95: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 96: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 97: dorisgo.bepb.RenewFilesReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
-	15, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
-	2,  // 1: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
-	1,  // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
-	6,  // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
-	8,  // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	58, // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
-	0,  // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
-	3,  // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
-	11, // 8: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	78, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
-	13, // 10: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
-	13, // 11: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	14, // 12: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	22, // 13: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	79, // 14: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	25, // 15: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	29, // 16: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	27, // 17: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	28, // 18: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	25, // 19: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	22, // 20: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	23, // 21: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	32, // 22: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	30, // 23: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	80, // 24: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	31, // 25: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	22, // 26: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	30, // 27: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	39, // 28: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	40, // 29: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	13, // 30: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	47, // 31: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	81, // 32: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
-	50, // 33: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	13, // 34: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	51, // 35: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	47, // 36: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	53, // 37: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	13, // 38: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	47, // 39: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	57, // 40: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	13, // 41: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	55, // 42: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	55, // 43: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	58, // 44: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	58, // 45: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	56, // 46: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	54, // 47: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	13, // 48: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	59, // 49: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	60, // 50: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	82, // 51: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	13, // 52: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	83, // 53: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	13, // 54: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	62, // 55: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	84, // 56: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	69, // 57: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	71, // 58: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	70, // 59: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	74, // 60: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	77, // 61: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	20, // 62: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	58, // 63: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	67, // 64: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	4,  // 65: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	65, // 66: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	63, // 67: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	35, // 68: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	37, // 69: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	41, // 70: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	16, // 71: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	18, // 72: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	43, // 73: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	45, // 74: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	24, // 75: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	85, // 76: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	86, // 77: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	87, // 78: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	72, // 79: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	75, // 80: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	7,  // 81: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	10, // 82: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	48, // 83: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	88, // 84: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	21, // 85: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	61, // 86: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	68, // 87: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	5,  // 88: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	66, // 89: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	64, // 90: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	36, // 91: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	38, // 92: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	42, // 93: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	17, // 94: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	19, // 95: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	44, // 96: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	46, // 97: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	26, // 98: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	89, // 99: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	90, // 100: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	91, // 101: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	73, // 102: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	76, // 103: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	9,  // 104: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	12, // 105: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	92, // 106: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	93, // 107: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	85, // [85:108] is the sub-list for method output_type
-	62, // [62:85] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	16, // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
+	3,  // 1: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
+	2,  // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
+	7,  // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
+	9,  // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
+	62, // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	1,  // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
+	4,  // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
+	12, // 8: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
+	82, // 9: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	14, // 10: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
+	14, // 11: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	15, // 12: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	23, // 13: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	83, // 14: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	26, // 15: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	30, // 16: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	28, // 17: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	29, // 18: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	26, // 19: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	23, // 20: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	24, // 21: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	33, // 22: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	31, // 23: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	84, // 24: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	32, // 25: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	23, // 26: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	31, // 27: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	40, // 28: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	41, // 29: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	0,  // 30: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
+	50, // 31: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
+	14, // 32: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	51, // 33: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
+	85, // 34: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	54, // 35: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	14, // 36: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	55, // 37: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	51, // 38: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	57, // 39: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	14, // 40: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	51, // 41: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	61, // 42: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	14, // 43: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	59, // 44: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	59, // 45: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	62, // 46: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	62, // 47: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	60, // 48: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	58, // 49: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	14, // 50: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	63, // 51: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	64, // 52: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	86, // 53: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	14, // 54: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	87, // 55: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	14, // 56: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	66, // 57: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	88, // 58: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	73, // 59: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	75, // 60: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	74, // 61: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	78, // 62: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	81, // 63: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	21, // 64: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	62, // 65: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	71, // 66: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,  // 67: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	69, // 68: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	67, // 69: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	36, // 70: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	38, // 71: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	42, // 72: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	17, // 73: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	19, // 74: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	44, // 75: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	46, // 76: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	48, // 77: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	25, // 78: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	89, // 79: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	90, // 80: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	91, // 81: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	76, // 82: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	79, // 83: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,  // 84: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	11, // 85: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	52, // 86: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	92, // 87: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	22, // 88: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	65, // 89: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	72, // 90: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,  // 91: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	70, // 92: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	68, // 93: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	37, // 94: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	39, // 95: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	43, // 96: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	18, // 97: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	20, // 98: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	45, // 99: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	47, // 100: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	49, // 101: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	27, // 102: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	93, // 103: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	94, // 104: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	95, // 105: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	77, // 106: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	80, // 107: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10, // 108: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	13, // 109: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	96, // 110: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	97, // 111: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	88, // [88:112] is the sub-list for method output_type
+	64, // [64:88] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -6484,13 +6791,14 @@ func file_bepb_be_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   85,
+			NumEnums:      1,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_bepb_be_proto_goTypes,
 		DependencyIndexes: file_bepb_be_proto_depIdxs,
+		EnumInfos:         file_bepb_be_proto_enumTypes,
 		MessageInfos:      file_bepb_be_proto_msgTypes,
 	}.Build()
 	File_bepb_be_proto = out.File

@@ -34,6 +34,7 @@ const (
 	Backend_CopyTablet_FullMethodName      = "/dorisgo.bepb.Backend/CopyTablet"
 	Backend_BuildIndex_FullMethodName      = "/dorisgo.bepb.Backend/BuildIndex"
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
+	Backend_Salvage_FullMethodName         = "/dorisgo.bepb.Backend/Salvage"
 	Backend_Partitions_FullMethodName      = "/dorisgo.bepb.Backend/Partitions"
 	Backend_UseRepository_FullMethodName   = "/dorisgo.bepb.Backend/UseRepository"
 	Backend_SaveTablets_FullMethodName     = "/dorisgo.bepb.Backend/SaveTablets"
@@ -76,6 +77,8 @@ type BackendClient interface {
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error)
+	// Salvage names, or gives up, the damaged rowsets of a replica.
+	Salvage(ctx context.Context, in *SalvageRequest, opts ...grpc.CallOption) (*SalvageReply, error)
 	// Partitions says what this BE has of partitions whose metadata went back.
 	Partitions(ctx context.Context, in *PartitionsRequest, opts ...grpc.CallOption) (*PartitionsReply, error)
 	// UseRepository works on the snapshots of a repository, which FEs cannot reach.
@@ -261,6 +264,16 @@ func (c *backendClient) DistrustReplica(ctx context.Context, in *DistrustReplica
 	return out, nil
 }
 
+func (c *backendClient) Salvage(ctx context.Context, in *SalvageRequest, opts ...grpc.CallOption) (*SalvageReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SalvageReply)
+	err := c.cc.Invoke(ctx, Backend_Salvage_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *backendClient) Partitions(ctx context.Context, in *PartitionsRequest, opts ...grpc.CallOption) (*PartitionsReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(PartitionsReply)
@@ -424,6 +437,8 @@ type BackendServer interface {
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error)
+	// Salvage names, or gives up, the damaged rowsets of a replica.
+	Salvage(context.Context, *SalvageRequest) (*SalvageReply, error)
 	// Partitions says what this BE has of partitions whose metadata went back.
 	Partitions(context.Context, *PartitionsRequest) (*PartitionsReply, error)
 	// UseRepository works on the snapshots of a repository, which FEs cannot reach.
@@ -496,6 +511,9 @@ func (UnimplementedBackendServer) BuildIndex(context.Context, *BuildIndexRequest
 }
 func (UnimplementedBackendServer) DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method DistrustReplica not implemented")
+}
+func (UnimplementedBackendServer) Salvage(context.Context, *SalvageRequest) (*SalvageReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Salvage not implemented")
 }
 func (UnimplementedBackendServer) Partitions(context.Context, *PartitionsRequest) (*PartitionsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Partitions not implemented")
@@ -757,6 +775,24 @@ func _Backend_DistrustReplica_Handler(srv interface{}, ctx context.Context, dec 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_Salvage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SalvageRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).Salvage(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_Salvage_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).Salvage(ctx, req.(*SalvageRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Backend_Partitions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(PartitionsRequest)
 	if err := dec(in); err != nil {
@@ -940,6 +976,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DistrustReplica",
 			Handler:    _Backend_DistrustReplica_Handler,
+		},
+		{
+			MethodName: "Salvage",
+			Handler:    _Backend_Salvage_Handler,
 		},
 		{
 			MethodName: "Partitions",

@@ -162,6 +162,8 @@ func others(s Statement) string {
 		return "ADMIN CLEAN TRASH"
 	case *AdminCheckTablets:
 		return "ADMIN CHECK TABLET"
+	case *AdminSalvageTablet:
+		return "ADMIN SALVAGE TABLET"
 	}
 	return ""
 }

@@ -24,6 +24,12 @@ func (p *parser) admin() Statement {
 		return p.checkTablets()
 	case p.accept("CLEAN", "TRASH"):
 		return &AdminCleanTrash{Backends: p.backendList()}
+	case p.accept("SALVAGE", "TABLET"):
+		s := &AdminSalvageTablet{Tablet: p.tabletID()}
+		if p.accept("PROPERTIES") {
+			s.Properties = p.properties()
+		}
+		return s
 	}
 	p.refuse("ADMIN", "{'CHECK', 'CLEAN', 'SET', 'SHOW'}")
 	return nil
@@ -49,13 +55,7 @@ func (p *parser) checkTablets() Statement {
 	s := &AdminCheckTablets{}
 	p.expectSign('(')
 	for {
-		t := p.peek()
-		id, err := strconv.ParseInt(string(p.text(t)), 10, 64)
-		if t.Kind != token.Integer || err != nil {
-			p.wrong(t, "INTEGER_VALUE")
-		}
-		p.next()
-		s.Tablets = append(s.Tablets, id)
+		s.Tablets = append(s.Tablets, p.tabletID())
 		if !p.acceptSign(',') {
 			break
 		}
@@ -65,6 +65,16 @@ func (p *parser) checkTablets() Statement {
 		s.Properties = p.properties()
 	}
 	return s
+}
+
+func (p *parser) tabletID() int64 {
+	t := p.peek()
+	id, err := strconv.ParseInt(string(p.text(t)), 10, 64)
+	if t.Kind != token.Integer || err != nil {
+		p.wrong(t, "INTEGER_VALUE")
+	}
+	p.next()
+	return id
 }
 
 // systemActions maps the words after ALTER SYSTEM. Longer ones come first.

@@ -185,6 +185,12 @@ type AdminCheckTablets struct {
 	Properties []Property
 }
 
+// AdminSalvageTablet is ADMIN SALVAGE TABLET id [PROPERTIES (...)].
+type AdminSalvageTablet struct {
+	Tablet     int64
+	Properties []Property
+}
+
 // SystemAction is what ALTER SYSTEM does.
 type SystemAction uint8
 

@@ -88,13 +88,21 @@ func (x Index) Reset() error {
 }
 
 // CutAt makes an index ready for Restore: it keeps nothing above the last version that was
-// finished, and no history.
-func (x Index) CutAt(version int64) error {
+// finished, and no history. The keys of rows that are lost count as deleted by those rows, so that
+// they keep older ones out as before.
+func (x Index) CutAt(version int64, lost func(Row) bool) error {
 	err := x.rewrite(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), func(b *pebble.Batch, k, v []byte) error {
-		if e, err := decodeEntry(v); err != nil || e.Version <= version {
+		e, err := decodeEntry(v)
+		switch {
+		case err != nil:
 			return err
+		case e.Version > version:
+			return b.Delete(k, nil)
+		case e.deleted || !lost(e.Row):
+			return nil
 		}
-		return b.Delete(k, nil)
+		e.deleted, e.stored = true, nil
+		return errors.Join(b.Set(k, e.encode(), nil), b.Set(append(x.versionKey(sectionDeletes, e.Version), k[len(x.Prefix)+1:]...), nil, nil))
 	})
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/block"
+	"dorisgo/internal/filesum"
 	"dorisgo/storage"
 	"dorisgo/value"
 )
@@ -61,10 +62,10 @@ func (Codec) Fold(context.Context, []storage.Run, []value.Column) iter.Seq2[*blo
 }
 
 // ReadParquet implements storage.Codec. Its blocks are small, so that files have several.
-func (c Codec) ReadParquet(_ context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+func (c Codec) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	const rows = 8
 	return func(yield func(*block.Block, error) bool) {
-		b, err := c.Read(f)
+		b, err := read(f, func(path string) (filesum.File, error) { return filesum.Open(ctx, path, f.Source) })
 		if err != nil {
 			yield(nil, err)
 			return
@@ -95,14 +96,18 @@ func listed(b *block.Block, f storage.File) *block.Block {
 	return b.Gather(rows)
 }
 
-// Read reads a file that a Codec wrote.
+// Read reads a file that a Codec wrote, damaged or not.
 func (c Codec) Read(f storage.File) (*block.Block, error) {
-	in, err := c.FS.Open(f.Path)
+	return read(f, func(path string) (filesum.File, error) { return c.FS.Open(path) })
+}
+
+func read(f storage.File, open func(path string) (filesum.File, error)) (*block.Block, error) {
+	in, err := open(f.Path)
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
-	data, err := io.ReadAll(in)
+	data, err := io.ReadAll(io.NewSectionReader(in, 0, f.Bytes))
 	if err != nil {
 		return nil, err
 	}

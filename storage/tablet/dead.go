@@ -13,11 +13,19 @@ func (g *Graph) Unique() bool { return len(g.live) > 0 && pk.Unique(g.live[0].Co
 // Holder finds the rowset that still holds a row which died at a version, nil if
 // none does. The rowsets are in order and begin with the tablet's first.
 func Holder(rowsets []*Rowset, row pk.Row, died int64) *Rowset {
+	if rs := Covering(rowsets, row); rs != nil && died > rs.Purged {
+		return rs
+	}
+	return nil
+}
+
+// Covering finds the rowset that has the place of a row, whether it has kept the row or not.
+func Covering(rowsets []*Rowset, row pk.Row) *Rowset {
 	i := sort.Search(len(rowsets), func(i int) bool {
 		rs := rowsets[i]
 		return rs.End > row.Version || rs.End == row.Version && rs.Seq >= row.Part()
 	})
-	if i == len(rowsets) || died <= rowsets[i].Purged {
+	if i == len(rowsets) {
 		return nil
 	}
 	return rowsets[i]

@@ -15,8 +15,8 @@ type Rowset struct {
 	// Damaged says that the data are known to be lost: reads that need it fail.
 	Damaged bool
 	// BlockSums are checksums of the blocks of its file, from when that was first compared with the
-	// record for an outside reader. They are not stored.
-	BlockSums []uint32
+	// record for an outside reader. Others read them from the root.
+	BlockSums []byte
 	// Dead counts the dead rows that it holds, as long as it is live.
 	Dead int64
 	// Clean is a version through which no DELETE was found to match any of its rows. It

@@ -1,0 +1,77 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// Salvage is what is lost of a tablet.
+type Salvage struct {
+	Tablet int64 `json:"tablet_id"`
+	// GivenUp says that the loss was accepted, so that the tablet is in service without the rows.
+	GivenUp bool       `json:"given_up"`
+	Lost    []LostFile `json:"lost"`
+}
+
+// LostFile names the rows of a damaged file. What is not known is empty.
+type LostFile struct {
+	Backend int64 `json:"backend_id"`
+	// Path is empty if the file is missing, or the rows were too few for one.
+	Path         string `json:"path"`
+	Rows         int64  `json:"rows"`
+	FirstVersion int64  `json:"first_version"`
+	LastVersion  int64  `json:"last_version"`
+	// FirstKey and LastKey have tabs between their columns.
+	FirstKey string `json:"first_key"`
+	LastKey  string `json:"last_key"`
+	// KeysPath is a file on the backend with all lost keys of a UNIQUE KEY table.
+	KeysPath string `json:"keys_path"`
+	Effect   string `json:"effect"`
+}
+
+// SalvageTablet names the damaged files of a tablet without a sound replica. With accept, it gives
+// their rows up and puts the tablet back into service.
+func SalvageTablet(ctx context.Context, c Runner, id int64, accept bool) (*Salvage, error) {
+	rows, err := ask(ctx, c, `ADMIN SALVAGE TABLET %d PROPERTIES ("accept_loss" = "%t")`, id, accept)
+	if err != nil {
+		return nil, err
+	}
+	s := &Salvage{Tablet: id, GivenUp: accept && len(rows) > 0, Lost: []LostFile{}}
+	for _, r := range rows {
+		s.Lost = append(s.Lost, LostFile{
+			Backend: r.number("BackendId"), Path: r["File"], Rows: r.number("LostRows"), FirstVersion: r.number("FirstVersion"), LastVersion: r.number("LastVersion"),
+			FirstKey: r["FirstKey"], LastKey: r["LastKey"], KeysPath: r["KeysFile"], Effect: r["Effect"],
+		})
+	}
+	return s, nil
+}
+
+// WriteText writes it for people.
+func (s *Salvage) WriteText(w io.Writer) error {
+	var b strings.Builder
+	for _, l := range s.Lost {
+		fmt.Fprintf(&b, "%d rows of versions %d to %d are damaged on backend %d\n", l.Rows, l.FirstVersion, l.LastVersion, l.Backend)
+		if l.Path != "" {
+			fmt.Fprintf(&b, "  file      %s\n", l.Path)
+		}
+		if l.FirstKey != "" {
+			fmt.Fprintf(&b, "  keys      from (%s) to (%s)\n", strings.ReplaceAll(l.FirstKey, "\t", ", "), strings.ReplaceAll(l.LastKey, "\t", ", "))
+		}
+		if l.KeysPath != "" {
+			fmt.Fprintf(&b, "  each key  %s\n", l.KeysPath)
+		}
+		fmt.Fprintf(&b, "  effect    %s\n", l.Effect)
+	}
+	switch {
+	case len(s.Lost) == 0:
+		fmt.Fprintf(&b, "Tablet %d has a sound replica: no row is lost.\n", s.Tablet)
+	case s.GivenUp:
+		fmt.Fprintf(&b, "These rows were given up. Tablet %d is in service with all others.\n", s.Tablet)
+	default:
+		b.WriteString("Nothing was given up. Put copies of the files back, or repeat with --accept-loss.\n")
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}

@@ -1,0 +1,207 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/access"
+	"dorisgo/fe/result"
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/ddl"
+)
+
+// SalvageColumns are those of the rows of Salvage.
+var SalvageColumns = []string{"TabletId", "BackendId", "State", "LostRows", "FirstVersion", "LastVersion", "FirstKey", "LastKey", "File", "KeysFile", "Effect"}
+
+const (
+	// salvageTimeout bounds the salvage of one tablet, which reads all of it.
+	salvageTimeout = time.Hour
+	// repairedWait is how long it waits for the heartbeat that reports the replica as repaired.
+	repairedWait = 10 * time.Second
+)
+
+// Salvage has a row for each damaged rowset of a tablet that no replica can make up for. If the
+// statement accepts their loss, they are given up and the tablet is in service again.
+func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSalvageTablet) ([][]string, error) {
+	accept, err := acceptsLoss(st.Properties)
+	if err != nil {
+		return nil, err
+	}
+	if err := user.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, salvageTimeout)
+	defer cancel()
+	j, err := s.planSalvage(st.Tablet)
+	if err != nil {
+		return nil, err
+	}
+	best, lost, err := j.choose(ctx)
+	if err == nil && accept && len(lost) > 0 {
+		lost, err = j.accept(ctx, best)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if accept || len(lost) == 0 {
+		j.awaitRepaired(ctx, best)
+	}
+	return j.rows(best, lost, accept), nil
+}
+
+func acceptsLoss(props []ddl.Property) (accept bool, err error) {
+	for _, p := range props {
+		if !strings.EqualFold(p.Key, "accept_loss") {
+			return false, doriserr.New(doriserr.Analysis, "Unknown property: %s", p.Key)
+		}
+		if accept = strings.EqualFold(p.Value, "true"); !accept && !strings.EqualFold(p.Value, "false") {
+			return false, doriserr.New(doriserr.Analysis, `accept_loss must be "true" or "false", not %q`, p.Value)
+		}
+	}
+	return accept, nil
+}
+
+// salvageJob is that of one tablet.
+type salvageJob struct {
+	*Server
+	table                      *meta.Table
+	partition, tablet, version int64
+	replicas                   []salvagedReplica
+}
+
+type salvagedReplica struct {
+	id int64
+	on *meta.Backend
+}
+
+func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
+	s.Catalog.View(func(st *meta.State) {
+		t, p, tablet := st.FindTablet(tabletID)
+		if tablet == nil {
+			err = doriserr.New(doriserr.Analysis, "Unknown tablet: %d", tabletID)
+			return
+		}
+		v, _ := st.PartitionVersion(p.ID)
+		j = &salvageJob{Server: s, table: t, partition: p.ID, tablet: tabletID, version: v.Visible}
+		for _, r := range tablet.Replicas {
+			switch be := st.Backend(r.BackendID); {
+			case r.Cloning || be == nil:
+			case !be.Alive:
+				err = doriserr.New(doriserr.NoBackend, "backend %d (%s) is not alive, and may have all rows of tablet %d: start it, or drop it first", be.ID, be.Host, tabletID)
+			default:
+				j.replicas = append(j.replicas, salvagedReplica{r.ID, be})
+			}
+		}
+	})
+	if err == nil && len(j.replicas) == 0 {
+		err = doriserr.New(doriserr.Corrupt, "no replica of tablet %d is left: restore the table from a backup, or give it up with TRUNCATE TABLE", tabletID)
+	}
+	return j, err
+}
+
+func (j *salvageJob) ask(ctx context.Context, r salvagedReplica, step bepb.SalvageRequest_Step) ([]*bepb.LostRowset, error) {
+	reply, err := j.Backends.Salvage(ctx, r.on, &bepb.SalvageRequest{
+		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.id, Version: j.version, Step: step,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("backend %d (%s): %w", r.on.ID, r.on.Host, err)
+	}
+	return reply.Lost, nil
+}
+
+// choose finds the replica that loses the fewest rows.
+func (j *salvageJob) choose(ctx context.Context) (best salvagedReplica, least []*bepb.LostRowset, _ error) {
+	var hopeless error
+	for _, r := range j.replicas {
+		lost, err := j.ask(ctx, r, bepb.SalvageRequest_LIST)
+		switch {
+		case doriserr.Is(err, doriserr.Corrupt):
+			hopeless = err
+		case err != nil || len(lost) == 0:
+			return r, nil, err
+		case best.on == nil || lostRows(lost) < lostRows(least):
+			best, least = r, lost
+		}
+	}
+	if best.on == nil {
+		return best, nil, hopeless
+	}
+	return best, least, nil
+}
+
+func lostRows(list []*bepb.LostRowset) (n int64) {
+	for _, l := range list {
+		n += l.Rows
+	}
+	return n
+}
+
+// accept salvages a replica, and has the others cloned from it as a whole.
+func (j *salvageJob) accept(ctx context.Context, best salvagedReplica) ([]*bepb.LostRowset, error) {
+	lost, err := j.ask(ctx, best, bepb.SalvageRequest_ACCEPT_LOSS)
+	if err != nil || len(lost) == 0 {
+		return nil, err
+	}
+	j.Logger.Error("rows are LOST: a damaged tablet was salvaged", "table_id", j.table.ID, "tablet_id", j.tablet, "backend_id", best.on.ID, "rows", lostRows(lost))
+	// Not the client's context: replicas that missed this would differ.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
+	defer cancel()
+	for _, r := range slices.DeleteFunc(slices.Clone(j.replicas), func(r salvagedReplica) bool { return r == best }) {
+		_, failed := j.ask(ctx, r, bepb.SalvageRequest_GIVE_UP)
+		err = errors.Join(err, failed)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%d rows of tablet %d were given up, but other replicas may keep some: run ADMIN CHECK TABLET once all are in service: %w", lostRows(lost), j.tablet, err)
+	}
+	return lost, nil
+}
+
+// awaitRepaired lets the client's next statement find the tablet in service.
+func (j *salvageJob) awaitRepaired(ctx context.Context, r salvagedReplica) {
+	ctx, cancel := context.WithTimeout(ctx, repairedWait)
+	defer cancel()
+	for range retry.NowAndEvery(ctx, 50*time.Millisecond) {
+		var missing int64
+		j.Catalog.View(func(st *meta.State) { missing = st.FirstMissing(j.partition, j.tablet, r.on.ID) })
+		if missing == 0 {
+			return
+		}
+	}
+}
+
+func (j *salvageJob) rows(r salvagedReplica, lost []*bepb.LostRowset, accepted bool) (rows [][]string) {
+	state := "DAMAGED"
+	if accepted {
+		state = "GIVEN UP"
+	}
+	text := func(n int64) string { return strconv.FormatInt(n, 10) }
+	for _, l := range lost {
+		rows = append(rows, []string{
+			text(j.tablet), text(r.on.ID), state, text(l.Rows), text(l.Start), text(l.End), cmp.Or(string(l.FirstKey), result.Null), cmp.Or(string(l.LastKey), result.Null),
+			cmp.Or(l.Path, result.Null), cmp.Or(l.KeysPath, result.Null), j.effect(l),
+		})
+	}
+	return rows
+}
+
+// effect says what the loss of a rowset does to the table.
+func (j *salvageJob) effect(l *bepb.LostRowset) string {
+	switch {
+	case j.table.Keys == meta.UniqueKeys && l.Unpublished:
+		return "these changes never take effect: their keys keep their older rows"
+	case j.table.Keys == meta.UniqueKeys:
+		return "these keys count as deleted: no older row comes back"
+	case j.table.Keys == meta.AggregateKeys:
+		return "their keys keep what other loads gave them: sums are too low, and replaced values may come back"
+	}
+	return "these rows are gone"
+}

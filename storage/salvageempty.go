@@ -1,0 +1,158 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/block"
+	"dorisgo/internal/fsutil"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// giveUp empties the damaged rowsets. The tablet is still out of service afterwards.
+func (s *salvage) giveUp(ctx context.Context) error {
+	for _, rs := range s.pending {
+		if err := s.emptyPending(rs); err != nil {
+			return err
+		}
+	}
+	for _, rs := range s.live {
+		if err := s.emptyLive(ctx, rs); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keptPath is where a rowset's file goes.
+func (s *salvage) keptPath(rs *tablet.Rowset) string {
+	return s.t.root.fs.PathJoin(s.dir, fmt.Sprintf("%d-%s%s", s.t.id, rs.ID, fileSuffix))
+}
+
+// setAside moves a rowset's file, if it has one. After a crash that is missing, so still damaged.
+func (s *salvage) setAside(rs *tablet.Rowset) error {
+	r := s.t.root
+	s.e.opts.Logger.Error("rows are LOST: a damaged rowset is given up", "tablet_id", s.t.id, "rowset", rs.ID.String(),
+		"first_version", rs.Start, "last_version", rs.End, "kept_in", s.dir)
+	if !s.hasFile(rs) {
+		return nil
+	}
+	if err := r.fs.MkdirAll(s.dir, 0o755); err != nil {
+		return err
+	}
+	return errors.Join(fsutil.SyncDir(r.fs, r.fs.PathDir(s.dir)), fsutil.Rename(r.fs, r.file(s.t.id, rs.ID), s.keptPath(rs)))
+}
+
+func (s *salvage) hasFile(rs *tablet.Rowset) bool {
+	_, err := s.t.root.fs.Stat(s.t.root.file(s.t.id, rs.ID))
+	return rs.Kind == rowset.File && !isNotExist(err)
+}
+
+func noRows(cols []value.Column) *block.Block { return block.New(value.Types(cols)) }
+
+// emptyPending takes the rows out of a rowset that was committed, under the id that its version names.
+func (s *salvage) emptyPending(was *tablet.Rowset) error {
+	s.part.indexMu.Lock()
+	defer s.part.indexMu.Unlock()
+	tx := s.e.lockTxn(was.TxnID)
+	defer s.e.unlockTxn(tx)
+	s.e.dropMu.RLock()
+	defer s.e.dropMu.RUnlock()
+	rs := tx.rowsets[was.ID]
+	if rs == nil || s.t.isDropped() {
+		return errChanged(s.t)
+	}
+	if err := s.setAside(was); err != nil {
+		return err
+	}
+	rec, data := rs.Record, block.AppendEncoded(nil, noRows(rs.Columns))
+	rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.Inline, 0, 0
+	rec.Rows, rec.Bytes, rec.Checksum = 0, int64(len(data)), rowset.Checksum(data)
+	err := s.t.root.writeSync(func(b *pebble.Batch) error {
+		return errors.Join(
+			b.Set(pendingKey(rec.TxnID, rec.TabletID, rec.ID), rowset.AppendRecord(nil, &rec), nil),
+			b.Set(dataKey(rec.TabletID, rec.TxnID, rec.ID), data, nil))
+	})
+	if err == nil {
+		rs.Record, rs.damaged = rec, false
+	}
+	return err
+}
+
+func errChanged(t *tabletState) error {
+	return conflict("tablet %d has changed meanwhile: try again", t.id)
+}
+
+// emptyLive puts a file without rows into a rowset's place.
+func (s *salvage) emptyLive(ctx context.Context, rs *tablet.Rowset) error {
+	t := s.t
+	if rs.Delete != nil { // its record has all that it means
+		return t.root.setSync(dataKey(t.id, rs.TxnID, rs.ID), block.AppendEncoded(nil, noRows(rs.Columns)))
+	}
+	out, err := s.e.mergeOutput([]*tablet.Rowset{rs})
+	if err != nil {
+		return err
+	}
+	out.Rows, out.Bytes, out.Purged = 0, 0, rs.Purged
+	spec := &FileSpec{Columns: out.Columns, Blocks: func(func(*block.Block, error) bool) {}}
+	switch {
+	case pk.Unique(out.Columns):
+		spec.Columns = slices.Concat(out.Columns, AddressColumns)
+	case value.Aggregated(out.Columns):
+		spec.Blocks, spec.Runs = nil, []Run{{Rows: noRows(out.Columns), Columns: out.Columns}}
+	}
+	sums, err := s.e.writeFile(ctx, t, &out.Record, spec)
+	if err != nil {
+		return err
+	}
+	switched, err := s.switchToEmpty(rs, out, sums)
+	if !switched {
+		t.root.unlink(t.root.file(t.id, out.ID))
+	}
+	return err
+}
+
+// switchToEmpty also notes, in the same batch, that the key index is to be rebuilt. It reports
+// false if nothing was written.
+func (s *salvage) switchToEmpty(rs, out *tablet.Rowset, sums []byte) (bool, error) {
+	e, t := s.e, s.t
+	s.part.indexMu.Lock()
+	defer s.part.indexMu.Unlock()
+	s.part.mu.Lock()
+	defer s.part.mu.Unlock()
+	e.dropMu.RLock()
+	defer e.dropMu.RUnlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	inputs, resume := []*tablet.Rowset{rs}, t.resumeAt()
+	if resume == 0 || !rs.Damaged || !t.graph.Replaceable(inputs) {
+		return false, errChanged(t)
+	}
+	if err := s.setAside(rs); err != nil {
+		return false, err
+	}
+	rec, now := t.tabletRecord, e.opts.Now().UnixMilli()
+	if t.graph.Unique() {
+		out.Purged, rec.hole = max(t.graph.Last(), rs.Purged), 2
+	}
+	err := t.root.writeSync(func(b *pebble.Batch) (err error) {
+		if t.graph.Unique() {
+			err = t.index(t.indexGen).Lose(b, nil, resume)
+		}
+		return errors.Join(err, b.Set(key(keyTablet, t.id), rec.encode(), nil), switchBatch(b, t.gen, inputs, out, sums, now))
+	})
+	if err != nil {
+		return true, err
+	}
+	t.hole = rec.hole
+	t.graph.Replace(inputs, out, now)
+	t.recount()
+	return true, nil
+}

@@ -1,0 +1,143 @@
+package storage
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
+	"dorisgo/internal/fsutil"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// LostRowset names the rows of a damaged rowset.
+type LostRowset struct {
+	// Path is where its file is, empty if it has none any more.
+	Path string
+	// Start and End are the versions that brought the rows.
+	Start, End int64
+	// Rows leaves out those of a UNIQUE tablet that were replaced or deleted.
+	Rows int64
+	// FirstKey and LastKey bound their keys, as keyText writes them. They are empty if that is not known.
+	FirstKey, LastKey string
+	// KeysPath is a file with a line for each key, of a UNIQUE tablet whose loss was accepted.
+	KeysPath string
+	// Unpublished says that the rows were committed but never readable, so that they have replaced no others.
+	Unpublished bool
+}
+
+// describe names what is lost. With accept the paths are those in s.dir.
+func (s *salvage) describe(ctx context.Context, accept bool) (list []LostRowset, err error) {
+	for i, rs := range slices.Concat(s.live, s.pending) {
+		l := LostRowset{Start: rs.Start, End: rs.End, Rows: rs.Rows, Unpublished: i >= len(s.live)}
+		if s.hasFile(rs) {
+			if l.Path = s.t.root.file(s.t.id, rs.ID); accept {
+				l.Path = s.keptPath(rs)
+			}
+		}
+		switch {
+		case !pk.Unique(rs.Columns) || l.Unpublished:
+			l.FirstKey, l.LastKey = s.keysInFooter(ctx, rs)
+		case accept:
+			err = s.saveKeys(ctx, rs, &l)
+		default:
+			err = s.listKeys(ctx, rs, &l, io.Discard)
+		}
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, l)
+	}
+	return list, nil
+}
+
+// keysInFooter finds the bounds of a file's keys, unless the damage is near them.
+func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, last string) {
+	if rs.Kind != rowset.File {
+		return "", ""
+	}
+	f := fileOf(s.t, rs)
+	file, err := filesum.Open(ctx, f.Path, f.Source)
+	if err != nil {
+		return "", ""
+	}
+	defer file.Close()
+	r, err := parquet.Open(file, f.Bytes, f.Columns)
+	if err != nil || len(r.Groups()) == 0 || !r.SortedBy(rs.Columns) {
+		return "", ""
+	}
+	low, high := r.Groups()[0].Low, ""
+	for _, g := range r.Groups() {
+		low, high = min(low, g.Low), max(high, g.High)
+	}
+	text := keyText(rs.Columns)
+	return text([]byte(low)), text([]byte(high))
+}
+
+// saveKeys is listKeys into a file beside the one that is set aside.
+func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset) error {
+	fs := s.t.root.fs
+	if err := fs.MkdirAll(s.dir, 0o755); err != nil {
+		return err
+	}
+	l.KeysPath = strings.TrimSuffix(s.keptPath(rs), fileSuffix) + ".keys"
+	f, err := fs.Create(l.KeysPath, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriter(f)
+	return errors.Join(s.listKeys(ctx, rs, l, w), w.Flush(), f.Sync(), f.Close(), fsutil.SyncDir(fs, s.dir), fsutil.SyncDir(fs, fs.PathDir(s.dir)))
+}
+
+// listKeys writes the keys whose live rows a rowset of a UNIQUE tablet has, and counts them in l.
+func (s *salvage) listKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset, w io.Writer) error {
+	t := s.t
+	t.mu.Lock()
+	v, err := t.index(t.indexGen).View(t.root.db, t.graph.Last())
+	t.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	text := keyText(tablet.Newest(s.held).Columns)
+	l.Rows = 0
+	err = v.Walk(pk.Range{}, func() bool { return ctx.Err() == nil }, func(hit pk.Hit) error {
+		if tablet.Covering(s.held, hit.Row) != rs {
+			return nil
+		}
+		if l.Rows, l.LastKey = l.Rows+1, text(hit.Key); l.Rows == 1 {
+			l.FirstKey = l.LastKey
+		}
+		_, err := io.WriteString(w, l.LastKey+"\n")
+		return err
+	})
+	return errors.Join(err, v.Close(), ctx.Err())
+}
+
+var keyEscapes = strings.NewReplacer(`\`, `\\`, "\t", `\t`, "\n", `\n`)
+
+// keyText returns what writes an encoded key as SELECT INTO OUTFILE would in MySQL: with tabs between
+// its columns, backslashes as escapes and \N for NULL. It gives nothing for what is no key.
+func keyText(cols []value.Column) func(key []byte) string {
+	row := noRows(slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key }))
+	return func(key []byte) string {
+		if row.Reset(); pk.DecodeKey(row, key) != nil {
+			return ""
+		}
+		texts := make([]string, row.NumCols())
+		for i := range texts {
+			if texts[i] = `\N`; !row.Col(i).IsNull(0) {
+				texts[i] = keyEscapes.Replace(string(value.AppendText(nil, row.Col(i).Type(), row.Col(i).Raw(0))))
+			}
+		}
+		return strings.Join(texts, "\t")
+	}
+}
