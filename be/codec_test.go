@@ -43,7 +43,7 @@ func (t *testFiles) write(spec *storage.FileSpec) storage.File {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return storage.File{Path: path, Rows: info.Rows, Columns: spec.Columns}
+	return storage.File{Path: path, Rows: info.Rows, Bytes: info.Bytes, Columns: spec.Columns}
 }
 
 func (t *testFiles) of(cols []value.Column, b *block.Block) storage.File {
@@ -146,7 +146,7 @@ func TestBothReadersAgree(t *testing.T) {
 		"not deleted":  {storage.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, int(listed[2])},
 	} {
 		read := func(of storage.File) *block.Block {
-			tt.Path, tt.Rows, tt.Columns = of.Path, of.Rows, of.Columns
+			tt.Path, tt.Rows, tt.Bytes, tt.Columns = of.Path, of.Rows, of.Bytes, of.Columns
 			b := tf.all(cols, tf.codec.ReadParquet(t.Context(), tt.File, cols))
 			return b.Gather(b.SortPermutation([]int{0}))
 		}

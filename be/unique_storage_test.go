@@ -124,7 +124,7 @@ func (u *upsertTablet) check() int64 {
 	if err != nil || info.Rows != int64(len(u.want)) || sum.Rows != info.Rows {
 		u.Fatalf("%d rows scanned and %d summed, want %d: %v", info.Rows, sum.Rows, len(u.want), err)
 	}
-	for b, err := range (fileCodec{db: u.db}).ReadParquet(u.Context(), storage.File{Path: path, Columns: upsertColumns}, upsertColumns[:2]) {
+	for b, err := range (fileCodec{db: u.db}).ReadParquet(u.Context(), storage.File{Path: path, Bytes: info.Bytes, Columns: upsertColumns}, upsertColumns[:2]) {
 		u.must(err)
 		for i := range b.Rows() {
 			if k, v := b.Col(0).Int64(i), b.Col(1).Int64(i); u.want[k] != v {
