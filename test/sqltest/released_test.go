@@ -30,10 +30,11 @@ const (
 	releasedLevel   = 2
 )
 
-// optional are the additions that need no feature level, each with the reason.
+// optional are the additions that need no feature level, each with the reason. A call stands for its fields too.
 var optional = map[string]string{
-	"dorisgo.bepb.Backend.Trash":      "the frontend reports a backend without it as too old",
-	"dorisgo.bepb.TrashRequest.clean": "of that call",
+	"dorisgo.bepb.Backend.Trash":          "the frontend reports a backend without it as too old",
+	"dorisgo.bepb.Backend.Salvage":        "an operator's command, which fails on a backend without it",
+	"dorisgo.bepb.HasKeysRequest.measure": "a reply without sizes counts the stored values as empty",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
@@ -61,8 +62,10 @@ func vocabulary(t *testing.T) []string {
 		for i := range file.Services().Len() {
 			methods := file.Services().Get(i).Methods()
 			for j := range methods.Len() {
-				known[string(methods.Get(j).FullName())] = true
-				addFields(known, methods.Get(j).Input())
+				name := string(methods.Get(j).FullName())
+				if known[name] = true; optional[name] == "" || *recordBackend {
+					addFields(known, methods.Get(j).Input())
+				}
 			}
 		}
 		return true
