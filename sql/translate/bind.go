@@ -160,3 +160,41 @@ func branches(e syntax.Expr) bool {
 	}
 	return false
 }
+
+// maxMentions is how many mentions of columns nested derived tables may add to a condition that moves down.
+const maxMentions = 1024
+
+// fence keeps conditions out of a derived table that would multiply them. The engine moves one down by
+// putting expressions in the place of columns, level after level, but not past a LIMIT.
+func (t *translator) fence(q *query, cols []*sourceColumn) {
+	if q.limit != "" {
+		return
+	}
+	for i, c := range cols {
+		own, all := t.mentions(q, i)
+		if c.mentions = all; all-own > maxMentions {
+			q.limit = itoa(maxLimit)
+			for _, c := range cols {
+				c.mentions = 0
+			}
+			return
+		}
+	}
+}
+
+// mentions counts the columns in an item of a query: as it is, and with what those stand for.
+func (t *translator) mentions(q *query, item int) (own, all int) {
+	for _, arm := range q.arms {
+		o, a := t.mentions(arm, item)
+		own, all = max(own, o), max(all, a)
+	}
+	if q.arms != nil {
+		return own, all
+	}
+	for atom := range atoms(q.items[item].sql) {
+		if c := t.columns[atom]; c != nil {
+			own, all = own+1, all+max(c.mentions, 1)
+		}
+	}
+	return own, all
+}

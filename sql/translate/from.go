@@ -72,7 +72,7 @@ func (t *translator) fromSubquery(d *syntax.Derived, sc *scope) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	cols, err := outputs(q, d.Columns)
+	cols, err := t.outputs(q, d.Columns)
 	if err != nil {
 		return "", err
 	}

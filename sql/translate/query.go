@@ -143,7 +143,7 @@ func (t *translator) withs(w *syntax.With, s *scope) ([]*cte, error) {
 		}
 		name := quoteName("__w" + strconv.Itoa(t.derived))
 		t.derived++
-		cols, err := outputs(q, c.Columns)
+		cols, err := t.outputs(q, c.Columns)
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +156,7 @@ func (t *translator) withs(w *syntax.With, s *scope) ([]*cte, error) {
 }
 
 // outputs are a subquery's columns for the query around it.
-func outputs(q *query, names []string) ([]*sourceColumn, error) {
+func (t *translator) outputs(q *query, names []string) ([]*sourceColumn, error) {
 	if names != nil && len(names) != len(q.items) {
 		return nil, doriserr.New(doriserr.Analysis, "The column list of a derived table has %d names for %d columns", len(names), len(q.items))
 	}
@@ -173,6 +173,7 @@ func outputs(q *query, names []string) ([]*sourceColumn, error) {
 		seen[strings.ToLower(name)] = true
 		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i, computed: !it.declared, generated: names == nil && (!it.named || it.generated)}
 	}
+	t.fence(q, cols)
 	q.derived, q.wanted = true, map[int]bool{}
 	return cols, nil
 }

@@ -105,7 +105,7 @@ func (t *translator) anchor(r *recursion, stmt syntax.Query, names []string, sc 
 	if err != nil {
 		return "", err
 	}
-	if r.cols, err = outputs(q, names); err != nil {
+	if r.cols, err = t.outputs(q, names); err != nil {
 		return "", err
 	}
 	q.wanted = nil // the steps may need any column

@@ -90,6 +90,8 @@ type sourceColumn struct {
 	sides []*sourceColumn
 	// computed is the opposite of expr.declared.
 	computed bool
+	// mentions is how many columns a condition on it names once it has moved into the query of; see fence.
+	mentions int
 	// generated says that name is the text of an expression.
 	generated bool
 	// hidden keeps the column out of * and NATURAL JOIN.

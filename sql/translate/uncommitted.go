@@ -41,7 +41,7 @@ func (t *translator) withUncommitted(tbl *meta.Table, restricted bool, src *sour
 	for _, ref := range t.tables[first+1:] {
 		ref.Uncommitted = true
 	}
-	if src.cols, err = outputs(q, nil); err != nil {
+	if src.cols, err = t.outputs(q, nil); err != nil {
 		return "", err
 	}
 	for _, c := range src.cols[len(tbl.Visible()):] {

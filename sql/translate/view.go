@@ -53,7 +53,7 @@ func (t *translator) view(db string, v *meta.Table) (*query, []*sourceColumn, er
 	q, err := t.viewQuery(db, v.View.Query)
 	var cols []*sourceColumn
 	if err == nil {
-		cols, err = viewColumns(v, q)
+		cols, err = t.viewColumns(v, q)
 	}
 	if err != nil && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {
 		err = doriserr.Wrap(doriserr.InvalidView, err, "View '%s' is invalid; restore what it reads or change it with ALTER VIEW", name)
@@ -88,7 +88,7 @@ func (t *translator) queryIn(env *Env, text string) (*query, error) {
 
 // viewColumns finds a view's columns in its query by name, as * may stand for others by now.
 // Expressions without an alias count in their order: releases may spell their texts differently.
-func viewColumns(v *meta.Table, q *query) ([]*sourceColumn, error) {
+func (t *translator) viewColumns(v *meta.Table, q *query) ([]*sourceColumn, error) {
 	places := map[string][]int{}
 	numbers := make([]string, len(q.items)) // the query's own names may repeat
 	for i, name := range q.outputs() {
@@ -98,7 +98,7 @@ func viewColumns(v *meta.Table, q *query) ([]*sourceColumn, error) {
 		}
 		places[key], numbers[i] = append(places[key], i), itoa(i)
 	}
-	all, err := outputs(q, numbers)
+	all, err := t.outputs(q, numbers)
 	if err != nil {
 		return nil, err
 	}

@@ -144,3 +144,18 @@ func TestBindingChangesNoAnswer(t *testing.T) {
 		}
 	}
 }
+
+// TestDerivedTablesMultiplyNothing: the condition would double at each level that it moves down.
+func TestDerivedTablesMultiplyNothing(t *testing.T) {
+	r := newRunner(t)
+	for _, level := range []string{"(SELECT greatest(id, 2) id FROM %s) x", "(SELECT if(id > 1, id, 2) id FROM %s UNION ALL SELECT k FROM nothing) x"} {
+		from := "users"
+		for range 30 {
+			from = strings.Replace(level, "%s", from, 1)
+		}
+		got, _, err := r.run("SELECT count(*) FROM "+from+" WHERE id < 3", hot)
+		if err != nil || got[1] != "2" {
+			t.Errorf("%s: %q, %v", level, got, err)
+		}
+	}
+}
