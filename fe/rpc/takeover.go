@@ -53,7 +53,7 @@ func (s *Server) takeOver(ctx context.Context, t *txn.Txn, r *fepb.TakeOverReque
 	var err error
 	s.node.View(func(st *meta.State) {
 		if err = st.MayTakeOver(c, waited); r.Torn && !spoiled && waited < meta.HolderPatience {
-			c = cmp.Or(forWitness(st, t.ID, r.BackendId), c)
+			c, err = cmp.Or(forWitness(st, t.ID, r.BackendId), c), cmp.Or(err, awaitOrigin(st, t.ID, r.BackendId))
 		}
 	})
 	if err != nil {
@@ -82,6 +82,19 @@ func forWitness(st *meta.State, txnID, asker int64) *meta.TakeOver {
 		return nil
 	}
 	return &meta.TakeOver{TxnID: t.ID, BackendID: w.ID, BootEpoch: w.BootEpoch, Attempt: true}
+}
+
+// awaitOrigin is Blocked for a witness whose own copy may be the short one, while it can still get
+// the rest from the origin.
+func awaitOrigin(st *meta.State, txnID, asker int64) error {
+	t := st.Txn(txnID)
+	if t == nil || !t.State.Undecided() || t.Witness() != asker {
+		return nil
+	}
+	if o := st.Backend(t.Origin()); o == nil || !o.Alive || t.CopyOn(o.ID) != txn.Sound {
+		return nil
+	}
+	return doriserr.New(doriserr.Blocked, "group %s waits until its witness has compared its WAL with that of backend %d", t.Label, t.Origin())
 }
 
 // noteTakeOver tells operators what a backend's request has changed.

@@ -125,6 +125,22 @@ func TestAnOriginComparesWithItsWitness(t *testing.T) {
 	})
 }
 
+// Both holders restart, and cannot reach each other at first. It is the witness's file that is short.
+func TestAWitnessComparesWithItsOrigin(t *testing.T) {
+	simulate(t, longGroups, func(c *cluster) {
+		g := c.open(to(c.be[0]))
+		earlier := g.read(g.witness)
+		c.open(to(c.be[0]))
+		g.origin.powerOff()
+		g.witness.powerOff()
+		g.spoil(g.witness, func([]byte) []byte { return earlier })
+		c.cut(g.witness, g.origin)
+		g.origin.start()
+		g.witness.start()
+		time.Sleep(meta.HolderPatience / 2)
+	})
+}
+
 // With one copy gone and the other's holder away the group waits, and says for whom. With both
 // gone it is LOST.
 func TestAGroupIsLostOnlyWithoutASoundCopy(t *testing.T) {
