@@ -18,7 +18,7 @@ import (
 // startPeriodicTasks starts what runs until the node stops.
 func (n *Node) startPeriodicTasks() {
 	n.orphans.readNames()
-	reported, reports := map[int64]int64{}, &replicaReports{}
+	reported, reports := map[int64]int64{}, &replicaReports{term: n.term, tablets: map[int64]reportedReplica{}}
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", func(ctx context.Context) error { return n.beat(ctx, reported, reports) })
 	n.every(n.cfg.Heartbeat, "cannot list quarantined WAL files", n.findFailures())
 	n.every(resolveEvery, "still waiting for the outcome of transactions", n.resolvePending())
@@ -65,7 +65,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	n.addUsage(r)
 	at := time.Now()
 	replicas := reports.next(n.allReplicas(), at, n.cfg.Heartbeat)
-	r.Replicas = replicaStates(replicas)
+	r.Replicas, r.Term = replicaStates(replicas), reports.term
 	r.Stopping, r.Leaving = n.inflight.Closed(), n.leaving.asked.Load()
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {

@@ -45,7 +45,7 @@ func (reports *replicaReports) next(now []storage.ReplicaInfo, at time.Time, hea
 		old, known := reports.tablets[r.TabletID]
 		age := at.Sub(old.at)
 		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.Versions != old.Versions
-		first := !known || old.Through == 0 && r != old.ReplicaInfo // see allReplicas
+		first := !known || old.Through == 0 && r.Through != 0 // see allReplicas
 		if first || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
 			out = append(out, r)
 		}
@@ -53,10 +53,12 @@ func (reports *replicaReports) next(now []storage.ReplicaInfo, at time.Time, hea
 	return out
 }
 
-// acknowledged notes what the leader has answered.
+// acknowledged notes what the leader has answered. A new one gets everything again.
 func (reports *replicaReports) acknowledged(list []storage.ReplicaInfo, at time.Time, term uint64) {
-	if reports.tablets == nil || term != reports.term {
-		reports.term, reports.tablets = term, map[int64]reportedReplica{}
+	if term != reports.term {
+		reports.term = term
+		clear(reports.tablets)
+		return
 	}
 	for _, r := range list {
 		reports.tablets[r.TabletID] = reportedReplica{r, at}
@@ -68,7 +70,7 @@ func replicaStates(list []storage.ReplicaInfo) []*fepb.ReplicaState {
 	for i, r := range list {
 		out[i] = &fepb.ReplicaState{
 			PartitionId: r.PartitionID, TabletId: r.TabletID, ReplicaId: r.ReplicaID, Hole: r.Hole, Through: r.Through,
-			Rows: r.Rows, Bytes: r.Bytes, Versions: r.Versions,
+			Rows: r.Rows, Bytes: r.Bytes, Versions: r.Versions, Sequence: r.Sequence,
 		}
 	}
 	return out
@@ -86,17 +88,11 @@ func (n *Node) assigned() map[int64]storage.ReplicaInfo {
 // allReplicas includes the replicas that storage does not know because they never got a row:
 // without them their table has no size. Their Through is 0, so they vouch for no version.
 func (n *Node) allReplicas() []storage.ReplicaInfo {
-	unwritten, cloning := n.assigned(), map[int64]bool{}
-	n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, r meta.Replica) {
-		if r.Cloning {
-			cloning[t.ID] = true
-		}
-	})
-	// One that is being restored or cloned has a hole, and the report could arrive when it is
-	// complete and the only replica. So the catalog is read first, and must count it as complete.
+	unwritten := n.assigned()
+	// One that is being restored has a hole and is not in the catalog, which is therefore read first.
 	stored := slices.DeleteFunc(n.Engine.Replicas(), func(r storage.ReplicaInfo) bool {
 		_, known := unwritten[r.TabletID]
-		return r.Hole != 0 && (cloning[r.TabletID] || !known && r.Versions == 0)
+		return r.Hole != 0 && !known && r.Versions == 0
 	})
 	for _, r := range stored {
 		delete(unwritten, r.TabletID)

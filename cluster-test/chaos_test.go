@@ -44,7 +44,7 @@ func env(tb testing.TB, name string, missing uint64) uint64 {
 }
 
 // TestChaos upgrades a cluster under load, inflicts one round of faults while its nodes have
-// two builds, destroys two backends, and continues for DURATION.
+// two builds, destroys two backends, moves replicas, and continues for DURATION.
 func TestChaos(t *testing.T) {
 	seed := env(t, "CHAOS_SEED", uint64(rand.Uint32()))
 	length := time.Minute
@@ -88,7 +88,7 @@ func TestChaos(t *testing.T) {
 	} else {
 		first()
 	}
-	for _, s := range destructions(r) {
+	for _, s := range afterUpgrade(r) {
 		c.inflictAll(w, s)
 	}
 	for time.Since(start) < length {

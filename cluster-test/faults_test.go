@@ -49,8 +49,10 @@ var (
 	wipe = kind{name: "lose the disk of", most: 5 * time.Second, do: (*cluster).wipe}
 	// destroy is for a BE what wipe is for an FE.
 	destroy = kind{name: "destroy", most: 2 * time.Second, do: (*cluster).destroy}
+	// balance has replicas move to a BE that was stopped, beside loads that must not notice.
+	balance = kind{name: "balance", most: time.Second, do: (*cluster).balance}
 
-	kinds = []*kind{&kill, &stop, &pause, &cut, &power, &apart, &mute, &deaf, &noLink, &halfCut, &slow, &lossy, &full, &move, &roll, &wipe, &destroy}
+	kinds = []*kind{&kill, &stop, &pause, &cut, &power, &apart, &mute, &deaf, &noLink, &halfCut, &slow, &lossy, &full, &move, &roll, &wipe, &destroy, &balance}
 )
 
 // hold is how long a fault lasts.

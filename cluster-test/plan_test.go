@@ -85,8 +85,8 @@ func plan(r *rand.Rand, first bool) []step {
 				add(k, "")
 			case k == &wipe:
 				add(k, randomFE(r))
-			case k == &destroy:
-				if !first { // the older build may keep one copy of a WAL
+			case k == &destroy, k == &balance:
+				if !first { // the older build may keep one copy of a WAL, and fail a load in a move
 					add(k, randomBE(r))
 				}
 			case k == &full:
@@ -115,14 +115,14 @@ func plan(r *rand.Rand, first bool) []step {
 	return steps
 }
 
-// destructions follow the upgrade: two BEs are destroyed, one after the other, so the second
-// one's rows may have the first one's successor for their witness.
-func destructions(r *rand.Rand) (steps []step) {
-	if !wanted(destroy.name) {
-		return nil
-	}
-	for _, i := range r.Perm(backends)[:2] {
-		steps = append(steps, step{faults: []fault{{kind: &destroy, node: fmt.Sprintf("be-%d", i+1)}}, wait: true})
+// afterUpgrade are the faults that need the new build. Two BEs are destroyed, one after the other, so the
+// second one's rows may have the first one's successor for their witness. Then replicas move to the third.
+func afterUpgrade(r *rand.Rand) (steps []step) {
+	order := r.Perm(backends)
+	for i, k := range []*kind{&destroy, &destroy, &balance} {
+		if wanted(k.name) {
+			steps = append(steps, step{faults: []fault{{kind: k, node: fmt.Sprintf("be-%d", order[i]+1)}}, wait: true})
+		}
 	}
 	return steps
 }
@@ -175,7 +175,7 @@ func (s step) hits(f fault) bool {
 }
 
 // alone reports whether the cluster has to be healthy before the fault and after it.
-func (f fault) alone() bool { return f.all || f.kind == &wipe || f.kind == &destroy }
+func (f fault) alone() bool { return f.all || f.kind == &wipe || f.kind == &destroy || f.kind == &balance }
 
 func (f fault) atFE() bool { return !strings.HasPrefix(f.node, "be-") }
 

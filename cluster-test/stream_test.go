@@ -22,6 +22,8 @@ type streamer struct {
 	phases bool
 	// backend, if set, gets the requests instead of an FE.
 	backend string
+	// lasts is how long the body of a load stays open, and how long a second phase waits.
+	lasts time.Duration
 }
 
 func streams(s streamer) func(*cluster) sender {
@@ -132,6 +134,13 @@ func (s *streamer) put(ctx context.Context, path string, body []byte, header map
 	if err != nil {
 		return m, err
 	}
+	if s.lasts > 0 && body != nil {
+		req.GetBody = func() (io.ReadCloser, error) {
+			return io.NopCloser(io.MultiReader(bytes.NewReader(body), silence(s.lasts))), nil
+		}
+		req.Body, _ = req.GetBody()
+		req.ContentLength = -1
+	}
 	req.SetBasicAuth("root", "")
 	for k, v := range header {
 		req.Header.Set(k, v)
@@ -157,4 +166,12 @@ func (s *streamer) put(ctx context.Context, path string, body []byte, header map
 	}
 	text := m.Message + m.Msg
 	return m, answered(fmt.Errorf("HTTP %d, %s: %s", res.StatusCode, m.Status, text), m.Status+text)
+}
+
+// silence is an empty reader that takes its time.
+type silence time.Duration
+
+func (d silence) Read([]byte) (int, error) {
+	time.Sleep(time.Duration(d))
+	return 0, io.EOF
 }

@@ -254,7 +254,9 @@ func (n *Node) wire(members *member.Members) {
 		hours = func() (start, end int) { return 0, 0 }
 	}
 	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Logger: n.log, Hours: hours})
-	n.sched = tabletsched.New(tabletsched.Config{Node: n.Raft, Orders: n.Backends, Logger: n.log, Limits: cfg.Scheduler, Usage: n.usage, Every: cfg.PollEvery})
+	n.sched = tabletsched.New(tabletsched.Config{
+		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Usage: n.usage, Every: cfg.PollEvery,
+	})
 	n.grpc = peer.NewServer(cfg.Pool.Self())
 	n.rpc.Offer(n.grpc, server{n.rpc, n})
 	members.Offer(n.grpc)

@@ -246,6 +246,9 @@ type Replica struct {
 	// has not been filled from another one yet: it gets new rows and counts for no
 	// majority.
 	Cloning bool
+	// Since is, while it is Cloning, the first transaction that began after AddReplica; 0 if it
+	// waits for none (State.AwaitedLoad).
+	Since int64
 }
 
 // PartitionVersion are a partition's versions: 1 at creation.

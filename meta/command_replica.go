@@ -87,7 +87,8 @@ func (s *State) setReplicas(at replicaAt, replicas []Replica) {
 }
 
 // AddReplica gives a tablet one more replica on a BE that has none of it.
-// It is Cloning until ReplicaRepaired says that it has every committed version.
+// It is Cloning until ReplicaRepaired says that it has every committed version, and
+// there is no AwaitedLoad.
 // Result.ID is the replica's id.
 type AddReplica struct {
 	RequestID [16]byte
@@ -110,6 +111,9 @@ func (c *AddReplica) apply(s *State) (Result, error) {
 	}
 	s.book.AddReplica(at.partition.ID, c.TabletID, c.BackendID)
 	r := Replica{ID: s.newID(), BackendID: c.BackendID, Cloning: s.beginsCloning(at, c.BackendID)}
+	if r.Cloning && s.MovesAwaitLoads() {
+		r.Since = s.book.NextID()
+	}
 	s.setReplicas(at, append(slices.Clone(at.tablet.Replicas), r))
 	return Result{ID: r.ID}, nil
 }
@@ -124,12 +128,49 @@ func (s *State) beginsCloning(at replicaAt, backendID int64) bool {
 		slices.ContainsFunc(at.tablet.Replicas, func(r Replica) bool { return r.BackendID != backendID && !r.Cloning })
 }
 
+// MovesAwaitLoads is false at the feature levels that have no AwaitedLoad, where a move can fail a load.
+func (s *State) MovesAwaitLoads() bool { return s.featureLevel >= 3 }
+
+// AwaitedLoad is an undecided transaction that keeps a replica Cloning, or nil: it does not write
+// to the replica, and would lose its majority once that counts and another one is dropped.
+//
+// Groups with a WAL are written again if that happens. Nothing is awaited by the replacement of
+// a dead backend's replica, which has no part in those majorities.
+func (s *State) AwaitedLoad(partitionID, tabletID int64, r Replica) *txn.Txn {
+	place := s.places[partitionID]
+	if r.Since == 0 || place == nil {
+		return nil
+	}
+	dead, leaving := false, false
+	for _, id := range place.holders[tabletID] {
+		b := s.backends[id]
+		alive := b != nil && b.Alive
+		dead, leaving = dead || !alive, leaving || alive && b.Decommissioned
+	}
+	if dead && !leaving {
+		return nil
+	}
+	for _, t := range s.book.Undecided() {
+		switch {
+		case t.State == txn.Precommitted:
+			if !t.Holds(partitionID, tabletID, r.BackendID) {
+				return t
+			}
+		case t.ID < r.Since && !t.HasWAL():
+			if slices.ContainsFunc(t.Tables(), func(u txn.Use) bool { return u.TableID == place.tableID }) {
+				return t
+			}
+		}
+	}
+	return nil
+}
+
 // promote ends a replica's time as Cloning.
 func (s *State) promote(at replicaAt, wallMs int64) {
 	replicas := slices.Clone(at.tablet.Replicas)
 	for i := range replicas {
 		if replicas[i].ID == at.replica.ID {
-			replicas[i].Cloning = false
+			replicas[i].Cloning, replicas[i].Since = false, 0
 		}
 	}
 	s.setReplicas(at, replicas)
@@ -185,7 +226,9 @@ func (s *State) replaceReplicas(backendID int64, left []int64, wallMs int64) {
 			s.book.ForgetDurable(at.partition.ID, backendID)
 		}
 		s.book.AddReplica(at.partition.ID, id, backendID)
-		replicas[i].Cloning = s.beginsCloning(at, backendID)
+		if replicas[i].Cloning = s.beginsCloning(at, backendID); !replicas[i].Cloning {
+			replicas[i].Since = 0
+		}
 		s.setReplicas(at, replicas)
 		changed = append(changed, at.partition.ID)
 	}
@@ -340,7 +383,7 @@ func (c *ReportReplica) apply(s *State) (Result, error) {
 		s.book.ReportMissing(partition, c.TabletID, c.BackendID, c.Version)
 	case ReplicaRepaired:
 		s.book.ReportRepaired(partition, c.TabletID, c.BackendID, c.Version, c.WallMs, placement{s})
-		if at.replica.Cloning && s.book.Missing(partition, c.TabletID, c.BackendID) == 0 {
+		if at.replica.Cloning && s.book.Missing(partition, c.TabletID, c.BackendID) == 0 && s.AwaitedLoad(partition, c.TabletID, at.replica) == nil {
 			s.promote(at, c.WallMs)
 		}
 	}

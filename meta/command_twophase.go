@@ -41,7 +41,11 @@ func (c *FinishTwoPhase) apply(s *State) (Result, error) {
 		if s.tables[t.TableID] == nil {
 			return txnResult(t), doriserr.New(doriserr.UnknownTable, "transaction [%d] cannot be committed: %s was dropped. Abort it.", t.ID, s.droppedName(t.TableID))
 		}
-		return s.commit(&txn.Commit{TxnID: t.ID, WallMs: c.WallMs})
+		commit := &txn.Commit{TxnID: t.ID, WallMs: c.WallMs}
+		if s.featureLevel >= 3 {
+			commit.Alive = func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }
+		}
+		return s.commit(commit)
 	case !c.Commit && t.State.Undecided():
 		t, err = s.book.Abort(&txn.Abort{TxnID: t.ID, Reason: "User Abort", WallMs: c.WallMs})
 		return txnResult(t), err

@@ -115,7 +115,7 @@ func (m *model) finishOf(x *modelTxn, commit bool) (kind doriserr.Kind, ok bool)
 		return doriserr.TxnState, false
 	case commit && x.state != txn.Precommitted, !commit && x.state.Final(), !commit && x.state == txn.Committed:
 		return doriserr.TxnState, false
-	case commit && !m.majority(x.parts):
+	case commit && !m.survives(x.parts):
 		return doriserr.FewReplicas, false
 	}
 	return 0, true
@@ -373,8 +373,8 @@ func (m *model) repair(t *rapid.T) {
 		}
 	}
 	m.applyWant(t, &ReportReplica{Event: ReplicaRepaired, TabletID: tablet, BackendID: be.id, BootEpoch: be.boot, ReplicaID: r.id, Version: through}, 0, true)
-	if r.cloning && p.gapFree(tablet, be.id, last) {
-		r.cloning = false
+	if r.cloning && p.gapFree(tablet, be.id, last) && !m.awaitsLoads(part, tablet, r) {
+		r.cloning, r.since = false, 0
 	}
 	m.advance()
 }
@@ -438,6 +438,9 @@ func (m *model) addReplica(t *rapid.T) {
 	}
 	p := m.parts[part.ID]
 	r := &modelReplica{backend: be.id, cloning: m.beginsCloning(part.ID, tablet, be.id)}
+	if r.cloning {
+		r.since = m.s.book.NextID()
+	}
 	for v := int64(2); v <= int64(len(p.log))+1; v++ {
 		p.missing[missingKey(tablet, be.id, v)] = true
 	}
@@ -527,7 +530,9 @@ func (m *model) loseRoot(t *rapid.T) {
 						continue
 					}
 					p := m.parts[part.ID]
-					r.cloning = m.beginsCloning(part.ID, tablet.ID, be.id)
+					if r.cloning = m.beginsCloning(part.ID, tablet.ID, be.id); !r.cloning {
+						r.since = 0
+					}
 					for v := int64(2); v <= int64(len(p.log))+1; v++ {
 						p.missing[missingKey(tablet.ID, be.id, v)] = true
 					}

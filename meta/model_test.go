@@ -57,6 +57,8 @@ type modelPartition struct {
 type modelReplica struct {
 	id, backend int64
 	cloning     bool
+	// since is the id of the first transaction after it was added, while it waits for earlier ones.
+	since int64
 }
 
 type modelBackend struct {
@@ -403,6 +405,43 @@ func (m *model) majority(parts []txn.PartitionCommit) bool {
 	return true
 }
 
+// survives is whether each tablet has a majority for a second phase, or else too few replicas
+// with its rows ever to have one, and one of those that can be cloned from.
+func (m *model) survives(parts []txn.PartitionCommit) bool {
+	for _, pc := range parts {
+		p := m.parts[pc.PartitionID]
+		for _, tc := range pc.Tablets {
+			has := func(b int64) bool { return slices.Contains(tc.Backends, b) }
+			good := func(b int64) bool { return has(b) && p.gapFree(tc.TabletID, b, int64(len(p.log))+1) }
+			source := slices.ContainsFunc(m.replicas[tc.TabletID], func(r *modelReplica) bool {
+				return !r.cloning && good(r.backend) && m.backend(r.backend).alive
+			})
+			if !m.quorum(tc.TabletID, good) && (m.quorum(tc.TabletID, has) || !source) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (m *model) backend(id int64) *modelBackend {
+	return m.backends[slices.IndexFunc(m.backends, func(b *modelBackend) bool { return b.id == id })]
+}
+
+// awaitsLoads is whether a new replica must not count yet.
+func (m *model) awaitsLoads(part *Partition, tablet int64, r *modelReplica) bool {
+	on := func(is func(*modelBackend) bool) bool {
+		return slices.ContainsFunc(m.replicas[tablet], func(o *modelReplica) bool { return !o.cloning && is(m.backend(o.backend)) })
+	}
+	repair := on(func(b *modelBackend) bool { return !b.alive }) && !on(func(b *modelBackend) bool { return b.alive && b.drained })
+	return r.since != 0 && !repair && slices.ContainsFunc(m.txns, func(x *modelTxn) bool {
+		if x.state == txn.Precommitted {
+			return !(&txn.Txn{Partitions: x.parts}).Holds(part.ID, tablet, r.backend)
+		}
+		return x.state == txn.Prepare && x.id < r.since && !x.wal && x.table == m.s.PartitionTable(part.ID).ID
+	})
+}
+
 // quorum is whether a majority of the replicas of a tablet that count is good.
 func (m *model) quorum(tablet int64, good func(backend int64) bool) bool {
 	n, of := 0, 0
@@ -587,7 +626,7 @@ func (m *model) checkReplicas(t *rapid.T, part *Partition) {
 			t.Fatalf("tablet %d has %d replicas, want %d", tablet.ID, len(tablet.Replicas), len(want))
 		}
 		for i, r := range tablet.Replicas {
-			if w := want[i]; r != (Replica{ID: w.id, BackendID: w.backend, Cloning: w.cloning}) {
+			if w := want[i]; r != (Replica{ID: w.id, BackendID: w.backend, Cloning: w.cloning, Since: w.since}) {
 				t.Fatalf("tablet %d has replica %+v, want %+v", tablet.ID, r, w)
 			}
 			complete := m.s.GapFree(part.ID, tablet.ID, r.BackendID) >= committed

@@ -59,6 +59,28 @@ func walkClone(t *testing.T) [][]byte {
 	return w.log
 }
 
+// walkMove moves a replica beside a load in two phases. The new one is complete before each of them.
+func walkMove(t *testing.T) [][]byte {
+	w := newCatalogWalk(t, 0)
+	w.create("p")
+	table := w.s.GroupTable(w.tables[0])
+	part := table.Partitions[0]
+	tablet := part.Tablets[0].ID
+	x := w.send(&BeginTxn{DBID: w.db, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: "l", Owner: w.owner, TimeoutMs: 30_000}).Txn
+	w.send(&AddReplica{TabletID: tablet, BackendID: w.other})
+	for i, c := range []Command{
+		&CommitTxn{TxnID: x.ID, Owner: w.owner, TwoPhase: true, Partitions: []txn.PartitionCommit{{
+			PartitionID: part.ID, Tablets: []txn.TabletCommit{{TabletID: tablet, Rows: 1, Backends: []int64{w.owner.BackendID}}},
+		}}},
+		&FinishTwoPhase{DBID: w.db, TxnID: x.ID, Commit: true},
+		&DropReplica{TabletID: tablet, ReplicaID: part.Tablets[0].Replicas[0].ID},
+	} {
+		w.send(&ReportReplica{Event: ReplicaRepaired, TabletID: tablet, BackendID: w.other, BootEpoch: 1, Version: int64(max(i, 1))})
+		w.send(c)
+	}
+	return w.log
+}
+
 func walkCatalog(t *testing.T, seed uint64) [][]byte {
 	w := newCatalogWalk(t, seed)
 	for range 150 {

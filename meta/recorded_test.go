@@ -129,7 +129,7 @@ func recordLogs(t *testing.T) {
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })
 	witnessed := rapid.Custom(func(t *rapid.T) [][]byte { return runWitnesses(t).log })
-	for seed := range 221 {
+	for seed := range 222 {
 		var log [][]byte
 		switch {
 		case seed < 100:
@@ -138,8 +138,10 @@ func recordLogs(t *testing.T) {
 			log = witnessed.Example(seed)
 		case seed < 220:
 			log = walkCatalog(t, uint64(seed))
-		default:
+		case seed == 220:
 			log = walkClone(t)
+		default:
+			log = walkMove(t)
 		}
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

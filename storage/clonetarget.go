@@ -86,6 +86,12 @@ func (c *CloneTarget) Least(version int64) int64 { return max(version, c.last) }
 // Through is the version through which the tablet was gap-free at the start.
 func (c *CloneTarget) Through() int64 { return c.through }
 
+// Replica is the replica as it is now.
+func (c *CloneTarget) Replica() ReplicaInfo {
+	info, _ := c.e.replicaInfo(c.state) // the report of a dropped one counts for nothing
+	return info
+}
+
 // Ends are the versions, ascending, after which the source's rowsets can begin:
 // 1 and others through which the tablet is gap-free.
 func (c *CloneTarget) Ends() []int64 { return c.ends }

@@ -28,6 +28,8 @@ type Engine struct {
 	fs    vfs.FS
 	cache *pebble.Cache
 	roots []*root
+	// looks is the last ReplicaInfo.Sequence.
+	looks atomic.Uint64
 
 	mu         sync.Mutex
 	partitions map[int64]*partition

@@ -168,7 +168,7 @@ func (e *Engine) lostReplicas() []ReplicaInfo {
 	defer e.mu.Unlock()
 	out := make([]ReplicaInfo, 0, len(e.lost))
 	for id, l := range e.lost {
-		out = append(out, ReplicaInfo{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1})
+		out = append(out, ReplicaInfo{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1, Sequence: e.looks.Add(1)})
 	}
 	return out
 }

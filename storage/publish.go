@@ -130,10 +130,10 @@ func (p *Publish) replicas() []TabletReplica {
 func (e *Engine) holes(partitionID int64, replicas []TabletReplica) []Hole {
 	var out []Hole
 	for _, r := range replicas {
-		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2}
+		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2, Sequence: e.looks.Add(1)}
 		if t := e.tablet(r.TabletID); t != nil && t.isReplica(r.ReplicaID) {
 			t.mu.Lock()
-			h.ReplicaID, h.Version = t.replica, t.hole
+			h.ReplicaID, h.Version, h.Sequence = t.replica, t.hole, e.looks.Add(1)
 			t.mu.Unlock()
 		}
 		if h.Version != 0 {

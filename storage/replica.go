@@ -28,6 +28,8 @@ type Hole struct {
 	// Version is the first one that lacks: 2, the first that can have rows, if
 	// this BE has nothing of the replica.
 	Version int64
+	// Sequence is as in ReplicaInfo.
+	Sequence uint64
 }
 
 // ReplicaInfo is a replica as a BE reports it.
@@ -44,6 +46,9 @@ type ReplicaInfo struct {
 	// counts rowsets, are those of what is not replaced. Bytes includes the key
 	// index and the row store.
 	Rows, Bytes, Versions int64
+	// Sequence grows with each look at a replica, so that reports which overtake each other can be
+	// put in order.
+	Sequence uint64
 }
 
 // Replicas reports all tablets that are here and not dropped, and those that were
@@ -51,20 +56,7 @@ type ReplicaInfo struct {
 func (e *Engine) Replicas() []ReplicaInfo {
 	var out []ReplicaInfo
 	for _, t := range e.tabletsSorted() {
-		// Publish sets a hole before the version counts as published, so the
-		// order of these two reads never makes up a Through.
-		published := e.PublishedVersion(t.partitionID)
-		t.mu.Lock()
-		info := ReplicaInfo{PartitionID: t.partitionID, TabletID: t.id, ReplicaID: t.replica, Hole: t.hole, Through: t.gapFree(published)}
-		dropped := t.droppedMs != 0
-		info.Bytes = t.indexBytes
-		for rs := range t.graph.Live() {
-			info.Rows += rs.Rows - rs.Dead
-			info.Bytes += rs.DiskBytes()
-			info.Versions++
-		}
-		t.mu.Unlock()
-		if !dropped {
+		if info, ok := e.replicaInfo(t); ok {
 			out = append(out, info)
 		}
 	}
@@ -73,6 +65,25 @@ func (e *Engine) Replicas() []ReplicaInfo {
 		slices.SortFunc(out, func(a, b ReplicaInfo) int { return cmp.Compare(a.TabletID, b.TabletID) })
 	}
 	return out
+}
+
+// replicaInfo is false for a tablet that is dropped.
+func (e *Engine) replicaInfo(t *tabletState) (ReplicaInfo, bool) {
+	// Publish sets a hole before the version counts as published, so the
+	// order of these two reads never makes up a Through.
+	published := e.PublishedVersion(t.partitionID)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	info := ReplicaInfo{
+		PartitionID: t.partitionID, TabletID: t.id, ReplicaID: t.replica, Hole: t.hole, Through: t.gapFree(published),
+		Bytes: t.indexBytes, Sequence: e.looks.Add(1),
+	}
+	for rs := range t.graph.Live() {
+		info.Rows += rs.Rows - rs.Dead
+		info.Bytes += rs.DiskBytes()
+		info.Versions++
+	}
+	return info, t.droppedMs == 0
 }
 
 // gapFree is the version through which the tablet lacks nothing, where its

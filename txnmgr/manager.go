@@ -56,6 +56,8 @@ type Manager struct {
 	line []*waiter
 	// ended is closed and replaced when a term ends.
 	ended chan struct{}
+	// newest is by backend.
+	newest map[int64]*newestReports
 }
 
 // New returns a Manager without duties.
@@ -63,7 +65,10 @@ func New(cfg Config) *Manager {
 	if cfg.Tick <= 0 {
 		cfg.Tick = time.Second
 	}
-	return &Manager{cfg: cfg, moved: make(chan struct{}), ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)}}
+	return &Manager{
+		cfg: cfg, moved: make(chan struct{}), ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)},
+		newest: map[int64]*newestReports{},
+	}
 }
 
 // Outcome is what a commit came to.

@@ -148,7 +148,8 @@ func (o *Order) Events(s *meta.State, bootEpoch uint64, reply *bepb.PublishReply
 		events = append(events, e)
 	}
 	for _, h := range reply.Holes {
-		if o.isNew(s, h) {
+		// An earlier hole that the log knows does not cover this one, since the same answer may close that.
+		if s.FirstMissing(h.PartitionId, h.TabletId, o.BackendID) != h.Version {
 			add(&meta.ReportReplica{Event: meta.ReplicaMissing, TabletID: h.TabletId, ReplicaID: h.ReplicaId, Version: h.Version})
 		}
 	}
@@ -169,33 +170,6 @@ func (o *Order) Events(s *meta.State, bootEpoch uint64, reply *bepb.PublishReply
 		}
 	}
 	return events
-}
-
-// isNew reports whether the log is to learn of a hole. An earlier one that it knows does not
-// cover it, since the same answer may close that.
-func (o *Order) isNew(s *meta.State, h *bepb.TabletHole) bool {
-	// A new replica lacks everything until its clone, whose report could reach the log first.
-	if h.Version == txn.FirstVersion+1 && o.cloning(s, h) {
-		return false
-	}
-	return s.FirstMissing(h.PartitionId, h.TabletId, o.BackendID) != h.Version
-}
-
-// cloning reports whether the replica with a hole is Cloning.
-func (o *Order) cloning(s *meta.State, h *bepb.TabletHole) bool {
-	part := s.Partition(h.PartitionId)
-	return part != nil && slices.ContainsFunc(part.Tablets, func(t *meta.Tablet) bool {
-		return t.ID == h.TabletId && slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return r.BackendID == o.BackendID && r.Cloning })
-	})
-}
-
-// stale reports whether an answer has a new hole in a table that changed after the log index at
-// which the BE was asked. A clone may have closed the hole since, and be the only replica by now.
-func (o *Order) stale(s *meta.State, asked uint64, reply *bepb.PublishReply) bool {
-	return slices.ContainsFunc(reply.Holes, func(h *bepb.TabletHole) bool {
-		t := s.PartitionTable(h.PartitionId)
-		return t != nil && t.ModIndex > asked && o.isNew(s, h)
-	})
 }
 
 // Unreported are those of the transactions that are not VISIBLE yet, of which the

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -315,15 +314,15 @@ func (p *publisher) send(ctx context.Context, o *order) error {
 	if o.Empty() {
 		return p.report(ctx, o, &bepb.PublishReply{DoneTxnIds: o.again})
 	}
-	reply, events, err := p.ask(ctx, o)
+	start := time.Now()
+	reply, err := p.m.cfg.Orders.Publish(ctx, o.backend, o.Request)
 	if o.unanswered = err != nil; o.unanswered {
 		return err
 	}
+	p.m.observe("publish", start)
 	// Holes are committed first, or a replica that lacks the version could count towards VISIBLE.
-	for _, e := range events {
-		if _, err := p.m.cfg.Node.Propose(ctx, e); err != nil && !doriserr.Is(err, doriserr.Conflict) {
-			return err
-		}
+	if err := p.m.publishedReplicas(ctx, o, reply); err != nil {
+		return err
 	}
 	if err := p.report(ctx, o, reply); err != nil {
 		return err
@@ -332,21 +331,6 @@ func (p *publisher) send(ctx context.Context, o *order) error {
 		return &publishError{txnID: id, why: why}
 	}
 	return nil
-}
-
-// ask gives the order until its answer is not stale, and returns that with its Events.
-func (p *publisher) ask(ctx context.Context, o *order) (reply *bepb.PublishReply, events []*meta.ReportReplica, err error) {
-	for asked, stale := o.Request.Index, true; stale; {
-		start := time.Now()
-		if reply, err = p.m.cfg.Orders.Publish(ctx, o.backend, o.Request); err != nil {
-			return nil, nil, err
-		}
-		p.m.observe("publish", start)
-		p.m.cfg.Node.View(func(s *meta.State) {
-			events, stale, asked = o.Events(s, o.backend.BootEpoch, reply), o.stale(s, asked, reply), s.Index()
-		})
-	}
-	return reply, events, nil
 }
 
 // report takes down what the BE confirmed, and tells the log of the transactions that it has

@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // state of a replica in the log.
@@ -111,27 +112,50 @@ func TestALaterHoleIsReportedFirst(t *testing.T) {
 	}
 }
 
-// TestAnEmptyCloneIsNoHole: the clone ends, and the old replica is dropped, between the answer to a
-// publish and its events.
-func TestAnEmptyCloneIsNoHole(t *testing.T) {
-	c := newCluster(t, 1)
-	part, added := c.table("t1").Partitions[0], c.register(1)
-	tablet := part.Tablets[0]
-	c.do(&meta.AddReplica{TabletID: tablet.ID, BackendID: added})
-	c.do(c.begin("t1"))
-	var events []*meta.ReportReplica
-	c.View(func(s *meta.State) {
-		o := NewOrder(s, added, 1)
-		o.Collect(s, part.ID, map[int64]int64{})
-		events = o.Events(s, 1, &bepb.PublishReply{Holes: []*bepb.TabletHole{{PartitionId: part.ID, TabletId: tablet.ID, Version: 2}}})
-	})
-	c.do(&meta.ReportReplica{Event: meta.ReplicaRepaired, TabletID: tablet.ID, BackendID: added, BootEpoch: 1, Version: 2})
-	c.do(&meta.DropReplica{TabletID: tablet.ID, ReplicaID: tablet.Replicas[0].ID})
-	for _, e := range events {
-		c.do(e)
+// A backend's reports of a replica come to the same in any order.
+func TestReportsOvertakeEachOther(t *testing.T) {
+	type report struct {
+		kind string
+		hole int64
 	}
-	if v := c.missing("t1", added); v != 0 {
-		t.Errorf("the only replica is said to lack version %d", v)
+	for name, tt := range map[string]struct {
+		made    []report
+		missing int64
+	}{
+		"an empty replica is cloned": {[]report{{"publish", 2}, {"heartbeat", 2}, {"clone", 0}}, 0},
+		"a clone is damaged":         {[]report{{"clone", 0}, {"heartbeat", 0}, {"publish", 2}}, 2},
+		"and a heartbeat says so":    {[]report{{"publish", 2}, {"clone", 0}, {"heartbeat", 2}}, 2},
+	} {
+		for _, arrival := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
+			c := newCluster(t, 1)
+			m, part, added := c.manager(), c.table("t1").Partitions[0], c.register(1)
+			c.do(c.begin("t1"))
+			tablet := part.Tablets[0].ID
+			replica := c.do(&meta.AddReplica{TabletID: tablet, BackendID: added}).ID
+			o := &order{}
+			c.View(func(s *meta.State) { o.Order, o.backend = NewOrder(s, added, 1), s.Backend(added) })
+			for _, i := range arrival {
+				var err error
+				switch r, sequence := tt.made[i], uint64(i+1); r.kind {
+				case "publish":
+					err = m.publishedReplicas(t.Context(), o, &bepb.PublishReply{Holes: []*bepb.TabletHole{
+						{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica, Version: r.hole, Sequence: sequence},
+					}})
+				case "heartbeat":
+					err = m.ReportReplicas(t.Context(), o.backend, []*fepb.ReplicaState{
+						{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica, Hole: r.hole, Through: 2 - r.hole/2, Sequence: sequence},
+					})
+				case "clone":
+					err = m.Cloned(t.Context(), o.backend, &bepb.TabletReplica{TabletId: tablet, ReplicaId: replica}, &bepb.CloneTabletReply{Through: 2, Sequence: sequence})
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if v := c.missing("t1", added); v != tt.missing {
+				t.Errorf("%s, in the order %v: version %d is missing, want %d", name, arrival, v, tt.missing)
+			}
+		}
 	}
 }
 

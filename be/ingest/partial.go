@@ -203,7 +203,7 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 		return b, nil
 	}
 	asked, isNew := b.Gather(toCheck), make([]bool, b.Rows())
-	table, err := u.w.Sink.Cover(ctx, u.table, u.epoch, asked)
+	table, err := u.w.Sink.Cover(ctx, u.w.Tables.Catalog.Placed(ctx, u.table, 0), u.epoch, asked)
 	if err != nil {
 		return nil, err
 	}

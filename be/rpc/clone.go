@@ -58,7 +58,7 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 	}
 	defer func() { err = errors.Join(err, target.Close()) }()
 	if target.Complete(r.Version) {
-		return &bepb.CloneTabletReply{Through: target.Through()}, nil
+		return cloned(target, &bepb.CloneTabletReply{}), nil
 	}
 	stream, err := s.Fetch(ctx, r.SourceId, &bepb.FetchTabletRequest{
 		PartitionId: partition, TabletId: r.Replica.TabletId, Ends: target.Ends(), Version: target.Least(r.Version),
@@ -82,8 +82,15 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 	if err := in.end(); err != nil {
 		return nil, err
 	}
-	reply.Through, err = target.Finish(ctx, plan.Keep, plan.Through)
-	return reply, err
+	_, err = target.Finish(ctx, plan.Keep, plan.Through)
+	return cloned(target, reply), err
+}
+
+// cloned adds to a reply what the replica has now.
+func cloned(target *storage.CloneTarget, reply *bepb.CloneTabletReply) *bepb.CloneTabletReply {
+	now := target.Replica()
+	reply.Through, reply.Sequence = now.Through, now.Sequence
+	return reply
 }
 
 // removeEarlier removes an earlier replica of the tablet than r.

@@ -181,7 +181,7 @@ func tabletReplicas(list []*bepb.TabletReplica) []storage.TabletReplica {
 // appendHoles adds holes to a reply; the last one of a tablet is what holds.
 func appendHoles(list []*bepb.TabletHole, holes []storage.Hole) []*bepb.TabletHole {
 	for _, h := range holes {
-		hole := &bepb.TabletHole{PartitionId: h.PartitionID, TabletId: h.TabletID, ReplicaId: h.ReplicaID, Version: h.Version}
+		hole := &bepb.TabletHole{PartitionId: h.PartitionID, TabletId: h.TabletID, ReplicaId: h.ReplicaID, Version: h.Version, Sequence: h.Sequence}
 		list = append(slices.DeleteFunc(list, func(o *bepb.TabletHole) bool { return o.TabletId == h.TabletID }), hole)
 	}
 	return list

@@ -41,7 +41,7 @@ func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*
 			built = append(built, b)
 		}
 	}
-	w.send(ctx, built)
+	w.deliver(ctx, built)
 	for i := range built {
 		if err := w.note(&built[i]); err != nil {
 			return nil, err

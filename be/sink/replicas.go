@@ -3,6 +3,7 @@ package sink
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -132,12 +133,11 @@ type answer struct {
 	err      error
 }
 
-// send gives every backend its rowsets, all at once. It waits for a majority of
+// send gives backends their rowsets, all at once. It waits for a majority of
 // each tablet's replicas, and for the others a little longer; then they are
 // noted as failed and their writes continue alone. It returns how long the load should wait
 // for compaction.
-func (w *write) send(ctx context.Context, built []builtRowset) time.Duration {
-	requests := w.requests(built)
+func (w *write) send(ctx context.Context, built []builtRowset, requests map[int64]*bepb.WriteRowsetsRequest) time.Duration {
 	s := &sending{w: w, built: built, open: map[int64]bool{}, done: make(chan answer, len(requests))}
 	var cancel context.CancelFunc
 	s.ctx, cancel = context.WithCancel(w.s.late.ctx)
@@ -211,23 +211,13 @@ func (s *sending) write(backend, size int64, r *bepb.WriteRowsetsRequest) {
 
 // wait takes answers until no replica is left that is worth waiting for.
 func (s *sending) wait(start time.Time) {
-	var grace <-chan time.Time
-	for len(s.open) > 0 {
-		if grace == nil && s.majority() {
-			if s.onlySlow() {
-				break
-			}
-			t := time.NewTimer(min(max(graceLeast, 2*time.Since(start)), graceMost))
-			defer t.Stop()
-			grace = t.C
-		}
-		select {
-		case a := <-s.done:
-			s.take(a)
-			continue
-		case <-grace:
-		}
-		break
+	s.waitUntil(nil, func() bool { return s.w.stored(s.built, s.open, hasMajority) })
+	// A stream that gave up on a new replica would have nothing once the old one is dropped.
+	if outlasts := func() bool { return s.w.stored(s.built, s.open, s.w.outlastsMove) }; s.w.stream && len(s.open) > 0 && !outlasts() {
+		s.waitUntil(time.After(moveWait), outlasts)
+	}
+	if !s.onlySlow() {
+		s.waitUntil(time.After(min(max(graceLeast, 2*time.Since(start)), graceMost)), func() bool { return false })
 	}
 	s.mu.Lock()
 	s.left = true
@@ -241,6 +231,18 @@ func (s *sending) wait(start time.Time) {
 	}
 }
 
+// waitUntil takes answers until there are enough, none is open, or it is too late.
+func (s *sending) waitUntil(late <-chan time.Time, enough func() bool) {
+	for len(s.open) > 0 && !enough() {
+		select {
+		case a := <-s.done:
+			s.take(a)
+		case <-late:
+			return
+		}
+	}
+}
+
 var errLate = doriserr.New(doriserr.Timeout, "it did not answer in time")
 
 func (s *sending) take(a answer) {
@@ -251,20 +253,20 @@ func (s *sending) take(a answer) {
 	}
 }
 
-// majority reports whether each tablet's rowset is stored by a majority.
-func (s *sending) majority() bool {
-	for i := range s.built {
-		have, t := 0, s.built[i].tablet
-		for _, r := range t.Replicas {
-			if !r.Cloning && !s.open[r.BackendID] && s.w.failed[r.BackendID] == nil {
-				have++
-			}
-		}
-		if have < counted(t)/2+1 {
-			return false
+// stored reports whether enough replicas have each rowset. open are the backends that have not answered.
+func (w *write) stored(built []builtRowset, open map[int64]bool, enough func(t *meta.Tablet, has func(meta.Replica) bool) bool) bool {
+	has := func(r meta.Replica) bool { return !open[r.BackendID] && w.failed[r.BackendID] == nil }
+	return !slices.ContainsFunc(built, func(b builtRowset) bool { return !enough(b.tablet, has) })
+}
+
+func hasMajority(t *meta.Tablet, has func(meta.Replica) bool) bool {
+	have := 0
+	for _, r := range t.Replicas {
+		if !r.Cloning && has(r) {
+			have++
 		}
 	}
-	return true
+	return have > counted(t)/2
 }
 
 // onlySlow reports whether all that are open were late before.

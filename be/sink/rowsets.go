@@ -25,6 +25,8 @@ type Written struct {
 	Copied *fepb.Copied
 	// Bases are set by a DELETE: the partitions that it has considered.
 	Bases []*fepb.Base
+	// streamed says that the rows cannot be written again.
+	streamed bool
 }
 
 // builtRowset is a tablet's part of a block: the same bytes for all of its

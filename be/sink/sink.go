@@ -136,7 +136,7 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 		r.Tokens, r.Repeats, r.Holders = c.Tokens, c.Repeats, c.Holders
 	}
 	defer s.observe("commit", time.Now())
-	reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Commit, r)
+	reply, err := s.decide(ctx, r, w)
 	if err != nil {
 		return Outcome{}, undecided(ctx, err, "the outcome of transaction %d is unknown", tx.ID)
 	}

@@ -18,7 +18,7 @@ func (s *Sink) Precommit(ctx context.Context, tx Txn, w *Written, filtered int64
 		TxnId: tx.ID, Owner: s.owner(tx.OwnerEpoch), Partitions: w.Partitions,
 		LoadedRows: w.Rows, FilteredRows: filtered, TwoPhase: true,
 	}
-	_, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Commit, r)
+	_, err := s.decide(ctx, r, w)
 	return undecided(ctx, err, "the outcome of transaction %d is unknown", tx.ID)
 }
 

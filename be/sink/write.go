@@ -56,6 +56,10 @@ type write struct {
 	// was at the first block, so that a shadow gets all rows of its source or none.
 	mirror *write
 	job    *meta.Rewrite
+	// placedAt is the table's ModIndex as of which its replicas are known. moved has its partitions
+	// then, by id, once that is later than the start of the write.
+	placedAt uint64
+	moved    map[int64]*meta.Partition
 }
 
 // tabletWrite is what a tablet got so far.
@@ -70,7 +74,7 @@ type tabletWrite struct {
 func newWrite(s *Sink, tx Txn, t *meta.Table, replay, stream bool) *write {
 	w := &write{
 		s: s, tx: tx, t: t, replay: replay, stream: stream, columns: schema.ToPB(t.Stored()),
-		tablets: map[int64]*tabletWrite{}, failed: map[int64]error{}, overwrites: t.OverwriteOf(tx.ID) != nil,
+		tablets: map[int64]*tabletWrite{}, failed: map[int64]error{}, overwrites: t.OverwriteOf(tx.ID) != nil, placedAt: t.ModIndex,
 	}
 	if job := t.Rewrite; job != nil && tx.ID >= job.Since {
 		w.job, w.mirror = job, newWrite(s, tx, job.To, replay, stream)
@@ -100,14 +104,8 @@ func (w *write) add(ctx context.Context, rows *block.Block) error {
 
 // store brings rowsets to their replicas, and notes them for the commit.
 func (w *write) store(ctx context.Context, built []builtRowset) error {
-	for i := range built {
-		// A replica that came during the load lacks its earlier rowsets.
-		if tw := w.tablets[built[i].tablet.ID]; tw != nil {
-			built[i].tablet = tw.tablet
-		}
-	}
 	start := time.Now()
-	slowDown := w.send(ctx, built)
+	slowDown := w.deliver(ctx, built)
 	w.s.observe("write", start)
 	for i := range built {
 		if err := w.note(&built[i]); err != nil {
@@ -183,10 +181,11 @@ func (w *write) partID(tablet int64) (rowset.ID, error) {
 func (w *write) tabletWrite(b *builtRowset) *tabletWrite {
 	tw := w.tablets[b.tablet.ID]
 	if tw == nil {
-		tw = &tabletWrite{id: rowset.ID(b.rowset.Id), partition: b.rowset.PartitionId, tablet: b.tablet}
+		tw = &tabletWrite{id: rowset.ID(b.rowset.Id), partition: b.rowset.PartitionId}
 		tw.TabletId, tw.RowsetId, tw.Checksum = b.tablet.ID, b.rowset.Id, b.rowset.Checksum
 		w.tablets[b.tablet.ID] = tw
 	}
+	tw.tablet = b.tablet
 	tw.Rows += b.rowset.Rows
 	tw.Parts++
 	tw.sums = binary.LittleEndian.AppendUint32(tw.sums, b.rowset.Checksum)
@@ -218,7 +217,7 @@ func (tw *tabletWrite) sort() {
 
 // written is what the commit names, tablets in the order of their ids.
 func (w *write) written() *Written {
-	out := &Written{Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored()}
+	out := &Written{Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), streamed: w.stream}
 	byPartition := map[int64]*fepb.PartitionWrite{}
 	for _, tw := range w.tablets {
 		tw.sort()

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"context"
 	"sync"
 
 	"dorisgo/meta"
@@ -88,4 +89,21 @@ func (s *Server) Replica(backendID, tabletID, replicaID int64) (state *fepb.Repl
 	defer s.replicas.mu.Unlock()
 	state = s.replicas.states[replicaKey{backendID, tabletID}]
 	return state, state != nil && state.ReplicaId == replicaID
+}
+
+// GoneReplicas implements fepb.FrontendServer. A BE deletes by the answer: it is
+// given like that of GonePartitions.
+func (s *Server) GoneReplicas(ctx context.Context, r *fepb.GoneReplicasRequest) (*fepb.GoneReplicasReply, error) {
+	if err := s.current(ctx); err != nil {
+		return nil, err
+	}
+	reply := &fepb.GoneReplicasReply{}
+	s.node.View(func(st *meta.State) {
+		for _, x := range r.Replicas {
+			if st.ReplicaGone(x.PartitionId, x.TabletId, x.ReplicaId) {
+				reply.ReplicaIds = append(reply.ReplicaIds, x.ReplicaId)
+			}
+		}
+	})
+	return reply, nil
 }

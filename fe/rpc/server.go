@@ -226,7 +226,7 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	if len(r.Replicas) > 0 {
 		// Nobody writes to it before it hears the answer.
 		s.node.View(func(st *meta.State) { known = st.Backend(res.ID) })
-		if err := s.reportHoles(ctx, known, r.Replicas); err != nil {
+		if err := s.txns.ReportReplicas(ctx, known, r.Replicas); err != nil {
 			return nil, s.fail(err)
 		}
 	}
@@ -322,10 +322,13 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 			return nil, s.fail(err)
 		}
 	}
-	if err := s.reportHoles(ctx, be, r.Replicas); err != nil {
-		return nil, s.fail(err)
-	}
 	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
+	// An earlier leader may have had newer reports. The backend repeats them all for a new term.
+	if r.Term == reply.Term || r.Term == 0 {
+		if err := s.txns.ReportReplicas(ctx, be, r.Replicas); err != nil {
+			return nil, s.fail(err)
+		}
+	}
 	if r.Leaving {
 		if err := s.leave(ctx, be, reply); err != nil {
 			return nil, err

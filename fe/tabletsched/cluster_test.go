@@ -34,6 +34,7 @@ type cluster struct {
 func newCluster(t testing.TB, backends int) *cluster {
 	c := &cluster{t: t, st: meta.New()}
 	c.do(&meta.InitCluster{ClusterID: "c", MetaEpoch: 1})
+	c.do(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
 	c.do(&meta.CreateDatabase{Name: "d"})
 	for range backends {
 		c.join("")
@@ -47,7 +48,7 @@ func (c *cluster) join(host string) int64 {
 	if host == "" {
 		host = fmt.Sprint("h", c.hosts)
 	}
-	return c.do(&meta.RegisterBackend{UUID: fmt.Sprint(c.hosts), Host: host, HeartbeatPort: c.hosts}).ID
+	return c.do(&meta.RegisterBackend{UUID: fmt.Sprint(c.hosts), Host: host, HeartbeatPort: c.hosts, FeatureLevel: meta.FeatureLevel}).ID
 }
 
 // Propose implements Node.
@@ -148,6 +149,13 @@ func (c *cluster) CloneTablet(_ context.Context, be *meta.Backend, r *bepb.Clone
 		return nil, doriserr.New(doriserr.VersionGone, "the source is at %d, not at %d", through, r.Version)
 	}
 	return &bepb.CloneTabletReply{Through: through, Bytes: 10}, nil
+}
+
+func (c *cluster) cloned(ctx context.Context, be *meta.Backend, r *bepb.TabletReplica, reply *bepb.CloneTabletReply) error {
+	_, err := c.Propose(ctx, &meta.ReportReplica{
+		Event: meta.ReplicaRepaired, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: reply.Through,
+	})
+	return err
 }
 
 // step makes a plan and takes its steps.

@@ -34,15 +34,6 @@ func (c *colocation) follows(t *meta.Table) bool {
 	return len(t.Partitions) > 0 && c.guides[t.Partitions[0].Tablets[0].ID] != nil
 }
 
-// weight is how much a replica of the tablet adds to its backend's load. Followers count
-// where they will end up: with their guide.
-func (c *colocation) weight(tablet *meta.Tablet) int {
-	if c.guides[tablet.ID] != nil {
-		return 0
-	}
-	return 1 + c.followers[tablet.ID]
-}
-
 // home are the backends of a tablet's guide, planned ones included; nil without a guide.
 func (p *planner) home(tablet *meta.Tablet) (backends []int64) {
 	guide := p.guides[tablet.ID]

@@ -113,6 +113,7 @@ type planner struct {
 	// count are the replicas of each backend, planned ones included, by their weight.
 	count map[int64]int
 	colocation
+	overwritten map[int64]bool
 	// to and from count the clones of each backend.
 	to, from map[int64]int
 	// moving counts tablets with a replica more than they need.
@@ -135,7 +136,7 @@ func Make(s *meta.State, in *Input) Plan {
 		p.from[c.Source]++
 	}
 	tables := s.Tables(0)
-	p.colocation = colocationOf(s)
+	p.colocation, p.overwritten = colocationOf(s), overwritten(tables)
 	// Followers come last, to see what is planned for their guides.
 	slices.SortStableFunc(tables, func(a, b *meta.Table) int { return bools(p.follows(a), p.follows(b)) })
 	for _, t := range tables {
@@ -164,7 +165,7 @@ func Make(s *meta.State, in *Input) Plan {
 			}
 		}
 	}
-	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance {
+	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
 		p.balance(tables)
 	}
 	p.empty()
@@ -239,9 +240,12 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, mo
 	switch {
 	case staying < want && cloning == 0 && p.add(tablet, replicas):
 	case (good >= want || complete > want) && len(replicas) > want && cloning == 0: // a clone is there to take another's place
-		p.drop(tablet, replicas)
+		p.drop(tablet, p.surplus(tablet, replicas))
 	case len(replicas) > want:
-		p.dropUseless(tablet, replicas)
+		if !p.dropUseless(tablet, replicas) && cloning > 0 {
+			// A move may wait long for loads. Others are planned as if it were over.
+			p.count[p.surplus(tablet, replicas).BackendID] -= p.weight(tablet)
+		}
 	case good == want:
 		p.follow(tablet, replicas)
 	}
@@ -251,10 +255,10 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, mo
 }
 
 // clone plans to fill a replica that lacks something, or is Cloning: that of an
-// empty tablet lacks nothing and waits for a clone anyway.
+// empty tablet lacks nothing and waits for a clone anyway, as does one that has waited for loads.
 func (p *planner) clone(part *meta.Partition, tablet *meta.Tablet, r *replicaView, all []replicaView) {
 	missing := p.s.FirstMissing(part.ID, tablet.ID, r.BackendID)
-	if missing == 0 && !r.Cloning || !r.alive {
+	if !r.alive || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
 		return
 	}
 	first := since(p.in.HoleSeen, r.ID, p.in.NowMs)
@@ -354,29 +358,32 @@ func (p *planner) target(replicas []replicaView) int64 {
 }
 
 // drop plans to drop one replica of a tablet that has as many complete ones as it
-// needs without it: that of a backend that is gone first, then one that is not complete, then
-// one away from its guide, then that of the backend with most replicas.
-func (p *planner) drop(tablet *meta.Tablet, replicas []replicaView) {
-	order, home := slices.Clone(replicas), p.home(tablet)
-	slices.SortStableFunc(order, func(a, b replicaView) int {
-		return cmp.Or(bools(b.gone, a.gone), bools(a.alive, b.alive), bools(a.complete, b.complete),
-			bools(slices.Contains(home, a.BackendID), slices.Contains(home, b.BackendID)),
-			cmp.Compare(p.count[b.BackendID], p.count[a.BackendID]), cmp.Compare(b.ID, a.ID))
-	})
-	r := &order[0]
+// needs without it.
+func (p *planner) drop(tablet *meta.Tablet, r *replicaView) {
 	p.out.Drops = append(p.out.Drops, Drop{tablet.ID, r.ID, r.BackendID})
 	p.count[r.BackendID] -= p.weight(tablet)
 }
 
-// dropUseless drops a clone whose backend went away before it was complete.
-func (p *planner) dropUseless(tablet *meta.Tablet, replicas []replicaView) {
-	for i := range replicas {
-		if r := &replicas[i]; r.Cloning && r.gone {
-			p.out.Drops = append(p.out.Drops, Drop{tablet.ID, r.ID, r.BackendID})
-			p.count[r.BackendID] -= p.weight(tablet)
-			return
-		}
+// surplus is the replica that a tablet can best do without, and no clone: that of a backend that
+// is gone first, then one that is not complete, then one away from its guide, then that of the
+// backend with most replicas.
+func (p *planner) surplus(tablet *meta.Tablet, replicas []replicaView) *replicaView {
+	order, home := slices.Clone(replicas), p.home(tablet)
+	slices.SortStableFunc(order, func(a, b replicaView) int {
+		return cmp.Or(bools(a.Cloning, b.Cloning), bools(b.gone, a.gone), bools(a.alive, b.alive), bools(a.complete, b.complete),
+			bools(slices.Contains(home, a.BackendID), slices.Contains(home, b.BackendID)),
+			cmp.Compare(p.count[b.BackendID], p.count[a.BackendID]), cmp.Compare(b.ID, a.ID))
+	})
+	return &order[0]
+}
+
+// dropUseless drops a clone whose backend went away before it was complete, if there is one.
+func (p *planner) dropUseless(tablet *meta.Tablet, replicas []replicaView) bool {
+	i := slices.IndexFunc(replicas, func(r replicaView) bool { return r.Cloning && r.gone })
+	if i >= 0 {
+		p.drop(tablet, &replicas[i])
 	}
+	return i >= 0
 }
 
 func bools(a, b bool) int {
@@ -387,81 +394,6 @@ func bools(a, b bool) int {
 		return 1
 	}
 	return -1
-}
-
-// balance plans moves from the backends with most replicas to those with
-// fewest. A move adds a replica; the one too many is dropped once it is complete.
-func (p *planner) balance(tables []*meta.Table) {
-	for p.moving < p.in.Limits.MaxBalancing {
-		high, low := p.extremes()
-		// Less than a tenth apart is as good as even: moves cost more than they bring.
-		if high == nil || p.count[high.ID]-p.count[low.ID] < max(2, p.count[high.ID]/10) {
-			return
-		}
-		if !p.move(tables, high.ID, low) {
-			return
-		}
-		p.moving++
-	}
-}
-
-// extremes are the usable backends with most and with fewest replicas, nil if
-// there are not two.
-func (p *planner) extremes() (high, low *meta.Backend) {
-	n := 0
-	for _, b := range p.s.Backends() {
-		if !b.Alive || b.Decommissioned {
-			continue
-		}
-		n++
-		if high == nil || p.count[b.ID] > p.count[high.ID] {
-			high = b
-		}
-		if !p.in.Usage[b.ID].Full(p.in.Limits.HighWatermark) && (low == nil || p.count[b.ID] < p.count[low.ID]) {
-			low = b
-		}
-	}
-	if n < 2 || low == nil || high == low {
-		return nil, nil
-	}
-	return high, low
-}
-
-// move plans to move one tablet's replica.
-func (p *planner) move(tables []*meta.Table, from int64, to *meta.Backend) bool {
-	for _, t := range tables {
-		for _, part := range t.AllPartitions() {
-			for _, tablet := range part.Tablets {
-				if p.movable(t, tablet, from, to) {
-					p.out.Adds = append(p.out.Adds, Add{tablet.ID, to.ID})
-					p.count[to.ID] += p.weight(tablet)
-					p.count[from] -= p.weight(tablet)
-					return true
-				}
-			}
-		}
-	}
-	return false
-}
-
-func (p *planner) movable(t *meta.Table, tablet *meta.Tablet, from int64, to *meta.Backend) bool {
-	// A follower moves with its guide, and a guide only if the whole bucket narrows the gap.
-	if w := p.weight(tablet); w == 0 || w >= p.count[from]-p.count[to.ID] {
-		return false
-	}
-	has := false
-	if len(tablet.Replicas) != int(t.Props.ReplicationNum) ||
-		slices.ContainsFunc(p.out.Adds, func(a Add) bool { return a.Tablet == tablet.ID }) {
-		return false
-	}
-	for _, r := range tablet.Replicas {
-		b := p.s.Backend(r.BackendID)
-		if r.BackendID == to.ID || b == nil || b.ID != from && b.Host == to.Host && b.Host != p.s.Backend(from).Host {
-			return false
-		}
-		has = has || r.BackendID == from
-	}
-	return has
 }
 
 // emptyDelayMs is how long a decommissioned backend must have had nothing before

@@ -217,6 +217,30 @@ func TestBalance(t *testing.T) {
 	c.wantHealthy(1)
 }
 
+// An overwrite is always under way, and each lasts for some plans. Balancing takes as many moves
+// as it does without them, and then rests.
+func TestBalanceBesideOverwrites(t *testing.T) {
+	for _, plans := range []int{1, 2, 5} {
+		c := newCluster(t, 2)
+		be := c.backends()
+		id := c.table("t", slices.Repeat([][]int64{be[:1], be[1:]}, 12)...).ID
+		fresh, in, moves := c.join(""), input(), 0
+		for round := range 20 {
+			table := c.tableByID(id)
+			x := c.do(&meta.BeginTxn{DBID: table.DBID, TableID: id, TableEpoch: table.Epoch, SchemaVersion: 1, Label: fmt.Sprint("o", round), TimeoutMs: 600_000}).ID
+			c.do(&meta.StageOverwrite{TableID: id, TxnID: x, Whole: true, Partitions: []string{"t"}})
+			for range plans {
+				in.NowMs += 1000
+				moves += len(c.step(in).Adds)
+			}
+			c.do(&meta.CommitTxn{TxnID: x})
+		}
+		if count := c.count(); moves != 8 || count[fresh] != 8 || count[be[0]] != 8 || count[be[1]] != 8 {
+			t.Errorf("with %d plans for each overwrite, %d moves have left %v", plans, moves, count)
+		}
+	}
+}
+
 // TestLimits: clones are bounded by backend, a source included; nothing is done
 // if it is turned off, and a replica that failed rests.
 func TestLimits(t *testing.T) {

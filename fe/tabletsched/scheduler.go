@@ -30,6 +30,8 @@ type Orders interface {
 type Config struct {
 	Node   Node
 	Orders Orders
+	// Cloned is txnmgr.Manager.Cloned.
+	Cloned func(context.Context, *meta.Backend, *bepb.TabletReplica, *bepb.CloneTabletReply) error
 	Logger *slog.Logger
 	// Limits may change between two polls.
 	Limits func() Limits
@@ -277,8 +279,5 @@ func (s *Scheduler) order(ctx context.Context, term uint64, c Clone) (*bepb.Clon
 	if err != nil {
 		return nil, err
 	}
-	_, err = s.cfg.Node.Propose(ctx, &meta.ReportReplica{
-		Event: meta.ReplicaRepaired, TabletID: c.Tablet, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: c.Replica.ID, Version: reply.Through,
-	})
-	return reply, err
+	return reply, s.cfg.Cloned(ctx, be, r.Replica, reply)
 }

@@ -43,7 +43,7 @@ func TestRepair(t *testing.T) {
 			}
 			return nil
 		}
-		s := New(Config{Node: c, Orders: c, Logger: slog.New(slog.DiscardHandler)})
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: c, Logger: slog.New(slog.DiscardHandler)})
 		end := lead(s, 7)
 		time.Sleep(3500 * time.Millisecond)
 		if st := s.Stats(); st.Cloned != 1 || st.Failed != 2 || st.Unhealthy != 1 || st.Running != 0 {
@@ -85,13 +85,13 @@ func TestRepairDoesNotWait(t *testing.T) {
 			}
 			return nil
 		}
-		s := New(Config{Node: c, Orders: c, Logger: slog.New(slog.DiscardHandler)})
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: c, Logger: slog.New(slog.DiscardHandler)})
 		defer lead(s, 1)()
 		time.Sleep(10 * time.Minute)
 		c.mu.Lock()
 		gone = false
 		c.mu.Unlock()
-		c.do(&meta.RegisterBackend{UUID: "3", Host: "h3", HeartbeatPort: 3})
+		c.do(&meta.RegisterBackend{FeatureLevel: meta.FeatureLevel, UUID: "3", Host: "h3", HeartbeatPort: 3})
 		time.Sleep(1100 * time.Millisecond) // a look
 		if st := s.Stats(); st.Cloned != 1 || st.Failed > 40 {
 			t.Errorf("%+v", st)
@@ -108,7 +108,7 @@ func TestTerm(t *testing.T) {
 		c.commit(id)
 		c.commit(id, be[2])
 		hang := hangingOrders{make(chan struct{}, 9)}
-		s := New(Config{Node: c, Orders: hang, Logger: slog.New(slog.DiscardHandler)})
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: hang, Logger: slog.New(slog.DiscardHandler)})
 		end := lead(s, 1)
 		<-hang.asked
 		time.Sleep(10 * time.Second)
@@ -140,7 +140,7 @@ func TestChanges(t *testing.T) {
 		id := c.table("t", be[:3]).ID
 		c.commit(id)
 		c.setAlive(be[0], false)
-		s := New(Config{Node: c, Orders: c, Logger: slog.New(slog.DiscardHandler)})
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: c, Logger: slog.New(slog.DiscardHandler)})
 		defer lead(s, 1)()
 		time.Sleep(2 * time.Minute)
 		if st := s.Stats(); st != (Stats{Cloned: 1, Added: 1, Dropped: 1, Bytes: 10}) {

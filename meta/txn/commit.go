@@ -30,6 +30,9 @@ type Commit struct {
 	// Oldest ranks the rows before all others. KeepDeletes forgets no more deletes, since
 	// such rows may still come.
 	Oldest, KeepDeletes bool
+	// Alive is set for a second phase. If so many of the replicas with its rows are gone that they
+	// can never be a majority again, one on a live backend is enough: the others are cloned from it.
+	Alive func(backendID int64) bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	Claim  Claim
@@ -137,7 +140,7 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 	if err := cmp.Or(b.checkReconciled(kept), b.checkTies(&next, place)); err != nil {
 		return t, err
 	}
-	if err := b.checkMajority(&next, place); err != nil {
+	if err := b.checkMajority(&next, r.Alive, place); err != nil {
 		return t, err
 	}
 	if r.TwoPhase {
@@ -203,8 +206,8 @@ func present(parts []PartitionCommit, t *Txn, place CommitPlacement) (kept []Par
 }
 
 // checkMajority demands of every tablet that a majority of its present
-// replicas holds the rowset and every committed version before it.
-func (b *Book) checkMajority(t *Txn, place Placement) error {
+// replicas holds the rowset and every committed version before it. alive is Commit.Alive.
+func (b *Book) checkMajority(t *Txn, alive func(int64) bool, place Placement) error {
 	for i := range t.Partitions {
 		pc := &t.Partitions[i]
 		p := b.parts[pc.PartitionID]
@@ -217,13 +220,16 @@ func (b *Book) checkMajority(t *Txn, place Placement) error {
 			if !ok {
 				return doriserr.New(doriserr.TxnState, "partition %d has no tablet %d", pc.PartitionID, tc.TabletID)
 			}
-			good := 0
+			have, good, source := 0, 0, false
 			for _, h := range holders {
-				if holds(tc, h) && p.gapFreeThrough(replica{tc.TabletID, h}, p.committed) {
-					good++
+				if !holds(tc, h) {
+					continue
+				}
+				if have++; p.gapFreeThrough(replica{tc.TabletID, h}, p.committed) {
+					good, source = good+1, source || alive != nil && alive(h)
 				}
 			}
-			if need := len(holders)/2 + 1; good < need {
+			if need := len(holders)/2 + 1; good < need && (have >= need || !source) {
 				return doriserr.New(doriserr.FewReplicas,
 					"Failed to commit txn %d, cause tablet %d succ replica num %d < load required replica num %d", t.ID, tc.TabletID, good, need)
 			}

@@ -2503,11 +2503,13 @@ func (x *PartitionBase) GetReplicas() []*TabletReplica {
 // TabletHole is the first version of a tablet that a BE lacks; it has published
 // nothing of the tablet from there on.
 type TabletHole struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PartitionId   int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
-	TabletId      int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
-	Version       int64                  `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
-	ReplicaId     int64                  `protobuf:"varint,4,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	Version     int64                  `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	ReplicaId   int64                  `protobuf:"varint,4,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
+	// See fepb.ReplicaState.
+	Sequence      uint64 `protobuf:"varint,5,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2566,6 +2568,13 @@ func (x *TabletHole) GetVersion() int64 {
 func (x *TabletHole) GetReplicaId() int64 {
 	if x != nil {
 		return x.ReplicaId
+	}
+	return 0
+}
+
+func (x *TabletHole) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
 	}
 	return 0
 }
@@ -2906,8 +2915,10 @@ type CloneTabletReply struct {
 	// The version through which the replica is gap-free now.
 	Through int64 `protobuf:"varint,1,opt,name=through,proto3" json:"through,omitempty"`
 	// What was fetched.
-	Bytes         int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Rowsets       int64 `protobuf:"varint,3,opt,name=rowsets,proto3" json:"rowsets,omitempty"`
+	Bytes   int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Rowsets int64 `protobuf:"varint,3,opt,name=rowsets,proto3" json:"rowsets,omitempty"`
+	// See fepb.ReplicaState.
+	Sequence      uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2959,6 +2970,13 @@ func (x *CloneTabletReply) GetBytes() int64 {
 func (x *CloneTabletReply) GetRowsets() int64 {
 	if x != nil {
 		return x.Rowsets
+	}
+	return 0
+}
+
+func (x *CloneTabletReply) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
 	}
 	return 0
 }
@@ -6206,14 +6224,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rPartitionBase\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x12\n" +
 	"\x04base\x18\x02 \x01(\x03R\x04base\x127\n" +
-	"\breplicas\x18\x03 \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"\x85\x01\n" +
+	"\breplicas\x18\x03 \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"\xa1\x01\n" +
 	"\n" +
 	"TabletHole\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
-	"replica_id\x18\x04 \x01(\x03R\treplicaId\"\xea\x01\n" +
+	"replica_id\x18\x04 \x01(\x03R\treplicaId\x12\x1a\n" +
+	"\bsequence\x18\x05 \x01(\x04R\bsequence\"\xea\x01\n" +
 	"\x0ePublishVersion\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12!\n" +
 	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\x12\x18\n" +
@@ -6245,11 +6264,12 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\areplica\x18\x04 \x01(\v2\x1b.dorisgo.bepb.TabletReplicaR\areplica\x12/\n" +
 	"\x04base\x18\x05 \x01(\v2\x1b.dorisgo.bepb.PartitionBaseR\x04base\x12\x1b\n" +
 	"\tsource_id\x18\x06 \x01(\x03R\bsourceId\x12\x18\n" +
-	"\aversion\x18\a \x01(\x03R\aversion\"\\\n" +
+	"\aversion\x18\a \x01(\x03R\aversion\"x\n" +
 	"\x10CloneTabletReply\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x03R\athrough\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\arowsets\x18\x03 \x01(\x03R\arowsets\"\x82\x01\n" +
+	"\arowsets\x18\x03 \x01(\x03R\arowsets\x12\x1a\n" +
+	"\bsequence\x18\x04 \x01(\x04R\bsequence\"\x82\x01\n" +
 	"\x12FetchTabletRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x12\n" +

@@ -1208,7 +1208,9 @@ type HeartbeatRequest struct {
 	// Missing if the backend is of 0.3.0 or older.
 	TrashBytes *int64 `protobuf:"varint,40,opt,name=trash_bytes,json=trashBytes,proto3,oneof" json:"trash_bytes,omitempty"`
 	// The sum of the storage.Shortage of its roots. It falls when one of them takes more writes.
-	Shortage      int32 `protobuf:"varint,41,opt,name=shortage,proto3" json:"shortage,omitempty"`
+	Shortage int32 `protobuf:"varint,41,opt,name=shortage,proto3" json:"shortage,omitempty"`
+	// The newest term that the backend had heard of when it looked at its replicas.
+	Term          uint64 `protobuf:"varint,15,opt,name=term,proto3" json:"term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,6 +1367,13 @@ func (x *HeartbeatRequest) GetTrashBytes() int64 {
 func (x *HeartbeatRequest) GetShortage() int32 {
 	if x != nil {
 		return x.Shortage
+	}
+	return 0
+}
+
+func (x *HeartbeatRequest) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
 	}
 	return 0
 }
@@ -1770,8 +1779,10 @@ type ReplicaState struct {
 	// was not made.
 	Checksum        uint64 `protobuf:"varint,9,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	ChecksumVersion int64  `protobuf:"varint,10,opt,name=checksum_version,json=checksumVersion,proto3" json:"checksum_version,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Orders what one run of a BE says of a replica, here and in bepb. 0.3.0 sends none.
+	Sequence      uint64 `protobuf:"varint,20,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplicaState) Reset() {
@@ -1870,6 +1881,13 @@ func (x *ReplicaState) GetChecksum() uint64 {
 func (x *ReplicaState) GetChecksumVersion() int64 {
 	if x != nil {
 		return x.ChecksumVersion
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
 	}
 	return 0
 }
@@ -5553,7 +5571,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"meta_epoch\x18\x04 \x01(\x04R\tmetaEpoch\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12#\n" +
-	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"\xe7\x05\n" +
+	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"\xfb\x05\n" +
 	"\x10HeartbeatRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -5579,7 +5597,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x06flight\x18\x0e \x01(\v2\x18.dorisgo.fepb.FlightPortR\x06flight\x12$\n" +
 	"\vtrash_bytes\x18( \x01(\x03H\x00R\n" +
 	"trashBytes\x88\x01\x01\x12\x1a\n" +
-	"\bshortage\x18) \x01(\x05R\bshortage\x1a:\n" +
+	"\bshortage\x18) \x01(\x05R\bshortage\x12\x12\n" +
+	"\x04term\x18\x0f \x01(\x04R\x04term\x1a:\n" +
 	"\fDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x0e\n" +
@@ -5631,7 +5650,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\breplicas\x18\v \x03(\v2\x1a.dorisgo.fepb.ReplicaStateR\breplicas\"1\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x03R\x03end\"\xa8\x02\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"\xc4\x02\n" +
 	"\fReplicaState\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
@@ -5644,7 +5663,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bversions\x18\b \x01(\x03R\bversions\x12\x1a\n" +
 	"\bchecksum\x18\t \x01(\x04R\bchecksum\x12)\n" +
 	"\x10checksum_version\x18\n" +
-	" \x01(\x03R\x0fchecksumVersion\"\x8f\x03\n" +
+	" \x01(\x03R\x0fchecksumVersion\x12\x1a\n" +
+	"\bsequence\x18\x14 \x01(\x04R\bsequence\"\x8f\x03\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +

@@ -128,7 +128,7 @@ func (c *cluster) visible(l *load) bool {
 func (c *cluster) rows(name string) (all []row) {
 	table, version := c.table(name)
 	for _, tablet := range table.Partitions[0].Tablets {
-		if len(tablet.Replicas) != 3 {
+		if len(tablet.Replicas) != int(table.Props.ReplicationNum) {
 			c.problem("tablet %d of %s has the replicas %+v", tablet.ID, name, tablet.Replicas)
 		}
 		var first []row

@@ -1,13 +1,10 @@
 package sim
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -74,11 +71,18 @@ func (cl *client) call(f func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(cl.c.users.ctx, cl.maxWait)
 	defer cancel()
 	err := f(ctx)
-	if err != nil && !cl.loyal {
+	if err != nil {
+		cl.turn()
+	}
+	return err
+}
+
+// turn goes to the next frontend.
+func (cl *client) turn() {
+	if !cl.loyal {
 		cl.close()
 		cl.fe = (cl.fe + 1) % len(cl.c.fe)
 	}
-	return err
 }
 
 func (cl *client) connect(ctx context.Context) error {
@@ -224,52 +228,6 @@ func (cl *client) insert(l *load) (visible bool, err error) {
 	// The driver hides the status in the reply, and only reads by key need it.
 	last, _ := cl.query("SHOW LAST INSERT")
 	return last["TransactionStatus"] == "VISIBLE", nil
-}
-
-func (cl *client) streamLoad(l *load) (visible bool, err error) {
-	var body strings.Builder
-	for _, r := range l.values() {
-		fmt.Fprintf(&body, "%d\t%d\n", r[0], r[1])
-	}
-	err = cl.call(func(ctx context.Context) error {
-		addr := cl.c.fe[cl.fe].addr(feHTTPPort)
-		if l.at != nil {
-			addr = l.at.addr(beHTTPPort)
-		}
-		url := fmt.Sprintf("http://%s/api/d/%s/_stream_load", addr, l.table())
-		r, err := http.NewRequestWithContext(ctx, http.MethodPut, url, strings.NewReader(body.String()))
-		if err != nil {
-			return err
-		}
-		r.SetBasicAuth("root", "")
-		r.Header.Set("Expect", "100-continue")
-		r.Header.Set("group_commit", string(l.mode))
-		if l.token {
-			r.Header.Set("group_commit_token", fmt.Sprint("load-", l.id))
-		}
-		answer, err := cl.http.Do(r)
-		if err != nil {
-			return err
-		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		if err != nil {
-			return err
-		}
-		var reply struct{ Status, Message string }
-		_ = json.Unmarshal(text, &reply) // what has no status is a refusal
-		switch err := fmt.Errorf("%s %s", cmp.Or(reply.Status, answer.Status), cmp.Or(reply.Message, strings.Join(strings.Fields(string(text)), " "))); reply.Status {
-		case "Success":
-			visible = l.mode != async
-		case "Publish Timeout":
-		case "Unknown":
-			return err
-		default:
-			return refusal{err}
-		}
-		return nil
-	})
-	return visible, err
 }
 
 // read reads a key of the table latest, and returns the id of the load that wrote it, or 0.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
@@ -37,6 +38,8 @@ type settings struct {
 	// The rest is for the tables.
 	interval string
 	buckets  int
+	// replicas is 3 if it is 0.
+	replicas int
 	// oneCopy has async rows in the WAL of one backend only.
 	oneCopy bool
 	// rowStore is for counters.
@@ -176,7 +179,7 @@ func (c *cluster) found() {
 		c.addBackend()
 	}
 	c.until(time.Minute, "all nodes are up", c.up)
-	props := fmt.Sprintf(`BUCKETS %d PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = %q`, c.buckets, c.interval)
+	props := fmt.Sprintf(`BUCKETS %d PROPERTIES ("replication_num" = "%d", "group_commit_interval_ms" = %q`, c.buckets, cmp.Or(c.replicas, 3), c.interval)
 	if c.oneCopy {
 		props += `, "group_commit_wal_replicas" = "1"`
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // mode is a value of group_commit.
@@ -27,6 +28,9 @@ type load struct {
 	stream, token bool
 	// at is the backend that a Stream Load goes to without asking a frontend, or nil.
 	at *node
+	// lasts is how long the body of a Stream Load takes. With secondPhase it is pre-committed, and
+	// committed that much later.
+	lasts, secondPhase time.Duration
 	// A load with keys sets those of the table latest to its id. Any other adds rows to the
 	// table events, one at least.
 	keys []int64
@@ -72,6 +76,12 @@ func (l *load) String() string {
 	}
 	if l.at != nil {
 		s += " to " + l.at.name
+	}
+	if l.lasts > 0 {
+		s += fmt.Sprint(" of ", l.lasts)
+	}
+	if l.secondPhase > 0 {
+		s += fmt.Sprint(", second phase after ", l.secondPhase)
 	}
 	if l.token {
 		s += ", token"

@@ -103,9 +103,12 @@ func (c *cluster) storm(rounds int, sum *tally) {
 		modes, destroyIn = []mode{synced, ungroup}, []int{rng.IntN(rounds)}
 	}
 	defer c.work(modes)()
-	term := c.term()
+	term, growIn := c.term(), c.random("moves").IntN(rounds+rounds/2)
 	for round := range rounds {
 		time.Sleep(upTo(rng, 4*time.Second))
+		if round == growIn { // replicas move to it
+			c.addBackend()
+		}
 		if slices.Contains(destroyIn, round) {
 			c.destroyBackend(rng)
 			sum.destroyed++
@@ -177,6 +180,9 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		l.keys = []int64{n, n + 1 + rng.Int64N(3)}
 		deliver(cl, l)
 	}
+	long := func(cl *client, rng *rand.Rand) {
+		deliver(cl, &load{mode: ungroup, stream: true, rows: 40, lasts: upTo(rng, 15*time.Second), secondPhase: oneOf(rng, 0, upTo(rng, 15*time.Second))})
+	}
 	// The ledger has the answers.
 	read := func(cl *client, rng *rand.Rand) { _, _ = cl.read(max(0, writes.Load()-rng.Int64N(8))) }
 	count := func(cl *client, rng *rand.Rand) {
@@ -184,7 +190,7 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		retry.Sleep(ctx, upTo(rng, 2*time.Second))
 	}
 	var wg sync.WaitGroup
-	for _, step := range []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count} {
+	for _, step := range []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long} {
 		cl, rng := c.client(), c.random("client")
 		cl.maxWait = oneOf(rng, time.Second, 3*time.Second, 20*time.Second)
 		wg.Go(func() {

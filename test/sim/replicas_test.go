@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
-	"dorisgo/meta"
-	"dorisgo/rpc/peer"
 )
 
 // With two of three replicas away a load is refused and leaves nothing. With one away it succeeds.
@@ -98,8 +96,7 @@ func TestABackendLeavesUnderLoad(t *testing.T) {
 		admin := c.client()
 		for _, n := range c.be[:3] {
 			time.Sleep(500 * time.Millisecond)
-			n.leaving.Store(true)
-			admin.mustExec(fmt.Sprintf("ALTER SYSTEM DECOMMISSION BACKEND %q", n.addr(heartbeatPort)))
+			c.decommission(n)
 			// Some clients come as they were redirected before, or load into a backend directly.
 			admin.mustSend(&load{mode: async, stream: true, at: n})
 			if n != c.be[2] {
@@ -110,61 +107,4 @@ func TestABackendLeavesUnderLoad(t *testing.T) {
 		c.until(time.Minute, "the backend is dropped, and ends", func() bool { return c.dropped(c.be[2]) && c.be[2].backend() == nil })
 		time.Sleep(500 * time.Millisecond)
 	})
-}
-
-// What a backend said of a clone that was still empty arrives when the clone is complete, and the
-// old replica is dropped. It must not make the only replica count as damaged.
-func TestLateReportsOfAMovedReplica(t *testing.T) {
-	for name, late := range map[string]event{
-		"heartbeats":         {kind: request, name: frontendService},
-		"publishes' replies": {kind: reply, name: peer.PublishService},
-	} {
-		t.Run(name, func(t *testing.T) {
-			simulate(t, oneCopy, func(c *cluster) {
-				admin := c.client()
-				admin.mustExec(`CREATE TABLE d.single (k INT) DISTRIBUTED BY HASH(k) BUCKETS 24 PROPERTIES ("replication_num" = "1")`)
-				insert := "INSERT INTO d.single VALUES (0)"
-				for k := range 100 {
-					insert += fmt.Sprintf(", (%d)", k)
-				}
-				admin.mustExec(insert)
-				added := c.addBackend()
-				late.node = added
-				c.whenever(late, func(o *op) { o.delay = 900 * time.Millisecond })
-				for _, n := range c.be[:3] {
-					c.stall(300*time.Millisecond, n, added)
-				}
-				var writer sync.WaitGroup
-				defer writer.Wait()
-				writer.Go(func() {
-					for range 20 {
-						if err := admin.exec(insert); err != nil {
-							c.problem("a load is %s", describe(err))
-						}
-						time.Sleep(200 * time.Millisecond)
-					}
-				})
-				c.until(2*time.Minute, "tablets have moved", func() bool { return c.moved("single", added) >= 3 })
-				time.Sleep(time.Second)
-				c.moved("single", added)
-			})
-		})
-	}
-}
-
-// moved counts the tablets of a table whose only replica is on n, and wants them whole.
-func (c *cluster) moved(table string, n *node) (tablets int) {
-	c.view(func(st *meta.State) {
-		part, be := st.TableByName(st.DatabaseByName("d").ID, table).Partitions[0], st.BackendAt(n.ip.String(), heartbeatPort)
-		for _, t := range part.Tablets {
-			if be == nil || len(t.Replicas) != 1 || t.Replicas[0].BackendID != be.ID {
-				continue
-			}
-			tablets++
-			if v := st.FirstMissing(part.ID, t.ID, be.ID); v != 0 {
-				c.problem("the only replica of tablet %d is said to lack version %d", t.ID, v)
-			}
-		}
-	})
-	return tablets
 }

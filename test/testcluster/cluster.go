@@ -90,11 +90,10 @@ const (
 	electAfter = 1500 * time.Millisecond
 )
 
-// schedulerLimits are those of a cluster whose times are short. It does not balance: a move would
-// come at any point of a test, and fails a streamed load into a table with fewer than three replicas.
+// schedulerLimits are those of a cluster whose times are short.
 func schedulerLimits() tabletsched.Limits {
 	l := tabletsched.DefaultLimits()
-	l.HoleDelayMs, l.RepairDelayMs, l.DisableBalance = 100, 2000, true
+	l.HoleDelayMs, l.RepairDelayMs = 100, 2000
 	return l
 }
 

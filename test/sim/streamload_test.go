@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+)
+
+func (cl *client) streamLoad(l *load) (visible bool, err error) {
+	var rows strings.Builder
+	for _, r := range l.values() {
+		fmt.Fprintf(&rows, "%d\t%d\n", r[0], r[1])
+	}
+	headers := map[string]string{"group_commit": string(l.mode)}
+	if l.token {
+		headers["group_commit_token"] = fmt.Sprint("load-", l.id)
+	}
+	if l.secondPhase > 0 {
+		headers["two_phase_commit"] = "true"
+	}
+	reply, err := cl.put(l.at, l.table()+"/_stream_load", headers, rows.String(), l.lasts)
+	if err != nil {
+		return false, err
+	}
+	switch err := errors.New(reply.Status + " " + reply.Message); {
+	case reply.Status == "Unknown":
+		return false, err
+	case reply.Status == "Publish Timeout":
+		return false, nil
+	case reply.Status != "Success":
+		return false, refusal{err}
+	case l.secondPhase > 0:
+		time.Sleep(l.secondPhase)
+		return false, cl.commit(l, reply.TxnID)
+	}
+	return l.mode != async, nil
+}
+
+// commit repeats a second phase as an exactly-once sink does. It has to succeed in the end, whatever
+// happens to the cluster.
+func (cl *client) commit(l *load, txnID int64) (err error) {
+	for end := time.Now().Add(3 * time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
+		var reply loadReply
+		reply, err = cl.put(nil, "_stream_load_2pc", map[string]string{"txn_operation": "commit", "txn_id": fmt.Sprint(txnID)}, "", 0)
+		if reply.Status == "Success" || strings.Contains(reply.Msg, "is already committed") || strings.Contains(reply.Msg, "is already visible") {
+			return nil
+		}
+		err = cmp.Or(err, errors.New(reply.Msg))
+		cl.c.note(cl.name, "the second phase of %s: %v", l, err)
+	}
+	cl.c.problem("%s is pre-committed and cannot be committed: %v", l, err)
+	return err
+}
+
+// loadReply is the answer to either phase.
+type loadReply struct {
+	Status, Message, Msg string
+	TxnID                int64
+}
+
+// put sends a request to a backend, or to the frontend if that is nil. The body ends after lasts.
+func (cl *client) put(at *node, path string, headers map[string]string, body string, lasts time.Duration) (reply loadReply, err error) {
+	cl.maxWait += lasts
+	defer func() { cl.maxWait -= lasts }()
+	err = cl.call(func(ctx context.Context) error {
+		addr := cl.c.fe[cl.fe].addr(feHTTPPort)
+		if at != nil {
+			addr = at.addr(beHTTPPort)
+		}
+		r, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("http://%s/api/d/%s", addr, path), strings.NewReader(body))
+		if err != nil {
+			return err
+		}
+		if lasts > 0 {
+			r.GetBody = func() (io.ReadCloser, error) {
+				return io.NopCloser(io.MultiReader(strings.NewReader(body), pause(lasts))), nil
+			}
+			r.Body, _ = r.GetBody()
+			r.ContentLength = -1
+		}
+		r.SetBasicAuth("root", "")
+		r.Header.Set("Expect", "100-continue")
+		for name, value := range headers {
+			r.Header.Set(name, value)
+		}
+		answer, err := cl.http.Do(r)
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		text, err := io.ReadAll(answer.Body)
+		if err != nil {
+			return err
+		}
+		_ = json.Unmarshal(text, &reply) // what has no status is a refusal
+		reply.Status, reply.Message = cmp.Or(reply.Status, answer.Status), cmp.Or(reply.Message, strings.Join(strings.Fields(string(text)), " "))
+		return nil
+	})
+	if err == nil && reply.Status != "Success" {
+		cl.turn()
+	}
+	return reply, err
+}
+
+// pause is an empty reader that takes its time.
+type pause time.Duration
+
+func (p pause) Read([]byte) (int, error) {
+	time.Sleep(time.Duration(p))
+	return 0, io.EOF
+}
