@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"fmt"
 	"cmp"
 	"time"
 
@@ -367,9 +368,20 @@ type User struct {
 	NativeHash []byte
 	// SHA2Hash is SHA256(SHA256(password)), empty for no password.
 	SHA2Hash []byte
-	Grants   []Grant
+	// PasswordIndex is the entry of the log that gave the account its password; 0 before feature level 3.
+	PasswordIndex uint64
+	Grants        []Grant
 	// Roles give the account their grants as well.
 	Roles []string
+}
+
+// Stamp is what every ticket, token and key of the account is signed over. It ends them with the
+// password, also if the name gets the same one again. It is as secret as the hashes.
+func (u *User) Stamp() string {
+	if u.PasswordIndex == 0 { // as 0.3.0 signs
+		return fmt.Sprintf("%x %x", u.NativeHash, u.SHA2Hash)
+	}
+	return fmt.Sprintf("%x %x %d", u.NativeHash, u.SHA2Hash, u.PasswordIndex)
 }
 
 // Role is a name for grants that several users get together.

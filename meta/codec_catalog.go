@@ -132,7 +132,7 @@ func tupleToPB(t Tuple) *metapb.Tuple {
 func tupleFromPB(p *metapb.Tuple) Tuple { return Tuple{string(p.GetKey()), p.GetLiterals()} }
 
 func userToPB(u *User) *metapb.User {
-	p := &metapb.User{Name: u.Name, NativeHash: u.NativeHash, Sha2Hash: u.SHA2Hash, Roles: u.Roles}
+	p := &metapb.User{Name: u.Name, NativeHash: u.NativeHash, Sha2Hash: u.SHA2Hash, PasswordIndex: u.PasswordIndex, Roles: u.Roles}
 	for _, g := range u.Grants {
 		if g.Scope == (Scope{}) { // where earlier builds have all
 			p.Grants = g.Privileges
@@ -144,7 +144,7 @@ func userToPB(u *User) *metapb.User {
 }
 
 func userFromPB(p *metapb.User) *User {
-	u := &User{Name: p.GetName(), NativeHash: p.GetNativeHash(), SHA2Hash: p.GetSha2Hash(), Roles: p.GetRoles()}
+	u := &User{Name: p.GetName(), NativeHash: p.GetNativeHash(), SHA2Hash: p.GetSha2Hash(), PasswordIndex: p.GetPasswordIndex(), Roles: p.GetRoles()}
 	if len(p.GetGrants()) > 0 {
 		u.Grants = append(u.Grants, Grant{Privileges: p.GetGrants()})
 	}

@@ -53,7 +53,8 @@ func (c *CreateUser) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	u := c.User
-	u.NativeHash, u.SHA2Hash, u.Grants, u.Roles = slices.Clone(u.NativeHash), slices.Clone(u.SHA2Hash), slices.Clone(u.Grants), slices.Clone(u.Roles)
+	u.Grants, u.Roles = slices.Clone(u.Grants), slices.Clone(u.Roles)
+	s.setPassword(&u, u.NativeHash, u.SHA2Hash)
 	s.users[u.Name] = &u
 	return Result{}, nil
 }
@@ -87,9 +88,14 @@ type SetPassword struct {
 }
 
 func (c *SetPassword) apply(s *State) (Result, error) {
-	return s.changeUser(c.Name, func(u *User) {
-		u.NativeHash, u.SHA2Hash = slices.Clone(c.NativeHash), slices.Clone(c.SHA2Hash)
-	})
+	return s.changeUser(c.Name, func(u *User) { s.setPassword(u, c.NativeHash, c.SHA2Hash) })
+}
+
+func (s *State) setPassword(u *User, native, sha2 []byte) {
+	u.NativeHash, u.SHA2Hash = slices.Clone(native), slices.Clone(sha2)
+	if s.featureLevel >= 3 {
+		u.PasswordIndex = s.index
+	}
 }
 
 // SetGrants changes the privileges of an account, or of a role, on one scope.

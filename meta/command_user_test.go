@@ -82,3 +82,30 @@ func TestRoles(t *testing.T) {
 	}
 	r.refused(&SetGrants{Name: "x", Role: true, Change: GrantAdd}, doriserr.Analysis, "Role x does not exist")
 }
+
+func TestAStampNeverReturns(t *testing.T) {
+	r := &room{T: t, s: New()}
+	r.do(&InitCluster{ClusterID: "c"})
+	one := User{Name: "ann", NativeHash: []byte{1}, SHA2Hash: []byte{0xab}}
+	r.do(&CreateUser{User: one})
+	r.do(&RaiseFeatureLevel{Level: FeatureLevel})
+	r.do(&SetGrants{Name: "ann", Grant: Grant{Privileges: []string{"SELECT"}}})
+	if got := r.s.User("ann").Stamp(); got != "01 ab" {
+		t.Errorf("the stamp is %q, which ends what 0.3.0 has signed", got)
+	}
+	seen := map[string]bool{"01 ab": true}
+	for _, commands := range [][]Command{
+		{&SetPassword{Name: "ann"}},
+		{&SetPassword{Name: "ann", NativeHash: one.NativeHash, SHA2Hash: one.SHA2Hash}},
+		{&DropUser{Name: "ann"}, &CreateUser{User: one}},
+	} {
+		for _, c := range commands {
+			r.do(c)
+		}
+		stamp := r.s.User("ann").Stamp()
+		if seen[stamp] {
+			t.Errorf("after %s the stamp is %q again", CommandName(commands[0]), stamp)
+		}
+		seen[stamp] = true
+	}
+}

@@ -38,7 +38,8 @@ import (
 //
 //   - the publish log waits for a replica that a clone has completed;
 //   - a new replica counts only once the loads that lack it are decided;
-//   - a second phase succeeds on the replicas that are left of its first.
+//   - a second phase succeeds on the replicas that are left of its first;
+//   - an account records when it got its password.
 var FeatureLevel = 3 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows

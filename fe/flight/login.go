@@ -34,14 +34,14 @@ var (
 )
 
 // login is a user with one password. A session, its token and its results belong to one login.
-type login struct{ user, nativeHash, sha2Hash string }
+type login struct{ user, stamp string }
 
 // loginOf is zero for nil.
 func loginOf(u *meta.User) login {
 	if u == nil {
 		return login{}
 	}
-	return login{u.Name, string(u.NativeHash), string(u.SHA2Hash)}
+	return login{u.Name, u.Stamp()}
 }
 
 // caller is the client that makes a call.

@@ -20,7 +20,7 @@ const tokenLifetime = time.Hour
 // the password, so that it is void once that changes. It has no dots, so nobody takes it for a JWT.
 func newToken(secret []byte, u *meta.User, until int64) string {
 	m := hmac.New(sha256.New, secret)
-	fmt.Fprintf(m, "iceberg %d %q %x %x", until, u.Name, u.NativeHash, u.SHA2Hash)
+	fmt.Fprintf(m, "iceberg %d %q %s", until, u.Name, u.Stamp())
 	return fmt.Sprintf("dorisgo-%d-%x-%s", until, m.Sum(nil)[:16], base64.RawURLEncoding.EncodeToString([]byte(u.Name)))
 }
 

@@ -42,7 +42,7 @@ func (p *Page) account(r *http.Request, name string) (a account, err error) {
 // signature covers the password's hashes: it is void once they change.
 func (p *Page) ticket(a account, until int64) string {
 	claim := fmt.Sprintf("%x.%d.", a.Name, until)
-	return fmt.Sprintf("%s%x", claim, p.cfg.Sign(fmt.Appendf(nil, "ticket %s %s %x %x", claim, a.clusterID, a.NativeHash, a.SHA2Hash)))
+	return fmt.Sprintf("%s%x", claim, p.cfg.Sign(fmt.Appendf(nil, "ticket %s %s %s", claim, a.clusterID, a.Stamp())))
 }
 
 // bearer is the user whose valid ticket a request has.

@@ -56,6 +56,6 @@ func parseClaim(id string) (c claim, ok bool) {
 
 func (c claim) secret(clusterSecret []byte, u *meta.User) string {
 	m := hmac.New(sha256.New, clusterSecret)
-	fmt.Fprintf(m, "s3 %s %x %x", c.id(), u.NativeHash, u.SHA2Hash)
+	fmt.Fprintf(m, "s3 %s %s", c.id(), u.Stamp())
 	return hex.EncodeToString(m.Sum(nil)[:20])
 }

@@ -43,7 +43,7 @@ func NewTicket(key []byte, u *meta.User, p Purpose, now time.Time) string {
 
 func ticket(key []byte, u *meta.User, p Purpose, until int64) string {
 	m := hmac.New(sha256.New, key)
-	fmt.Fprintf(m, "%d %q %x %x %q %q %q %q %q", until, u.Name, u.NativeHash, u.SHA2Hash, p.db, p.table, p.txnID, p.label, p.operation)
+	fmt.Fprintf(m, "%d %q %s %q %q %q %q %q", until, u.Name, u.Stamp(), p.db, p.table, p.txnID, p.label, p.operation)
 	return ticketPrefix + strconv.FormatInt(until, 10) + "-" + hex.EncodeToString(m.Sum(nil)[:16])
 }
 

@@ -69,7 +69,7 @@ func sign(key []byte, purpose string, message []byte) []byte {
 }
 
 func login(key []byte, u *meta.User) []byte {
-	return sign(key, "scan login ", fmt.Appendf(nil, "%q %x %x", u.Name, u.NativeHash, u.SHA2Hash))[:16]
+	return sign(key, "scan login ", fmt.Appendf(nil, "%q %s", u.Name, u.Stamp()))[:16]
 }
 
 // IsTicket reports whether a handle claims to be one that Seal made.

@@ -2746,8 +2746,10 @@ type User struct {
 	// Privileges on everything.
 	Grants []string `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
 	// Those on one database or table.
-	GrantsOn      []*Grant `protobuf:"bytes,5,rep,name=grants_on,json=grantsOn,proto3" json:"grants_on,omitempty"`
-	Roles         []string `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
+	GrantsOn []*Grant `protobuf:"bytes,5,rep,name=grants_on,json=grantsOn,proto3" json:"grants_on,omitempty"`
+	Roles    []string `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
+	// From feature level 3 on.
+	PasswordIndex uint64 `protobuf:"varint,7,opt,name=password_index,json=passwordIndex,proto3" json:"password_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2822,6 +2824,13 @@ func (x *User) GetRoles() []string {
 		return x.Roles
 	}
 	return nil
+}
+
+func (x *User) GetPasswordIndex() uint64 {
+	if x != nil {
+		return x.PasswordIndex
+	}
+	return 0
 }
 
 type Role struct {
@@ -3219,7 +3228,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\bobserver\x18\f \x01(\bR\bobserver\x12\x18\n" +
 	"\adropped\x18\r \x01(\bR\adropped\x12#\n" +
 	"\rfeature_level\x18\n" +
-	" \x01(\rR\ffeatureLevel\"\xba\x01\n" +
+	" \x01(\rR\ffeatureLevel\"\xe1\x01\n" +
 	"\x04User\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\vnative_hash\x18\x02 \x01(\fR\n" +
@@ -3227,7 +3236,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tsha2_hash\x18\x03 \x01(\fR\bsha2Hash\x12\x16\n" +
 	"\x06grants\x18\x04 \x03(\tR\x06grants\x122\n" +
 	"\tgrants_on\x18\x05 \x03(\v2\x15.dorisgo.metapb.GrantR\bgrantsOn\x12\x14\n" +
-	"\x05roles\x18\x06 \x03(\tR\x05roles\"I\n" +
+	"\x05roles\x18\x06 \x03(\tR\x05roles\x12%\n" +
+	"\x0epassword_index\x18\a \x01(\x04R\rpasswordIndex\"I\n" +
 	"\x04Role\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12-\n" +
 	"\x06grants\x18\x02 \x03(\v2\x15.dorisgo.metapb.GrantR\x06grants\"M\n" +
