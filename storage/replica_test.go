@@ -130,7 +130,7 @@ func TestOtherReplica(t *testing.T) {
 	p := order(3, 3, rows(31, 3, 11, 3))
 	p.Tablets[0].ReplicaID = 701
 	holes, err := e.Publish(t.Context(), p)
-	if want := (storage.Hole{PartitionID: part, TabletID: 11, ReplicaID: 701, Version: 2}); err != nil || len(holes) != 1 || holes[0] != want {
+	if want := (storage.Hole{PartitionID: part, TabletID: 11, ReplicaID: 701, Version: 2, Sequence: 1}); err != nil || len(holes) != 1 || holes[0] != want {
 		t.Errorf("order for another replica: %v, %v", holes, err)
 	}
 	wantReplica(t, e, 11, 700, 3, 2) // it lacks what it was not told to publish

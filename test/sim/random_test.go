@@ -102,6 +102,7 @@ func (c *cluster) storm(rounds int, sum *tally) {
 	case rng.IntN(4) == 0: // an async row would be lost with its only disk
 		modes, destroyIn = []mode{synced, ungroup}, []int{rng.IntN(rounds)}
 	}
+	defer c.abortForgotten()
 	defer c.work(modes)()
 	term, growIn := c.term(), c.random("moves").IntN(rounds+rounds/2)
 	for round := range rounds {

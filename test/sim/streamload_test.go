@@ -10,6 +10,9 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 func (cl *client) streamLoad(l *load) (visible bool, err error) {
@@ -56,6 +59,21 @@ func (cl *client) commit(l *load, txnID int64) (err error) {
 	}
 	cl.c.problem("%s is pre-committed and cannot be committed: %v", l, err)
 	return err
+}
+
+// abortForgotten ends the pre-committed loads whose clients never heard of that, as an operator would.
+func (c *cluster) abortForgotten() {
+	if c.t.Failed() {
+		return
+	}
+	time.Sleep(calm / 2)
+	var open []*txn.Txn
+	c.view(func(st *meta.State) { open = st.UndecidedTxns() })
+	for _, t := range open {
+		if t.State == txn.Precommitted {
+			_, _ = c.client().put(nil, "_stream_load_2pc", map[string]string{"txn_operation": "abort", "txn_id": fmt.Sprint(t.ID)}, "", 0) // check finds what is left
+		}
+	}
 }
 
 // loadReply is the answer to either phase.

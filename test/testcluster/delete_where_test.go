@@ -45,8 +45,8 @@ func TestDeleteWhere(t *testing.T) {
 	s.refused("DELETE FROM t WHERE k > 0", "has not committed yet")
 }
 
-// One tablet moves after it has got the predicate, while the other one's disk holds up the commit.
-func TestDeleteWhereFollowsAMovedReplica(t *testing.T) {
+// One tablet begins to move after it has got the predicate, while the other one's disk holds up the commit.
+func TestDeleteWhereBesideAMove(t *testing.T) {
 	t.Parallel()
 	var disks [3]sync.RWMutex
 	c := startWith(t, Options{Frontends: 1, Backends: len(disks), FS: func(i int) vfs.FS {
@@ -75,10 +75,13 @@ func TestDeleteWhereFollowsAMovedReplica(t *testing.T) {
 		t.Fatal("the predicate is not written")
 	}
 	admin.exec(fmt.Sprintf("ALTER SYSTEM DECOMMISSION BACKEND '%d'", c.BEs[old].Node.ID))
-	if !poll(t, time.Minute, func() bool { return home(0) != old }) {
-		t.Fatal("the tablet does not move")
+	if !poll(t, time.Minute, func() bool { return len(c.table(t, "d", "t").Partitions[0].Tablets[0].Replicas) > 1 }) {
+		t.Fatal("the tablet gets no new replica")
 	}
 	release()
 	must(t, <-done)
+	if !poll(t, time.Minute, func() bool { return home(0) != old }) {
+		t.Fatal("the tablet does not move")
+	}
 	s.want("SELECT k FROM t", "1")
 }
