@@ -10,11 +10,34 @@ const (
 	// planner compares each with each.
 	maxConjuncts = 4096
 	maxKeys      = 4096
+	// maxEqual bounds the expressions that those conditions equate with one, from which the planner
+	// derives all pairs. It is enough for maxJoined tables.
+	maxEqual = 64
 	// maxEffort bounds the operators and calls in the SQL. The planner's time for one grows with the
 	// square of its depth, so at depth n it counts 1 + (n/effortDepth)² times.
 	maxEffort   = 1 << 16
 	effortDepth = 20
 )
+
+// checkConjuncts refuses the conditions of an AND beyond maxConjuncts and maxEqual.
+func (t *translator) checkConjuncts(conds []string) error {
+	if len(conds) > maxConjuncts {
+		return tooComplex("AND joins " + itoa(len(conds)) + " conditions, more than " + itoa(maxConjuncts) + ": use NOT IN, or join a table")
+	}
+	equated := map[string]int{}
+	for _, c := range unique(conds) {
+		s := t.shapes[c]
+		if s.in != nil || s.equal == nil || !strings.Contains(s.equal[0], open) || !strings.Contains(s.equal[1], open) {
+			continue // no equality, or one with a literal
+		}
+		for _, side := range s.equal {
+			if equated[side]++; equated[side] > maxEqual {
+				return tooComplex("AND equates an expression with more than " + itoa(maxEqual) + " others")
+			}
+		}
+	}
+	return nil
+}
 
 // checkEffort refuses finished SQL beyond maxEffort. Each operator and call there has a pair of
 // parentheses, but for ||. Those that name nothing belong to literals, which are cheap.

@@ -120,10 +120,7 @@ func (t *translator) logic(e *syntax.Logic, sc *scope) (expr, error) {
 		return t.shaped(anyOf(conds).sql, t.either(parts)), nil
 	}
 	all := t.shaped(joinedBy(" AND ", parts), shape{and: parts})
-	if n := len(t.conjuncts(mark(all.sql))); n > maxConjuncts {
-		return expr{}, tooComplex("AND joins " + itoa(n) + " conditions, more than " + itoa(maxConjuncts) + ": use NOT IN, or join a table")
-	}
-	return all, nil
+	return all, t.checkConjuncts(t.conjuncts(mark(all.sql)))
 }
 
 // maxSubqueries bounds how deep subqueries nest within expressions: DuckDB's planner,

@@ -33,6 +33,7 @@ func TestRepetitionIsBounded(t *testing.T) {
 	wide := "with w as (select " + numbered("1 c%d", 1000) + ") "
 	for name, sql := range map[string]string{
 		"ANDs":      "select 1 from users where " + strings.Repeat("(id <> 1 and id <> 2) and ", 2048) + "flag",
+		"equal":     "select 1 from users join orders on " + strings.ReplaceAll(numbered("score + %d = user_id", 65), ",", " and"),
 		"keys":      "select 1 from users group by " + numbered("id + %d", 4097),
 		"a sum":     "select id" + strings.Repeat(" + id", 490) + " from users",
 		"concat":    "select concat(name" + strings.Repeat(", name", 900) + ") from users",
