@@ -72,13 +72,13 @@ func newWorld(t testing.TB) *world {
 		w.createTable(name[0], name[1])
 	}
 	w.do(&meta.PutView{DB: "shop", View: &meta.Table{Name: "v", Columns: w.state.Table(w.orders).Columns, View: &meta.View{Query: "SELECT 1, 2", Outputs: []string{"", ""}}}})
-	for name, grants := range map[string][]meta.Grant{
+	grants := map[string][]meta.Grant{
 		"reader": {{Scope: meta.Scope{DB: "shop", Table: "orders"}, Privileges: []string{string(priv.Select)}}},
 		"loader": {{Scope: meta.Scope{DB: "shop"}, Privileges: []string{string(priv.Load)}}},
-		"nobody": nil,
-	} {
+	}
+	for _, name := range []string{"reader", "loader", "nobody"} { // a token depends on its user's place in the log
 		native, sha2 := priv.Hashes(passwords[name])
-		w.do(&meta.CreateUser{User: meta.User{Name: name, NativeHash: native, SHA2Hash: sha2, Grants: grants}})
+		w.do(&meta.CreateUser{User: meta.User{Name: name, NativeHash: native, SHA2Hash: sha2, Grants: grants[name]}})
 	}
 	for range 3 {
 		w.addFile()
