@@ -269,7 +269,7 @@ func arrayConcat(_ *translator, a []expr) (expr, error) {
 	for i, x := range a {
 		lists[i] = tokensOf(expr{sql: tokenOf(x, typ), typ: typ}, elements.name)
 	}
-	return column{"(" + strings.Join(lists, " || ") + ")", typ.Members()[0].Type}.array()
+	return column{chained(lists), typ.Members()[0].Type}.array()
 }
 
 // collect is an aggregate function that makes an ARRAY of the tokens of its argument.

@@ -35,7 +35,7 @@ var stringFuncs = map[string]function{
 			}
 			parts[i] = t.text(x)
 		}
-		return result(stringType, "(", strings.Join(parts, " || "), ")")
+		return result(stringType, chained(parts))
 	}},
 	"concat_ws": {2, many, concatWith},
 	"uuid": {0, 0, func(t *translator, _ []expr) (expr, error) {
@@ -407,4 +407,17 @@ func insert(t *translator, a []expr) (expr, error) {
 	return result(stringType, "(CASE WHEN ", pos, " + ", n, " IS NULL OR ", with, " IS NULL THEN NULL WHEN ", pos, " < 1 OR ", pos, " > length(", s, ") THEN ", s,
 		" WHEN ", n, " < 0 OR ", pos, " + ", n, " > length(", s, ") THEN ", head,
 		" ELSE ", head, " || substring(", s, ", ", pos, " + ", n, ") END)")
+}
+
+// chained joins parts with ||. Many are grouped: a chain is as deep as it is long, and slow to plan.
+func chained(parts []string) string {
+	const longest = 16
+	if len(parts) <= longest {
+		return "(" + strings.Join(parts, " || ") + ")"
+	}
+	var groups []string
+	for group := range slices.Chunk(parts, longest) {
+		groups = append(groups, chained(group))
+	}
+	return chained(groups)
 }

@@ -36,7 +36,6 @@ func TestRepetitionIsBounded(t *testing.T) {
 		"equal":     "select 1 from users join orders on " + strings.ReplaceAll(numbered("score + %d = user_id", 65), ",", " and"),
 		"keys":      "select 1 from users group by " + numbered("id + %d", 4097),
 		"a sum":     "select id" + strings.Repeat(" + id", 490) + " from users",
-		"concat":    "select concat(name" + strings.Repeat(", name", 900) + ") from users",
 		"rows":      "select 1 from users where (id, score) in (" + numbered("(1, %d)", 25000) + ")",
 		"positions": "select " + large + " from users group by 1" + strings.Repeat(", 1", 5000),
 		"stars":     wide + "select w.*" + strings.Repeat(", w.*", 5000) + " from w",
@@ -56,6 +55,7 @@ func TestOrdinaryLargeStatementsAreAccepted(t *testing.T) {
 		"ANDs":     strings.Repeat("id <> 1 and ", 4095) + "flag",
 		"decimals": "balance in (" + numbered("-%d.5", 70000) + ")",
 		"a sum":    "id" + strings.Repeat(" + id", 300),
+		"concat":   "md5(concat(name" + strings.Repeat(", '|', ifnull(name, '')", 450) + ")) = 'a'",
 		"quotes":   "name = ')''(' or name = '\"'",
 	} {
 		if _, err := translate.Select("select 1 as `)\"'` from users where "+where, env(t)); err != nil {
