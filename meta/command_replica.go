@@ -135,19 +135,20 @@ func (s *State) MovesAwaitLoads() bool { return s.featureLevel >= 3 }
 // to the replica, and would lose its majority once that counts and another one is dropped.
 //
 // Groups with a WAL are written again if that happens. Nothing is awaited by the replacement of
-// a dead backend's replica, which has no part in those majorities.
+// a dead backend's replica, which has no part in those majorities, or if no other replica can serve.
 func (s *State) AwaitedLoad(partitionID, tabletID int64, r Replica) *txn.Txn {
 	place := s.places[partitionID]
 	if r.Since == 0 || place == nil {
 		return nil
 	}
-	dead, leaving := false, false
+	dead, leaving, serves := false, false, false
 	for _, id := range place.holders[tabletID] {
 		b := s.backends[id]
 		alive := b != nil && b.Alive
 		dead, leaving = dead || !alive, leaving || alive && b.Decommissioned
+		serves = serves || alive && s.book.Missing(partitionID, tabletID, id) == 0
 	}
-	if dead && !leaving {
+	if dead && !leaving || !serves {
 		return nil
 	}
 	for _, t := range s.book.Undecided() {

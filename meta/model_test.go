@@ -405,8 +405,8 @@ func (m *model) majority(parts []txn.PartitionCommit) bool {
 	return true
 }
 
-// survives is whether each tablet has a majority for a second phase, or else too few replicas
-// with its rows ever to have one, and one of those that can be cloned from.
+// survives is whether each tablet has a majority for a second phase, or else too few live
+// replicas with its rows to have one, and one of those that can be cloned from.
 func (m *model) survives(parts []txn.PartitionCommit) bool {
 	for _, pc := range parts {
 		p := m.parts[pc.PartitionID]
@@ -416,7 +416,7 @@ func (m *model) survives(parts []txn.PartitionCommit) bool {
 			source := slices.ContainsFunc(m.replicas[tc.TabletID], func(r *modelReplica) bool {
 				return !r.cloning && good(r.backend) && m.backend(r.backend).alive
 			})
-			if !m.quorum(tc.TabletID, good) && (m.quorum(tc.TabletID, has) || !source) {
+			if !m.quorum(tc.TabletID, good) && (m.quorum(tc.TabletID, func(b int64) bool { return has(b) && m.backend(b).alive }) || !source) {
 				return false
 			}
 		}
@@ -434,7 +434,9 @@ func (m *model) awaitsLoads(part *Partition, tablet int64, r *modelReplica) bool
 		return slices.ContainsFunc(m.replicas[tablet], func(o *modelReplica) bool { return !o.cloning && is(m.backend(o.backend)) })
 	}
 	repair := on(func(b *modelBackend) bool { return !b.alive }) && !on(func(b *modelBackend) bool { return b.alive && b.drained })
-	return r.since != 0 && !repair && slices.ContainsFunc(m.txns, func(x *modelTxn) bool {
+	p := m.parts[part.ID]
+	serves := on(func(b *modelBackend) bool { return b.alive && p.gapFree(tablet, b.id, int64(len(p.log))+1) })
+	return r.since != 0 && !repair && serves && slices.ContainsFunc(m.txns, func(x *modelTxn) bool {
 		if x.state == txn.Precommitted {
 			return !(&txn.Txn{Partitions: x.parts}).Holds(part.ID, tablet, r.backend)
 		}

@@ -15,6 +15,7 @@ import (
 	"dorisgo/fe/result"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 )
@@ -75,7 +76,10 @@ type salvageJob struct {
 	*Server
 	table                      *meta.Table
 	partition, tablet, version int64
-	replicas                   []salvagedReplica
+	// replicas can be salvaged. clones do not count yet, but have some of the rows.
+	replicas, clones []salvagedReplica
+	// damage is by backend.
+	damage map[int64][]*bepb.LostRowset
 }
 
 type salvagedReplica struct {
@@ -91,12 +95,16 @@ func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
 			return
 		}
 		v, _ := st.PartitionVersion(p.ID)
-		j = &salvageJob{Server: s, table: t, partition: p.ID, tablet: tabletID, version: v.Visible}
+		j = &salvageJob{Server: s, table: t, partition: p.ID, tablet: tabletID, version: v.Visible, damage: map[int64][]*bepb.LostRowset{}}
 		for _, r := range tablet.Replicas {
 			switch be := st.Backend(r.BackendID); {
-			case r.Cloning || be == nil:
+			case be == nil || r.Cloning && st.GapFree(p.ID, tabletID, be.ID) == txn.FirstVersion:
 			case !be.Alive:
 				err = doriserr.New(doriserr.NoBackend, "backend %d (%s) is not alive, and may have all rows of tablet %d: start it, or drop it first", be.ID, be.Host, tabletID)
+			case r.Cloning && st.FirstMissing(p.ID, tabletID, be.ID) == 0:
+				err = doriserr.New(doriserr.Blocked, "backend %d (%s) has a complete copy of tablet %d, which takes over if the others are damaged: give nothing up", be.ID, be.Host, tabletID)
+			case r.Cloning:
+				j.clones = append(j.clones, salvagedReplica{r.ID, be})
 			default:
 				j.replicas = append(j.replicas, salvagedReplica{r.ID, be})
 			}
@@ -123,6 +131,7 @@ func (j *salvageJob) choose(ctx context.Context) (best salvagedReplica, least []
 	var hopeless error
 	for _, r := range j.replicas {
 		lost, err := j.ask(ctx, r, bepb.SalvageRequest_LIST)
+		j.damage[r.on.ID] = lost
 		switch {
 		case doriserr.Is(err, doriserr.Corrupt):
 			hopeless = err
@@ -155,7 +164,7 @@ func (j *salvageJob) accept(ctx context.Context, best salvagedReplica) ([]*bepb.
 	// Not the client's context: replicas that missed this would differ.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
 	defer cancel()
-	for _, r := range slices.DeleteFunc(slices.Clone(j.replicas), func(r salvagedReplica) bool { return r == best }) {
+	for _, r := range slices.DeleteFunc(slices.Concat(j.replicas, j.clones), func(r salvagedReplica) bool { return r == best }) {
 		_, failed := j.ask(ctx, r, bepb.SalvageRequest_GIVE_UP)
 		err = errors.Join(err, failed)
 	}
@@ -185,12 +194,27 @@ func (j *salvageJob) rows(r salvagedReplica, lost []*bepb.LostRowset, accepted b
 	}
 	text := func(n int64) string { return strconv.FormatInt(n, 10) }
 	for _, l := range lost {
+		effect := j.effect(l)
+		if other := j.soundOn(l); other != nil && !accepted {
+			effect += fmt.Sprintf("; backend %d (%s) has them in sound files, and other damage: copy its directory of the tablet before you accept the loss", other.ID, other.Host)
+		}
 		rows = append(rows, []string{
 			text(j.tablet), text(r.on.ID), state, text(l.Rows), text(l.Start), text(l.End), cmp.Or(string(l.FirstKey), result.Null), cmp.Or(string(l.LastKey), result.Null),
-			cmp.Or(l.Path, result.Null), cmp.Or(l.KeysPath, result.Null), j.effect(l),
+			cmp.Or(l.Path, result.Null), cmp.Or(l.KeysPath, result.Null), effect,
 		})
 	}
 	return rows
+}
+
+// soundOn is a backend whose damage is in other versions than a lost rowset's, or nil.
+func (j *salvageJob) soundOn(l *bepb.LostRowset) *meta.Backend {
+	for _, r := range j.replicas {
+		damage := j.damage[r.on.ID]
+		if len(damage) > 0 && !slices.ContainsFunc(damage, func(d *bepb.LostRowset) bool { return d.Start <= l.End && l.Start <= d.End }) {
+			return r.on
+		}
+	}
+	return nil
 }
 
 // effect says what the loss of a rowset does to the table.

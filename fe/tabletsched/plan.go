@@ -276,6 +276,9 @@ func (p *planner) clone(part *meta.Partition, tablet *meta.Tablet, r *replicaVie
 		version = v.Committed
 	}
 	source, sources := p.source(part, tablet, r, all, version)
+	if sources == 0 && missing == 0 && r.Since != 0 {
+		source, sources = r.BackendID, 1 // it has waited for loads, and only has to confirm that it is complete
+	}
 	if sources == 0 {
 		return
 	}

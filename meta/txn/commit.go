@@ -30,8 +30,8 @@ type Commit struct {
 	// Oldest ranks the rows before all others. KeepDeletes forgets no more deletes, since
 	// such rows may still come.
 	Oldest, KeepDeletes bool
-	// Alive is set for a second phase. If so many of the replicas with its rows are gone that they
-	// can never be a majority again, one on a live backend is enough: the others are cloned from it.
+	// Alive is set for a second phase. If the live replicas with its rows are too few for a
+	// majority, a gap-free one of them is enough: the others are cloned from it.
 	Alive func(backendID int64) bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
@@ -220,16 +220,17 @@ func (b *Book) checkMajority(t *Txn, alive func(int64) bool, place Placement) er
 			if !ok {
 				return doriserr.New(doriserr.TxnState, "partition %d has no tablet %d", pc.PartitionID, tc.TabletID)
 			}
-			have, good, source := 0, 0, false
+			good, live, source := 0, 0, false
 			for _, h := range holders {
-				if !holds(tc, h) {
-					continue
+				complete := holds(tc, h) && p.gapFreeThrough(replica{tc.TabletID, h}, p.committed)
+				if complete {
+					good++
 				}
-				if have++; p.gapFreeThrough(replica{tc.TabletID, h}, p.committed) {
-					good, source = good+1, source || alive != nil && alive(h)
+				if alive != nil && holds(tc, h) && alive(h) {
+					live, source = live+1, source || complete
 				}
 			}
-			if need := len(holders)/2 + 1; good < need && (have >= need || !source) {
+			if need := len(holders)/2 + 1; good < need && (live >= need || !source) {
 				return doriserr.New(doriserr.FewReplicas,
 					"Failed to commit txn %d, cause tablet %d succ replica num %d < load required replica num %d", t.ID, tc.TabletID, good, need)
 			}

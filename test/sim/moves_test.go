@@ -46,6 +46,11 @@ func TestAPrecommittedLoadLosesAReplica(t *testing.T) {
 			c.until(time.Minute, "all nodes are up", c.up)
 			c.decommission(n)
 		},
+		"never replaced": func(c *cluster, n *node) {
+			c.awaitRepair()
+			n.kill()
+			c.client().mustSend(&load{mode: synced, stream: true, at: c.be[0], rows: 40})
+		},
 		"destroyed": func(c *cluster, n *node) { n.destroy(); c.replace(n) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -58,7 +63,7 @@ func TestAPrecommittedLoadLosesAReplica(t *testing.T) {
 				if err := <-answer; err != nil {
 					c.problem("the load is %s", describe(err))
 				}
-				c.until(2*time.Minute, "the backend is dropped", func() bool { return c.dropped(c.be[1]) })
+				c.until(2*time.Minute, "the backend is dropped", func() bool { return len(c.be) == 3 || c.dropped(c.be[1]) })
 			})
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/be"
+	"dorisgo/meta"
 )
 
 // startWithFiles starts a cluster in which each load is a file at once.
@@ -155,6 +156,7 @@ func TestReplicasAreDamaged(t *testing.T) {
 	for _, flip := range []func(){c.flipper(t, 0, "t", 0), c.flipper(t, 1, "t", 1), c.flipper(t, 2, "t", 1)} {
 		flip()
 	}
+	s.wantSalvage(tablet, false, "has them in sound files")
 	s.wantSalvage(tablet, true, "GIVEN UP,2,")
 	if !poll(t, 30*time.Second, func() bool {
 		for _, b := range c.BEs {
@@ -168,4 +170,21 @@ func TestReplicasAreDamaged(t *testing.T) {
 	}
 	c.awaitHealthy(t, "t", 3)
 	c.sameRows(t, "t", 2)
+}
+
+// The only replica is damaged while its finished copy waits for a pre-committed load.
+func TestAWaitingCopyTakesOver(t *testing.T) {
+	t.Parallel()
+	c, s := startWithFiles(t, 1)
+	tablet := twoFiles(c, s, "t", "DUPLICATE")
+	c.streamLoader(t, 0)(strings.NewReader("4\t40\n"), "two_phase_commit", "true")
+	must(t, c.addBackend(t.Context()))
+	s.exec(fmt.Sprintf(`ALTER SYSTEM DECOMMISSION BACKEND "%d"`, c.BEs[0].Node.ID))
+	part, added := c.table(t, "d", "t").Partitions[0].ID, c.BEs[1].Node.ID
+	c.awaitMoves(t, "the copy is complete", func(st *meta.State) bool {
+		return st.HasReplica(part, tablet, added) && st.FirstMissing(part, tablet, added) == 0
+	})
+	s.refused(fmt.Sprint("ADMIN SALVAGE TABLET ", tablet), "has a complete copy")
+	c.flipper(t, 0, "t", 0)()
+	s.eventually(time.Minute, "SELECT sum(n) FROM t", "53")
 }
