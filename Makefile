@@ -127,7 +127,7 @@ faults: build
 ## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest ones start first.
 RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
 # Long sweeps over inputs, in one goroutine.
-SWEEPS = ^Test(DamagedSnapshotsAreRefused|RecordedLogs|TheLargestStatements)$$
+SWEEPS = ^Test(DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements)$$
 race: compiler
 	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 30m ./test/testcluster ./test/sim ./storage \
 	  $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)

@@ -175,7 +175,9 @@ func (s step) hits(f fault) bool {
 }
 
 // alone reports whether the cluster has to be healthy before the fault and after it.
-func (f fault) alone() bool { return f.all || f.kind == &wipe || f.kind == &destroy || f.kind == &balance }
+func (f fault) alone() bool {
+	return f.all || f.kind == &wipe || f.kind == &destroy || f.kind == &balance
+}
 
 func (f fault) atFE() bool { return !strings.HasPrefix(f.node, "be-") }
 

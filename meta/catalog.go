@@ -1,8 +1,8 @@
 package meta
 
 import (
-	"fmt"
 	"cmp"
+	"fmt"
 	"time"
 
 	"dorisgo/value"

@@ -16,7 +16,11 @@ import (
 // A backend joins and gets its share, and another one leaves, while loads of all lengths overlap.
 // The new backend is slower than a write waits for a replica that it can do without.
 func TestMovesFailNoLoad(t *testing.T) {
-	for _, replicas := range []int{1, 2, 3} {
+	counts := []int{1, 2, 3}
+	if testing.Short() {
+		counts = counts[:1]
+	}
+	for _, replicas := range counts {
 		t.Run(fmt.Sprint(replicas, " replicas"), func(t *testing.T) {
 			s := oneCopy
 			s.interval, s.buckets, s.replicas = "100", 4, replicas
