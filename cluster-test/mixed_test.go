@@ -99,6 +99,7 @@ func (s *survey) compare(db *sql.DB, stmt string) error {
 			if failures++; failures == 3 {
 				return final{err}
 			}
+			time.Sleep(3 * time.Second) // a backend that has just restarted counts as alive before it serves
 		}
 		return err
 	})
@@ -112,4 +113,12 @@ func (s *survey) compare(db *sql.DB, stmt string) error {
 }
 
 // end drops the tables: with their two replicas they would not survive what follows.
-func (s *survey) end() { s.c.execAll("DROP DATABASE mixed FORCE") }
+func (s *survey) end() {
+	s.c.tb.Helper()
+	db := s.c.open(anyFE, "", nil)
+	defer db.Close()
+	s.c.await(recoverTime, "the drop of the survey's tables", func(ctx context.Context) error {
+		_, err := db.ExecContext(ctx, "DROP DATABASE IF EXISTS mixed FORCE")
+		return err
+	})
+}
