@@ -236,7 +236,8 @@ func (c *cluster) commit(l *load) bool {
 		if !c.model.commit(pc.PartitionID, pc.Version, v) {
 			c.fail("version %d of partition %d does not follow %d", pc.Version, pc.PartitionID, c.model.last(pc.PartitionID))
 		}
-		if c.rng.IntN(4) == 0 {
+		// A second phase may go ahead without a majority, on the replicas that are left of its first.
+		if c.rng.IntN(4) == 0 && t.State != txn.Precommitted {
 			c.checkCommit(pc)
 		}
 	}
