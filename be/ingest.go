@@ -48,6 +48,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 		}
 	}
 	n.Pipeline, err = ingest.NewPipeline(o)
+	n.batches = ingest.NewBatches(n.Pipeline, n.Sink.EnsureTable)
 	return err
 }
 
@@ -55,7 +56,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 func (n *Node) Handler(o behttp.Options) http.Handler {
 	o.Pipeline, o.ErrorLogs, o.Accounts, o.FinishTwoPhase = n.Pipeline, n.History.ErrorLogs, n.Resolver, n.Sink.FinishTwoPhase
 	o.IsBackend, o.Orphans, o.Health, o.Metrics, o.Logger = n.Catalog.Serves, &n.orphans, n.Health, n.Metrics.Handler(), n.log
-	o.Host, o.S3 = n.cfg.Host, n.s3
+	o.Host, o.S3, o.Direct = n.cfg.Host, n.s3, n.direct()
 	server := behttp.New(o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.requests.Enter() // never closed

@@ -127,6 +127,7 @@ type Node struct {
 	executor         *exec.Executor
 	rpc              *peer.Server
 	http             *http.Server
+	batches          *ingest.Batches
 	s3               http.Handler
 	flight           *flight.Server
 	front            *health.Front
@@ -441,6 +442,7 @@ func (n *Node) serve() error {
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
 	server.ServeInsert = ingest.NewInserter(n.loads, server.Exec.Query, int(cfg.BlockBytes/2)).Serve
 	server.ServeLoadData = ingest.Relay{Service: n.loads, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
+	server.ServeDirect = n.serveDirect
 	server.Copy = ingest.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
 	n.s3 = n.offerObjects(n.Pins)
 	server.Register(n.rpc)

@@ -57,7 +57,7 @@ type BE struct {
 	WALDisk        Size `key:"group_commit_wal_max_disk_limit" default:"10%" doc:"space that WALs may take in each directory, in bytes or in percent of the free space"`
 	WALNum         Int  `key:"group_commit_max_wal_num_per_table" default:"10" range:"0..1000000" mutable:"true" doc:"WALs of a table waiting for replay above which its async loads are refused; 0 is no limit"`
 	QueueMem       Int  `key:"group_commit_queue_mem_limit" default:"67108864" range:"1048576..1099511627776" mutable:"true" doc:"memory of all open groups, in bytes. A group that uses half of it is sealed; above the limit, the largest is sealed and loads wait"`
-	BodyMem        Int  `key:"group_commit_body_mem_limit" default:"268435456" range:"1048576..1099511627776" doc:"memory of all bodies that are still arriving, in bytes; above it senders are slowed, then refused"`
+	BodyMem        Int  `key:"group_commit_body_mem_limit" default:"268435456" range:"1048576..1099511627776" doc:"memory of all bodies that are still arriving, in bytes; above it senders are slowed, then refused. Direct writes have half as much again"`
 	Forward        Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"pass Stream Loads on to the backend that their frontend chose, for clients that reach backends through a load balancer; needs LOAD on all databases, and the key of the same name on frontends"`
 	FilterRows     Int  `key:"group_commit_memory_rows_for_max_filter_ratio" default:"10000" range:"0..2147483647" mutable:"true" doc:"rows of a load above which max_filter_ratio is not enforced in group commit"`
 	ReplayThreads  Int  `key:"group_commit_relay_wal_threads" default:"10" range:"1..1024" doc:"WALs that are replayed at a time"`
@@ -69,7 +69,7 @@ type BE struct {
 	_ struct{} `section:"Stream Load"`
 
 	MaxMB         Int  `key:"streaming_load_max_mb" default:"102400" range:"1..1048576" mutable:"true" doc:"largest body of a Stream Load, in MiB"`
-	MaxJSONMB     Int  `key:"streaming_load_json_max_mb" default:"100" range:"1..1048576" mutable:"true" doc:"largest body of a Stream Load of JSON that is read as one value, in MiB"`
+	MaxJSONMB     Int  `key:"streaming_load_json_max_mb" default:"100" range:"1..1048576" mutable:"true" doc:"largest body of a Stream Load of JSON that is read as one value, and of a direct write, in MiB"`
 	LoadTimeout   Int  `key:"stream_load_default_timeout_second" default:"259200" range:"1..2147483647" mutable:"true" doc:"time for a Stream Load without header timeout, in seconds"`
 	MaxTimeout    Int  `key:"max_stream_load_timeout_second" default:"259200" range:"1..2147483647" mutable:"true" doc:"longest header timeout of a Stream Load, in seconds"`
 	MinTimeout    Int  `key:"min_load_timeout_second" default:"1" range:"1..2147483647" mutable:"true" doc:"shortest header timeout of a Stream Load, in seconds"`

@@ -99,6 +99,10 @@ type FE struct {
 	DynamicPartitions Bool `key:"dynamic_partition_enable" default:"true" mutable:"true" doc:"whether the leader adds and drops partitions by time"`
 	DynamicSeconds    Int  `key:"dynamic_partition_check_interval_seconds" default:"60" range:"1..86400" mutable:"true" doc:"how often the leader checks for partitions to add or drop by time"`
 
+	MaxAutoDatabases Int `key:"max_auto_database_num" default:"100" range:"0..1000000" mutable:"true" doc:"databases beyond which direct writes create no more"`
+	MaxAutoTables    Int `key:"max_auto_table_num" default:"1000" range:"0..1000000" mutable:"true" doc:"tables beyond which direct writes create no more in a database"`
+	MaxAutoColumns   Int `key:"max_auto_column_num" default:"1000" range:"0..4096" mutable:"true" doc:"columns beyond which direct writes add no more to a table"`
+
 	OutfileToLocal Bool `key:"enable_outfile_to_local" default:"false" doc:"let every user write query results into user_files_secure_path of the backends with INTO OUTFILE"`
 	S3Endpoints    Text `key:"s3_load_endpoint_white_list" default:"" doc:"the only endpoints that s3() and INTO OUTFILE may use, as host or host:port, separated by commas; empty allows administrators any endpoint and other users none"`
 

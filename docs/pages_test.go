@@ -13,6 +13,7 @@ import (
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
 	"dorisgo/be/metrics"
+	"dorisgo/direct"
 	"dorisgo/fe"
 	fehttp "dorisgo/fe/http"
 	"dorisgo/internal/metric"
@@ -112,6 +113,10 @@ Both answer these health probes without a login, even while they are still start
 				fmt.Fprintf(&b, "\n```\n$ %s\n%s\n```\n", curl(r, server.host, !rule.Open()), r.Answer)
 			}
 		}
+	}
+	b.WriteString("\n## Other products' protocols\n\nFrontends and backends both serve these paths for [direct writes](direct-writes.md).\n\n| path | does | needs |\n|---|---|---|\n")
+	for _, r := range direct.Routes {
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, r.Rule().Needs())
 	}
 	b.WriteString("\n## Headers of a Stream Load\n\n| header | meaning |\n|---|---|\n")
 	for name, does := range ingest.Headers {

@@ -116,6 +116,7 @@ func limits(c *conf.FE) func() admin.Limits {
 			ReplicationNum: int32(c.Replicas.Get()), IntervalMs: int32(c.IntervalMs.Get()), DataBytes: int32(c.DataBytes.Get()),
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
 			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
+			MaxAutoDatabases: c.MaxAutoDatabases.Int(), MaxAutoTables: c.MaxAutoTables.Int(), MaxAutoColumns: c.MaxAutoColumns.Int(),
 			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(),
 		}
 	}
@@ -171,7 +172,7 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
 		o := fehttp.Options{
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: port(n.cfg.HTTPS),
-			Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
+			Direct: n.Direct(), Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.
 		needsCert := c.RequireTLS.Get() && c.ForceCert.Get()

@@ -17,6 +17,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/autotable"
 	"dorisgo/fe/backends"
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
@@ -103,6 +104,7 @@ type Node struct {
 	sched        *tabletsched.Scheduler
 	steps        steps
 	doris        *dorisMetrics
+	autoTables   *autotable.Maker
 	checker      *tabletsched.Checker
 	rpc          *ferpc.Server
 	grpc         *peer.Server
@@ -295,6 +297,7 @@ func (n *Node) wire(members *member.Members) {
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL
+	n.autoTables = autotable.New(n.Raft.View, n.MySQL, cfg.Limits)
 	n.Flight = n.newFlight()
 }
 

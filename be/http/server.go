@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
+	"dorisgo/direct"
 	"dorisgo/load/errlog"
 	"dorisgo/meta/txn"
 )
@@ -37,6 +38,7 @@ type Options struct {
 	Orphans           Orphans
 	Metrics, Profiles http.Handler
 	S3                http.Handler
+	Direct            *direct.Node
 }
 
 // Server answers a backend's HTTP requests. The http.Server around it should have ConnContext.
@@ -52,6 +54,11 @@ func New(o Options) *Server {
 	s := &Server{o: o, mux: http.NewServeMux(), drainIdle: time.Second}
 	for _, p := range paths {
 		s.mux.HandleFunc(p.Pattern, func(w http.ResponseWriter, r *http.Request) { p.handle(s, w, r) })
+	}
+	if o.Direct != nil {
+		for _, r := range direct.Routes {
+			s.mux.Handle(r.Pattern, r.Handler(o.Direct))
+		}
 	}
 	return s
 }

@@ -28,6 +28,8 @@ type badRows struct {
 	lossless bool
 	// keptAlone says that the load has failed for its only row, which is kept nevertheless.
 	keptAlone bool
+	// lastReason is that of the row that was filtered last.
+	lastReason string
 }
 
 func (b *badRows) open(l *Load) {
@@ -49,6 +51,7 @@ func (b *badRows) close() {
 
 // RowError implements load.ErrorSink.
 func (b *badRows) RowError(reason string, line []byte) {
+	b.lastReason = reason
 	logs := b.l.p.o.ErrorLogs
 	if logs == nil {
 		return

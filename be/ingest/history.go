@@ -36,7 +36,7 @@ type History struct {
 
 // Add remembers a load.
 func (h *History) Add(r *Result) {
-	rec := record(r)
+	rec := recordOf(r)
 	h.all.add(rec, h.Size)
 	if !r.Stored() || r.ErrorURL != "" {
 		h.flawed.add(rec, min(h.Size, flawedRecords))
@@ -77,7 +77,7 @@ func (h *History) withErrorRows(rec *bepb.StreamLoadRecord) ([]*bepb.StreamLoadR
 	return []*bepb.StreamLoadRecord{rec}, err
 }
 
-func record(r *Result) *bepb.StreamLoadRecord {
+func recordOf(r *Result) *bepb.StreamLoadRecord {
 	ip, _, err := net.SplitHostPort(r.ClientAddr)
 	if err != nil {
 		ip = r.ClientAddr

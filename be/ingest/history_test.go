@@ -43,7 +43,7 @@ func TestRecords(t *testing.T) {
 
 func TestRecord(t *testing.T) {
 	start := time.UnixMilli(1000)
-	r := record(&Result{
+	r := recordOf(&Result{
 		Label: "l", DB: "d", Table: "t", User: "u", ClientAddr: "[::1]:7", Status: "Fail", Message: strings.Repeat("é", peer.MaxText), ErrorURL: "http://x", FirstError: "a\xffb",
 		Counts: load.Counts{Total: 6, Loaded: 1, Filtered: 2, Unselected: 3}, Bytes: 9, Start: start, LoadTime: time.Second,
 	})

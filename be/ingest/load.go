@@ -46,6 +46,9 @@ type Description struct {
 	ClientAddr, Host string
 	// Cache is that of the client's connection, or nil.
 	Cache *Cache
+
+	// part takes the place of the body in a direct write.
+	part *tablePart
 }
 
 // User is who sends a load. The caller has authenticated them.

@@ -37,7 +37,7 @@ type metrics struct {
 	unconverted prometheus.Counter
 }
 
-func newMetrics(reg prometheus.Registerer, b *budget) (*metrics, error) {
+func newMetrics(reg prometheus.Registerer, heldBytes func() int64) (*metrics, error) {
 	all, now, took, load := requests.CounterVec(), current.GaugeVec(), duration.HistogramVec(1, 4, 10), amounts.CounterVec()
 	nulls := unconverted.CounterVec()
 	m := &metrics{
@@ -48,7 +48,7 @@ func newMetrics(reg prometheus.Registerer, b *budget) (*metrics, error) {
 	if reg == nil {
 		return m, nil
 	}
-	held := memory.GaugeFunc(func() float64 { return float64(b.held()) })
+	held := memory.GaugeFunc(func() float64 { return float64(heldBytes()) })
 	for _, c := range []prometheus.Collector{all, now, took, load, m.results, m.switched, m.badRows, nulls, held} {
 		if err := reg.Register(c); err != nil {
 			return nil, fmt.Errorf("cannot register a metric of Stream Load: %w", err)

@@ -86,7 +86,9 @@ type Pipeline struct {
 	o      Options
 	m      *metrics
 	budget *budget
-	open   atomic.Int64
+	// batchBudget is for the bodies of direct writes, which are held while their loads draw on budget.
+	batchBudget *budget
+	open        atomic.Int64
 }
 
 // NewPipeline returns a pipeline. It has no goroutine of its own.
@@ -96,7 +98,8 @@ func NewPipeline(o Options) (_ *Pipeline, err error) {
 	}
 	o.MaxOpenLoads = cmp.Or(o.MaxOpenLoads, 8192)
 	p := &Pipeline{o: o, budget: newBudget(cmp.Or(o.MemoryBytes, 512<<20), cmp.Or(o.MemoryWait, 10*time.Second))}
-	p.m, err = newMetrics(o.Registerer, p.budget)
+	p.batchBudget = newBudget(p.budget.total/2, p.budget.wait)
+	p.m, err = newMetrics(o.Registerer, func() int64 { return p.budget.held() + p.batchBudget.held() })
 	return p, err
 }
 

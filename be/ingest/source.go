@@ -57,6 +57,10 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 		o.Setting = clauseOf
 	}
 	s.rows = load.NewRows(m, o)
+	if l.d.part != nil {
+		s.dec = l.partDecoder(m)
+		return s, nil
+	}
 	if h.compress != "" {
 		hint = -1
 		r, err := load.Decompress(h.compress, body, l.body.limitMB<<20)

@@ -87,6 +87,9 @@ func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySyn
 		if err := l.bad.check(src.rows); err != nil {
 			return err
 		}
+		if b.Rows() == 0 && l.d.part != nil { // it has no label to take
+			return l.bad.keep(ctx, async)
+		}
 		if b.Rows() == 0 {
 			return l.writeNormal(ctx, src)
 		}

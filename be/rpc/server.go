@@ -28,9 +28,10 @@ type Server struct {
 	Engine *storage.Engine
 	Exec   *exec.Executor
 	Pins   *pins.Registry
-	// ServeInsert and ServeLoadData run the loads that FEs stream.
+	// ServeInsert, ServeLoadData and ServeDirect run the loads that FEs stream.
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
+	ServeDirect   func(bepb.Backend_DirectWriteServer) error
 	Files         *files.Service
 	// Copy runs CopyTablet.
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
@@ -265,6 +266,11 @@ func (s *Server) Insert(stream bepb.Backend_InsertServer) error {
 // LoadData implements bepb.BackendServer.
 func (s *Server) LoadData(stream bepb.Backend_LoadDataServer) error {
 	return doriserr.ToStatus(s.ServeLoadData(stream))
+}
+
+// DirectWrite implements bepb.BackendServer.
+func (s *Server) DirectWrite(stream bepb.Backend_DirectWriteServer) error {
+	return doriserr.ToStatus(s.ServeDirect(stream))
 }
 
 // recordsAtOnce is how many records go in one message.

@@ -25,6 +25,8 @@ type Limits struct {
 	MaxBuckets int
 	// MaxAutoPartitions is max_auto_partition_num.
 	MaxAutoPartitions int
+	// MaxAutoDatabases, MaxAutoTables and MaxAutoColumns bound what direct writes create.
+	MaxAutoDatabases, MaxAutoTables, MaxAutoColumns int
 	// KeepPartitions is dynamic_partition_enable, KeepPartitionsEvery its interval.
 	KeepPartitions      bool
 	KeepPartitionsEvery time.Duration

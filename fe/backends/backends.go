@@ -160,6 +160,15 @@ func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend
 	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_LoadDataClient, error) { return c.LoadData(ctx) })
 }
 
+// DirectWrite returns when the BE has taken the call.
+func (b *Backends) DirectWrite(ctx context.Context, be *meta.Backend) (bepb.Backend_DirectWriteClient, error) {
+	c, err := b.Dial(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_DirectWriteClient, error) { return c.DirectWrite(ctx) })
+}
+
 // PinFiles returns when the BE has taken the request.
 func (b *Backends) PinFiles(ctx context.Context, be *meta.Backend, r *bepb.PinFilesRequest) (bepb.Backend_PinFilesClient, error) {
 	c, err := b.Dial(be)

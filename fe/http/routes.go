@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"dorisgo/direct"
 	"dorisgo/internal/route"
 )
 
@@ -194,5 +195,21 @@ func (s *Server) routes() *http.ServeMux {
 			}
 		})
 	}
+	if s.o.Direct != nil {
+		for _, r := range direct.Routes {
+			first.HandleFunc(r.Pattern, s.directHandler(&r))
+		}
+	}
 	return first
+}
+
+func (s *Server) directHandler(r *direct.Route) http.HandlerFunc {
+	serve := r.Handler(s.o.Direct)
+	return func(w http.ResponseWriter, req *http.Request) {
+		if s.o.HTTPSPort != 0 && req.TLS == nil && !r.Rule().Open() {
+			s.toHTTPS(w, req)
+			return
+		}
+		serve(w, req)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"dorisgo/direct"
 	"dorisgo/fe/mysql"
 	"dorisgo/internal/s3serve"
 )
@@ -33,6 +34,8 @@ type Options struct {
 	BackendRoutes func() map[int64]Route
 	// Iceberg answers the paths below /iceberg/; nil is Not Found.
 	Iceberg http.Handler
+	// Direct serves the routes of direct writes; nil is Not Found.
+	Direct *direct.Node
 	// Limits is asked at every load; nil is DefaultLimits.
 	Limits func() Limits
 	Logger *slog.Logger

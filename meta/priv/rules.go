@@ -220,6 +220,13 @@ var rules = []Rule{
 	{"BE /dorisgo", table, []Privilege{Select}},
 	{"BE GET /debug/pprof/", cluster, []Privilege{Admin}},
 	{"BE /", open, nil},
+
+	// Direct writes also need what the statements need that make their tables and columns.
+	{"FE BE POST /api/v2/write", table, []Privilege{Load}},
+	{"FE BE POST /write", table, []Privilege{Load}},
+	{"FE BE GET /ping", open, nil},
+	{"FE BE GET /health", open, nil},
+	{"FE BE /query", login, nil},
 }
 
 var byName = map[string]*Rule{}

@@ -43,6 +43,7 @@ const (
 	Backend_StreamLoads_FullMethodName     = "/dorisgo.bepb.Backend/StreamLoads"
 	Backend_Insert_FullMethodName          = "/dorisgo.bepb.Backend/Insert"
 	Backend_LoadData_FullMethodName        = "/dorisgo.bepb.Backend/LoadData"
+	Backend_DirectWrite_FullMethodName     = "/dorisgo.bepb.Backend/DirectWrite"
 	Backend_PinFiles_FullMethodName        = "/dorisgo.bepb.Backend/PinFiles"
 	Backend_RenewFiles_FullMethodName      = "/dorisgo.bepb.Backend/RenewFiles"
 )
@@ -98,6 +99,9 @@ type BackendClient interface {
 	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
 	// BE asks for the body with an empty reply, and its second reply is the outcome.
 	LoadData(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply], error)
+	// DirectWrite is a request in another product's protocol that an FE passes on. There is one reply,
+	// in a stream so that the FE learns at once that the BE has taken the call.
+	DirectWrite(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DirectWriteRequest, DirectReply], error)
 	// PinFiles lists tablets as plain Parquet files, and keeps those readable for a while. Each
 	// tablet is in one reply or, with many files, in several. A BE of 0.2.0 lacks this call and the next.
 	PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error)
@@ -378,9 +382,22 @@ func (c *backendClient) LoadData(ctx context.Context, opts ...grpc.CallOption) (
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_LoadDataClient = grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply]
 
+func (c *backendClient) DirectWrite(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DirectWriteRequest, DirectReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[7], Backend_DirectWrite_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[DirectWriteRequest, DirectReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_DirectWriteClient = grpc.BidiStreamingClient[DirectWriteRequest, DirectReply]
+
 func (c *backendClient) PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[7], Backend_PinFiles_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[8], Backend_PinFiles_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -458,6 +475,9 @@ type BackendServer interface {
 	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
 	// BE asks for the body with an empty reply, and its second reply is the outcome.
 	LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error
+	// DirectWrite is a request in another product's protocol that an FE passes on. There is one reply,
+	// in a stream so that the FE learns at once that the BE has taken the call.
+	DirectWrite(grpc.BidiStreamingServer[DirectWriteRequest, DirectReply]) error
 	// PinFiles lists tablets as plain Parquet files, and keeps those readable for a while. Each
 	// tablet is in one reply or, with many files, in several. A BE of 0.2.0 lacks this call and the next.
 	PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error
@@ -538,6 +558,9 @@ func (UnimplementedBackendServer) Insert(grpc.BidiStreamingServer[InsertRequest,
 }
 func (UnimplementedBackendServer) LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error {
 	return status.Error(codes.Unimplemented, "method LoadData not implemented")
+}
+func (UnimplementedBackendServer) DirectWrite(grpc.BidiStreamingServer[DirectWriteRequest, DirectReply]) error {
+	return status.Error(codes.Unimplemented, "method DirectWrite not implemented")
 }
 func (UnimplementedBackendServer) PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error {
 	return status.Error(codes.Unimplemented, "method PinFiles not implemented")
@@ -901,6 +924,13 @@ func _Backend_LoadData_Handler(srv interface{}, stream grpc.ServerStream) error 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_LoadDataServer = grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]
 
+func _Backend_DirectWrite_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(BackendServer).DirectWrite(&grpc.GenericServerStream[DirectWriteRequest, DirectReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_DirectWriteServer = grpc.BidiStreamingServer[DirectWriteRequest, DirectReply]
+
 func _Backend_PinFiles_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(PinFilesRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -1037,6 +1067,12 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "LoadData",
 			Handler:       _Backend_LoadData_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "DirectWrite",
+			Handler:       _Backend_DirectWrite_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},

@@ -39,6 +39,7 @@ const (
 	Frontend_AwaitEarlier_FullMethodName   = "/dorisgo.fepb.Frontend/AwaitEarlier"
 	Frontend_ReadIndex_FullMethodName      = "/dorisgo.fepb.Frontend/ReadIndex"
 	Frontend_AddPartitions_FullMethodName  = "/dorisgo.fepb.Frontend/AddPartitions"
+	Frontend_EnsureTable_FullMethodName    = "/dorisgo.fepb.Frontend/EnsureTable"
 	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
 	Frontend_CheckToken_FullMethodName     = "/dorisgo.fepb.Frontend/CheckToken"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
@@ -87,6 +88,8 @@ type FrontendClient interface {
 	ReadIndex(ctx context.Context, in *ReadIndexRequest, opts ...grpc.CallOption) (*ReadIndexReply, error)
 	// AddPartitions adds the automatic or staged partitions that a load needs. The leader answers.
 	AddPartitions(ctx context.Context, in *AddPartitionsRequest, opts ...grpc.CallOption) (*AddPartitionsReply, error)
+	// EnsureTable creates the table or adds the columns that a direct write needs. The leader answers.
+	EnsureTable(ctx context.Context, in *EnsureTableRequest, opts ...grpc.CallOption) (*EnsureTableReply, error)
 	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
 	TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error)
 	// CheckToken is the first look at a load with a token. The leader answers.
@@ -293,6 +296,16 @@ func (c *frontendClient) AddPartitions(ctx context.Context, in *AddPartitionsReq
 	return out, nil
 }
 
+func (c *frontendClient) EnsureTable(ctx context.Context, in *EnsureTableRequest, opts ...grpc.CallOption) (*EnsureTableReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(EnsureTableReply)
+	err := c.cc.Invoke(ctx, Frontend_EnsureTable_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(TakeIDsReply)
@@ -420,6 +433,8 @@ type FrontendServer interface {
 	ReadIndex(context.Context, *ReadIndexRequest) (*ReadIndexReply, error)
 	// AddPartitions adds the automatic or staged partitions that a load needs. The leader answers.
 	AddPartitions(context.Context, *AddPartitionsRequest) (*AddPartitionsReply, error)
+	// EnsureTable creates the table or adds the columns that a direct write needs. The leader answers.
+	EnsureTable(context.Context, *EnsureTableRequest) (*EnsureTableReply, error)
 	// TakeIDs gives out ids of an AUTO_INCREMENT column. The leader answers.
 	TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error)
 	// CheckToken is the first look at a load with a token. The leader answers.
@@ -497,6 +512,9 @@ func (UnimplementedFrontendServer) ReadIndex(context.Context, *ReadIndexRequest)
 }
 func (UnimplementedFrontendServer) AddPartitions(context.Context, *AddPartitionsRequest) (*AddPartitionsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method AddPartitions not implemented")
+}
+func (UnimplementedFrontendServer) EnsureTable(context.Context, *EnsureTableRequest) (*EnsureTableReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method EnsureTable not implemented")
 }
 func (UnimplementedFrontendServer) TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method TakeIDs not implemented")
@@ -842,6 +860,24 @@ func _Frontend_AddPartitions_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_EnsureTable_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EnsureTableRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).EnsureTable(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_EnsureTable_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).EnsureTable(ctx, req.(*EnsureTableRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_TakeIDs_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TakeIDsRequest)
 	if err := dec(in); err != nil {
@@ -1049,6 +1085,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AddPartitions",
 			Handler:    _Frontend_AddPartitions_Handler,
+		},
+		{
+			MethodName: "EnsureTable",
+			Handler:    _Frontend_EnsureTable_Handler,
 		},
 		{
 			MethodName: "TakeIDs",

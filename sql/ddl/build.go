@@ -108,14 +108,8 @@ func (b *builder) columns() error {
 }
 
 func (b *builder) columnName(name string) error {
-	if err := checkColumnName(name); err != nil {
+	if err := CheckNewColumnName(name); err != nil {
 		return err
-	}
-	if strings.HasPrefix(strings.ToUpper(name), "__DORIS_") {
-		return analysis("Disable to create table column with name start with __DORIS_: %s", name)
-	}
-	if strings.EqualFold(name, "__duckdb_field_id") { // DuckDB's own key among the field ids of a file
-		return analysis("The column name %s is reserved: choose another one", name)
 	}
 	if b.index(name) >= 0 {
 		return analysis("Duplicate column name '%s'", name)

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -56,6 +57,20 @@ func plainName(name string, limit int) bool {
 		}
 	}
 	return true
+}
+
+// CheckNewColumnName refuses names that no statement may give a column of a table.
+func CheckNewColumnName(name string) error {
+	if err := checkColumnName(name); err != nil {
+		return err
+	}
+	if strings.HasPrefix(strings.ToUpper(name), "__DORIS_") {
+		return analysis("Disable to create table column with name start with __DORIS_: %s", name)
+	}
+	if strings.EqualFold(name, "__duckdb_field_id") { // DuckDB's own key among the field ids of a file
+		return analysis("The column name %s is reserved: choose another one", name)
+	}
+	return nil
 }
 
 // checkColumnName allows every printable character but back quotes.

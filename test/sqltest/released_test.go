@@ -33,6 +33,7 @@ const (
 // optional are the additions that need no feature level, each with the reason. A call stands for its fields too.
 var optional = map[string]string{
 	"dorisgo.bepb.Backend.Trash":          "the frontend reports a backend without it as too old",
+	"dorisgo.bepb.Backend.DirectWrite":    "the frontend asks the client to retry",
 	"dorisgo.bepb.Backend.Salvage":        "an operator's command, which fails on a backend without it",
 	"dorisgo.bepb.HasKeysRequest.measure": "a reply without sizes counts the stored values as empty",
 }

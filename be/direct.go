@@ -1,0 +1,80 @@
+package be
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"dorisgo/be/ingest"
+	"dorisgo/direct"
+	"dorisgo/doriserr"
+	"dorisgo/load/record"
+	"dorisgo/meta/priv"
+	"dorisgo/rpc/bepb"
+)
+
+// direct is what the node does for the direct writes that come to its own port.
+func (n *Node) direct() *direct.Node {
+	return &direct.Node{Host: n.cfg.Host, Write: n.writeDirect, LogIn: func(ctx context.Context, user, password string) error {
+		return n.Resolver.Authenticate(ctx, user, password, "", priv.Purpose{})
+	}}
+}
+
+func (n *Node) writeDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
+	p := direct.ProtocolOf(h)
+	if p == nil {
+		return nil, doriserr.New(doriserr.NotAdmitted, "backend %d does not know the protocol %s: finish the upgrade", n.ID, h.GetProtocol())
+	}
+	var reply *bepb.DirectReply
+	err := n.batches.Write(ctx, &ingest.BatchWrite{
+		Head: h, Body: body,
+		Decode: func(b *record.Batch) error { return p.Decode(h, b) },
+		Done:   func(b *record.Batch) { reply = p.Answer(h, b) },
+	})
+	if err != nil {
+		reply = p.Refuse(h, err)
+	}
+	return reply, nil
+}
+
+// serveDirect runs a direct write that a frontend passes on.
+func (n *Node) serveDirect(stream bepb.Backend_DirectWriteServer) error {
+	if !n.inflight.Enter() {
+		return doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", n.ID)
+	}
+	defer n.inflight.Leave()
+	first, err := stream.Recv()
+	if err != nil {
+		return doriserr.FromStatus(err)
+	}
+	reply, err := n.writeDirect(stream.Context(), first.Head, &passedBody{stream, first})
+	if err != nil {
+		return err
+	}
+	return stream.Send(reply)
+}
+
+// passedBody ends only at the frontend's mark: a stream that just breaks must not store half a line.
+type passedBody struct {
+	stream bepb.Backend_DirectWriteServer
+	last   *bepb.DirectWriteRequest
+}
+
+func (b *passedBody) Read(p []byte) (int, error) {
+	for len(b.last.Data) == 0 {
+		if b.last.End {
+			return 0, io.EOF
+		}
+		next, err := b.stream.Recv()
+		if errors.Is(err, io.EOF) {
+			err = io.ErrUnexpectedEOF
+		}
+		if err != nil {
+			return 0, err
+		}
+		b.last = next
+	}
+	n := copy(p, b.last.Data)
+	b.last.Data = b.last.Data[n:]
+	return n, nil
+}

@@ -1,0 +1,103 @@
+package direct
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"dorisgo/internal/route"
+	"dorisgo/load/influx"
+	"dorisgo/load/record"
+	"dorisgo/rpc/bepb"
+)
+
+// influxVersion is the first release of InfluxDB with both paths for writes.
+const influxVersion = "1.8.0"
+
+var influxProtocol = &Protocol{
+	name:    "influx",
+	headers: map[string]string{"X-Influxdb-Version": influxVersion, "X-Influxdb-Build": "dorisgo"},
+	Decode:  decodeInflux, Answer: answerInflux, failure: influxFailure,
+}
+
+var influxRoutes = []Route{
+	{Doc: route.Doc{
+		Pattern: "POST /api/v2/write",
+		Does:    "Stores [Influx lines](direct-writes.md#influx-line-protocol) in the database `bucket`. `precision` is the unit of their timestamps.",
+	}, protocol: influxProtocol, describe: influxWrite("bucket")},
+	{Doc: route.Doc{Pattern: "POST /write", Does: "The same, in the database `db`."}, protocol: influxProtocol, describe: influxWrite("db")},
+	{Doc: route.Doc{Pattern: "GET /ping", Does: "Answers 204 to InfluxDB's clients."}, protocol: influxProtocol, probe: influxPing},
+	{Doc: route.Doc{Pattern: "GET /health", Does: "Answers `pass` to them."}, protocol: influxProtocol, probe: influxHealth},
+	{Doc: route.Doc{
+		Pattern: "/query",
+		Does:    "Accepts InfluxQL's `CREATE DATABASE`, which some senders start with, and leaves the work to the first write. It refuses other statements.",
+	}, protocol: influxProtocol, probe: influxQuery},
+}
+
+// precisions are the units of timestamps, by their names in both versions of the API.
+var precisions = map[string]time.Duration{
+	"": time.Nanosecond, "n": time.Nanosecond, "ns": time.Nanosecond, "u": time.Microsecond, "us": time.Microsecond,
+	"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour,
+}
+
+func influxWrite(parameter string) func(*http.Request, *bepb.DirectHead) error {
+	return func(r *http.Request, h *bepb.DirectHead) error {
+		query := r.URL.Query()
+		h.Db, _, _ = strings.Cut(query.Get(parameter), "/") // a retention policy may follow
+		if h.Option = query.Get("precision"); h.Db == "" {
+			return invalid("the parameter %s must name a database", parameter)
+		}
+		return nil
+	}
+}
+
+func decodeInflux(h *bepb.DirectHead, b *record.Batch) error {
+	unit, ok := precisions[h.Option]
+	if !ok {
+		return invalid("invalid precision %.20q: use ns, us, ms, s, m or h", h.Option)
+	}
+	return influx.Decode(b, unit, time.Now())
+}
+
+func answerInflux(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
+	if err := b.Err(); err != nil {
+		return influxFailure(h, statusOf(err), err.Error())
+	}
+	bad, first := b.Bad()
+	if bad == 0 {
+		return &bepb.DirectReply{Status: http.StatusNoContent}
+	}
+	// Clients look for the first two words, and then do not send the lines again.
+	line := 1 + bytes.Count(b.Body()[:first.Source.Start], []byte("\n"))
+	return influxFailure(h, http.StatusBadRequest, fmt.Sprintf("partial write: %d of %d points rejected, the first in line %d: %s", bad, len(b.Rows), line, first.Reason))
+}
+
+var influxCodes = map[int]string{
+	http.StatusUnauthorized: "unauthorized", http.StatusForbidden: "forbidden",
+	http.StatusRequestEntityTooLarge: "request too large", http.StatusServiceUnavailable: "unavailable",
+}
+
+// influxFailure has the keys of both versions of the API.
+func influxFailure(_ *bepb.DirectHead, status int, text string) *bepb.DirectReply {
+	return jsonReply(status, object{"code": cmp.Or(influxCodes[status], "invalid"), "message": text, "error": text})
+}
+
+func influxPing(*http.Request) *bepb.DirectReply {
+	return &bepb.DirectReply{Status: http.StatusNoContent}
+}
+
+func influxHealth(*http.Request) *bepb.DirectReply {
+	return jsonReply(http.StatusOK, object{"name": "dorisgo", "message": "ready for writes", "status": "pass", "checks": []any{}, "version": influxVersion})
+}
+
+func influxQuery(r *http.Request) *bepb.DirectReply {
+	r.Body = http.MaxBytesReader(nil, r.Body, 64<<10)
+	statement := strings.ToUpper(strings.TrimSpace(r.FormValue("q")))
+	if !strings.HasPrefix(statement, "CREATE DATABASE ") {
+		return influxFailure(nil, http.StatusBadRequest, "dorisgo takes InfluxDB's writes, but has no InfluxQL or Flux: query the tables with SQL")
+	}
+	return jsonReply(http.StatusOK, object{"results": []object{{"statement_id": 0}}})
+}

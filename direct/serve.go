@@ -1,0 +1,152 @@
+package direct
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/internal/route"
+	"dorisgo/load/record"
+	"dorisgo/meta/priv"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/ddl"
+)
+
+const (
+	// requestTime bounds a request, from its headers to its answer.
+	requestTime = time.Minute
+	// drainBytes is how much of a refused body is read, so that its sender gets to see the answer.
+	drainBytes = 64 << 20
+)
+
+// Node is what a frontend or a backend does for the routes.
+type Node struct {
+	// Host is the name that it advertises.
+	Host string
+	// LogIn checks a password.
+	LogIn func(ctx context.Context, user, password string) error
+	// Write stores the rows of a body. Its error is that of the whole request.
+	Write func(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error)
+}
+
+// Rule is who may use the route.
+func (rt *Route) Rule() *priv.Rule { return priv.For("FE BE " + rt.Pattern) }
+
+// Handler serves the route on a node.
+func (rt *Route) Handler(n *Node) http.HandlerFunc {
+	open := rt.Rule().Open()
+	return func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), requestTime)
+		defer cancel()
+		deadline, _ := ctx.Deadline()
+		_ = http.NewResponseController(w).SetReadDeadline(deadline) // without a connection no read blocks
+		h := &bepb.DirectHead{
+			Protocol: rt.protocol.name, Client: r.RemoteAddr, Length: r.ContentLength,
+			Encoding: valid(r.Header.Get("Content-Encoding")), Mode: valid(r.Header.Get("Group_commit")),
+		}
+		var reply *bepb.DirectReply
+		var err error
+		if !open {
+			h.User, err = n.logIn(ctx, r)
+		}
+		if err == nil {
+			reply, err = rt.serve(ctx, n, r, h)
+		}
+		if err != nil {
+			reply = rt.protocol.Refuse(h, err)
+		}
+		if r.Header.Get("Expect") == "" { // a read would ask such a client for its body
+			_, _ = io.CopyN(io.Discard, r.Body, drainBytes)
+		}
+		rt.protocol.send(w, reply)
+	}
+}
+
+func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.DirectHead) (*bepb.DirectReply, error) {
+	if rt.probe != nil {
+		return rt.probe(r), nil
+	}
+	if err := rt.describe(r, h); err != nil {
+		return nil, err
+	}
+	h.Db, h.Option = record.PlainName(h.Db), valid(h.Option)
+	if ddl.CheckDatabaseName(h.Db) != nil {
+		return nil, invalid("%.80q cannot name a database: a name has 1 to 64 bytes", h.Db)
+	}
+	return n.Write(ctx, h, r.Body)
+}
+
+func (n *Node) logIn(ctx context.Context, r *http.Request) (user string, err error) {
+	user, password := credentials(r)
+	switch {
+	case r.Header.Get("Origin") != "":
+		// Any web site could have its visitors' browsers post to 127.0.0.1, where root often has no password.
+		return "", doriserr.New(doriserr.NoPrivilege, "browsers may not write to this path: leave out the header Origin")
+	case user == "":
+		return "", doriserr.New(doriserr.AccessDenied, "log in with Basic authentication, or with the token user:password")
+	case route.Rebound(r, password, n.Host):
+		return "", doriserr.New(doriserr.AccessDenied, route.ForeignName)
+	}
+	return user, n.LogIn(ctx, user, password)
+}
+
+// credentials are those of Basic authentication, of a token, or of InfluxDB's parameters u and p.
+func credentials(r *http.Request) (user, password string) {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	switch strings.ToLower(scheme) {
+	case "basic":
+		user, password, _ = r.BasicAuth()
+	case "token", "bearer":
+		var ok bool
+		if user, password, ok = strings.Cut(token, ":"); !ok {
+			return "", "" // another product's secret must not come back as the name of a user
+		}
+	default:
+		query := r.URL.Query()
+		user, password = query.Get("u"), query.Get("p")
+	}
+	return user, password
+}
+
+// Refuse answers a request that has failed as a whole.
+func (p *Protocol) Refuse(h *bepb.DirectHead, err error) *bepb.DirectReply {
+	return p.failure(h, statusOf(err), valid(err.Error()))
+}
+
+// statusOf is 503, which makes the clients of every protocol retry, unless the fault is surely the request's.
+func statusOf(err error) int {
+	switch doriserr.KindOf(err) {
+	case doriserr.AccessDenied:
+		return http.StatusUnauthorized
+	case doriserr.NoPrivilege, doriserr.NoDatabasePrivilege:
+		return http.StatusForbidden
+	case doriserr.PacketTooLarge:
+		return http.StatusRequestEntityTooLarge
+	case doriserr.BadProperty, doriserr.DataQuality:
+		return http.StatusBadRequest
+	}
+	return http.StatusServiceUnavailable
+}
+
+func (p *Protocol) send(w http.ResponseWriter, reply *bepb.DirectReply) {
+	header := w.Header()
+	for name, v := range p.headers {
+		header.Set(name, v)
+	}
+	switch reply.Status {
+	case http.StatusUnauthorized:
+		header.Set("WWW-Authenticate", `Basic realm="dorisgo"`)
+	case http.StatusServiceUnavailable:
+		header.Set("Retry-After", "1")
+	}
+	if reply.ContentType != "" {
+		header.Set("Content-Type", reply.ContentType)
+		header.Set("Content-Length", strconv.Itoa(len(reply.Body)))
+	}
+	w.WriteHeader(int(reply.Status))
+	_, _ = w.Write(reply.Body) // a client that is gone needs no answer
+}

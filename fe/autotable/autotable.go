@@ -1,0 +1,139 @@
+// Package autotable creates the databases, tables and columns that direct writes need. It does so
+// with ordinary statements in the sender's name, so privileges and the audit log apply as to any other.
+package autotable
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/semaphore"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/admin"
+	"dorisgo/fe/mysql"
+	"dorisgo/fe/result"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+// Maker runs on the leader. It is safe for concurrent use.
+type Maker struct {
+	view     func(func(*meta.State))
+	sessions *mysql.Server
+	limits   func() admin.Limits
+	// turn lets one request work at a time. Of a hundred that bring the same column, only the
+	// first finds it missing, and no two pass a limit together.
+	turn *semaphore.Weighted
+}
+
+// New returns a maker that reads the metadata through view.
+func New(view func(func(*meta.State)), sessions *mysql.Server, limits func() admin.Limits) *Maker {
+	return &Maker{view, sessions, limits, semaphore.NewWeighted(1)}
+}
+
+// Ensure gives a table all the columns of a request, or none. After an error that is not about
+// privileges, the same request may succeed later.
+func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.EnsureTableReply, error) {
+	if err := m.turn.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer m.turn.Release(1)
+	var p plan
+	m.view(func(st *meta.State) { p = planFor(st, r, m.limits()) })
+	err := m.run(ctx, r, p.statements)
+	denied := doriserr.Is(err, doriserr.NoPrivilege) || doriserr.Is(err, doriserr.NoDatabasePrivilege)
+	switch {
+	case err == nil:
+	case p.alters && (denied || doriserr.Is(err, doriserr.Analysis)):
+		p.refusal = err.Error() // the rows that fit the table are still stored
+	case denied:
+		return nil, err
+	default:
+		return nil, doriserr.New(doriserr.NotAdmitted, "cannot create or alter table %s.%s: %s", r.Db, r.Table, err)
+	}
+	reply := &fepb.EnsureTableReply{Refusal: p.refusal}
+	m.view(func(st *meta.State) { reply.Index = st.CatalogIndex() })
+	return reply, nil
+}
+
+// plan is what has to be done for a request, or why it is not done.
+type plan struct {
+	statements []string
+	alters     bool
+	refusal    string
+}
+
+func refuse(format string, args ...any) plan { return plan{refusal: fmt.Sprintf(format, args...)} }
+
+func planFor(st *meta.State, r *fepb.EnsureTableRequest, l admin.Limits) (p plan) {
+	if db := st.DatabaseByName(r.Db); db == nil {
+		if len(st.Databases()) >= l.MaxAutoDatabases {
+			return refuse("there is no database %s, and max_auto_database_num (%d) allows no more", r.Db, l.MaxAutoDatabases)
+		}
+		p.statements = []string{createDatabase(r)}
+	} else if t := st.Relation(db.ID, r.Table); t != nil {
+		return planColumns(t, r, l)
+	}
+	switch {
+	case countTables(st, r.Db) >= l.MaxAutoTables:
+		return refuse("there is no table %s, and max_auto_table_num (%d) allows no more in database %s", r.Table, l.MaxAutoTables, r.Db)
+	case len(r.Columns) > l.MaxAutoColumns:
+		return refuse("table %s would have %d columns, and max_auto_column_num is %d", r.Table, len(r.Columns), l.MaxAutoColumns)
+	}
+	p.statements = append(p.statements, createTable(r))
+	return p
+}
+
+// countTables leaves out the tables of bad rows.
+func countTables(st *meta.State, name string) int {
+	db := st.DatabaseByName(name)
+	if db == nil {
+		return 0
+	}
+	return len(slices.DeleteFunc(st.Tables(db.ID), (*meta.Table).IsRejected))
+}
+
+func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l admin.Limits) plan {
+	missing := slices.DeleteFunc(slices.Clone(r.Columns), func(c *fepb.WantedColumn) bool {
+		return slices.ContainsFunc(t.Columns, func(has meta.Column) bool { return strings.EqualFold(has.Name, c.Name) })
+	})
+	switch total := len(t.Visible()) + len(missing); {
+	case t.View != nil:
+		return refuse("%s is a view", t.Name)
+	case len(missing) == 0:
+		return plan{}
+	case t.Keys == meta.AggregateKeys || !t.Props.LightSchemaChange:
+		return refuse("adding a column would rewrite table %s: add it with ALTER TABLE", t.Name)
+	case total > l.MaxAutoColumns:
+		return refuse("table %s would have %d columns, and max_auto_column_num is %d", t.Name, total, l.MaxAutoColumns)
+	}
+	return plan{statements: []string{addColumns(r, missing)}, alters: true}
+}
+
+func (m *Maker) run(ctx context.Context, r *fepb.EnsureTableRequest, statements []string) error {
+	if len(statements) == 0 {
+		return nil
+	}
+	remote, _ := netip.ParseAddrPort(r.Client) // package http made it
+	session, err := m.sessions.Open(ctx, mysql.Login{User: r.User, Remote: net.TCPAddrFromAddrPort(remote)})
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	for _, statement := range statements {
+		if err := session.RunAlone(statement, noRows{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noRows takes the outcome of a statement that has no rows.
+type noRows struct{ result.Writer }
+
+// OK implements result.Writer.
+func (noRows) OK(result.OK) error { return nil }

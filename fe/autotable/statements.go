@@ -1,0 +1,48 @@
+package autotable
+
+import (
+	"fmt"
+	"strings"
+
+	"dorisgo/rpc/fepb"
+	"dorisgo/sql/token"
+)
+
+// wordIndex also finds the words within java.lang.NullPointerException and level:error.
+const wordIndex = `, INDEX words (%s) USING INVERTED PROPERTIES ('parser' = 'unicode', 'stopwords' = 'none', ` +
+	`'char_filter_type' = 'char_replace', 'char_filter_pattern' = '.:')`
+
+const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) DUPLICATE KEY(%s) ` +
+	`AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY RANDOM BUCKETS AUTO ` +
+	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = 'auto', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G')`
+
+// quoted is the only way by which a sender's text gets into a statement.
+func quoted(name string) string { return string(token.AppendName(nil, name)) }
+
+func createDatabase(r *fepb.EnsureTableRequest) string {
+	return "CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)
+}
+
+func createTable(r *fepb.EnsureTableRequest) string {
+	var columns, key []string
+	for i, c := range r.Columns {
+		columns = append(columns, quoted(c.Name)+" "+c.Type)
+		if i < int(r.KeyColumns) {
+			key = append(key, quoted(c.Name))
+		}
+	}
+	definition := strings.Join(columns, ", ")
+	if r.Searched != "" {
+		definition += fmt.Sprintf(wordIndex, quoted(r.Searched))
+	}
+	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, strings.Join(key, ", "), quoted(r.Time))
+}
+
+func addColumns(r *fepb.EnsureTableRequest, columns []*fepb.WantedColumn) string {
+	clauses := make([]string, len(columns))
+	for i, c := range columns {
+		// The rows that the table has get NULL.
+		clauses[i] = "ADD COLUMN IF NOT EXISTS " + quoted(c.Name) + " " + strings.TrimSuffix(c.Type, " NOT NULL")
+	}
+	return fmt.Sprintf("ALTER TABLE %s.%s %s", quoted(r.Db), quoted(r.Table), strings.Join(clauses, ", "))
+}

@@ -1,0 +1,262 @@
+package record
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/sql/ddl"
+	"dorisgo/value"
+)
+
+// The most tables of a batch, and the most columns of each. Rows that would bring more are bad.
+const (
+	MaxTables  = 1000
+	MaxColumns = 4096
+)
+
+// About what the parts of a batch take of memory, in bytes, with the spare room of their slices.
+const (
+	rowBytes    = 80
+	valueBytes  = 16
+	columnBytes = 96
+)
+
+// Text is where a text lies: in the body, or among those that the batch has made.
+type Text = block.Cell
+
+// Value is what a row has for one column.
+type Value struct {
+	Text Text
+	// Column is an index in Table.Columns.
+	Column uint16
+	Kind   Kind
+}
+
+// Row is a line, a document or a data point.
+type Row struct {
+	// Table is nil for a bad row that names none.
+	Table *Table
+	// Source is the row as it was sent.
+	Source Text
+	// Micros is its time, since 1970.
+	Micros int64
+	// Reason is set if the row is bad. The table's load adds to those that the decoder has set.
+	Reason string
+
+	first, end int32 // of its values
+}
+
+// Batch is a decoded body. A decoder calls Begin, Put and End for each row.
+type Batch struct {
+	// Rows and Tables are in the order of the body.
+	Rows   []Row
+	Tables []*Table
+
+	texts  block.Cells
+	values []Value
+	byName map[string]*Table
+	// reserve is asked when the batch outgrows reserved. other is its memory outside the slices.
+	reserve         func(bytes int) error
+	reserved, other int
+
+	// row is the open row. known is how many columns its table had before it, and next the column
+	// that is likely to come.
+	row         Row
+	known, next int
+	// last is the last table that a row named, as lastName.
+	last     *Table
+	lastName string
+}
+
+// NewBatch returns an empty batch for a body of less than 1 GiB. reserve is told how many bytes
+// the batch takes in all, and its error ends the decoding.
+func NewBatch(body []byte, reserve func(bytes int) error) *Batch {
+	return &Batch{
+		texts: block.Cells{Text: body, Extra: make([]byte, 0, 64)}, values: make([]Value, 0, usualColumns),
+		byName: map[string]*Table{}, reserve: reserve,
+	}
+}
+
+// Body is what is decoded.
+func (b *Batch) Body() []byte { return b.texts.Text }
+
+// Bytes is a text, and never nil.
+func (b *Batch) Bytes(t Text) []byte { return b.texts.Field(t) }
+
+// Values are those of a good row.
+func (b *Batch) Values(r *Row) []Value { return b.values[r.first:r.end] }
+
+// Within is a text that was cut from the body, and has kept its capacity.
+func (b *Batch) Within(part []byte) Text {
+	start := cap(b.texts.Text) - cap(part)
+	return Text{Start: int32(start), End: int32(start + len(part))}
+}
+
+// Make keeps a text that is not in the body.
+func (b *Batch) Make(appendTo func(dst []byte) []byte) Text {
+	start := len(b.texts.Extra)
+	b.texts.Extra = appendTo(b.texts.Extra)
+	return Text{Start: ^int32(start), End: int32(len(b.texts.Extra))}
+}
+
+// Begin opens a row of the table that a sender's name stands for. All rows of a table have the same layout.
+func (b *Batch) Begin(name []byte, l *Layout) {
+	b.row = Row{first: int32(len(b.values))}
+	if b.last == nil || b.lastName != string(name) {
+		b.lastName = string(name)
+		b.last = b.table(PlainName(b.lastName), l)
+	}
+	if b.row.Table = b.last; b.last != nil {
+		b.known, b.next = len(b.last.Columns), len(l.Columns)
+	}
+}
+
+// table rejects the open row if it returns nil.
+func (b *Batch) table(name string, l *Layout) *Table {
+	if t := b.byName[name]; t != nil {
+		return t
+	}
+	switch {
+	case ddl.CheckTableName(name) != nil:
+		b.Reject("%.80q cannot name a table: a name has 1 to 64 bytes", name)
+	case len(b.Tables) == MaxTables:
+		b.Reject("a request may write to at most %d tables", MaxTables)
+	default:
+		t := newTable(name, l)
+		b.byName[name], b.Tables = t, append(b.Tables, t)
+		b.other += usualColumns * columnBytes
+		return t
+	}
+	return nil
+}
+
+// Reject makes the open row bad. Its first reason counts.
+func (b *Batch) Reject(format string, args ...any) {
+	if b.row.Reason == "" {
+		b.row.Reason = strings.ToValidUTF8(fmt.Sprintf(format, args...), "?")
+	}
+}
+
+// Put gives the open row a value. The first value of a new column decides its type.
+func (b *Batch) Put(name []byte, k Kind, text Text) {
+	if b.row.Reason != "" {
+		return
+	}
+	t, at := b.row.Table, b.next
+	if at >= len(t.Columns) {
+		at = 0
+	}
+	if t.Columns[at].Name != string(name) {
+		if at = b.column(string(name), k); at < 0 {
+			return
+		}
+	}
+	number := int32(len(b.Rows) + 1)
+	if t.lastRow[at] == number {
+		b.Reject("column_name[%s], the row has two values for it", t.Columns[at].Name)
+		return
+	}
+	t.lastRow[at], b.next = number, at+1
+	t.Bytes += int64(len(b.Bytes(text))) + 1
+	b.values = append(b.values, Value{text, uint16(at), k})
+}
+
+// column finds or adds a column of the open row's table. It rejects the row if it returns -1.
+func (b *Batch) column(name string, k Kind) int {
+	t := b.row.Table
+	if at, ok := t.byName[strings.ToLower(name)]; ok {
+		return at
+	}
+	switch {
+	case ddl.CheckNewColumnName(name) != nil:
+		b.Reject("%.80q cannot name a column: it is reserved, has more than 256 bytes, or has a back quote or a character that cannot be printed", name)
+	case len(t.Columns) == MaxColumns:
+		b.Reject("a request may write to at most %d columns of a table", MaxColumns)
+	default:
+		t.add(Column{name, kinds[k].column})
+		b.other += columnBytes + 2*len(name)
+		return len(t.Columns) - 1
+	}
+	return -1
+}
+
+// PutTime gives the open row its time, in microseconds since 1970.
+func (b *Batch) PutTime(micros int64) {
+	if micros < math.MinInt64/1000-1 || micros > math.MaxInt64/1000 {
+		b.Reject("the time is outside the years 1677 to 2262")
+	}
+	if b.row.Reason == "" {
+		b.row.Micros = micros
+		b.Put([]byte(b.row.Table.Layout.Time), String, b.Make(func(dst []byte) []byte { return AppendTime(dst, micros) }))
+	}
+}
+
+// AppendTime spells microseconds since 1970 so that a load converts them to its time zone.
+func AppendTime(dst []byte, micros int64) []byte {
+	return append(value.AppendDateTime(dst, micros, value.MaxDateTimeScale), 'Z')
+}
+
+// End closes the open row.
+func (b *Batch) End(source Text) error {
+	r, t := &b.row, b.row.Table
+	if t != nil {
+		t.Rows = append(t.Rows, int32(len(b.Rows)))
+	}
+	switch {
+	case r.Reason == "":
+		t.Good++
+	case t != nil:
+		t.truncate(b.known)
+		b.values = b.values[:r.first]
+	}
+	r.Source, r.end = source, int32(len(b.values))
+	b.Rows, b.other = append(b.Rows, *r), b.other+len(r.Reason)
+	if len(b.Rows) == sampleRows && source.Start >= 0 {
+		b.expect(len(b.Body()) / max(int(source.End), 1))
+	}
+	return b.Reserve(0)
+}
+
+// sampleRows is how many rows must have been read to foresee the rest.
+const sampleRows = 64
+
+// expect makes room for some times as many rows as there are, within twice the size of the body.
+// Growing step by step would take a third of the time of decoding.
+func (b *Batch) expect(times int) {
+	times = min(times, 2*len(b.Body())/(len(b.Rows)*rowBytes+len(b.values)*valueBytes))
+	b.Rows, b.values = slices.Grow(b.Rows, times*len(b.Rows)), slices.Grow(b.values, times*len(b.values))
+}
+
+// Reserve asks for the memory that the batch has taken, and for some that its decoder needs.
+func (b *Batch) Reserve(more int) error {
+	b.other += more
+	size := b.other + cap(b.texts.Extra) + len(b.Rows)*rowBytes + len(b.values)*valueBytes
+	if size <= b.reserved {
+		return nil
+	}
+	b.reserved = size + size/16
+	return b.reserve(b.reserved)
+}
+
+// Bad counts the bad rows, and returns the first, if there is one.
+func (b *Batch) Bad() (n int, first *Row) {
+	for i := len(b.Rows) - 1; i >= 0; i-- {
+		if b.Rows[i].Reason != "" {
+			n, first = n+1, &b.Rows[i]
+		}
+	}
+	return n, first
+}
+
+// Err is the error of the first table whose load failed.
+func (b *Batch) Err() error {
+	for _, t := range b.Tables {
+		if t.Err != nil {
+			return t.Err
+		}
+	}
+	return nil
+}

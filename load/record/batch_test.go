@@ -1,0 +1,103 @@
+package record_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"dorisgo/load/record"
+	"dorisgo/load/record/recordtest"
+	"dorisgo/value"
+)
+
+var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATETIME(6)"}}, Key: 1, Time: "time"}
+
+// add adds a row with a value for each column.
+func add(b *record.Batch, table string, kind record.Kind, columns ...string) error {
+	b.Begin([]byte(table), layout)
+	for _, c := range columns {
+		b.Put([]byte(c), kind, b.Make(func(dst []byte) []byte { return append(dst, '1') }))
+	}
+	b.PutTime(0)
+	return b.End(record.Text{})
+}
+
+func TestPlainName(t *testing.T) {
+	for name, want := range map[string]string{
+		"cpu": "cpu", "logs-app_1": "logs-app_1", "温度": "温度", "cpu.load 1m": "cpu_load_1m", "5xx": "_5xx", "-a": "_-a",
+		".kibana": "_kibana", "t$rejected": "t_rejected", "a`; DROP": "a___DROP", "\xff": "_", "": "",
+	} {
+		if got := record.PlainName(name); got != want {
+			t.Errorf("%q becomes %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestOnlyGoodRowsBringColumns(t *testing.T) {
+	b := recordtest.New("")
+	add(b, "a.b", record.Boolean, "x", "y", "X")
+	add(b, "a_b", record.Integer, "y")
+	add(b, "a b", record.Float, "x", "Y")
+	recordtest.Rows(t, b)
+	want := []record.Column{layout.Columns[0], {"y", "BIGINT"}, {"x", "DOUBLE"}}
+	if got := b.Tables[0]; len(b.Tables) != 1 || !slices.Equal(got.Columns, want) || got.Good != 2 || len(got.Rows) != 3 {
+		t.Errorf("%d tables, the first is %+v", len(b.Tables), got)
+	}
+}
+
+func TestLimitsMakeBadRows(t *testing.T) {
+	b := recordtest.New("")
+	for i := range record.MaxTables + 1 {
+		add(b, fmt.Sprint("t", i), record.Float, "v")
+	}
+	for i := range record.MaxColumns - 1 {
+		add(b, "t0", record.Float, fmt.Sprint("c", i))
+	}
+	add(b, "t0", record.Float, "v")
+	rows := slices.DeleteFunc(recordtest.Rows(t, b), func(row string) bool { return !strings.Contains(row, "bad") })
+	want := []string{"? bad: a request may write to at most 1000 tables", "t0 bad: a request may write to at most 4096 columns of a table"}
+	if !slices.Equal(rows, want) {
+		t.Errorf("got %q, want %q", rows, want)
+	}
+}
+
+func TestMemoryIsAskedFor(t *testing.T) {
+	full := errors.New("full")
+	for _, table := range []string{"good", ""} {
+		b := record.NewBatch(nil, func(n int) error {
+			if n > 100_000 {
+				return full
+			}
+			return nil
+		})
+		var err error
+		for err == nil && len(b.Rows) < 2000 {
+			err = add(b, table, record.Float, "v")
+		}
+		if err != full || len(b.Rows) < 500 {
+			t.Errorf("table %q: %v after %d rows", table, err, len(b.Rows))
+		}
+	}
+}
+
+func TestFits(t *testing.T) {
+	const all = "a string, a float, an integer, an unsigned integer, a boolean"
+	const whole = "an integer, an unsigned integer"
+	for typ, want := range map[value.Type]string{
+		{Kind: value.Boolean}: "a boolean", {Kind: value.Int}: whole, {Kind: value.Decimal, Precision: 20}: whole,
+		{Kind: value.Decimal, Precision: 9, Scale: 2}: "a float, " + whole, {Kind: value.Double}: "a float, " + whole,
+		{Kind: value.String}: "a string", {Kind: value.DateTime}: "a string", {Kind: value.Variant}: all,
+	} {
+		var got []string
+		for kind := record.String; kind <= record.Boolean; kind++ {
+			if kind.Fits(typ) {
+				got = append(got, kind.String())
+			}
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("%s takes %q, want %s", typ, got, want)
+		}
+	}
+}

@@ -1,0 +1,11 @@
+// Package record holds the rows of a body that names its own tables and columns, as Influx
+// lines do. A protocol's decoder fills a Batch. Package be/ingest then finds or makes the tables,
+// and loads each one's rows.
+//
+// Invariants:
+//   - Every table and column of a Batch has a name that a statement may create.
+//   - A bad row adds no column to its table.
+//   - The memory that a Batch takes is asked for as it grows.
+//
+// Start reading at batch.go.
+package record

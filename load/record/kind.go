@@ -1,0 +1,45 @@
+package record
+
+import "dorisgo/value"
+
+// Kind is the type that a sender gives a value.
+type Kind uint8
+
+// The kinds. A String may also spell a time, a document or an array, for a column of that type.
+const (
+	String Kind = iota
+	Float
+	Integer
+	Unsigned
+	Boolean
+)
+
+var kinds = [...]struct{ name, column string }{
+	String:   {"a string", "STRING"},
+	Float:    {"a float", "DOUBLE"},
+	Integer:  {"an integer", "BIGINT"},
+	Unsigned: {"an unsigned integer", "DECIMAL(20,0)"},
+	Boolean:  {"a boolean", "BOOLEAN"},
+}
+
+// String names the kind in a sentence.
+func (k Kind) String() string { return kinds[k].name }
+
+// Fits reports whether a column of a type takes values of the kind. It looks at no value, so
+// that a sender's mistake shows with the first row, and not with the first that has a fraction.
+func (k Kind) Fits(t value.Type) bool {
+	whole := k == Integer || k == Unsigned
+	switch t.Kind {
+	case value.Boolean:
+		return k == Boolean
+	case value.TinyInt, value.SmallInt, value.Int, value.BigInt, value.LargeInt:
+		return whole
+	case value.Decimal:
+		return whole || k == Float && t.Scale > 0
+	case value.Float, value.Double:
+		return whole || k == Float
+	case value.Variant:
+		return true
+	}
+	return k == String
+}

@@ -1,0 +1,211 @@
+package testcluster
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"dorisgo/be"
+	behttp "dorisgo/be/http"
+	"dorisgo/be/ingest"
+	"dorisgo/fe/admin"
+	fehttp "dorisgo/fe/http"
+)
+
+// sender sends direct writes to one node. Its rows are visible when it has the answer.
+type sender struct {
+	t    *testing.T
+	node http.Handler
+	user string
+}
+
+func toFrontend(t *testing.T, c *Cluster, i int) sender {
+	n := c.FEs[i].Node
+	return sender{t, fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Direct: n.Direct(), Logger: slog.New(slog.DiscardHandler)}), "root"}
+}
+
+func toBackend(t *testing.T, c *Cluster, i int) sender {
+	return sender{t, c.BEs[i].Node.Handler(behttp.Options{}), "root"}
+}
+
+func (s sender) post(ctx context.Context, path string, body io.Reader, headers ...string) *httptest.ResponseRecorder {
+	r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, body)
+	r.SetBasicAuth(s.user, "")
+	r.Header.Set("group_commit", "sync_mode")
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	w := httptest.NewRecorder()
+	s.node.ServeHTTP(w, r)
+	return w
+}
+
+// want demands a status and a part of the answer.
+func (s sender) want(path, body string, status int, answer string, headers ...string) {
+	s.t.Helper()
+	if w := s.post(s.t.Context(), path, strings.NewReader(body), headers...); w.Code != status || !strings.Contains(w.Body.String(), answer) {
+		s.t.Errorf("%s %.200q\n got %d %s\nwant %d %s", path, body, w.Code, w.Body, status, answer)
+	}
+}
+
+func gzipped(text string) string {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	io.WriteString(w, text)
+	w.Close()
+	return b.String()
+}
+
+func directOptions(frontends, backends int) Options {
+	return Options{
+		Frontends: frontends, Backends: backends,
+		DefaultLimits: admin.Limits{
+			ReplicationNum: int32(backends), IntervalMs: 100, DataBytes: 64 << 20, MaxAutoDatabases: 100, MaxAutoTables: 6, MaxAutoColumns: 10,
+		},
+		TuneBackend: func(cfg *be.Config) {
+			cfg.Loads.MemoryBytes = 16 << 20
+			cfg.Loads.Limits = func() ingest.Limits {
+				l := ingest.DefaultLimits()
+				l.StreamingLoadJSONMaxMB, l.MaxRowBytes = 1, 100_000
+				return l
+			}
+		},
+	}
+}
+
+func TestDirectWrites(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 1))
+	for name, run := range map[string]func(*session, sender){
+		"types": influxTypes, "bad rows": influxBadRows, "limits": influxLimits, "privileges": influxPrivileges,
+		"own tables": influxOwnTables, "bodies": influxBodies,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := connect(t, c, 0)
+			s.exec("SET GLOBAL time_zone = '+02:00'")
+			run(s, toFrontend(t, c, 0))
+		})
+	}
+}
+
+func influxTypes(s *session, w sender) {
+	w.want("/write?db=types", `air.q,room=a\ b f=1.5,i=-2i,u=18446744073709551615u,b=t,s="" 1700000000123456789`, 204, "")
+	w.want("/api/v2/write?bucket=types&precision=s", `air.q,Room=c f=2i,x')\ --\\="'" 1700000001`+"\n"+`air.q,room=c f=2i 1700000001`, 400, "invalid field")
+	w.want("/api/v2/write?bucket=types&precision=s", `air.q,Room=c f=2i,x')\ --="'" 1700000001`, 204, "")
+	s.want("SELECT time, room, f, i, u, b, s, `x') --` FROM types.air_q ORDER BY time, 8",
+		"2023-11-15 00:13:20.123456,a b,1.5,-2,18446744073709551615,1,,NULL",
+		"2023-11-15 00:13:21.000000,c,2,NULL,NULL,NULL,NULL,NULL",
+		"2023-11-15 00:13:21.000000,c,2,NULL,NULL,NULL,NULL,'")
+	s.want("SELECT column_type FROM information_schema.columns WHERE table_schema = 'types' AND table_name = 'air_q' ORDER BY ordinal_position",
+		"datetime(6)", "string", "double", "bigint(20)", "decimal(20,0)", "tinyint(1)", "string", "string")
+}
+
+func influxBadRows(s *session, w sender) {
+	w.want("/write?db=bad", "m v=1i\nm v=1.5\nm v=\"a\"\nm v\nm s=\"\xff\"\nnever v", 400, "5 of 6 points rejected, the first in line 2")
+	w.want("/write?db=bad", "m v=t\nm s=\""+strings.Repeat("x", 100_000)+`"`, 400, "2 of 2 points rejected")
+	s.want("SELECT v FROM bad.m", "1")
+	s.want("SHOW TABLES FROM bad", "m")
+	s.want("SELECT left(line, 9), column_name, left(reason, 80) FROM bad.m$rejected ORDER BY rejected_at, row_num",
+		"m v=1.5,v,column_name[v], field type conflict: the value is a float, and the column is BIG",
+		`m v="a",v,column_name[v], field type conflict: the value is a string, and the column is BI`,
+		"m v,NULL,invalid field format: expected key=value",
+		`m s="\xFF,s,column_name[s], the value is not valid UTF-8`,
+		"m v=t,v,column_name[v], field type conflict: the value is a boolean, and the column is B",
+		`m s="xxxx,NULL,the row exceeds the limit of 100000 bytes (csv_max_line_bytes, which is at most `)
+}
+
+func influxLimits(s *session, w sender) {
+	const path = "/write?db=limits&precision=s"
+	w.want(path, "a v=1\nb v=1\nc v=1\nd v=1\ne v=1\nf v=1\ng v=1", 400, "1 of 7 points rejected, the first in line 7: there is no table g, and max_auto_table_num (6)")
+	w.want(path, "a v=2\na c1=1,c2=1,c3=1,c4=1,c5=1,c6=1,c7=1,c8=1,c9=1", 400, "line 2: cannot add column c1: table a would have 11 columns, and max_auto_column_num is 10")
+	w.want(path, fmt.Sprintf("a v=3 %d\na v=4 %d\na v=5 0", time.Now().Unix()+6*86400, time.Now().Unix()+8*86400), 400, "1 of 3 points rejected, the first in line 2: no partition is made")
+	s.want("SELECT v FROM limits.a ORDER BY v", "1", "2", "3", "5")
+	s.want("SELECT count(*) FROM limits.a$rejected", "2")
+}
+
+func influxPrivileges(s *session, w sender) {
+	w.want("/write?db=grants", "m v=1", 204, "")
+	s.exec("CREATE USER device")
+	w.user = "device"
+	w.want("/write?db=grants", "m v=2", 403, "LOAD command denied")
+	s.exec("GRANT LOAD_PRIV ON grants.* TO device")
+	w.want("/write?db=grants", "m v=3\nnew v=1", 403, "CREATE command denied")
+	w.want("/write?db=grants", "m v=4\nm v=5,w=1", 400, "line 2: cannot add column w: ALTER command denied")
+	s.exec("GRANT CREATE_PRIV, ALTER_PRIV ON grants.* TO device")
+	w.want("/write?db=grants", "m v=6,w=1\nnew v=1", 204, "")
+	w.want("/write?db=other", "m v=1", 403, "denied")
+	s.want("SELECT v FROM grants.m ORDER BY v", "1", "4", "6")
+	w.user = "stranger"
+	w.want("/write?db=grants", "m v=7", 401, "Access denied")
+}
+
+func influxOwnTables(s *session, w sender) {
+	s.exec("CREATE DATABASE own")
+	s.exec("CREATE TABLE own.m (host VARCHAR(4), time DATETIME, v TINYINT, site STRING DEFAULT 'here') UNIQUE KEY(host, time) DISTRIBUTED BY HASH(host) BUCKETS 1")
+	w.want("/write?db=own", "m,host=a v=1i 0\nm,host=a v=2i,w=1 0\nm,host=b v=300i 0\nm,host=toolong v=1i 0", 400, "2 of 4 points rejected, the first in line 3: column_name[v]")
+	s.want("SELECT * FROM own.m", "a,1970-01-01 02:00:00,2,here,1")
+	s.exec("CREATE TABLE own.sums (time DATETIME, v BIGINT SUM) AGGREGATE KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1")
+	w.want("/write?db=own", "sums v=1i 0\nsums v=2i 0\nsums w=1 0", 400, "line 3: cannot add column w: adding a column would rewrite table sums")
+	s.want("SELECT v FROM own.sums", "3")
+	s.exec("CREATE VIEW own.seen AS SELECT 1 AS v")
+	w.want("/write?db=own", "seen v=1", 400, "seen is a view")
+}
+
+func influxBodies(s *session, w sender) {
+	const path, line = "/write?db=bodies", "m,host=a-long-name-for-a-host,region=somewhere-in-the-west v=1i\n"
+	many := strings.Repeat(line, 5000) // more than one message between the nodes
+	w.want(path, gzipped(many), 204, "", "Content-Encoding", "gzip")
+	if got := w.post(w.t.Context(), path, iotest.HalfReader(strings.NewReader(many)), "group_commit", "off_mode"); got.Code != 204 {
+		w.t.Errorf("a chunked body: %d %s", got.Code, got.Body)
+	}
+	if got := w.post(w.t.Context(), path, io.MultiReader(strings.NewReader(many), iotest.ErrReader(io.ErrUnexpectedEOF))); got.Code != 503 {
+		w.t.Errorf("a body that breaks off: %d %s", got.Code, got.Body)
+	}
+	w.want(path, strings.Repeat(many, 4), 413, "streaming_load_json_max_mb")
+	w.want(path, gzipped(strings.Repeat(many, 4)), 413, "streaming_load_json_max_mb", "Content-Encoding", "gzip")
+	w.want(path, strings.Repeat("m\n", 100_000), 413, "group_commit_body_mem_limit")
+	w.want(path, gzipped(many)[:100], 400, "cannot unpack", "Content-Encoding", "gzip")
+	w.want(path, line, 400, "Invalid Content-Encoding", "Content-Encoding", "br")
+	w.want(path, line, 400, "group_commit can only be", "group_commit", "fast")
+	s.want("SELECT count(*) FROM bodies.m", "10000")
+}
+
+// TestDirectWritesToAnyNode: a hundred senders bring a database, a table and new columns at once.
+func TestDirectWritesToAnyNode(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(2, 3))
+	nodes := []sender{toFrontend(t, c, 0), toFrontend(t, c, 1), toBackend(t, c, 0), toBackend(t, c, 1), toBackend(t, c, 2)}
+	var senders sync.WaitGroup
+	for i := range 100 {
+		senders.Go(func() {
+			for _, column := range []string{"a", "b", fmt.Sprint("c", i%3)} {
+				nodes[i%len(nodes)].want("/write?db=d", fmt.Sprintf("m %s=%di", column, i), 204, "", "group_commit", "")
+			}
+		})
+	}
+	senders.Wait()
+	s := connect(t, c, 0)
+	s.eventually(time.Minute, "SELECT count(*), sum(a), sum(b), sum(c0) + sum(c1) + sum(c2) FROM d.m", "300,4950,4950,4950")
+
+	// Without a leader a new column has to wait, and its sender is told to come again.
+	c.KillFrontend(0)
+	c.KillFrontend(1)
+	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer cancel()
+	if w := nodes[2].post(ctx, "/write?db=d", strings.NewReader("m later=1")); w.Code != 503 {
+		t.Errorf("without a leader: %d %s", w.Code, w.Body)
+	}
+	for i := range c.BEs {
+		c.KillBackend(i) // a graceful stop would wait for a frontend
+	}
+}
