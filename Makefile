@@ -155,7 +155,8 @@ bench-lakehouse: build
 	cd test/lakehouse && go test -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 30m . $(if $(PAIRS),-pairs $(PAIRS))
 
 .PHONY: engines
-## engines: Connector/J, PyIceberg and Flight SQL's JDBC driver at pinned versions; needs Java, Maven and Python. ONLY=pyiceberg runs some.
+## engines: other makers' engines, connectors and drivers at pinned versions; needs Java, Maven and Python.
+## ONLY=spark runs some, and SHORT=1 the short pass of CI.
 engines: build
 	./test/engines/run $(ONLY)
 
