@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -464,6 +465,11 @@ func (n *Node) openHTTP() error {
 	return nil
 }
 
+// notJoined has the fields of an API's reply and those of a Stream Load's, because clients parse
+// the body before they look at the HTTP status.
+const notJoined = `{"msg":"Server is not ready","code":503,"data":"this frontend has not joined its cluster yet","count":0,` +
+	`"Status":"Fail","Message":"this frontend has not joined its cluster yet"}`
+
 func (n *Node) onceJoined(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if n.readiness.joined.Load() || r.URL.Path == "/api/health" {
@@ -471,7 +477,9 @@ func (n *Node) onceJoined(h http.Handler) http.Handler {
 			return
 		}
 		w.Header().Set("Retry-After", "1")
-		http.Error(w, "this frontend has not joined its cluster yet", http.StatusServiceUnavailable)
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		_, _ = io.WriteString(w, notJoined) // a client that is gone needs no answer
 	})
 }
 

@@ -3,8 +3,10 @@ package fe
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"log/slog"
 	"net"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -108,5 +110,16 @@ func TestAClientIsSentAway(t *testing.T) {
 	cancel()
 	if err := <-ended; err == nil {
 		t.Error("it started alone")
+	}
+}
+
+// TestARefusalBeforeTheJoinIsJSON: pydoris parses the body of any answer, and reads its Status.
+func TestARefusalBeforeTheJoinIsJSON(t *testing.T) {
+	w := httptest.NewRecorder()
+	(&Node{readiness: &readiness{}}).onceJoined(nil).ServeHTTP(w, httptest.NewRequest("PUT", "/api/db/t/_stream_load", nil))
+	var reply map[string]any
+	err := json.Unmarshal(w.Body.Bytes(), &reply)
+	if err != nil || w.Code != 503 || reply["Status"] != "Fail" || reply["code"] != 503.0 {
+		t.Errorf("%d %s: %v", w.Code, w.Body, err)
 	}
 }
