@@ -169,7 +169,8 @@ func (c *Catalog) Table(db, name string) (t *meta.Table, database bool) {
 			t, database = st.Relation(d.ID, name), true
 		}
 	})
-	return t, database || IsVirtual(db)
+	// mysqldump asks performance_schema for what newer servers have, and expects an unknown table.
+	return t, database || IsVirtual(db) || strings.EqualFold(db, "performance_schema")
 }
 
 // TableByID finds a table by its id.

@@ -40,6 +40,7 @@ func TestSelectLimitAndFoundRows(t *testing.T) {
 		{"2", tables + " LIMIT 3", 3},
 		{"2", "SELECT * FROM (" + tables + ") t LIMIT 4", 4},
 		{"2", tables + " LIMIT '1', '3'", 3},
+		{"2", tables + " LIMIT 1e+01 OFFSET 0e+00", 10},
 		{"0", "SELECT 1", 0},
 		{"DEFAULT", "SELECT 1", 1},
 	} {

@@ -10,9 +10,9 @@ import (
 	"dorisgo/value"
 )
 
-// charset is the collation id of texts (utf8_general_ci), as Doris sends it. Numbers and times have
-// binaryCharset: clients would divide their lengths by charBytes.
-const charset, binaryCharset = 33, 63
+// charset is the collation id of texts (utf8mb4_general_ci). With Doris' utf8_general_ci, mysql2 garbles
+// characters of four bytes. Numbers and times have binaryCharset: clients would divide their lengths by charBytes.
+const charset, binaryCharset = 45, 63
 
 // wireType is how a type is announced to clients: its code and the length of its
 // longest text, in bytes of the character set.
@@ -22,7 +22,7 @@ type wireType struct {
 }
 
 // charBytes is what a character of the character set may take.
-const charBytes = 3
+const charBytes = 4
 
 // wireTypes has the types as Doris announces them, and the lengths of those whose
 // columns all have the same. Clients make room by them.

@@ -124,11 +124,16 @@ func (t *translator) limitNumber(e syntax.Expr) (string, error) {
 		return "0", nil
 	}
 	l, ok := e.(*syntax.Literal)
-	// Perl's DBI binds every parameter as a string.
-	if !ok || l.Kind != syntax.Integer && l.Kind != syntax.String {
+	// Perl's DBI binds every parameter as a string, and mysql2 every number as a DOUBLE.
+	if !ok || l.Kind != syntax.Integer && l.Kind != syntax.String && l.Kind != syntax.Float {
 		return "", unsupported("LIMIT %s", nodeName(e))
 	}
-	n, err := strconv.ParseUint(l.Value, 10, 64)
+	digits := l.Value
+	if l.Kind == syntax.Float {
+		f, _ := strconv.ParseFloat(digits, 64) // infinite if it is too large
+		digits = strconv.FormatFloat(f, 'f', -1, 64)
+	}
+	n, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil {
 		return "", doriserr.New(doriserr.Analysis, "LIMIT %s is out of range", l.Value)
 	}
