@@ -159,6 +159,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) (err 
 	s.user.NextStatement()
 	s.text = sql
 	defer func() { s.text = nil }()
+	s.noticeDbt(sql)
 	switch token.ClassifyMode(sql, s.vars.NoBackslashEscapes()) {
 	case token.Empty:
 		return doriserr.New(doriserr.Parse, "Query was empty")

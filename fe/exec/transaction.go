@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
+	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -89,6 +91,14 @@ func (s *Session) joinTransaction() bool {
 		s.openTransaction(s.newID(), terms{mode: meta.AsyncMode})
 	}
 	return s.txn != nil
+}
+
+// noticeDbt gives a session of dbt the autocommit of Doris. Its adapter turns autocommit off and
+// never commits, so it would lose its rows without an error. dbt puts this comment before its statements.
+func (s *Session) noticeDbt(sql []byte) {
+	if !s.vars.Autocommit() && s.txn == nil && bytes.HasPrefix(sql, []byte(`/* {"app": "dbt"`)) {
+		_ = s.vars.Set(session.ImplicitTransactions, session.Int(0)) // the variable takes this value
+	}
 }
 
 func (s *Session) addToTransaction(c *cachedTarget, label string, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) error {

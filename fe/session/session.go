@@ -31,6 +31,7 @@ type Session struct {
 	insertStrict   bool
 	filterRatio    float64
 	autocommit     bool
+	implicitTxns   bool
 	noBackslash    bool
 	foreignCharset string
 	// loginCharset is the foreign character set that the client named at its login.
@@ -91,6 +92,7 @@ var hot = map[int]func(s *Session, v Value){
 	mustID("enable_insert_strict"):    func(s *Session, v Value) { s.insertStrict = v.Int != 0 },
 	mustID("insert_max_filter_ratio"): func(s *Session, v Value) { s.filterRatio = v.Float },
 	mustID("autocommit"):              func(s *Session, v Value) { s.autocommit = v.Int != 0 },
+	mustID(ImplicitTransactions):      func(s *Session, v Value) { s.implicitTxns = v.Int != 0 },
 	mustID("sql_mode"):                func(s *Session, v Value) { s.noBackslash = hasMode(v.Str, "NO_BACKSLASH_ESCAPES") },
 	clientCharsetID:                   (*Session).setClientCharset,
 	mustID("max_allowed_packet"):      func(s *Session, v Value) { s.maxAllowedPacket = int(v.Int) },
@@ -144,8 +146,8 @@ func (s *Session) MaxFilterRatio() float64 {
 	return s.filterRatio
 }
 
-// Autocommit is autocommit.
-func (s *Session) Autocommit() bool { return s.autocommit }
+// Autocommit reports whether a statement outside BEGIN is committed by itself.
+func (s *Session) Autocommit() bool { return s.autocommit || !s.implicitTxns }
 
 // NoBackslashEscapes reports whether sql_mode has NO_BACKSLASH_ESCAPES.
 func (s *Session) NoBackslashEscapes() bool { return s.noBackslash }

@@ -2,10 +2,14 @@ package session
 
 import "dorisgo/meta"
 
+// ImplicitTransactions says whether autocommit = 0 opens transactions, as in MySQL. In Doris only BEGIN does.
+const ImplicitTransactions = "enable_implicit_transactions"
+
 // commitVars are the variables that loads, prepared statements and queries
 // obey: those of Doris and dorisgo's own.
 var commitVars = []*Variable{
 	choice("group_commit", meta.OffMode.String(), meta.SyncMode.String(), meta.AsyncMode.String()),
+	boolean(ImplicitTransactions, true),
 	boolean("enable_server_side_prepared_statement", true),
 	boolean("enable_group_commit_full_prepare", true),
 	boolean("enable_prepared_stmt_audit_log", false),

@@ -116,9 +116,10 @@ func (c *CreateTable) defaultLayout(first *meta.Column) {
 }
 
 // storedType is the type of the column in the new table. A key cannot be a STRING, and
-// the length of a computed text is only a guess.
+// the length of a computed text is only a guess. A sum of BIGINTs has room for more digits than a column.
 func (c *QueryColumn) storedType(key bool) value.Type {
 	t := c.Type
+	t.Precision = min(t.Precision, value.MaxDecimalPrecision)
 	sized := t.Kind == value.Char || t.Kind == value.VarChar
 	if t.Kind == value.String && key || sized && (c.Computed || t.Length == 0) {
 		return value.Type{Kind: value.VarChar, Length: value.MaxVarCharLength}
