@@ -37,9 +37,18 @@ func TestDeleteWhere(t *testing.T) {
 	s.refused("DELETE FROM t WHERE k = 2", "cannot be part of a transaction")
 	s.exec("ROLLBACK")
 	s.want("SELECT k FROM t ORDER BY k", "2", "3", "6", "7")
+}
 
+// The table is never altered: a backend that hears of that late commits its open groups.
+func TestDeleteWaitsForAcknowledgedRows(t *testing.T) {
+	c := start(t, 1, 3)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT", `DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2
+		PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "3600000", "group_commit_wal_replicas" = "1")`)
+	s.exec("INSERT INTO t VALUES (1)")
 	c.awaitHealthy(t, "t", 3)
-	holder := c.holder(t, "d", s.insert("INSERT INTO t (k) VALUES (8)").label)
+	s.exec("SET group_commit = async_mode")
+	holder := c.holder(t, "d", s.insert("INSERT INTO t VALUES (2)").label)
 	c.KillBackend(slices.IndexFunc(c.BEs, func(be *Backend) bool { return be.Node.ID == holder }))
 	s.exec("SET insert_visible_timeout_ms = 1000")
 	s.refused("DELETE FROM t WHERE k > 0", "has not committed yet")
