@@ -55,7 +55,7 @@ func (m *aggregateModel) must(err error) {
 
 func (m *aggregateModel) open(i int) {
 	e, err := storage.Open(m.Context(), storage.Options{
-		Roots: []storage.Root{{Path: m.dirs[i]}}, Codec: fileCodec{db: m.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: 400, CompactMinFiles: 2,
+		Roots: []storage.Root{{Path: m.dirs[i]}}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: 400, CompactMinFiles: 2,
 	})
 	m.must(err)
 	m.replicas[i] = e

@@ -9,7 +9,6 @@ import (
 
 	"dorisgo/groupcommit/wal"
 	"dorisgo/storage"
-	"dorisgo/storage/storagetest"
 )
 
 // TestDiscardKeepsQuarantinedWALs: a WAL file that was quarantined may have the only copy
@@ -42,7 +41,7 @@ func TestDiscardKeepsQuarantinedWALs(t *testing.T) {
 			t.Errorf("%s: %v, want it to stay: %t", path, err, stays)
 		}
 	}
-	e, err := storage.Open(t.Context(), storage.Options{FS: fs, Codec: storagetest.Codec{FS: fs}, Roots: []storage.Root{{Path: "/disk"}}, BallastBytes: -1})
+	e, err := storage.Open(t.Context(), storage.Options{FS: fs, Roots: []storage.Root{{Path: "/disk"}}, BallastBytes: -1})
 	if err != nil {
 		t.Fatalf("a new backend: %v", err)
 	}

@@ -8,9 +8,10 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/conf"
-	"dorisgo/query/duck"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -41,15 +42,15 @@ func TestDivideMemory(t *testing.T) {
 	}
 }
 
-// starved is a codec whose ordinary engine can be taken away.
-type starved struct {
-	*fileCodec
+// measured is a codec that notes the size of blocks.
+type measured struct {
+	storage.Codec
 	// widest is the largest block that a publish has written.
 	widest int
 }
 
-func (s *starved) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	if blocks := spec.Blocks; storage.Owed(ctx) {
+func (s *measured) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
+	if blocks := spec.Blocks; storage.ForPublish(ctx) {
 		spec.Blocks = iter.Seq2[*block.Block, error](func(yield func(*block.Block, error) bool) {
 			blocks(func(b *block.Block, err error) bool {
 				if err == nil {
@@ -59,19 +60,22 @@ func (s *starved) WriteParquet(ctx context.Context, path string, spec *storage.F
 			})
 		})
 	}
-	return s.fileCodec.WriteParquet(ctx, path, spec)
+	return s.Codec.Write(ctx, path, spec)
 }
 
-// TestPartialUpdateOfWideRows publishes in small steps, and without the engine of flushes.
+// TestPartialUpdateOfWideRows publishes in small steps.
 func TestPartialUpdateOfWideRows(t *testing.T) {
 	const rows, size = 24, 1 << 20
 	u := &upsertTablet{TB: t, root: t.TempDir(), version: 1, columns: upsertColumns}
-	opts := duck.Options{Dirs: []string{u.root}, TempDir: t.TempDir(), MemoryLimitBytes: 16 << 20, Threads: 1}
-	db, err := duck.Open(opts)
-	u.must(err)
-	defer db.Close()
-	codec := &starved{fileCodec: &fileCodec{db: db}}
-	u.e, err = storage.Open(t.Context(), storage.Options{Roots: []storage.Root{{Path: u.root}}, Codec: codec, MinFreeBytes: -1})
+	codec := &measured{}
+	var err error
+	u.e, err = storage.Open(t.Context(), storage.Options{
+		Roots: []storage.Root{{Path: u.root}}, Files: rowfile.Sized(16 << 20), MinFreeBytes: -1,
+		WrapCodec: func(c storage.Codec) storage.Codec {
+			codec.Codec = c
+			return codec
+		},
+	})
 	u.must(err)
 	defer u.e.Close()
 	fill := func(v int64, text []byte) *block.Block {
@@ -89,7 +93,6 @@ func TestPartialUpdateOfWideRows(t *testing.T) {
 		return b
 	}
 	u.publish(fill(0, bytes.Repeat([]byte("x"), size)))
-	u.must(db.Close())
 	u.columns = append(slices.Clone(upsertColumns), rowset.GivenColumn)
 	u.publish(fill(1, nil))
 	if codec.widest == 0 || codec.widest > 8<<20 {

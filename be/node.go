@@ -1,6 +1,7 @@
 package be
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -28,6 +29,7 @@ import (
 	"dorisgo/be/pins"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/sink"
+	"dorisgo/block/parquet"
 	"dorisgo/conf"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -41,6 +43,7 @@ import (
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
 // Config is what a Node is started with.
@@ -57,6 +60,8 @@ type Config struct {
 	Duck        duck.Options
 	FlushMemory int64
 	LoadMemory  int64
+	// NoQueries leaves DuckDB out, which cannot read a simulated FS. The node still takes loads and reads by key.
+	NoQueries bool
 	// BlockBytes makes the blocks of large loads smaller than their defaults; 0 does not.
 	BlockBytes int64
 	// MaxRowBytes is the largest row that a write may make; nil for no limit.
@@ -120,18 +125,18 @@ type Node struct {
 	// Expressions evaluates the expressions of loads.
 	Expressions *exec.Expressions
 
-	queries, flushes *duck.DB
-	reserve          reserve
-	policies         *policies
-	files            *files.Service
-	executor         *exec.Executor
-	rpc              *peer.Server
-	http             *http.Server
-	batches          *ingest.Batches
-	s3               http.Handler
-	flight           *flight.Server
-	front            *health.Front
-	identity         identity
+	queries  *duck.DB
+	oldFiles oldFiles
+	policies *policies
+	files    *files.Service
+	executor *exec.Executor
+	rpc      *peer.Server
+	http     *http.Server
+	batches  *ingest.Batches
+	s3       http.Handler
+	flight   *flight.Server
+	front    *health.Front
+	identity identity
 	// term is that of the leader that registered this incarnation.
 	term uint64
 	// level is the cluster's feature level at that time.
@@ -222,10 +227,12 @@ func statements(o duck.Options) int {
 	return o.MaxConcurrent
 }
 
-// openEngines opens DuckDB, one instance for queries and one for flushes. It cannot read the
-// files of a test's codec: such a node takes loads and reads by key, but runs no queries.
+// flushMemory is what writing and merging files may take, in bytes.
+func (c *Config) flushMemory() int64 { return cmp.Or(c.FlushMemory, c.Duck.MemoryLimitBytes, 1<<30) }
+
+// openEngines opens DuckDB: one instance for queries, and those that read the files of older releases.
 func (n *Node) openEngines() (err error) {
-	if n.cfg.Storage.Codec != nil {
+	if n.cfg.NoQueries {
 		return nil
 	}
 	if err := os.MkdirAll(n.cfg.Duck.TempDir, 0o755); err != nil {
@@ -249,22 +256,16 @@ func (n *Node) openEngines() (err error) {
 	if err != nil {
 		return err
 	}
-	flush := n.cfg.Duck
-	// A flush, a compaction and the files of two large loads, a thread each.
-	flush.MaxConcurrent, flush.Threads = 4, 1
-	flush.Lazy = true // only AGGREGATE tables and the files of older releases need DuckDB here
-	if n.cfg.FlushMemory > 0 {
-		flush.MemoryLimitBytes = n.cfg.FlushMemory
-	}
-	n.reserve.sizeLike(flush)
-	if n.flushes, err = duck.Open(flush); err != nil {
-		return fmt.Errorf("cannot open the engine of flushes: %w", err)
+	old := n.cfg.Duck
+	old.MemoryLimitBytes = n.cfg.flushMemory()
+	if n.oldFiles, err = openOldFiles(old); err != nil {
+		return fmt.Errorf("cannot open the engine for the files of older releases: %w", err)
 	}
 	return nil
 }
 
 // openLoadEngine opens the engine of loads with expressions, at the first one:
-// they wait neither for queries nor for flushes.
+// they do not wait for queries.
 func (n *Node) openLoadEngine() (*duck.DB, error) {
 	o := n.cfg.Duck
 	o.MaxConcurrent, o.Threads, o.Dirs = statements(n.cfg.Duck)+exec.ParquetReads, 1, []string{n.spoolDir()}
@@ -280,9 +281,10 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so := n.cfg.Storage
 	so.FS = n.cfg.FS
 	n.policies = newPolicies(n.Catalog)
-	so.TimeSeries, so.OnlyReplica = n.policies.of, n.onlyReplica
-	if so.Codec == nil {
-		so.Codec, so.RowGroupBytes = fileCodec{n.flushes, &n.reserve, n.policies.fieldsOf}, int64(n.flushes.GroupBytes())
+	so.TimeSeries, so.FieldsOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.onlyReplica
+	so.Files = rowfile.Sized(n.cfg.flushMemory())
+	if !n.cfg.NoQueries {
+		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read
 	}
 	for _, r := range n.cfg.Roots {
 		so.Roots = append(so.Roots, storage.Root{Path: r})
@@ -404,9 +406,7 @@ func (n *Node) serve() error {
 	n.Sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
 	n.Sink.Catalog = n.Catalog
 	n.Sink.SetFeatureLevel(n.level)
-	if cfg.Storage.Codec == nil {
-		n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: n.flushes.GroupBytes(), FieldsOf: n.policies.fieldsOf}
-	}
+	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: parquet.GroupBytes(cfg.flushMemory()), FieldsOf: n.policies.fieldsOf}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)
 	n.Pins = pins.New(n.ID, n.Engine, cfg.Pins, n.log)
 	n.Metrics = bemetrics.New(n.Engine, n.WALs, n.Pins)
@@ -537,7 +537,7 @@ func (n *Node) close() error {
 		errs = append(errs, n.Engine.Close())
 	}
 	errs = append(errs, n.Expressions.Close())
-	for _, db := range []*duck.DB{n.queries, n.flushes, n.reserve.take()} {
+	for _, db := range []*duck.DB{n.queries, n.oldFiles.publishes, n.oldFiles.others} {
 		if db != nil {
 			errs = append(errs, db.Close())
 		}

@@ -226,11 +226,11 @@ func startAt(ctx context.Context, f *frontend, fs vfs.FS, host string, port int,
 		Place: Place{
 			Host: host, HeartbeatPort: 9050, RPC: l, RPCPort: port, Leader: peer.NewLeader(pool, []string{feAddr}), Pool: pool, Logger: f.logger,
 		},
-		FS: fs, Roots: []string{"/storage"}, WALDirs: []string{"/wal"}, Heartbeat: 20 * time.Second,
+		FS: fs, Roots: []string{"/storage"}, WALDirs: []string{"/wal"}, Heartbeat: 20 * time.Second, NoQueries: true,
 		WAL:    wal.Options{Limit: "1000000000"},
 		Groups: groupcommit.Options{ReplayRetryInterval: time.Second},
 		Storage: storage.Options{
-			Codec: storagetest.Codec{FS: fs}, InlineLimitBytes: 512, MinFreeBytes: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
+			InlineLimitBytes: 512, MinFreeBytes: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
 			Fatal: func(string, string) {},
 		},
 	})
@@ -367,7 +367,7 @@ func appendIDs(ctx context.Context, ids []int64, n *Node, s *storage.Snapshot) (
 		add(b)
 	}
 	for _, file := range s.Files() {
-		b, err := storagetest.Codec{FS: n.cfg.FS}.Read(file)
+		b, err := storagetest.ReadFile(n.cfg.FS, file)
 		if err != nil {
 			return nil, err
 		}

@@ -17,7 +17,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
-	"dorisgo/storage/storagetest"
 	"dorisgo/txnmgr"
 )
 
@@ -102,11 +101,11 @@ func accepting(l *rig, uuid string) *Node {
 			Host: "be", HeartbeatPort: 9050, RPC: l.f.backends[l.port], RPCPort: l.port, Leader: peer.NewLeader(pool, []string{feAddr}), Pool: pool, Logger: l.f.logger,
 			AcceptLoss: []string{uuid},
 		},
-		FS: l.disk, Roots: []string{"/storage"}, WALDirs: []string{"/wal"}, Heartbeat: 20 * time.Second,
+		FS: l.disk, Roots: []string{"/storage"}, WALDirs: []string{"/wal"}, Heartbeat: 20 * time.Second, NoQueries: true,
 		WAL:    wal.Options{Limit: "1000000000"},
 		Groups: groupcommit.Options{ReplayRetryInterval: time.Second},
 		Storage: storage.Options{
-			Codec: storagetest.Codec{FS: l.disk}, InlineLimitBytes: 512, MinFreeBytes: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
+			InlineLimitBytes: 512, MinFreeBytes: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
 			Fatal: func(string, string) {},
 		},
 	})

@@ -10,17 +10,21 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
 // testFiles writes files with row groups of a megabyte.
 type testFiles struct {
 	*testing.T
-	codec fileCodec
+	codec rowfile.Codec
 	dir   string
 	n     int
 }
@@ -33,13 +37,15 @@ func newTestFiles(t *testing.T) *testFiles {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = db.Close() })
-	return &testFiles{T: t, codec: fileCodec{db: db}, dir: dir}
+	codec := rowfile.Sized(64 << 20)
+	codec.FS, codec.ReadOld = vfs.Default, oldFiles{db, db}.read
+	return &testFiles{T: t, codec: codec, dir: dir}
 }
 
-func (t *testFiles) write(spec *storage.FileSpec) storage.File {
+func (t *testFiles) write(spec *rowfile.Spec) storage.File {
 	t.n++
 	path := filepath.Join(t.dir, fmt.Sprint(t.n, ".tmp"))
-	info, err := t.codec.WriteParquet(t.Context(), path, spec)
+	info, err := t.codec.Write(t.Context(), path, spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +53,7 @@ func (t *testFiles) write(spec *storage.FileSpec) storage.File {
 }
 
 func (t *testFiles) of(cols []value.Column, b *block.Block) storage.File {
-	return t.write(&storage.FileSpec{Columns: cols, SortKey: []int{0}, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }})
+	return t.write(&rowfile.Spec{Columns: cols, SortKey: []int{0}, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }})
 }
 
 // disown makes a file one of another program, which only DuckDB reads.
@@ -62,12 +68,9 @@ func (t *testFiles) disown(f storage.File) {
 }
 
 func (t *testFiles) all(cols []value.Column, blocks iter.Seq2[*block.Block, error]) *block.Block {
-	out := block.New(value.Types(cols))
-	for b, err := range blocks {
-		if err != nil {
-			t.Fatal(err)
-		}
-		out.AppendBlock(b)
+	out, err := storagetest.Collect(cols, blocks)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return out
 }
@@ -98,9 +101,9 @@ func keyedColumns(key value.Kind) []value.Column {
 func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
 	const files, rows = 20, 900
 	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
-	spec := &storage.FileSpec{Columns: cols, SortKey: []int{0}}
+	spec := &rowfile.Spec{Columns: cols, SortKey: []int{0}}
 	for i := range files {
-		var f storage.MergedFile
+		var f rowfile.Input
 		if narrow := keyedColumns(value.Int); i%7 == 1 {
 			f.File = tf.of(narrow, wideRows(narrow, rows, i, files))
 			f.Keep = func(b *block.Block, _ int) (*block.Block, error) { return b.Project(narrow, cols) }
@@ -110,9 +113,9 @@ func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
 		if i%5 == 1 {
 			tf.disown(f.File)
 		}
-		spec.Files = append(spec.Files, f)
+		spec.Inputs = append(spec.Inputs, f)
 	}
-	got := tf.all(cols, tf.codec.ReadParquet(t.Context(), tf.write(spec), cols))
+	got := tf.all(cols, tf.codec.Read(t.Context(), tf.write(spec), cols))
 	if diff := blocktest.Diff(got.Gather(got.SortPermutation([]int{0})), wideRows(cols, files*rows, 0, 1)); diff != "" {
 		t.Error(diff)
 	}
@@ -124,7 +127,7 @@ func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
 // TestBothReadersAgree on all rows, on listed ones and on those that a DELETE leaves.
 func TestBothReadersAgree(t *testing.T) {
 	tf, r := newTestFiles(t), rand.New(rand.NewPCG(1, 0))
-	stored := slices.Concat(keyedColumns(value.Int), storage.AddressColumns)
+	stored := slices.Concat(keyedColumns(value.Int), rowfile.AddressColumns)
 	rows := wideRows(stored, 3000, -100, 3)
 	for i := range rows.Rows() {
 		copy(rows.Col(3).Raw(i), rows.Col(0).Raw(i)) // no address twice
@@ -133,7 +136,7 @@ func TestBothReadersAgree(t *testing.T) {
 	tf.disown(theirs)
 	listed := []int32{0, 1 + r.Int32N(900), 2000 + r.Int32N(900), 2999}
 	keys, _ := rows.Gather(listed).Project(stored, stored[:1])
-	addresses, _ := rows.Gather(listed).Project(stored, storage.AddressColumns)
+	addresses, _ := rows.Gather(listed).Project(stored, rowfile.AddressColumns)
 	bound := keys.Slice(2, 3)
 	cols := append(slices.Clone(stored[:2]), value.Column{UniqueID: 9, Name: "added", Type: stored[0].Type, Default: new("7")})
 	for name, tt := range map[string]struct {
@@ -147,50 +150,12 @@ func TestBothReadersAgree(t *testing.T) {
 	} {
 		read := func(of storage.File) *block.Block {
 			tt.Path, tt.Rows, tt.Bytes, tt.Columns = of.Path, of.Rows, of.Bytes, of.Columns
-			b := tf.all(cols, tf.codec.ReadParquet(t.Context(), tt.File, cols))
+			b := tf.all(cols, tf.codec.Read(t.Context(), tt.File, cols))
 			return b.Gather(b.SortPermutation([]int{0}))
 		}
 		got := read(ours)
 		if diff := blocktest.Diff(got, read(theirs)); diff != "" || got.Rows() != tt.rows {
 			t.Errorf("%s: %d rows, want %d; %s", name, got.Rows(), tt.rows, diff)
 		}
-	}
-}
-
-type writerFunc func(p []byte) (int, error)
-
-func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
-
-// TestMergeGivesUpTheFilesOfEarlierPasses: each pass takes as much of the disk as the inputs do.
-func TestMergeGivesUpTheFilesOfEarlierPasses(t *testing.T) {
-	const files = 20
-	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
-	m := &fileMerge{fileCodec: tf.codec, spec: &storage.FileSpec{Columns: cols, SortKey: []int{0}}, path: filepath.Join(tf.dir, "out.tmp")}
-	defer m.close()
-	for i := range files {
-		m.spec.Files = append(m.spec.Files, storage.MergedFile{File: tf.of(cols, wideRows(cols, 900, i, files))})
-	}
-	open := 0
-	_, err := m.write(t.Context(), writerFunc(func(p []byte) (int, error) {
-		open = max(open, len(m.files))
-		return len(p), nil
-	}))
-	if err != nil || open > 2 {
-		t.Errorf("%d files are open in the last pass: %v", open, err)
-	}
-}
-
-// TestMergeConvertsAWidenedColumn in a row group whose other columns are copied as they are.
-func TestMergeConvertsAWidenedColumn(t *testing.T) {
-	with := func(k value.Kind) []value.Column {
-		return append(keyedColumns(value.BigInt), value.Column{UniqueID: 9, Name: "n", Type: value.Type{Kind: k}})
-	}
-	tf, narrow, cols := newTestFiles(t), with(value.Int), with(value.BigInt)
-	merged := tf.write(&storage.FileSpec{Columns: cols, SortKey: []int{0}, Files: []storage.MergedFile{{
-		File: tf.of(narrow, wideRows(narrow, 900, 0, 1)),
-		Keep: func(b *block.Block, _ int) (*block.Block, error) { return b.Project(narrow, cols) },
-	}}})
-	if diff := blocktest.Diff(tf.all(cols, tf.codec.ReadParquet(t.Context(), merged, cols)), wideRows(cols, 900, 0, 1)); diff != "" {
-		t.Error(diff)
 	}
 }

@@ -2,7 +2,6 @@ package be
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -13,23 +12,9 @@ import (
 	"dorisgo/value"
 )
 
-// countedCodec counts the files that it folds.
-type countedCodec struct {
-	storage.Codec
-	folded int
-}
-
-func (c *countedCodec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	if spec.Runs != nil {
-		c.folded++
-	}
-	return c.Codec.WriteParquet(ctx, path, spec)
-}
-
-// The storage folds a few rows by itself, and has to agree with DuckDB, which answers the queries.
-func TestSmallFoldsAgreeWithQueries(t *testing.T) {
-	codec := &countedCodec{}
-	p := newPlainTablet(t, "aggregate", 1, func(o *storage.Options) { codec.Codec, o.Codec = o.Codec, codec })
+// The storage folds rows in Go, and has to agree with DuckDB, which answers the queries.
+func TestFoldsAgreeWithQueries(t *testing.T) {
+	p := newPlainTablet(t, "aggregate", 1, nil)
 	cols, at := p.columns()[:1:1], map[string]int{}
 	add := func(typ value.Type, all ...value.Aggregation) {
 		for _, how := range all {
@@ -71,9 +56,7 @@ func TestSmallFoldsAgreeWithQueries(t *testing.T) {
 			release(p.files())
 		}
 	}
-	if release(p.compare(p.request())); codec.folded > 0 {
-		t.Errorf("DuckDB wrote %d files", codec.folded)
-	}
+	release(p.compare(p.request()))
 
 	for n, tc := range []struct {
 		kind   value.Kind
@@ -89,15 +72,13 @@ func TestSmallFoldsAgreeWithQueries(t *testing.T) {
 		{value.Double, value.Min, []string{"0", "-0"}},
 		{value.Float, value.Max, []string{"1", "nan"}},
 	} {
-		b, before := block.New(value.Types(cols)), codec.folded
+		b := block.New(value.Types(cols))
 		for _, v := range tc.values {
 			texts := slices.Insert(make([]string, len(cols)), at[fmt.Sprint(tc.kind, tc.how)], v)
 			row(b, 100+n, func(i int) string { return texts[i] })
 		}
 		p.publish(0, cols, b, 0, nil)
-		if release(p.files()); codec.folded == before {
-			t.Errorf("%v was not left to DuckDB", tc)
-		}
+		release(p.files())
 	}
 	release(p.compare(p.request()))
 }
@@ -129,10 +110,7 @@ func TestLargePiecesAreKept(t *testing.T) {
 
 // Many layers become one without a fold. It must have their live rows alone, and keep their ranks.
 func TestLayersAreMerged(t *testing.T) {
-	codec := &countedCodec{}
-	p := newPlainTablet(t, "aggregate", 0, func(o *storage.Options) {
-		codec.Codec, o.Codec, o.InlineLimitBytes, o.RowGroupBytes = o.Codec, codec, 4<<20, 256<<10
-	})
+	p := newPlainTablet(t, "aggregate", 0, func(o *storage.Options) { o.InlineLimitBytes, o.Files.GroupBytes = 4<<20, 256<<10 })
 	p.add(value.Type{Kind: value.Variant}, nil)
 	p.add(value.Type{Kind: value.String}, nil)
 	cols := p.columns()
@@ -147,7 +125,6 @@ func TestLayersAreMerged(t *testing.T) {
 	}
 	load(40, 30<<10, 0, func(i int) int { return 9 * i })
 	p.compact() // the first layer is a file of the tablet
-	codec.folded = 0
 	var count int
 	for n := 1; n < 9; n++ {
 		// Its keys lie between those of the others, and two are theirs.
@@ -156,8 +133,8 @@ func TestLayersAreMerged(t *testing.T) {
 		count = len(files)
 		release(files)
 	}
-	if count != 1 || codec.folded > 0 {
-		t.Errorf("there are %d files, and DuckDB folded %d", count, codec.folded)
+	if count != 1 {
+		t.Errorf("there are %d files", count)
 	}
 	load(90, 1, 6, func(i int) int { return i })
 	release(p.compare(p.request()))

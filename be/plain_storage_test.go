@@ -25,6 +25,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -50,7 +51,7 @@ func newPlainTablet(tb testing.TB, model string, seed uint64, tune func(*storage
 	p.db, err = duck.Open(duck.Options{Dirs: []string{root}, Threads: 1})
 	p.must(err)
 	p.options = storage.Options{
-		Roots: []storage.Root{{Path: root}}, Codec: fileCodec{db: p.db}, MinFreeBytes: -1, StaleSweep: -1, Now: func() time.Time { return p.now },
+		Roots: []storage.Root{{Path: root}}, MinFreeBytes: -1, StaleSweep: -1, Now: func() time.Time { return p.now },
 	}
 	if tune != nil {
 		tune(&p.options)
@@ -309,7 +310,7 @@ func TestPlainFilesModel(t *testing.T) {
 		model := plainModels[seed%3]
 		t.Run(fmt.Sprint(model, " ", seed), func(t *testing.T) {
 			m := &plainModel{named: map[string][]byte{}, plainTablet: newPlainTablet(t, model, seed, func(o *storage.Options) {
-				o.InlineLimitBytes, o.CompactMinFiles, o.RowGroupBytes = 24<<10>>(seed/3%3), 3, 8<<10
+				o.InlineLimitBytes, o.CompactMinFiles, o.Files.GroupBytes = 24<<10>>(seed/3%3), 3, 8<<10
 				o.LargeWorkBytes = []int64{16 << 10, 0}[seed/9%2]
 			})}
 			for _, i := range m.rng.Perm(len(blocktest.Types))[:4] {
@@ -463,7 +464,7 @@ type gatedCodec struct {
 	gate chan error
 }
 
-func (c gatedCodec) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+func (c gatedCodec) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	var err error
 	select {
 	case err = <-c.gate:
@@ -473,12 +474,14 @@ func (c gatedCodec) ReadParquet(ctx context.Context, f storage.File, cols []valu
 	if err != nil {
 		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
 	}
-	return c.Codec.ReadParquet(ctx, f, cols)
+	return c.Codec.Read(ctx, f, cols)
 }
 
 func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 	gate, broken := make(chan error), errors.New("broken")
-	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Codec, o.LargeWorkBytes = gatedCodec{o.Codec, gate}, 500 })
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) {
+		o.WrapCodec, o.LargeWorkBytes = func(c storage.Codec) storage.Codec { return gatedCodec{c, gate} }, 500
+	})
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))
 	release(p.files()) // which verifies the file
@@ -592,7 +595,7 @@ func BenchmarkPlainFiles(b *testing.B) {
 	for _, model := range plainModels {
 		for _, keys := range []string{"rising", "spread"} {
 			b.Run(model+"/"+keys, func(b *testing.B) {
-				p := newPlainTablet(b, model, 0, func(o *storage.Options) { o.RowGroupBytes, o.InlineLimitBytes = 16<<20, 16<<20 })
+				p := newPlainTablet(b, model, 0, func(o *storage.Options) { o.Files.GroupBytes, o.InlineLimitBytes = 16<<20, 16<<20 })
 				p.add(value.Type{Kind: value.Double}, nil)
 				p.load(rows, func(i int) int { return i })
 				p.compact()
@@ -627,7 +630,7 @@ func BenchmarkPlainFiles(b *testing.B) {
 }
 
 func TestPlainFilesOfEveryType(t *testing.T) {
-	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.RowGroupBytes = 8 << 10 })
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Files.GroupBytes = 8 << 10 })
 	for _, typ := range blocktest.Types {
 		p.add(typ, nil)
 	}
@@ -650,7 +653,7 @@ func TestPlainFilesOfReleases(t *testing.T) {
 		var err error
 		r.db, err = duck.Open(duck.Options{Dirs: []string{root}, Threads: 1})
 		r.must(err)
-		r.e, err = storage.Open(t.Context(), storage.Options{Roots: []storage.Root{{Path: root}}, Codec: fileCodec{db: r.db}, MinFreeBytes: -1})
+		r.e, err = storage.Open(t.Context(), storage.Options{Roots: []storage.Root{{Path: root}}, Files: rowfile.Codec{ReadOld: oldFiles{r.db, r.db}.read}, MinFreeBytes: -1})
 		r.must(err)
 		asIs := 0
 		for _, replica := range r.e.Replicas() {
@@ -679,13 +682,15 @@ func TestPlainFilesOfReleases(t *testing.T) {
 
 type panickingCodec struct{ storage.Codec }
 
-func (panickingCodec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
+func (panickingCodec) Read(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
 	panic("a bug")
 }
 
 // The frontend would take the same request to each replica, and so end all backends.
 func TestPlainFilesSurviveAPanic(t *testing.T) {
-	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) { o.Codec = panickingCodec{o.Codec} })
+	p := newPlainTablet(t, "duplicate", 0, func(o *storage.Options) {
+		o.WrapCodec = func(c storage.Codec) storage.Codec { return panickingCodec{c} }
+	})
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))
 	before := p.request()

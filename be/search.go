@@ -7,6 +7,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
 // buildIndex gives a tablet's files the word filters that the table's indexes ask for.
@@ -19,7 +20,7 @@ func (n *Node) buildIndex(ctx context.Context, r *bepb.BuildIndexRequest) error 
 		return nil
 	}
 	return n.Engine.RewriteFiles(ctx, r.TabletId, func(f storage.File) (bool, error) {
-		file, reader, err := openParquet(ctx, f)
+		file, reader, err := rowfile.Open(ctx, f)
 		if errors.Is(err, parquet.ErrForeign) {
 			return true, nil
 		}

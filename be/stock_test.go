@@ -116,7 +116,7 @@ func TestFilesAreForEveryEngine(t *testing.T) {
 	open := func(name string, inline int64) (*storage.Engine, func() []string) {
 		root := filepath.Join(dir, name)
 		e, err := storage.Open(t.Context(), storage.Options{
-			Roots: []storage.Root{{Path: root}}, Codec: fileCodec{db: db}, MinFreeBytes: -1, InlineLimitBytes: inline, CompactMinFiles: 2, StaleSweep: -1,
+			Roots: []storage.Root{{Path: root}}, MinFreeBytes: -1, InlineLimitBytes: inline, CompactMinFiles: 2, StaleSweep: -1,
 		})
 		if err != nil {
 			t.Fatal(err)

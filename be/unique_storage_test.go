@@ -11,10 +11,13 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"dorisgo/block"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -54,7 +57,7 @@ func newUpsertTablet(tb testing.TB, inlineBytes int64) *upsertTablet {
 	u.must(err)
 	tb.Cleanup(func() { u.must(u.db.Close()) })
 	u.e, err = storage.Open(tb.Context(), storage.Options{
-		Roots: []storage.Root{{Path: u.root}}, Codec: fileCodec{db: u.db}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
+		Roots: []storage.Root{{Path: u.root}}, MinFreeBytes: -1, StaleSweep: -1, InlineLimitBytes: inlineBytes,
 		CacheBytes: 256 << 20,
 	})
 	u.must(err)
@@ -114,17 +117,19 @@ func (u *upsertTablet) check() int64 {
 	defer s.Close()
 	in := duck.TableInput{Name: "t", Columns: upsertColumns}
 	for _, f := range s.Files() {
-		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: storage.AddressColumns})
+		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: rowfile.AddressColumns})
 	}
 	path := filepath.Join(u.root, storage.RowsetID{}.Part(uint32(u.version)).String())
 	scan := u.db.Blocks(u.Context(), &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(upsertColumns)})
-	info, err := fileCodec{db: u.db}.WriteParquet(u.Context(), path, &storage.FileSpec{Columns: upsertColumns, Blocks: scan, SortKey: []int{0}})
+	codec := rowfile.Sized(1 << 30)
+	codec.FS = vfs.Default
+	info, err := codec.Write(u.Context(), path, &rowfile.Spec{Columns: upsertColumns, Blocks: scan, SortKey: []int{0}})
 	u.must(err)
 	sum, err := u.e.Checksum(u.Context(), 1, 1, 0, u.version)
 	if err != nil || info.Rows != int64(len(u.want)) || sum.Rows != info.Rows {
 		u.Fatalf("%d rows scanned and %d summed, want %d: %v", info.Rows, sum.Rows, len(u.want), err)
 	}
-	for b, err := range (fileCodec{db: u.db}).ReadParquet(u.Context(), storage.File{Path: path, Bytes: info.Bytes, Columns: upsertColumns}, upsertColumns[:2]) {
+	for b, err := range codec.Read(u.Context(), storage.File{Path: path, Bytes: info.Bytes, Columns: upsertColumns}, upsertColumns[:2]) {
 		u.must(err)
 		for i := range b.Rows() {
 			if k, v := b.Col(0).Int64(i), b.Col(1).Int64(i); u.want[k] != v {

@@ -9,7 +9,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
-	"dorisgo/storage/storagetest"
 )
 
 // TestBackupIsOfItsVersion exports a tablet that has moved on. The copy survives a crash, and
@@ -61,7 +60,7 @@ func TestBackupIsOfItsVersion(t *testing.T) {
 			noError(t, restore(data.Bytes())) // the first answer may be lost
 			fs = fs.CrashClone(vfs.CrashCloneCfg{})
 			to.stop()
-			to.o.FS, to.o.Codec = fs, storagetest.Codec{FS: fs}
+			to.o.FS = fs
 			defer to.start().stop()
 			to.check(moment, moment)
 			if marks, err := storage.Marks(to.Engine, uniqueTablet, moment+1, last); err != nil || len(marks) > 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -45,7 +46,7 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	if s.dead != nil {
 		// Replicas have purged different rows, so only live ones count.
 		for _, rs := range s.rowsets {
-			err := out.addAll(s.liveBlocks(ctx, rs, cols), slices.Concat(cols, AddressColumns), tabletID, rs.Rows-int64(len(s.dead[rs])))
+			err := out.addAll(s.liveBlocks(ctx, rs, cols), slices.Concat(cols, rowfile.AddressColumns), tabletID, rs.Rows-int64(len(s.dead[rs])))
 			if err != nil {
 				return out, err
 			}
@@ -67,7 +68,7 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 		if len(f.Without) > 0 {
 			rows = anyRows
 		}
-		if err := out.addAll(e.opts.Codec.ReadParquet(ctx, f, cols), cols, tabletID, rows); err != nil {
+		if err := out.addAll(e.codec.Read(ctx, f, cols), cols, tabletID, rows); err != nil {
 			return out, err
 		}
 	}

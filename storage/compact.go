@@ -130,7 +130,7 @@ const (
 	keyedFileBytes     = 256 << 20
 	duplicateFileBytes = 64 << 30
 	// A footer describes each column of each row group, and readers hold all of it. It may have a
-	// column chunk for so many bytes of Options.RowGroupBytes.
+	// column chunk for so many bytes of a row group.
 	groupBytesPerChunk = 256
 )
 
@@ -143,8 +143,9 @@ func (e *Engine) compactPolicy(t *tabletState) tablet.CompactPolicy {
 	p.MaxBytes = keyedFileBytes
 	for rs := range t.graph.Live() {
 		if !pk.Unique(rs.Columns) && !value.Aggregated(rs.Columns) {
-			groups := e.opts.RowGroupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
-			p.MaxBytes = min(max(groups*e.opts.RowGroupBytes, keyedFileBytes), duplicateFileBytes)
+			groupBytes := int64(e.opts.Files.GroupBytes)
+			groups := groupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
+			p.MaxBytes = min(max(groups*groupBytes, keyedFileBytes), duplicateFileBytes)
 		}
 		break
 	}

@@ -11,15 +11,21 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
 )
 
 // finished is the rowset of a version in tablet 11, as a file whose one row counts as so many
-// bytes. The files of the test codec are in the block codec.
+// bytes.
 func finished(version, bytes int64) storage.PendingRowset {
 	rs := rows(version, version, 11, version)
-	rs.File, rs.Bytes = true, bytes
+	b, _ := storagetest.Decode(cols, rs.Data) // it was just encoded
+	rs.Data = storagetest.Parquet(cols, b)
+	rs.File, rs.Bytes, rs.Checksum = true, bytes, rowset.Checksum(rs.Data)
 	return rs
 }
 
@@ -50,21 +56,25 @@ type largeMerges struct {
 	err error
 }
 
-func (c largeMerges) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	if slices.ContainsFunc(spec.Files, func(f storage.MergedFile) bool { return f.RowBytes > 1<<30 }) {
+func failLargeMerges(err error) func(storage.Codec) storage.Codec {
+	return func(c storage.Codec) storage.Codec { return largeMerges{c, err} }
+}
+
+func (c largeMerges) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
+	if slices.ContainsFunc(spec.Inputs, func(f rowfile.Input) bool { return f.RowBytes > 1<<30 }) {
 		if c.err == nil {
 			<-ctx.Done()
 		}
-		return storage.FileInfo{}, cmp.Or(c.err, ctx.Err())
+		return parquet.Info{}, cmp.Or(c.err, ctx.Err())
 	}
-	return c.Codec.WriteParquet(ctx, path, spec)
+	return c.Codec.Write(ctx, path, spec)
 }
 
 // TestALargeMergeHoldsUpNothing: neither the merges of new files nor the removal of its tablet.
 func TestALargeMergeHoldsUpNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options(vfs.NewMem())
-		o.Now, o.Codec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, largeMerges{Codec: o.Codec}, 3, 1<<40
+		o.Now, o.WrapCodec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, failLargeMerges(nil), 3, 1<<40
 		e := opened(t, o)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
@@ -95,7 +105,7 @@ func TestALargeMergeHoldsUpNothing(t *testing.T) {
 func TestSmallMergesHideNoFailureOfALargeOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, broken := options(vfs.NewMem()), errors.New("broken")
-		o.Now, o.Codec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, largeMerges{o.Codec, broken}, 3, 1<<40
+		o.Now, o.WrapCodec, o.CompactMinFiles, o.CompactMaxBytes = time.Now, failLargeMerges(broken), 3, 1<<40
 		e := opened(t, o)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
@@ -226,7 +236,6 @@ func TestStrandedFilesSlowNoLoad(t *testing.T) {
 // TestInheritedFilesAloneSlowNoLoad: older releases left any number of them, which take hours to merge.
 func TestInheritedFilesAloneSlowNoLoad(t *testing.T) {
 	o := options(vfs.NewMem())
-	o.RowGroupBytes = 16 << 20
 	e := opened(t, o)
 	for i, bytes := range slices.Concat(slices.Repeat([]int64{200 << 20}, 100), slices.Repeat([]int64{1 << 20}, 9)) {
 		v, want := int64(i)+2, time.Duration(0)
@@ -242,7 +251,6 @@ func TestInheritedFilesAloneSlowNoLoad(t *testing.T) {
 // TestMergedFilesCountTowardsTheBacklog: with random keys the large merges are those that fall behind.
 func TestMergedFilesCountTowardsTheBacklog(t *testing.T) {
 	o := options(vfs.NewMem())
-	o.RowGroupBytes = 16 << 20
 	e := opened(t, o)
 	for files := int64(1); files <= 18; files++ {
 		load(t, e, files+1, files+1, finished(files+1, 512<<20))

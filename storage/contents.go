@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -58,10 +59,10 @@ func (s *Snapshot) contents(ctx context.Context, cols []value.Column, forgotten 
 // liveRows reads a file without its dead and hidden rows.
 func (s *Snapshot) liveRows(ctx context.Context, rs *tablet.Rowset, cols []value.Column) iter.Seq2[*block.Block, error] {
 	if len(s.dead[rs]) == 0 {
-		return s.e.opts.Codec.ReadParquet(ctx, s.hidden.file(s.state, rs), cols)
+		return s.e.codec.Read(ctx, s.hidden.file(s.state, rs), cols)
 	}
 	return func(yield func(*block.Block, error) bool) {
-		have := slices.Concat(cols, AddressColumns)
+		have := slices.Concat(cols, rowfile.AddressColumns)
 		for b, err := range s.liveBlocks(ctx, rs, cols) {
 			if err == nil {
 				b, err = b.Project(have, cols)

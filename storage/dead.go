@@ -10,17 +10,11 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
-
-// AddressColumns hold each row's address (pk.Row) in the files that flushes and
-// compactions make of a UNIQUE tablet. In a load's rowset the position gives it.
-var AddressColumns = []value.Column{
-	{UniqueID: 1 << 30, Name: "__DORIS_ROW_VERSION__", Type: value.Type{Kind: value.BigInt}},
-	{UniqueID: 1<<30 + 1, Name: "__DORIS_ROW_NUMBER__", Type: value.Type{Kind: value.BigInt}},
-}
 
 func addressed(rs *tablet.Rowset) bool { return rs.Purged != 0 && pk.Unique(rs.Columns) }
 
@@ -53,7 +47,7 @@ func readDead(db pebble.Reader, x pk.Index, rowsets []*tablet.Rowset, version in
 }
 
 // setDead lists the dead rows of a rowset's file.
-func (f *File) setDead(rs *tablet.Rowset, dead []pk.Row) {
+func setDead(f *File, rs *tablet.Rowset, dead []pk.Row) {
 	if len(dead) == 0 {
 		return
 	}
@@ -63,7 +57,7 @@ func (f *File) setDead(rs *tablet.Rowset, dead []pk.Row) {
 		}
 		return
 	}
-	f.Dead = block.New(value.Types(AddressColumns))
+	f.Dead = block.New(value.Types(rowfile.AddressColumns))
 	for _, row := range dead {
 		appendAddress(f.Dead, 0, row)
 		f.Dead.EndRow()
@@ -132,7 +126,7 @@ func without(b *block.Block, dead []pk.Row, address func(i int) pk.Row) *block.B
 // blocks reads some columns of all rows of a rowset, in order.
 func (e *Engine) blocks(ctx context.Context, db pebble.Reader, t *tabletState, rs *tablet.Rowset, cols []value.Column) iter.Seq2[*block.Block, error] {
 	if rs.Kind == rowset.File {
-		return e.opts.Codec.ReadParquet(ctx, fileOf(t, rs), cols)
+		return e.codec.Read(ctx, fileOf(t, rs), cols)
 	}
 	return func(yield func(*block.Block, error) bool) {
 		var b *block.Block
@@ -151,10 +145,10 @@ func (e *Engine) blocks(ctx context.Context, db pebble.Reader, t *tabletState, r
 
 // keepLive makes of a rowset's rows, which have the columns have, the live ones as rows of cols
 // and AddressColumns.
-func keepLive(rs *tablet.Rowset, have, cols []value.Column, dead []pk.Row) rowFilter {
+func keepLive(rs *tablet.Rowset, have, cols []value.Column, dead []pk.Row) rowfile.Filter {
 	n, want := len(cols), cols
 	if addressed(rs) {
-		want = slices.Concat(cols, AddressColumns)
+		want = slices.Concat(cols, rowfile.AddressColumns)
 	}
 	return func(b *block.Block, position int) (*block.Block, error) {
 		b, err := b.Project(have, want)
@@ -172,22 +166,22 @@ func keepLive(rs *tablet.Rowset, have, cols []value.Column, dead []pk.Row) rowFi
 func (s *Snapshot) liveBlocks(ctx context.Context, rs *tablet.Rowset, cols []value.Column) iter.Seq2[*block.Block, error] {
 	read := cols
 	if addressed(rs) {
-		read = slices.Concat(cols, AddressColumns)
+		read = slices.Concat(cols, rowfile.AddressColumns)
 	}
-	return kept(s.e.blocks(ctx, s.db, s.state, rs, read), keepLive(rs, read, cols, s.dead[rs]))
+	return rowfile.Filtered(s.e.blocks(ctx, s.db, s.state, rs, read), keepLive(rs, read, cols, s.dead[rs]))
 }
 
 // storedColumns are the columns that a rowset's data were written with.
 func storedColumns(rs *tablet.Rowset) []value.Column {
 	if addressed(rs) {
-		return slices.Concat(rs.Columns, AddressColumns)
+		return slices.Concat(rs.Columns, rowfile.AddressColumns)
 	}
 	return rs.Columns
 }
 
 // withAddresses adds AddressColumns to rows of a load's rowset that begin at a position.
 func withAddresses(b *block.Block, rs *tablet.Rowset, position int) *block.Block {
-	addresses := block.New(value.Types(AddressColumns))
+	addresses := block.New(value.Types(rowfile.AddressColumns))
 	for i := range b.Rows() {
 		appendAddress(addresses, 0, pk.At(rs.End, rs.Seq, position+i))
 	}
@@ -219,11 +213,11 @@ func (e *Engine) writeLive(ctx context.Context, t *tabletState, inputs []*tablet
 	if err != nil {
 		return nil, err
 	}
-	spec := &FileSpec{Columns: slices.Concat(out.Columns, AddressColumns)}
+	var rows int64
 	for _, rs := range inputs {
-		spec.Rows += rs.Rows - int64(len(dead[rs]))
+		rows += rs.Rows - int64(len(dead[rs]))
 	}
-	return e.writeKept(ctx, db, t, inputs, out, spec, func(rs *tablet.Rowset) rowFilter {
+	return e.writeKept(ctx, db, t, inputs, out, slices.Concat(out.Columns, rowfile.AddressColumns), rows, func(rs *tablet.Rowset) rowfile.Filter {
 		return keepLive(rs, storedColumns(rs), out.Columns, dead[rs])
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -88,17 +89,19 @@ func (e *Engine) purge(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rows
 func (e *Engine) writeUndeleted(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	db := t.root.db.NewSnapshot()
 	defer func() { err = errors.Join(err, db.Close()) }()
-	h, spec := e.purge(t, inputs, out), &FileSpec{Columns: out.Columns}
+	h := e.purge(t, inputs, out)
+	var rows int64
 	for _, in := range inputs {
 		n, err := e.rowsLeft(ctx, db, t, in, h[in])
 		if err != nil {
 			return nil, err
 		}
-		if spec.Rows += n; n == in.Rows {
+		rows += n
+		if n == in.Rows {
 			delete(h, in)
 		}
 	}
-	return e.writeKept(ctx, db, t, inputs, out, spec, func(rs *tablet.Rowset) rowFilter {
+	return e.writeKept(ctx, db, t, inputs, out, out.Columns, rows, func(rs *tablet.Rowset) rowfile.Filter {
 		if len(h[rs]) == 0 && value.SameColumns(rs.Columns, out.Columns) {
 			return nil
 		}

@@ -87,7 +87,7 @@ func (m *deletesModel) disturb(i int) {
 	case n < 56:
 		fs := o.FS.(*vfs.MemFS).CrashClone(vfs.CrashCloneCfg{})
 		closeEngine(m, e)
-		o.FS, o.Codec = fs, storagetest.Codec{FS: fs}
+		o.FS = fs
 		m.engines[i] = open(m, *o)
 		for v := m.engines[i].PublishedVersion(part) + 1; v <= m.last; v++ {
 			m.publish(i, v)
@@ -149,12 +149,11 @@ func TestDeleteFreesSpace(t *testing.T) {
 	load(t, e, 2, 2, many(2, 2, deletesTablet, 0))
 	load(t, e, 3, 3, many(3, 3, deletesTablet, 1000))
 	load(t, e, 4, 4, deleteBetween(4, 1, 1000))
-	before := e.Replicas()[0].Bytes
 	compact(t, e, deletesTablet)
 	compact(t, e, deletesTablet)
 	flush(t, e, deletesTablet)
-	if r := e.Replicas()[0]; r.Rows != 201 || r.Bytes > before*6/10 || e.Stats().Compactions != 1 {
-		t.Errorf("%+v after %+v, was %d bytes", r, e.Stats(), before)
+	if r := e.Replicas()[0]; r.Rows != 201 || files(t, e, deletesTablet, 4)[0].Rows != 1 || e.Stats().Compactions != 1 {
+		t.Errorf("%+v after %+v", r, e.Stats())
 	}
 	s, err := e.Snapshot(t.Context(), part, deletesTablet, 4)
 	noError(t, err)

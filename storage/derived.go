@@ -12,6 +12,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 )
 
@@ -108,8 +109,8 @@ func (j *plainJob) link(path string) *derivedFile {
 // derivedFile is made of rowsets for PlainFiles, or is a link to one's file. It has a random name,
 // is never synced, and goes with its last reference or with the next start.
 type derivedFile struct {
-	// FileInfo is zero for a link.
-	FileInfo
+	// Info is zero for a link.
+	parquet.Info
 	root       *root
 	name, path string
 	sums       filesum.Sums
@@ -158,7 +159,7 @@ func (f *derivedFile) unref() {
 func diskSpace(bytes int64) int64 { return (bytes + 4095) &^ 4095 }
 
 // derive calls write to create a file of about the given size, and gives the cache a reference to it.
-func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)) (*derivedFile, error) {
+func (j *plainJob) derive(bytes int64, write func(path string) (parquet.Info, error)) (*derivedFile, error) {
 	r := j.state.root
 	if err := j.e.checkDerivedSpace(r, bytes); err != nil {
 		j.noRoom = true
@@ -170,7 +171,7 @@ func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)
 	if err != nil {
 		return nil, err
 	}
-	if f.FileInfo, err = write(f.path); err == nil {
+	if f.Info, err = write(f.path); err == nil {
 		f.sums, _, err = r.sum(context.Background(), f.path) // far less work than it was to write it
 	}
 	if err != nil {
@@ -182,15 +183,20 @@ func (j *plainJob) derive(bytes int64, write func(path string) (FileInfo, error)
 	return f, nil
 }
 
+// deriveFile is derive for a file of rows.
+func (j *plainJob) deriveFile(ctx context.Context, bytes int64, spec *rowfile.Spec) (*derivedFile, error) {
+	return j.derive(bytes, func(path string) (parquet.Info, error) { return j.e.codec.Write(ctx, path, spec) })
+}
+
 // deriveStream is derive for a file that is written as a stream.
 func (j *plainJob) deriveStream(bytes int64, write func(io.Writer) (parquet.Info, error)) (*derivedFile, error) {
-	return j.derive(bytes, func(path string) (FileInfo, error) {
+	return j.derive(bytes, func(path string) (parquet.Info, error) {
 		f, err := j.e.fs.Create(path, vfs.WriteCategoryUnspecified)
 		if err != nil {
-			return FileInfo{}, err
+			return parquet.Info{}, err
 		}
 		info, err := write(f)
-		return FileInfo(info), errors.Join(err, f.Close())
+		return info, errors.Join(err, f.Close())
 	})
 }
 

@@ -27,6 +27,7 @@ import (
 type Engine struct {
 	opts  Options
 	fs    vfs.FS
+	codec Codec
 	cache *pebble.Cache
 	roots []*root
 	// looks is the last ReplicaInfo.Sequence.
@@ -166,7 +167,7 @@ func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 
 func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	e = &Engine{
-		opts: opts, fs: opts.FS, cache: pebble.NewCache(opts.CacheBytes),
+		opts: opts, fs: opts.FS, codec: opts.Files, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
 		flush: newWorkQueue(), compact: newCompactors(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
@@ -175,6 +176,9 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		plain: plainState{
 			longTurns: make(chan struct{}, maxLargeWork), shortTurns: make(chan struct{}, maxLargeWork), caches: map[*tabletState]*plainCache{},
 		},
+	}
+	if opts.WrapCodec != nil {
+		e.codec = opts.WrapCodec(e.codec)
 	}
 	defer func() {
 		if err != nil {

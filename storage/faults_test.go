@@ -11,8 +11,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
 // breaker fails the operations that match while it is on.
@@ -141,8 +143,11 @@ func TestFaults(t *testing.T) {
 func TestCodecErrors(t *testing.T) {
 	fs := vfs.NewMem()
 	o := options(fs)
-	codec := &badCodec{Codec: o.Codec}
-	o.Codec = codec
+	codec := &badCodec{}
+	o.WrapCodec = func(c storage.Codec) storage.Codec {
+		codec.Codec = c
+		return codec
+	}
 	e := opened(t, o)
 	load(t, e, 2, 1, rows(1, 1, 11, 1, 2))
 	for _, how := range []string{"error", "rows", "cancel"} {
@@ -172,13 +177,13 @@ type badCodec struct {
 	how string
 }
 
-func (c *badCodec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
+func (c *badCodec) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
 	if c.how == "cancel" {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithCancel(ctx)
 		cancel()
 	}
-	info, err := c.Codec.WriteParquet(ctx, path, spec)
+	info, err := c.Codec.Write(ctx, path, spec)
 	switch c.how {
 	case "error":
 		err = doriserr.New(doriserr.Internal, "the codec fails")

@@ -12,26 +12,29 @@ import (
 	"dorisgo/internal/buffer"
 	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 )
 
-// writeFile makes a rowset's Parquet file, durably: the codec writes it under a
-// temporary name, then come fsync, rename and the directory's fsync. The caller
-// records it afterwards. A failed fsync is never repeated: the file goes and the
-// write fails. It sets the record's fields that describe the file, and returns the
+// writeFile makes a rowset's Parquet file, durably: it is written under a temporary name, then
+// come fsync, rename and the directory's fsync. The caller records it afterwards. A failed
+// fsync is never repeated: the file goes and the write fails. The file must get rec.Rows rows,
+// unless they are folded. It sets the record's fields that describe the file, and returns the
 // sums that are stored with the record.
-func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Record, spec *FileSpec) ([]byte, error) {
-	spec.PartitionID = rec.PartitionID
+func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Record, spec *rowfile.Spec) ([]byte, error) {
+	if e.opts.FieldsOf != nil {
+		spec.Words = e.opts.FieldsOf(rec.PartitionID)
+	}
 	var sums filesum.Sums
 	err := e.makeFile(t, rec.ID, func(tmp string) error {
-		info, err := e.opts.Codec.WriteParquet(ctx, tmp, spec)
+		info, err := e.codec.Write(ctx, tmp, spec)
 		if err != nil {
 			return err
 		}
 		if spec.Runs != nil {
 			rec.Rows, rec.Bytes = info.Rows, info.RowBytes
-		} else if info.Rows != spec.Rows {
-			return corrupt("%d rows were written instead of %d", info.Rows, spec.Rows)
+		} else if info.Rows != rec.Rows {
+			return corrupt("%d rows were written instead of %d", info.Rows, rec.Rows)
 		}
 		rec.Kind = rowset.File
 		sums, rec.FileChecksum, err = t.root.sum(ctx, tmp)
@@ -39,6 +42,11 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 		return err
 	})
 	return encodeSums(rec, sums), err
+}
+
+// encodedSpec describes the file of a rowset whose rows are data, in the block codec.
+func encodedSpec(m *RowsetMeta, data []byte) *rowfile.Spec {
+	return &rowfile.Spec{Columns: m.Columns, Blocks: rowfile.One(decodeAs(data, m.Columns, m.Columns))}
 }
 
 // storeFile is writeFile for a file that another has made.

@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -17,20 +18,6 @@ import (
 
 // An AGGREGATE tablet stores the rows of loads as they came. Readers and merges fold them:
 // they make one row of all that have the same key.
-
-// Run is a rowset of an AGGREGATE tablet, to be folded with its neighbours.
-type Run struct {
-	// Rows have the columns Columns. They are nil if the run is File.
-	Rows    *block.Block
-	Columns []value.Column
-	File    File
-	// Bytes is the size of all its rows in the block codec, estimated for a merged file.
-	Bytes int64
-	// Rank is the version that a load's rows count as. Values replace those of lower ranks,
-	// then those of earlier runs, then those of earlier rows. The Codec keeps the ranks in
-	// the files that it folds.
-	Rank int64
-}
 
 // runsOf reads the inline ones among rowsets, and leaves out hidden rows.
 func runsOf(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset, h hidden) (runs []Run, err error) {
@@ -87,7 +74,7 @@ func (s *Snapshot) folded(ctx context.Context, cols []value.Column) iter.Seq2[*b
 	if err != nil {
 		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
 	}
-	return s.e.opts.Codec.Fold(ctx, runs, cols)
+	return s.e.codec.Fold(ctx, runs, cols)
 }
 
 // foldedSum is the Checksum of an AGGREGATE tablet. It leaves out floating-point sums,
@@ -106,5 +93,5 @@ func (e *Engine) writeFolded(ctx context.Context, t *tabletState, inputs []*tabl
 	if err != nil {
 		return nil, err
 	}
-	return e.writeFile(ctx, t, &out.Record, &FileSpec{Columns: out.Columns, Runs: runs})
+	return e.writeFile(ctx, t, &out.Record, &rowfile.Spec{Columns: out.Columns, Runs: runs})
 }

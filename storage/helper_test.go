@@ -70,7 +70,7 @@ func newClock() *clock { return &clock{now: time.UnixMilli(1_700_000_000_000)} }
 // options are those of a small engine over fs with one root.
 func options(fs vfs.FS) storage.Options {
 	return storage.Options{
-		FS: fs, Roots: []storage.Root{{Path: "/r1"}}, Codec: storagetest.Codec{FS: fs},
+		FS: fs, Roots: []storage.Root{{Path: "/r1"}},
 		Rand: newRand(1), Now: newClock().Now, MemTableBytes: 128 << 10, CacheBytes: 1 << 20, InlineLimitBytes: 1 << 10,
 		Fatal: func(string, string) {},
 	}
@@ -188,7 +188,7 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		add(b)
 	}
 	for _, f := range s.Files() {
-		b, err := storagetest.Codec{FS: fs}.Read(f)
+		b, err := storagetest.ReadFile(fs, f)
 		if err != nil {
 			return nil, err
 		}

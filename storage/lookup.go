@@ -121,8 +121,7 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 	return a.finish(ctx)
 }
 
-// maxFileLookups is how many lookups read files at a time. They share the codec with
-// flushes and commits, which must not queue behind them.
+// maxFileLookups is how many lookups read files at a time. Each holds a row group in memory.
 const maxFileLookups = 2
 
 func (a *answer) needsFile() bool {
@@ -267,7 +266,7 @@ func (a *answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 		places[row.key], addresses[row.Row] = append(places[row.key], row.place), true
 	}
 	f := fileOf(a.s.state, rs)
-	f.setDead(rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
+	setDead(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
 	f.Keys = block.New(value.Types(slices.DeleteFunc(slices.Clone(rs.Columns), func(c value.Column) bool { return !c.Key })))
 	for key := range places {
 		if err := pk.DecodeKey(f.Keys, []byte(key)); err != nil {
@@ -280,7 +279,7 @@ func (a *answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 	})
 	keyCols := rowset.KeyColumns(cols)
 	var key []byte
-	for b, err := range a.s.e.opts.Codec.ReadParquet(ctx, f, cols) {
+	for b, err := range a.s.e.codec.Read(ctx, f, cols) {
 		if err != nil {
 			return err
 		}

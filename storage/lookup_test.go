@@ -77,10 +77,10 @@ type pausing struct {
 	run *func() error
 }
 
-// ReadParquet implements storage.Codec.
-func (p pausing) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+// Read implements storage.Codec.
+func (p pausing) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
-		for b, err := range p.Codec.ReadParquet(ctx, f, cols) {
+		for b, err := range p.Codec.Read(ctx, f, cols) {
 			if !yield(b, err) {
 				return
 			}
@@ -97,7 +97,8 @@ func (p pausing) ReadParquet(ctx context.Context, f storage.File, cols []value.C
 
 func startPausing(t *testing.T, seed uint64, run *func() error) *uniqueReplica {
 	r := newUnique(t, vfs.NewMem(), seed, 12)
-	r.o.InlineLimitBytes, r.o.Codec = 1, pausing{r.o.Codec, run}
+	r.o.InlineLimitBytes, r.o.Files.GroupBytes = 1, 200 // a few rows
+	r.o.WrapCodec = func(c storage.Codec) storage.Codec { return pausing{c, run} }
 	return r.start()
 }
 

@@ -16,7 +16,6 @@ import (
 func twoRoots(mem vfs.FS) (storage.Options, *breaker) {
 	b := &breaker{kind: errorfs.OpFileSyncData, path: "/r1/meta"}
 	o := options(errorfs.Wrap(mem, errorfs.InjectorFunc(b.MaybeError)))
-	o.Codec = options(mem).Codec
 	o.Roots = []storage.Root{{Path: "/r1"}, {Path: "/r2"}}
 	return o, b
 }

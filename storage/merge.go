@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -27,20 +28,20 @@ func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tabl
 	}
 }
 
-// writeKept writes what filters keep of the inputs. spec has the columns and the number of those rows.
-func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, spec *FileSpec,
-	filterOf func(*tablet.Rowset) rowFilter,
+// writeKept writes what filters keep of the inputs. That is so many rows of cols.
+func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset,
+	cols []value.Column, rows int64, filterOf func(*tablet.Rowset) rowfile.Filter,
 ) (sums []byte, err error) {
-	spec.SortKey = rowset.KeyColumns(out.Columns)
+	spec := &rowfile.Spec{Columns: cols, SortKey: rowset.KeyColumns(out.Columns)}
 	if inputs[0].Kind == rowset.Inline {
 		spec.Blocks = keptInline(ctx, db, inputs, value.Types(spec.Columns), false, filterOf)
 	} else {
 		for _, in := range inputs {
-			spec.Files = append(spec.Files, MergedFile{fileOf(t, in), filterOf(in)})
+			spec.Inputs = append(spec.Inputs, rowfile.Input{File: fileOf(t, in), Keep: filterOf(in)})
 		}
 	}
-	if spec.Rows < out.Rows {
-		out.Rows, out.Bytes = spec.Rows, int64(float64(out.Bytes)*float64(spec.Rows)/float64(out.Rows))
+	if rows < out.Rows {
+		out.Rows, out.Bytes = rows, int64(float64(out.Bytes)*float64(rows)/float64(out.Rows))
 	}
 	return e.writeFile(ctx, t, &out.Record, spec)
 }
@@ -48,7 +49,7 @@ func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState
 // keptInline yields several rowsets in one block, since most are tiny. With reuse, a block is valid
 // only until the next.
 func keptInline(ctx context.Context, db pebble.Reader, inputs []*tablet.Rowset, types []value.Type, reuse bool,
-	filterOf func(*tablet.Rowset) rowFilter,
+	filterOf func(*tablet.Rowset) rowfile.Filter,
 ) iter.Seq2[*block.Block, error] {
 	const enough = 256 << 10 // bytes
 	return func(yield func(*block.Block, error) bool) {
@@ -70,7 +71,7 @@ func keptInline(ctx context.Context, db pebble.Reader, inputs []*tablet.Rowset, 
 	}
 }
 
-func appendKept(out *block.Block, rs *tablet.Rowset, data []byte, keep rowFilter) error {
+func appendKept(out *block.Block, rs *tablet.Rowset, data []byte, keep rowfile.Filter) error {
 	if keep == nil {
 		_, err := block.DecodeAppend(out, data)
 		return err

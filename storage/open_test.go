@@ -167,7 +167,6 @@ func TestOptions(t *testing.T) {
 		"no root":    func(o *storage.Options) { o.Roots = nil },
 		"empty root": func(o *storage.Options) { o.Roots = []storage.Root{{}} },
 		"root twice": func(o *storage.Options) { o.Roots = append(o.Roots, o.Roots[0]) },
-		"no codec":   func(o *storage.Options) { o.Codec = nil },
 	} {
 		o := options(fs)
 		change(&o)

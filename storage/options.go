@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fulltext"
+	"dorisgo/storage/rowfile"
 )
 
 // Root names a storage root.
@@ -24,9 +27,13 @@ type Options struct {
 	// FS is the disk, by default the real one.
 	FS    vfs.FS
 	Roots []Root
-	// Codec writes Parquet files. Required.
-	Codec  Codec
-	Logger *slog.Logger
+	// Files writes and reads the Parquet files, on FS. It has the sizes for 1 GiB of memory by default.
+	Files rowfile.Codec
+	// WrapCodec lets a test hold up or fail the calls of Files; nil for none.
+	WrapCodec func(Codec) Codec
+	// FieldsOf names the word filters of a partition's files; nil for none.
+	FieldsOf func(partitionID int64) []fulltext.Field
+	Logger   *slog.Logger
 	// Rand gives UUIDs and rowset ids, by default crypto/rand. It is read by
 	// several goroutines at once.
 	Rand io.Reader
@@ -79,8 +86,6 @@ type Options struct {
 	// CompactMaxBytes bounds what one compaction makes, in bytes of rows; files
 	// of more than half of that are left alone; by default it depends on the tablet (compactPolicy).
 	CompactMaxBytes int64
-	// RowGroupBytes is the size of the row groups that Codec writes.
-	RowGroupBytes int64
 	// TimeSeries tells a partition's time-series policy, false if it is compacted
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
@@ -108,8 +113,7 @@ type Options struct {
 	// comparison with repeated publishes; default 1024.
 	KeepEntries int64
 	// LargeWorkBytes is how many bytes of rows a call of PlainFiles may work on before it takes
-	// turns with others, and continues without its caller; default 32 MiB. It folds up to half as
-	// many in memory.
+	// turns with others, and continues without its caller; default 32 MiB.
 	LargeWorkBytes int64
 }
 
@@ -122,12 +126,13 @@ func (o Options) withDefaults() (Options, error) {
 			return o, fmt.Errorf("cannot open storage: root %q is empty or given twice", r.Path)
 		}
 	}
-	if o.Codec == nil {
-		return o, errors.New("cannot open storage: no codec is given")
-	}
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
+	o.Files.FS = o.FS
+	sized := rowfile.Sized(1 << 30)
+	setDefault(&o.Files.GroupBytes, sized.GroupBytes)
+	setDefault(&o.Files.SortBytes, sized.SortBytes)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

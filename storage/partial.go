@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -155,12 +156,11 @@ func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset
 		c.room -= out.Bytes
 		return c.staged.Set(dataKey(out.TabletID, out.TxnID, out.ID), data, nil)
 	}
-	spec := &FileSpec{Columns: out.Columns}
+	spec := &rowfile.Spec{Columns: out.Columns}
 	spec.Blocks = func(yield func(*block.Block, error) bool) {
 		for yield(rows, err) && err == nil && !m.done() {
 			rows, err = m.next(ctx, out)
 		}
-		spec.Rows = out.Rows
 	}
 	sums, failed := c.e.writeFile(ctx, c.t, &out.Record, spec)
 	if failed != nil {

@@ -51,7 +51,7 @@ func (e *Engine) InlineLimitBytes() int64 { return e.opts.InlineLimitBytes }
 // come out of a WAL: it may use the reserve below the floor of free space, and more
 // rowsets than MaxVersions.
 func (e *Engine) WriteReplayed(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset) error {
-	return e.writePending(owed(ctx), txnID, ownerEpoch, rowsets, true)
+	return e.writePending(ctx, txnID, ownerEpoch, rowsets, true)
 }
 
 func (e *Engine) writePending(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset, reserve bool) error {

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -44,7 +45,7 @@ func (m *bitmap) all(yield func(int64) bool) {
 	}
 }
 
-// without is a rowFilter that drops the rows at the positions.
+// without is a rowfile.Filter that drops the rows at the positions.
 func (m *bitmap) without(b *block.Block, position int) (*block.Block, error) {
 	rows := make([]int32, 0, b.Rows())
 	for i := range b.Rows() {
@@ -178,7 +179,7 @@ func (j *plainJob) addresses(ctx context.Context, rs *tablet.Rowset, visit func(
 		return err
 	}
 	var position int64
-	for b, err := range j.e.blocks(ctx, j.db, j.state, rs, AddressColumns) {
+	for b, err := range j.e.blocks(ctx, j.db, j.state, rs, rowfile.AddressColumns) {
 		if err != nil {
 			return err
 		}
@@ -289,7 +290,7 @@ func (j *plainJob) match(ctx context.Context, rs *tablet.Rowset, d *deadSet, pre
 	if err := j.spend(ctx, rs.Bytes*int64(len(tested))/int64(len(rs.Columns)), matchWork); err != nil {
 		return err
 	}
-	numbered := append(tested[:len(tested):len(tested)], AddressColumns[1])
+	numbered := append(tested[:len(tested):len(tested)], rowfile.AddressColumns[1])
 	var first int64
 	for b, err := range j.e.blocks(ctx, j.db, j.state, rs, tested) {
 		if err != nil {

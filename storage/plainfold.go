@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -118,53 +119,22 @@ func (j *plainJob) fromAll(ctx context.Context) (*foldedTablet, error) {
 	if err := j.spend(ctx, rowBytes(rowsets), foldWork); err != nil {
 		return nil, err
 	}
-	runs, err := j.runsToFold(ctx, rowsets)
+	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
 	if err != nil {
 		return nil, err
 	}
-	l, err := j.fold(ctx, func(func(*block.Block, error) bool) {}, runs, diskBytes(rowsets))
+	l, err := j.fold(ctx, nil, runs, diskBytes(rowsets))
 	return &foldedTablet{j.Version, []layer{l}}, err
 }
 
 // fold makes a layer of earlier rows, which have ranks, and of runs. They take about the given bytes
 // on disk.
-func (j *plainJob) fold(ctx context.Context, earlier iter.Seq2[*block.Block, error], runs []Run, bytes int64) (layer, error) {
-	next, stop := iter.Pull2(earlier)
-	defer stop()
-	cols := ranked(j.req.Columns)
-	held, room := block.New(value.Types(cols)), j.smallFoldRoom(runs)
-	b, err, more := next()
-	for ; more && err == nil && int64(held.Bytes()+b.Bytes()) <= room; b, err, more = next() {
-		held.AppendBlock(b)
-	}
-	if !more && room >= 0 {
-		if l, ok, err := j.foldSmall(held, runs); ok || err != nil {
-			return l, err
-		}
-	}
-	if more || held.Rows() > 0 {
-		f, err := j.deriveRows(ctx, bytes, cols, func(yield func(*block.Block, error) bool) {
-			for wanted := yield(held, nil); wanted && more && yield(b, err); {
-				b, err, more = next()
-			}
-		})
-		if err != nil {
-			return layer{}, err
-		}
-		file := File{Path: f.path, Source: f.source(), Rows: f.Rows, Bytes: f.Bytes, RowBytes: f.RowBytes, Columns: cols}
-		runs, bytes = slices.Insert(runs, 0, Run{File: file, Columns: j.req.Columns, Bytes: f.RowBytes}), bytes+f.Bytes
-	}
-	f, err := j.derive(bytes, func(path string) (FileInfo, error) {
-		return j.e.opts.Codec.WriteParquet(ctx, path, &FileSpec{PartitionID: j.PartitionID, Columns: j.req.Columns, Runs: runs})
-	})
+func (j *plainJob) fold(ctx context.Context, earlier rowfile.Blocks, runs []Run, bytes int64) (layer, error) {
+	f, err := j.deriveFile(ctx, bytes, &rowfile.Spec{Columns: j.req.Columns, Blocks: earlier, Runs: runs, OmitPaths: true})
 	if err != nil {
 		return layer{}, err
 	}
 	return j.layerOf(&piece{file: f, columns: j.req.Columns, rowBytes: f.RowBytes})
-}
-
-func ranked(cols []value.Column) []value.Column {
-	return slices.Concat(cols, parquet.RankColumns(cols))
 }
 
 func (j *plainJob) layerOf(p *piece) (layer, error) {
@@ -173,7 +143,7 @@ func (j *plainJob) layerOf(p *piece) (layer, error) {
 		return layer{}, err
 	}
 	defer f.Close()
-	r, err := parquet.Open(f, size, ranked(p.columns))
+	r, err := parquet.Open(f, size, rowfile.Ranked(p.columns))
 	if err != nil {
 		return layer{}, err
 	}
@@ -187,7 +157,7 @@ func (j *plainJob) step(ctx context.Context, layers []layer, rowsets []*tablet.R
 	if err := j.spend(ctx, bytes, stepWork); err != nil {
 		return nil, err
 	}
-	runs, err := j.runsToFold(ctx, rowsets)
+	runs, err := runsOf(ctx, j.db, j.state, rowsets, j.hidden)
 	if err != nil {
 		return nil, err
 	}
@@ -235,13 +205,13 @@ func (j *plainJob) mergeLayers(ctx context.Context, layers []layer) ([]layer, er
 	if err := j.spend(ctx, bytes, stepWork); err != nil {
 		return nil, err
 	}
-	spec, onDisk := &FileSpec{Columns: ranked(j.req.Columns), SortKey: rowset.KeyColumns(j.req.Columns)}, int64(0)
+	spec, onDisk := &rowfile.Spec{Columns: rowfile.Ranked(j.req.Columns), SortKey: rowset.KeyColumns(j.req.Columns)}, int64(0)
 	for _, l := range layers[kept:] {
-		in := MergedFile{File{Rows: l.summary.Rows, RowBytes: l.rowBytes, Columns: spec.Columns}, l.dead.without}
+		in := rowfile.Input{File: File{Rows: l.summary.Rows, RowBytes: l.rowBytes, Columns: spec.Columns}, Keep: l.dead.without}
 		in.Path, in.Bytes, in.Source = j.locate(l.piece)
-		spec.Files, spec.Rows, onDisk = append(spec.Files, in), spec.Rows+in.Rows-l.dead.count, onDisk+in.Bytes
+		spec.Inputs, onDisk = append(spec.Inputs, in), onDisk+in.Bytes
 	}
-	f, err := j.derive(onDisk, func(path string) (FileInfo, error) { return j.e.opts.Codec.WriteParquet(ctx, path, spec) })
+	f, err := j.deriveFile(ctx, onDisk, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -343,7 +313,7 @@ func (j *plainJob) keysOf(ctx context.Context, runs []Run, high string) (*keySet
 	for _, r := range runs {
 		blocks := func(yield func(*block.Block, error) bool) { yield(r.Rows.Project(r.Columns, k.columns)) }
 		if r.Rows == nil {
-			blocks = j.e.opts.Codec.ReadParquet(ctx, r.File, k.columns)
+			blocks = j.e.codec.Read(ctx, r.File, k.columns)
 		}
 		for b, err := range blocks {
 			if err != nil {
@@ -372,7 +342,7 @@ func (j *plainJob) take(ctx context.Context, l *layer, keys *keySet, all bool) i
 			return
 		}
 		defer f.Close()
-		r, cols, was := l.reader.From(f), ranked(j.req.Columns), *l
+		r, cols, was := l.reader.From(f), rowfile.Ranked(j.req.Columns), *l
 		keyRows, rows := block.New(value.Types(keys.columns)), block.New(value.Types(cols))
 		var first, end int64
 		for n, g := range r.Groups() {

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/internal/filesum"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -144,7 +144,7 @@ func (j *plainJob) addInline(ctx context.Context, sources []*tablet.Rowset) erro
 		return err
 	}
 	cols := j.req.Columns
-	p, err := j.writePiece(ctx, sources, keptInline(ctx, j.db, sources, value.Types(cols), true, func(rs *tablet.Rowset) rowFilter {
+	p, err := j.writePiece(ctx, sources, keptInline(ctx, j.db, sources, value.Types(cols), true, func(rs *tablet.Rowset) rowfile.Filter {
 		if value.SameColumns(rs.Columns, cols) {
 			return nil
 		}
@@ -173,37 +173,10 @@ func diskBytes(rowsets []*tablet.Rowset) (n int64) {
 // writePiece writes blocks, which are all rows of sources with the columns of the request.
 func (j *plainJob) writePiece(ctx context.Context, sources []*tablet.Rowset, blocks iter.Seq2[*block.Block, error]) (_ *piece, err error) {
 	p := &piece{sources: sources, columns: j.req.Columns, rowBytes: rowBytes(sources)}
-	if p.file, err = j.deriveRows(ctx, diskBytes(sources), p.columns, blocks); err != nil {
+	if p.file, err = j.deriveFile(ctx, diskBytes(sources), &rowfile.Spec{Columns: p.columns, Blocks: blocks, OmitPaths: true}); err != nil {
 		return nil, err
 	}
 	return p, j.summarize(p)
-}
-
-// deriveRows writes rows of cols, in their order, to a file of about the given size.
-func (j *plainJob) deriveRows(ctx context.Context, bytes int64, cols []value.Column, blocks iter.Seq2[*block.Block, error]) (*derivedFile, error) {
-	return j.deriveParquet(bytes, cols, func(w *parquet.Writer) error {
-		for b, err := range blocks {
-			if err = cmp.Or(err, ctx.Err()); err == nil {
-				err = w.Write(b)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// deriveParquet is deriveStream for the rows that write gives to a Writer of cols.
-func (j *plainJob) deriveParquet(bytes int64, cols []value.Column, write func(*parquet.Writer) error) (*derivedFile, error) {
-	return j.deriveStream(bytes, func(out io.Writer) (parquet.Info, error) {
-		w := parquet.NewWriter(out, cols, cmp.Or(int(j.e.opts.RowGroupBytes), parquet.GroupBytes(0)))
-		w.OmitPaths()
-		if err := write(w); err != nil {
-			return parquet.Info{}, err
-		}
-		return w.Close()
-	})
 }
 
 // locate returns the path, the size and the source of a piece's file.

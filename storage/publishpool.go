@@ -81,7 +81,7 @@ func (e *Engine) decideInPool(ctx context.Context, work [][]*pendingRowset, p *P
 // heldBytes estimates what passes through memory when a rowset of a UNIQUE tablet is published.
 func heldBytes(rs *pendingRowset) int64 {
 	if rs.Kind == rowset.File && !rs.Partial() && !pk.HasRowStore(rs.Columns) {
-		return 0 // only keys, a block at a time, and the codec bounds its readers
+		return 0 // only keys, a block at a time
 	}
 	perRow := int64(changeBytes)
 	if t := rs.tablet; rs.Partial() {

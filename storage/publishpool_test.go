@@ -14,7 +14,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -28,12 +30,17 @@ type gatedReads struct {
 	reads map[int64]int
 }
 
-func (g *gatedReads) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+func (g *gatedReads) wrap(c storage.Codec) storage.Codec {
+	g.Codec = c
+	return g
+}
+
+func (g *gatedReads) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	g.mu.Lock()
 	g.reads[f.Rows]++
 	g.mu.Unlock()
 	<-g.open
-	return g.Codec.ReadParquet(ctx, f, cols)
+	return g.Codec.Read(ctx, f, cols)
 }
 
 // gatedWrites is a codec whose writes for publishes wait for open, and are counted.
@@ -43,12 +50,17 @@ type gatedWrites struct {
 	writes atomic.Int32
 }
 
-func (g *gatedWrites) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	if storage.Owed(ctx) {
+func (g *gatedWrites) wrap(c storage.Codec) storage.Codec {
+	g.Codec = c
+	return g
+}
+
+func (g *gatedWrites) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
+	if storage.ForPublish(ctx) {
 		g.writes.Add(1)
 		<-g.open
 	}
-	return g.Codec.WriteParquet(ctx, path, spec)
+	return g.Codec.Write(ctx, path, spec)
 }
 
 // partialUpdate has the first keys, and id for its transaction, partition and tablet.
@@ -73,8 +85,8 @@ func TestPublishesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const large, medium, small = 13_000, 1000, 10
 		o := options(vfs.NewMem())
-		gate := &gatedReads{Codec: o.Codec, open: make(chan struct{}), reads: map[int64]int{}}
-		o.Codec, o.MaxPublishes, o.InlineLimitBytes = gate, 1, 1
+		gate := &gatedReads{open: make(chan struct{}), reads: map[int64]int{}}
+		o.WrapCodec, o.MaxPublishes, o.InlineLimitBytes = gate.wrap, 1, 1
 		e := opened(t, o)
 		var orders []storage.Publish
 		for i, keys := range []int64{large, large, medium, medium, small, small, large} {
@@ -114,8 +126,8 @@ func TestPublishOutgrowsItsPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const wide = 1 << 20
 		o := options(vfs.NewMem())
-		gate := &gatedWrites{Codec: o.Codec, open: make(chan struct{})}
-		o.Codec, o.MaxPublishes = gate, 1
+		gate := &gatedWrites{open: make(chan struct{})}
+		o.WrapCodec, o.MaxPublishes = gate.wrap, 1
 		e := opened(t, o)
 		cols := storagetest.UniqueColumns(false)
 		cols[2].Type = value.Type{Kind: value.String}
@@ -175,8 +187,8 @@ func TestTabletsArePublishedSideBySide(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const tablets, keys = 6, 10
 		o := options(vfs.NewMem())
-		gate := &gatedReads{Codec: o.Codec, open: make(chan struct{}), reads: map[int64]int{}}
-		o.Codec, o.InlineLimitBytes = gate, 1
+		gate := &gatedReads{open: make(chan struct{}), reads: map[int64]int{}}
+		o.WrapCodec, o.InlineLimitBytes = gate.wrap, 1
 		e := opened(t, o)
 		var rowsets []storage.PendingRowset
 		for id := range int64(tablets) {

@@ -73,7 +73,7 @@ func newFixture(t *testing.T, seed uint64, merged bool) *fixture {
 func (f *fixture) on(t *testing.T, disk *vfs.MemFS) *fixture {
 	r := *f.uniqueReplica
 	c := &fixture{uniqueReplica: &r, disk: disk.CrashClone(vfs.CrashCloneCfg{}), rows: f.rows}
-	r.t, r.o.FS, r.o.Codec, r.o.Rand = t, c.disk, options(c.disk).Codec, newRand(2)
+	r.t, r.o.FS, r.o.Rand = t, c.disk, newRand(2)
 	r.o.Fatal = func(_, msg string) { t.Errorf("the backend ends: %s", msg) }
 	return c
 }

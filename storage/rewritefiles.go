@@ -13,8 +13,8 @@ import (
 // rewritePoll is how often RewriteFiles looks again at files that cannot be merged yet.
 const rewritePoll = 100 * time.Millisecond
 
-// RewriteFiles merges each of a tablet's present files by itself if it is outdated, so that the
-// Codec writes it as it would now. It waits for files that are being merged, or are not visible
+// RewriteFiles merges each of a tablet's present files by itself if it is outdated, so that it
+// is written as it would be now. It waits for files that are being merged, or are not visible
 // yet. A tablet that is not here is not an error.
 func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func(File) (bool, error)) error {
 	t := e.tablet(tabletID)

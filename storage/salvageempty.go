@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -101,10 +102,10 @@ func (s *salvage) emptyLive(ctx context.Context, rs *tablet.Rowset) error {
 		return err
 	}
 	out.Rows, out.Bytes, out.Purged = 0, 0, rs.Purged
-	spec := &FileSpec{Columns: out.Columns, Blocks: func(func(*block.Block, error) bool) {}}
+	spec := &rowfile.Spec{Columns: out.Columns, Blocks: func(func(*block.Block, error) bool) {}}
 	switch {
 	case pk.Unique(out.Columns):
-		spec.Columns = slices.Concat(out.Columns, AddressColumns)
+		spec.Columns = slices.Concat(out.Columns, rowfile.AddressColumns)
 	case value.Aggregated(out.Columns):
 		spec.Blocks, spec.Runs = nil, []Run{{Rows: noRows(out.Columns), Columns: out.Columns}}
 	}

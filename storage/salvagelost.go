@@ -10,10 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/block/parquet"
-	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -66,14 +65,12 @@ func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, l
 	if rs.Kind != rowset.File {
 		return "", ""
 	}
-	f := fileOf(s.t, rs)
-	file, err := filesum.Open(ctx, f.Path, f.Source)
+	file, r, err := rowfile.Open(ctx, fileOf(s.t, rs))
 	if err != nil {
 		return "", ""
 	}
 	defer file.Close()
-	r, err := parquet.Open(file, f.Bytes, f.Columns)
-	if err != nil || len(r.Groups()) == 0 || !r.SortedBy(rs.Columns) {
+	if len(r.Groups()) == 0 || !r.SortedBy(rs.Columns) {
 		return "", ""
 	}
 	low, high := r.Groups()[0].Low, ""

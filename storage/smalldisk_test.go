@@ -62,7 +62,7 @@ func TestSmallDisk(t *testing.T) {
 	mount := mountSmall(t, 300)
 	root := filepath.Join(mount, "root")
 	o := options(vfs.Default)
-	o.Roots, o.Codec = []storage.Root{{Path: root}}, storagetest.Codec{FS: vfs.Default}
+	o.Roots = []storage.Root{{Path: root}}
 	o.MinFreeBytes, o.BallastBytes, o.TrashExpire, o.Fatal = floor, ballast, -1, nil
 	e := open(t, o)
 	ballastOf(t, e, ballast, 0)

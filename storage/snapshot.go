@@ -8,13 +8,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/internal/filesum"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
-	"dorisgo/value"
 )
 
 // Snapshot is a tablet at one version. Until Close it pins a Pebble snapshot
@@ -40,33 +37,6 @@ type InlineRowset struct {
 	// Data are the rows in the block codec with the types of Record.Columns,
 	// valid until the next step of the iterator.
 	Data []byte
-}
-
-// File is a Parquet file of a snapshot.
-type File struct {
-	Path string
-	// Source checks what is read of it: readers open it with filesum.Open, and give their errors to
-	// Snapshot.Damage.
-	Source *filesum.Source
-	Rows   int64
-	Bytes  int64
-	// RowBytes is about the size of its rows in the block codec.
-	RowBytes int64
-	// Columns are those that the file was written with; UniqueID is the
-	// field_id in it.
-	Columns    []value.Column
-	Start, End int64
-	// Readers must leave out the dead rows, which Rows includes. Either Deleted has
-	// their row numbers, ascending, or Dead their values of AddressColumns. The files
-	// of a snapshot share one Dead, so that they can be read in one scan.
-	Deleted []uint32
-	Dead    *block.Block
-	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key
-	// columns, by which a reader can skip most of the file.
-	Keys *block.Block
-	// Without, unless the tablet is UNIQUE, are the predicates of later DELETEs. Readers must
-	// leave out the rows that match one; Rows includes them.
-	Without []block.Predicate
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -171,7 +141,7 @@ func (s *Snapshot) Files() []File {
 	for _, rs := range s.rowsets {
 		if rs.Kind == rowset.File {
 			f := s.hidden.file(s.state, rs)
-			f.setDead(rs, s.dead[rs])
+			setDead(&f, rs, s.dead[rs])
 			files = append(files, f)
 		}
 	}

@@ -5,16 +5,13 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"dorisgo/storage"
-	"dorisgo/storage/storagetest"
 )
 
 // timed opens an engine on a real disk with the defaults.
 func timed(b *testing.B) *storage.Engine {
 	return opened(b, storage.Options{
-		Roots: []storage.Root{{Path: b.TempDir() + "/root"}}, Codec: storagetest.Codec{FS: vfs.Default}, MinFreeBytes: -1,
+		Roots: []storage.Root{{Path: b.TempDir() + "/root"}}, MinFreeBytes: -1,
 	})
 }
 

@@ -14,8 +14,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -194,7 +196,7 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 	case n < 27:
 		fs := r.o.FS.(*vfs.MemFS).CrashClone(vfs.CrashCloneCfg{})
 		r.stop()
-		r.o.FS, r.o.Codec = fs, storagetest.Codec{FS: fs}
+		r.o.FS = fs
 		for again := r.start().PublishedVersion(part) + 1; again <= v; again++ {
 			r.publish(again, visible)
 		}
@@ -274,18 +276,18 @@ type readHook struct {
 	run func()
 }
 
-// ReadParquet implements storage.Codec.
-func (h readHook) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+// Read implements storage.Codec.
+func (h readHook) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	h.run()
-	return h.Codec.ReadParquet(ctx, f, cols)
+	return h.Codec.Read(ctx, f, cols)
 }
 
-// WriteParquet implements storage.Codec.
-func (h readHook) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	if spec.Files != nil {
+// Write implements storage.Codec.
+func (h readHook) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
+	if spec.Inputs != nil {
 		h.run()
 	}
-	return h.Codec.WriteParquet(ctx, path, spec)
+	return h.Codec.Write(ctx, path, spec)
 }
 
 // TestUniqueMeanwhile: writes continue during a publish's lookups, and publishes during a compaction.
@@ -293,12 +295,13 @@ func TestUniqueMeanwhile(t *testing.T) {
 	r := newUnique(t, vfs.NewMem(), 1, 10)
 	var meanwhile func()
 	r.o.InlineLimitBytes = 1
-	r.o.Codec = readHook{r.o.Codec, func() {
+	once := func() {
 		if f := meanwhile; f != nil {
 			meanwhile = nil
 			f()
 		}
-	}}
+	}
+	r.o.WrapCodec = func(c storage.Codec) storage.Codec { return readHook{c, once} }
 	defer r.start().stop()
 	meanwhile = func() { r.write(3) }
 	r.load(2, 2)

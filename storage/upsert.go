@@ -172,7 +172,7 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
-		if ctx, rs := owed(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
+		if ctx, rs := forPublish(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
 			err = whole.addPart(ctx, p, rs, version)
 		} else {
 			err = e.addPart(ctx, p, t, rs)

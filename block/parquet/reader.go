@@ -164,6 +164,19 @@ func (r *Reader) From(in io.ReaderAt) *Reader {
 	return &other
 }
 
+// WithRanks returns a Reader that also reads the columns of ranks that the file has.
+func (r *Reader) WithRanks() (*Reader, error) {
+	other := *r
+	other.cols = slices.Clone(r.cols)
+	for _, f := range r.footer.Schema {
+		_, known := r.places[f.ID.V]
+		if rank := RankColumn(f.ID.V); !known && f.ID.V >= RowRankID && f.Name == rank.Name {
+			other.cols = append(other.cols, rank)
+		}
+	}
+	return &other, other.findColumns()
+}
+
 // MemSize is about how much memory the Reader takes.
 func (r *Reader) MemSize() int { return 400 * (len(r.groups) + 2) * len(r.footer.Schema) }
 

@@ -10,9 +10,8 @@ import (
 )
 
 // DB runs queries on one instance, which it replaces if a fatal error hit it.
-// Its methods may be called from many goroutines. Flush and compaction on the
-// one hand and queries on the other get a DB each, so that neither takes the
-// other's slots, memory or lifetime.
+// Its methods may be called from many goroutines. Each kind of work gets a DB of its own,
+// so that none takes another's slots, memory or lifetime.
 type DB struct {
 	opts  Options
 	slots chan struct{}

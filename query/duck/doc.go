@@ -32,8 +32,7 @@
 //     bounds how many threads may be in such calls.
 //   - What functions make of texts is outside of DuckDB's memory limit: CapProcess
 //     bounds it with everything else that the process has (TestCapProcess).
-//   - Results, row groups, sorts and folds are cut by bytes, so files of any size are
-//     written, merged and read in the same memory (TestWideRows).
+//   - Results are cut by bytes, so files of any size are read in the same memory (TestWideRows).
 //   - A fatal error costs the query that met it; the instance is replaced
 //     (TestFatalErrorReplacesInstance).
 //

@@ -38,22 +38,6 @@ func BenchmarkFileQuery(b *testing.B) {
 	}
 }
 
-func BenchmarkWriteParquet(b *testing.B) {
-	d, dir := open(b)
-	for _, n := range []int{100, 1_000_000} {
-		rows := strings2(n, func(i int) (int64, string) { return int64(i * 7919 % n), fmt.Sprintf("a name that is long %d", i) })
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			i := 0
-			for b.Loop() {
-				i++
-				if _, err := d.writeFile(b.Context(), filepath.Join(dir, fmt.Sprintf("%d-%d", n, i)), keyed, sequence([]*block.Block{rows}), []int{0}); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
-}
-
 func BenchmarkOpen(b *testing.B) {
 	for b.Loop() {
 		d, err := Open(Options{})

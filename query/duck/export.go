@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dorisgo/block"
+	"dorisgo/block/extsort"
 	"dorisgo/value"
 )
 
@@ -14,8 +15,15 @@ import (
 // version 1, which every reader knows. It walks blocks once, and copies them. The caller
 // removes the file, also after an error.
 func (d *DB) ExportParquet(ctx context.Context, path, codec string, cols []value.Column, blocks iter.Seq2[*block.Block, error]) error {
-	s, err := d.sort(ctx, cols, func(yield func(*block.Block, error) bool) {
+	ctx, cancel := d.bound(ctx)
+	defer cancel()
+	// The rows are collected before a slot is taken, since they may come from a query of the same DB.
+	o := extsort.Options{Dir: d.opts.TempDir, PieceBytes: d.opts.pieceBytes()}
+	s, err := extsort.Sort(ctx, o, value.Types(cols), func(yield func(*block.Block, error) bool) {
 		blocks(func(b *block.Block, err error) bool {
+			if err == nil {
+				err = checkBlock("rows", b, cols)
+			}
 			if err != nil {
 				return yield(nil, err)
 			}
@@ -27,9 +35,9 @@ func (d *DB) ExportParquet(ctx context.Context, path, codec string, cols []value
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	return d.run(ctx, func(ctx context.Context, c *conn) error {
-		return c.copyRows(ctx, s, cols, selectExported(cols), path, "COMPRESSION "+quoteString(codec))
+		return c.copyRows(ctx, s, o.PieceBytes, cols, selectExported(cols), path, "COMPRESSION "+quoteString(codec))
 	})
 }
 

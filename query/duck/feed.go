@@ -21,6 +21,7 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
+	"dorisgo/block/extsort"
 	"dorisgo/value"
 )
 
@@ -32,7 +33,7 @@ type feed struct {
 
 	// mu orders the calls, which come one after the other from any thread of the engine.
 	mu   sync.Mutex
-	next source
+	next extsort.Source
 	// rows are given from row at on. pins hold the texts of the last chunk.
 	rows *block.Block
 	at   int
@@ -48,18 +49,18 @@ var (
 
 // copyRows writes the rows of s to a Parquet file. query selects from "rows", which has cols,
 // and options are further ones of COPY.
-func (c *conn) copyRows(ctx context.Context, s *sorter, cols []value.Column, query, path, options string) error {
-	next, err := s.sorted()
+func (c *conn) copyRows(ctx context.Context, s *extsort.Sorter, pieceBytes int, cols []value.Column, query, path, options string) error {
+	next, err := s.Rows()
 	if err != nil {
 		return err
 	}
-	f, number := &feed{cols: cols, most: s.pieceBytes, next: next}, lastFeed.Add(1)
+	f, number := &feed{cols: cols, most: pieceBytes, next: next}, lastFeed.Add(1)
 	feeds.Store(number, f)
 	defer feeds.Delete(number)
 	// DuckDB limits row groups by bytes only if it need not keep the order. It does all the
 	// same, since a feed is read by one task.
 	err = c.exec(ctx, fmt.Sprintf(`SET SESSION preserve_insertion_order=false; COPY (WITH "rows" AS (FROM feed(%d::UBIGINT)) %s) TO %s `+
-		"(FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES %d, %s)", number, query, quoteString(path), s.pieceBytes, options))
+		"(FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES %d, %s)", number, query, quoteString(path), pieceBytes, options))
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.pins.Unpin()
@@ -139,8 +140,8 @@ func (f *feed) fill(chunk mapping.DataChunk) (err error) {
 		}
 		f.at = 0
 	}
-	width := widthOf(f.rows)
-	n := fitting(f.rows.Rows()-f.at, f.most, func(i int) int { return width(f.at + i) })
+	width := extsort.RowWidths(f.rows)
+	n := extsort.Fitting(min(f.rows.Rows()-f.at, vectorSize), f.most, func(i int) int { return width(f.at + i) })
 	fillChunk(chunk, &f.pins, f.rows, f.at, f.at+n)
 	f.at += n
 	return nil

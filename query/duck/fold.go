@@ -3,7 +3,6 @@ package duck
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,17 +24,8 @@ type Run struct {
 	// Bytes is about how much memory all of its rows take.
 	Bytes int64
 	// Rank decides whose values replace whose: the higher one wins, then the later run, then
-	// the later row. A file of FoldParquet keeps the ranks of its values instead.
+	// the later row. A merged file keeps the ranks of its values instead.
 	Rank int64
-}
-
-// FoldParquet folds runs into a file, sorted by key, as WriteParquet does. cols are all
-// of the table's columns. RowBytes leaves out the ranks.
-func (d *DB) FoldParquet(ctx context.Context, out io.Writer, cols []value.Column, runs []Run) (parquet.Info, error) {
-	ranks := parquet.RankColumns(cols)
-	info, err := d.WriteParquet(ctx, out, slices.Concat(cols, ranks), d.foldRanked(ctx, cols, runs), keyColumns(cols))
-	info.RowBytes -= 8 * int64(len(ranks)) * info.Rows
-	return info, err
 }
 
 // folding reads runs. Its SELECTs give cols, ranks and "place", a row's place among all.
@@ -82,13 +72,6 @@ func (f *folding) query(in *TableInput, rows string, window bool) string {
 	var list, keys []string
 	for _, col := range in.Columns {
 		list = append(list, fmt.Sprintf("CAST(%s AS %s) AS %s", folded(col, over), col.Type.EngineName(), quoteIdent(col.Name)))
-	}
-	for i := 0; in.withRanks && i < len(f.ranks); i++ {
-		rank := "max(runs." + f.ranks[i].Name + ")"
-		if i > 0 {
-			rank += fmt.Sprintf(" FILTER (WHERE runs.c%d IS NOT NULL)", f.ranks[i].UniqueID-parquet.ValueRankID)
-		}
-		list = append(list, rank+over+" AS "+f.ranks[i].Name)
 	}
 	for _, col := range in.Keys {
 		keys = append(keys, "runs."+innerName(col))

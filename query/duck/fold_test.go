@@ -27,7 +27,7 @@ type foldCase struct {
 // large is a size of runs that makes a fold with texts use a window.
 const large = 1 << 40
 
-// checkFolds folds three loads of one key, in two steps of which one uses a window.
+// checkFolds folds three loads of one key: by a query, by a merge, and by both in turn.
 func checkFolds(t *testing.T, cases []foldCase) {
 	d, dir := open(t)
 	cols := []value.Column{foldKey}
@@ -60,7 +60,10 @@ func checkFolds(t *testing.T, cases []foldCase) {
 	}
 	want := row(func(c foldCase) string { return c.want })
 	runs[2].Bytes = large
-	for name, runs := range map[string][]Run{"window last": {file("a", runs[:2]...), runs[2]}, "window first": {runs[0], file("b", runs[1:]...)}} {
+	for name, runs := range map[string][]Run{
+		"query": runs, "merge": {file("all", runs...)},
+		"window last": {file("a", runs[:2]...), runs[2]}, "merge last": {runs[0], file("b", runs[1:]...)},
+	} {
 		in := TableInput{Name: "t", Columns: cols, Keys: cols[:1], Runs: runs}
 		got := mustAll(t, d, &Query{SQL: "FROM t", Tables: []TableInput{in}, Types: value.Types(cols)})
 		for i, c := range cases {

@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
+
+	"dorisgo/block/extsort"
 )
 
 // instance is one in-memory DuckDB database with locked settings. It is
@@ -30,7 +32,8 @@ type instance struct {
 	closed chan struct{}
 }
 
-const tempDirPrefix = "dorisgo-engine-"
+// tempDirPrefix is also that of sorts, so that RemoveLeftovers finds their files too.
+const tempDirPrefix = extsort.FilePrefix
 
 // RemoveLeftovers removes what a crash left in an Options.TempDir. No DB may be using the
 // directory.

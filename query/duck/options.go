@@ -28,7 +28,7 @@ type Options struct {
 	// MemoryLimitBytes only sizes these: neither it nor CapProcess refuses anything. Threads
 	// must be 1.
 	Reserved bool
-	// Lazy leaves DuckDB unopened until a call needs it. Writing and sorting do not.
+	// Lazy leaves DuckDB unopened until a call needs it.
 	Lazy bool
 	// Logger hears of replaced instances; nil discards.
 	Logger *slog.Logger

@@ -3,78 +3,10 @@ package duck
 import (
 	"context"
 	"fmt"
-	"io"
-	"iter"
 	"strings"
 
-	"dorisgo/block"
-	"dorisgo/block/parquet"
-	"dorisgo/internal/fulltext"
 	"dorisgo/value"
 )
-
-// WriteParquet writes the rows of blocks, which have the columns cols, to out as a Parquet file.
-// With sortCols (indexes of cols) the rows are sorted by them, NULL first, and rows that are equal
-// in them keep their order; without, they stay in order. Package parquet does the writing, and the
-// DB only lends its limits and its directory to the sort.
-//
-// It takes the same memory for any number of rows, and so does reading the file: row
-// groups are cut by bytes. It walks blocks once, which must not change afterwards.
-func (d *DB) WriteParquet(ctx context.Context, out io.Writer, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int,
-	filtered ...fulltext.Field,
-) (parquet.Info, error) {
-	w := parquet.NewWriter(out, cols, d.GroupBytes())
-	w.FilterWords(filtered)
-	var err error
-	if len(sortCols) == 0 {
-		err = writeAll(ctx, w, blocks)
-	} else {
-		err = d.writeSorted(ctx, w, cols, blocks, sortCols)
-	}
-	if err != nil {
-		return parquet.Info{}, err
-	}
-	return w.Close()
-}
-
-// GroupBytes is the size of the row groups that the DB has the memory for.
-func (d *DB) GroupBytes() int { return d.opts.pieceBytes() }
-
-func writeAll(ctx context.Context, w *parquet.Writer, blocks iter.Seq2[*block.Block, error]) error {
-	for b, err := range blocks {
-		if err == nil {
-			err = ended(ctx)
-		}
-		if err == nil {
-			err = w.Write(b)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (d *DB) writeSorted(ctx context.Context, w *parquet.Writer, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int) error {
-	s, err := d.sort(ctx, cols, blocks, sortCols)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	if s.file == nil {
-		b := s.join()
-		return w.WriteRows(b, b.SortPermutation(sortCols))
-	}
-	next, err := s.sorted()
-	if err != nil {
-		return err
-	}
-	return writeAll(ctx, w, func(yield func(*block.Block, error) bool) {
-		for b, err := next(); (b != nil || err != nil) && yield(b, err); {
-			b, err = next()
-		}
-	})
-}
 
 // selectStored reads the relation "rows" in the types of files.
 func selectStored(cols []value.Column) string {

@@ -2,9 +2,7 @@ package duck
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"math/rand/v2"
 	"os"
@@ -12,8 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/storage/rowfile"
 	"dorisgo/value"
 )
 
@@ -30,14 +31,32 @@ func strings2(n int, f func(int) (int64, string)) *block.Block {
 
 var keyed = []value.Column{{UniqueID: 3, Name: "k", Type: intT}, {UniqueID: 9, Name: "s", Type: stringT, Nullable: true}}
 
-// writeFile is WriteParquet into a file.
-func (d *DB) writeFile(ctx context.Context, path string, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int) (parquet.Info, error) {
-	return toFile(path, func(f io.Writer) (parquet.Info, error) { return d.WriteParquet(ctx, f, cols, blocks, sortCols) })
+// codec writes files as a backend does that has the memory of d.
+func (d *DB) codec() rowfile.Codec {
+	c := rowfile.Sized(d.opts.MemoryLimitBytes)
+	c.FS, c.TempDir = vfs.Default, d.opts.TempDir
+	return c
 }
 
-// foldFile is FoldParquet into a file.
+func (d *DB) writeFile(ctx context.Context, path string, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int) (parquet.Info, error) {
+	return d.codec().Write(ctx, path, &rowfile.Spec{Columns: cols, Blocks: blocks, SortKey: sortCols})
+}
+
+// foldFile folds runs as a merge does. Their files have the columns cols.
 func (d *DB) foldFile(ctx context.Context, path string, cols []value.Column, runs []Run) (parquet.Info, error) {
-	return toFile(path, func(f io.Writer) (parquet.Info, error) { return d.FoldParquet(ctx, f, cols, runs) })
+	spec := &rowfile.Spec{Columns: cols}
+	for _, r := range runs {
+		run := rowfile.Run{Rows: r.Rows, Columns: r.Columns, Rank: r.Rank}
+		if r.Rows == nil {
+			info, err := os.Stat(r.File.Path)
+			if err != nil {
+				return parquet.Info{}, err
+			}
+			run.File = rowfile.File{Path: r.File.Path, Bytes: info.Size(), Columns: cols}
+		}
+		spec.Runs = append(spec.Runs, run)
+	}
+	return d.codec().Write(ctx, path, spec)
 }
 
 // mergeFile writes the rows of a relation into a file.
@@ -45,36 +64,6 @@ func (d *DB) mergeFile(ctx context.Context, path string, in TableInput, sortCols
 	in.Name = "input"
 	q := &Query{SQL: `FROM "input"`, Tables: []TableInput{in}, Types: value.Types(in.Columns), Wide: true}
 	return d.writeFile(ctx, path, in.Columns, d.Blocks(ctx, q), sortCols)
-}
-
-func toFile(path string, write func(io.Writer) (parquet.Info, error)) (parquet.Info, error) {
-	f, err := os.Create(path)
-	if err != nil {
-		return parquet.Info{}, err
-	}
-	info, err := write(f)
-	return info, errors.Join(err, f.Close())
-}
-
-func TestWriteParquetEndsWithItsInput(t *testing.T) {
-	d, _ := open(t)
-	bad := errors.New("cannot read the input")
-	for _, sortCols := range [][]int{nil, {0}} {
-		failing := func(yield func(*block.Block, error) bool) {
-			_ = yield(numbers(0, 5000), nil) && yield(nil, bad)
-		}
-		if _, err := d.WriteParquet(t.Context(), io.Discard, numberCols, failing, sortCols); !errors.Is(err, bad) {
-			t.Errorf("%v, want the input's error", err)
-		}
-		ctx, cancel := context.WithCancel(t.Context())
-		cancelling := func(yield func(*block.Block, error) bool) {
-			cancel()
-			yield(numbers(0, 5000), nil)
-		}
-		if _, err := d.WriteParquet(ctx, io.Discard, numberCols, cancelling, sortCols); !errors.Is(err, context.Canceled) {
-			t.Errorf("%v, want Canceled", err)
-		}
-	}
 }
 
 // Rows with equal keys keep their order, whatever the number of threads.

@@ -23,8 +23,6 @@ type Query struct {
 	// Wide says that rows may be of any width, whatever Tables say. The result is then not
 	// computed ahead of its reader, and so by hardly more than one thread.
 	Wide bool
-	// named are the files that SQL reads by their paths.
-	named []File
 }
 
 // Query starts q. The whole query, fetching included, is interrupted when ctx
@@ -77,9 +75,6 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 }
 
 func (r *Rows) start(q *Query) error {
-	if err := r.conn.watch(r.ctx, &TableInput{Files: q.named}); err != nil {
-		return err
-	}
 	for _, in := range q.Tables {
 		if q.joinsNothing() {
 			in.markUnjoined()

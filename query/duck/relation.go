@@ -13,7 +13,7 @@ import (
 	"dorisgo/value"
 )
 
-// File is a Parquet file made by WriteParquet.
+// File is a Parquet file of a tablet.
 type File struct {
 	Path string
 	// Source, if it is set, has all reads of the file checked. A query that meets damage fails with its error.
@@ -66,8 +66,6 @@ type TableInput struct {
 	// The runs of a tablet are in version order.
 	Runs []Run
 	Keys []value.Column
-	// withRanks adds the columns of ranks to Columns, for a relation that has only Runs.
-	withRanks bool
 }
 
 // create makes the relation on the query's connection. With hotFile, its hot rows may go

@@ -11,6 +11,7 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
+	"dorisgo/block/extsort"
 	"dorisgo/doriserr"
 	"dorisgo/value"
 )
@@ -75,7 +76,7 @@ func (r *Rows) piece() *block.Block {
 		}
 	}
 	from, size := r.at, int(mapping.DataChunkGetSize(r.chunk))
-	r.at += fitting(size-from, resultBytes, func(i int) (n int) {
+	r.at += extsort.Fitting(min(size-from, vectorSize), resultBytes, func(i int) (n int) {
 		for _, v := range texts {
 			if !v.null(from + i) {
 				n += len(bytesAt(v.data, from+i))

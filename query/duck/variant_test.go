@@ -1,11 +1,8 @@
 package duck
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -56,9 +53,7 @@ func TestPathsOfFiles(t *testing.T) {
 			}
 			// With so many rows the hot ones become a file too.
 			f := File{Path: filepath.Join(dir, fmt.Sprint(seed, "-", part)), Rows: int64(seed%2) * hotFileMinRows}
-			var file bytes.Buffer
-			_, err = d.WriteParquet(t.Context(), &file, stored, sequence([]*block.Block{b}), nil)
-			if err := errors.Join(err, os.WriteFile(f.Path, file.Bytes(), 0o600)); err != nil {
+			if _, err := d.writeFile(t.Context(), f.Path, stored, sequence([]*block.Block{b}), nil); err != nil {
 				t.Fatal(err)
 			}
 			switch r.IntN(3) {
@@ -84,10 +79,8 @@ func TestStoredPathIsRead(t *testing.T) {
 	b.Col(0).AppendBytes([]byte(`{"a":1}`))
 	b.Col(1).AppendBytes([]byte(`2`))
 	b.EndRow()
-	var file bytes.Buffer
 	path := filepath.Join(dir, "f")
-	_, err := d.WriteParquet(t.Context(), &file, cols, sequence([]*block.Block{b}), nil)
-	if err := errors.Join(err, os.WriteFile(path, file.Bytes(), 0o600)); err != nil {
+	if _, err := d.writeFile(t.Context(), path, cols, sequence([]*block.Block{b}), nil); err != nil {
 		t.Fatal(err)
 	}
 	doc.Path = `"a"`

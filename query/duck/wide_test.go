@@ -91,47 +91,8 @@ func TestResultsAreCutByBytes(t *testing.T) {
 	}
 }
 
-// TestSorter compares runs in a file with a stable sort in memory.
-func TestSorter(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 4))
-	for name, key := range map[string]func(i int) int{
-		"random": func(int) int { return rng.IntN(500) - 250 }, "rising": func(i int) int { return i / 700 },
-		"falling": func(i int) int { return -i }, "equal": func(int) int { return 7 },
-	} {
-		for _, keys := range [][]int{nil, {0}, {1, 0}} {
-			all := block.New(value.Types(keyed))
-			s := &sorter{types: all.Types(), keys: keys, dir: t.TempDir(), runBytes: 200 << 10, pieceBytes: 30 << 10}
-			defer s.close()
-			for range 20 {
-				b := strings2(rng.IntN(900), func(i int) (int64, string) {
-					return int64(key(all.Rows() + i)), fmt.Sprintf("%0*d", 1+rng.IntN(100)+rng.IntN(1000)/999*pageBytes, i)
-				})
-				b.Col(0).AppendNull()
-				b.Col(1).AppendNull()
-				b.EndRow()
-				all.AppendBlock(b)
-				if err := s.add(b); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if err := s.spill(); err != nil {
-				t.Fatal(err)
-			}
-			got := block.New(s.types)
-			next, err := s.sorted()
-			for b := block.New(s.types); b != nil && err == nil; b, err = next() {
-				got.AppendBlock(b)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			equal(t, fmt.Sprint(name, keys), got, all.Gather(all.SortPermutation(keys)))
-		}
-	}
-}
-
-// TestFoldInPieces compares with one SELECT. Each key spans pieces, and later runs have lower ranks too.
-func TestFoldInPieces(t *testing.T) {
+// Merges fold in Go. Here they sort on disk, each key spans pieces, and later runs have lower ranks too.
+func TestMergesFoldAsQueriesDo(t *testing.T) {
 	d, dir := open(t, func(o *Options) { o.MemoryLimitBytes = 64 << 20 })
 	cols := []value.Column{
 		foldKey,
@@ -143,7 +104,7 @@ func TestFoldInPieces(t *testing.T) {
 	var runs []Run
 	for _, rank := range []int64{2, 5, 5, 3} {
 		b := block.New(value.Types(cols))
-		for range 300 {
+		for range 800 {
 			b.Col(0).AppendInt64(rng.Int64N(3))
 			b.Col(1).AppendInt64(rng.Int64N(1000))
 			b.Col(2).AppendBytes(fmt.Appendf(nil, "%04000d", rng.Int64()))
@@ -161,19 +122,20 @@ func TestFoldInPieces(t *testing.T) {
 		t.Fatal(err)
 	}
 	runs[1].Rows, runs[1].File = nil, file
-	fold := func() *block.Block {
-		out := block.New(value.Types(slices.Concat(cols, parquet.RankColumns(cols))))
-		for b, err := range d.foldRanked(t.Context(), cols, runs) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			out.AppendBlock(b)
-		}
-		return out.Gather(out.SortPermutation([]int{0}))
+	selected := func(runs ...Run) *block.Block {
+		in := TableInput{Name: "t", Columns: cols, Keys: cols[:1], Runs: runs}
+		return mustAll(t, d, &Query{SQL: "FROM t ORDER BY 1", Tables: []TableInput{in}, Types: value.Types(cols)})
 	}
-	want := fold()
-	runs[0].Bytes = large
-	equal(t, "in pieces", fold(), want)
+	merged := func(runs ...Run) Run {
+		path := filepath.Join(dir, fmt.Sprint(len(runs), runs[0].Rank))
+		if _, err := d.foldFile(t.Context(), path, cols, runs); err != nil {
+			t.Fatal(err)
+		}
+		return Run{File: File{Path: path}}
+	}
+	want := selected(runs...)
+	equal(t, "at once", selected(merged(runs...)), want)
+	equal(t, "in two steps", selected(merged(merged(runs[:3]...), runs[3])), want)
 }
 
 func TestReservedEngineRefusesNothing(t *testing.T) {

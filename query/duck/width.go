@@ -16,42 +16,8 @@ import (
 // holds its group several times over and cannot spill it, beside other writers and readers.
 func (o Options) pieceBytes() int { return parquet.GroupBytes(o.MemoryLimitBytes) }
 
-// runBytes is how much is sorted in memory.
-func (o Options) runBytes() int { return int(min(max(o.MemoryLimitBytes/8, 1<<20), 32<<20)) }
-
 // resultBytes bounds a block of a result, unless it is one row.
 const resultBytes = 4 << 20
-
-// fitting is how many of n rows, from the first on, fit into a chunk and into most bytes. One
-// always does.
-func fitting(n, most int, width func(row int) int) int {
-	n = min(n, vectorSize)
-	for i := range n {
-		if most -= width(i); most < 0 {
-			return max(i, 1)
-		}
-	}
-	return n
-}
-
-// widthOf returns a function for the size of a row of b.
-func widthOf(b *block.Block) func(row int) int {
-	fixed, texts := 0, []*block.Column(nil)
-	for i := range b.NumCols() {
-		if c := b.Col(i); c.Type().IsVar() {
-			fixed, texts = fixed+4, append(texts, c)
-		} else {
-			fixed += c.Type().Width()
-		}
-	}
-	return func(row int) int {
-		n := fixed
-		for _, c := range texts {
-			n += len(c.Raw(row))
-		}
-		return n
-	}
-}
 
 // textBytes estimates the texts of a row of the relation, in the file that has the widest.
 func (in *TableInput) textBytes() int64 {

@@ -310,7 +310,7 @@ func (f *fragment) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 	case err != nil:
 		return f.failed(s.TabletID, err)
 	case runs != nil:
-		in.Runs = append(in.Runs, Runs(runs)...)
+		in.Runs = append(in.Runs, engineRuns(runs)...)
 		return nil
 	}
 	if err := f.addInline(ctx, in, s); err != nil {
@@ -320,8 +320,8 @@ func (f *fragment) addLocal(ctx context.Context, in *duck.TableInput, s *storage
 	return nil
 }
 
-// Runs describes the rowsets of an AGGREGATE tablet to the engine.
-func Runs(runs []storage.Run) []duck.Run {
+// engineRuns describes the rowsets of an AGGREGATE tablet to the engine.
+func engineRuns(runs []storage.Run) []duck.Run {
 	out := make([]duck.Run, len(runs))
 	for i, r := range runs {
 		file := duck.File{Path: r.File.Path, Source: r.File.Source, Columns: r.File.Columns, Rows: r.File.Rows, Without: r.File.Without}

@@ -3,12 +3,9 @@ package exec
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
-	"iter"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,29 +22,6 @@ import (
 	"dorisgo/storage"
 	"dorisgo/value"
 )
-
-// codec makes the files of the storage, as a BE does.
-type codec struct{ db *duck.DB }
-
-// WriteParquet implements storage.Codec.
-func (c codec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	f, err := os.Create(path)
-	if err != nil {
-		return storage.FileInfo{}, err
-	}
-	info, err := c.db.WriteParquet(ctx, f, spec.Columns, spec.Blocks, spec.SortKey)
-	return storage.FileInfo(info), errors.Join(err, f.Close())
-}
-
-// Fold implements storage.Codec: no query asks for it.
-func (codec) Fold(context.Context, []storage.Run, []value.Column) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
-}
-
-// ReadParquet implements storage.Codec: no query asks for it.
-func (c codec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
-}
 
 // part is the partition of all tablets, inline the size from which rowsets are
 // files.
@@ -79,12 +53,8 @@ func newBoxes(t testing.TB, n, slots int) []*box {
 		if err != nil {
 			t.Fatal(err)
 		}
-		flush, err := duck.Open(opts)
-		if err != nil {
-			t.Fatal(err)
-		}
 		e, err := storage.Open(t.Context(), storage.Options{
-			Roots: []storage.Root{{Path: filepath.Join(dir, "root")}}, Codec: codec{flush}, InlineLimitBytes: inline, MinFreeBytes: -1, StaleSweep: -1,
+			Roots: []storage.Root{{Path: filepath.Join(dir, "root")}}, InlineLimitBytes: inline, MinFreeBytes: -1, StaleSweep: -1,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -93,7 +63,7 @@ func newBoxes(t testing.TB, n, slots int) []*box {
 		all[b.Self] = b.Executor
 		out = append(out, b)
 		t.Cleanup(func() {
-			for _, c := range []io.Closer{e, db, flush} {
+			for _, c := range []io.Closer{e, db} {
 				if err := c.Close(); err != nil {
 					t.Error(err)
 				}

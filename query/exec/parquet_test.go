@@ -17,7 +17,7 @@ import (
 	"dorisgo/load/loadtest"
 	"dorisgo/load/parquet"
 	"dorisgo/query/duck"
-	"dorisgo/storage"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
@@ -59,12 +59,7 @@ func TestParquetLoads(t *testing.T) {
 		b.EndRow()
 	}
 	path := filepath.Join(dir, "types.parquet")
-	db, err := e.engine()
-	if err != nil {
-		t.Fatal(err)
-	}
-	spec := &storage.FileSpec{Columns: cols, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }}
-	if _, err := (codec{db}).WriteParquet(t.Context(), path, spec); err != nil {
+	if err := os.WriteFile(path, storagetest.Parquet(cols, b), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	run := func(table string, o load.MappingOptions) *loadtest.Result {

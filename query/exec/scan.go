@@ -16,6 +16,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/value"
 )
 
@@ -234,7 +235,7 @@ func newLiveRows(r *parquet.Reader, f storage.File, cols []value.Column) *liveRo
 		l.read = cols // in their order, so that nothing is copied
 	}
 	if f.Dead != nil {
-		l.dead, l.addresses = make(map[[2]int64]bool, f.Dead.Rows()), block.New(value.Types(storage.AddressColumns))
+		l.dead, l.addresses = make(map[[2]int64]bool, f.Dead.Rows()), block.New(value.Types(rowfile.AddressColumns))
 		for i := range f.Dead.Rows() {
 			l.dead[addressOf(f.Dead, i)] = true
 		}
@@ -254,7 +255,7 @@ func (l *liveRows) next(b *block.Block) (_ *block.Block, err error) {
 	}
 	rows := b.Rows()
 	if l.dead != nil {
-		if err := l.r.ReadGroup(l.addresses, l.group, storage.AddressColumns); err != nil {
+		if err := l.r.ReadGroup(l.addresses, l.group, rowfile.AddressColumns); err != nil {
 			return nil, err
 		}
 	}

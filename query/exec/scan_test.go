@@ -13,6 +13,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/value"
 )
 
@@ -64,8 +65,8 @@ func TestScanLimits(t *testing.T) {
 // TestLiveRows: dead rows are found in every row group, by position and by address.
 func TestLiveRows(t *testing.T) {
 	const rows = 1000
-	cols := slices.Concat([]value.Column{id1}, storage.AddressColumns)
-	all, dead := block.New(value.Types(cols)), block.New(value.Types(storage.AddressColumns))
+	cols := slices.Concat([]value.Column{id1}, rowfile.AddressColumns)
+	all, dead := block.New(value.Types(cols)), block.New(value.Types(rowfile.AddressColumns))
 	var positions []uint32
 	var want []int64
 	for i := range int64(rows) {

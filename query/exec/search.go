@@ -11,6 +11,7 @@ import (
 	"dorisgo/internal/fulltext"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
 // candidate is a file of a relation, and what its word filters say of a search.
@@ -58,7 +59,7 @@ func (f *fragment) addFiles(ctx context.Context, in *duck.TableInput, files []st
 		default:
 			scan := duck.File{
 				Path: c.Path, Source: c.Source, Columns: c.Columns, Rows: c.Rows, RowBytes: c.RowBytes,
-				Deleted: c.Deleted, Except: c.Dead, ExceptBy: storage.AddressColumns, Without: c.Without,
+				Deleted: c.Deleted, Except: c.Dead, ExceptBy: rowfile.AddressColumns, Without: c.Without,
 			}
 			scan.Skip(c.excluded)
 			in.Files = append(in.Files, scan)

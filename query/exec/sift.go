@@ -11,6 +11,7 @@ import (
 	"dorisgo/internal/filesum"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/value"
 )
 
@@ -72,7 +73,7 @@ func newSifter(r *parquet.Reader, c *candidate, cols []value.Column, words *full
 	s := &sifter{r: r, file: &c.File, wanted: cols}
 	needed := slices.Concat(cols, block.Tested(c.Without))
 	if c.Dead != nil {
-		needed = append(needed, storage.AddressColumns...)
+		needed = append(needed, rowfile.AddressColumns...)
 	}
 	var ids []int32
 	for _, col := range r.Stored(needed) {

@@ -1,107 +1,82 @@
-package storage
+// Package rowfile is the one way from rows to a tablet's Parquet file, and back: it sorts, folds,
+// writes, merges and reads them, on any vfs.FS and in memory of a fixed size. Package block/parquet
+// has the format. Making a file durable is left to the caller.
+//
+// Start at Codec.Write.
+package rowfile
 
 import (
 	"context"
 	"iter"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"dorisgo/block"
-	"dorisgo/storage/rowset"
+	"dorisgo/block/extsort"
+	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/value"
 )
 
-// The descriptions of rowsets are package rowset's; these names are for callers
-// that need nothing else of it.
-type (
-	// RowsetID names a rowset.
-	RowsetID = rowset.ID
-	// RowsetMeta describes a rowset as its coordinator built it.
-	RowsetMeta = rowset.Meta
-)
+// Blocks yields rows, and ends with the first error.
+type Blocks = iter.Seq2[*block.Block, error]
 
-// Codec writes rows into Parquet files, merges such files and reads them.
-type Codec interface {
-	// WriteParquet creates the file at path, which does not exist, and returns
-	// when all of it is written and closed. The engine makes the file durable
-	// and gives it its final name afterwards; it removes the file after an
-	// error. Calls may run at the same time.
-	WriteParquet(ctx context.Context, path string, spec *FileSpec) (FileInfo, error)
-	// ReadParquet reads some columns of all rows of a file, dead or not, in the
-	// file's order; with File.Keys, only the listed rows in any order. It leaves out
-	// the rows that match File.Without. It may be called while WriteParquet walks Blocks.
-	ReadParquet(ctx context.Context, f File, cols []value.Column) iter.Seq2[*block.Block, error]
-	// Fold yields one row of cols for each key in runs, in any order. cols include all keys.
-	Fold(ctx context.Context, runs []Run, cols []value.Column) iter.Seq2[*block.Block, error]
+// One yields a block or an error.
+func One(b *block.Block, err error) Blocks {
+	return func(yield func(*block.Block, error) bool) { yield(b, err) }
 }
 
-// FileSpec says what goes into a Parquet file.
-type FileSpec struct {
-	// PartitionID is that of the file's tablet.
-	PartitionID int64
-	// Columns are written with their names and with UniqueID as field_id.
-	Columns []value.Column
-	// SortKey are the columns to sort by, as indexes in Columns, NULLs first;
-	// rows with equal keys stay in the order in which they come. Empty: the
-	// rows are in order already.
-	SortKey []int
-	Rows    int64
-	// Blocks are the rows, and are the Codec's once it has them. It can be walked once.
-	Blocks iter.Seq2[*block.Block, error]
-	// Files, if they are set instead, are merged. Each is sorted by its key columns.
-	Files []MergedFile
-	// Runs, if they are set instead of all but Columns, are folded and sorted by key.
-	Runs []Run
+// Codec writes and reads files. Its methods may be called at the same time.
+type Codec struct {
+	FS vfs.FS
+	// GroupBytes is the size of a row group, and SortBytes how much is sorted in memory.
+	GroupBytes, SortBytes int
+	// TempDir takes larger sorts. If it is empty, they stay in memory.
+	TempDir string
+	// ReadOld is Read for the files that DuckDB wrote for releases 0.1.0 and 0.2.0. Without it they cannot be read.
+	ReadOld func(ctx context.Context, f File, cols []value.Column) Blocks
 }
 
-// MergedFile is an input of a compaction.
-type MergedFile struct {
-	File
-	// Keep makes rows of the output from rows with File.Columns, which begin at a position in
-	// the file. It changes no value of a column that both have. It is nil if all rows stay as they are.
-	Keep func(b *block.Block, position int) (*block.Block, error)
+// Sized returns a Codec for a process that has so many bytes of memory to write and merge files with.
+func Sized(memory int64) Codec {
+	return Codec{GroupBytes: parquet.GroupBytes(memory), SortBytes: int(min(max(memory/8, 1<<20), 32<<20))}
 }
 
-// Kept reads what a merge keeps of a file, in the file's order.
-func (f MergedFile) Kept(ctx context.Context, c Codec) iter.Seq2[*block.Block, error] {
-	return kept(c.ReadParquet(ctx, f.File, f.Columns), f.Keep)
+func (c Codec) sort(ctx context.Context, cols []value.Column, blocks Blocks, keys []int) (*extsort.Sorter, error) {
+	o := extsort.Options{FS: c.FS, Dir: c.TempDir, RunBytes: c.SortBytes, PieceBytes: c.GroupBytes}
+	return extsort.Sort(ctx, o, value.Types(cols), blocks, keys)
 }
 
-// rowFilter is a MergedFile.Keep.
-type rowFilter = func(b *block.Block, position int) (*block.Block, error)
-
-func kept(blocks iter.Seq2[*block.Block, error], keep rowFilter) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) {
-		position := 0
-		for b, err := range blocks {
-			if err == nil && keep != nil {
-				position += b.Rows()
-				b, err = keep(b, position-b.Rows())
-			}
-			if !yield(b, err) || err != nil {
-				return
-			}
-		}
-	}
+// File is a Parquet file of a tablet, and the rows of it that count.
+type File struct {
+	Path string
+	// Source checks what is read of it: readers open it with filesum.Open, and give their errors to
+	// the snapshot that it came from.
+	Source *filesum.Source
+	Rows   int64
+	Bytes  int64
+	// RowBytes is about the size of its rows in the block codec.
+	RowBytes int64
+	// Columns are those that the file was written with; UniqueID is the
+	// field_id in it.
+	Columns    []value.Column
+	Start, End int64
+	// Readers must leave out the dead rows, which Rows includes. Either Deleted has
+	// their row numbers, ascending, or Dead their values of AddressColumns. The files
+	// of a snapshot share one Dead, so that they can be read in one scan.
+	Deleted []uint32
+	Dead    *block.Block
+	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key
+	// columns, by which a reader can skip most of the file.
+	Keys *block.Block
+	// Without, unless the tablet is UNIQUE, are the predicates of later DELETEs. Readers must
+	// leave out the rows that match one; Rows includes them.
+	Without []block.Predicate
 }
 
-// encodedSpec describes the file of a rowset whose rows are data, in the block codec.
-func encodedSpec(m *RowsetMeta, data []byte) *FileSpec {
-	return &FileSpec{Columns: m.Columns, Rows: m.Rows, Blocks: func(yield func(*block.Block, error) bool) {
-		yield(decodeAs(data, m.Columns, m.Columns))
-	}}
+// AddressColumns hold each row's address (pk.Row) in the files that flushes and
+// compactions make of a UNIQUE tablet. In a load's rowset the position gives it.
+var AddressColumns = []value.Column{
+	{UniqueID: 1 << 30, Name: "__DORIS_ROW_VERSION__", Type: value.Type{Kind: value.BigInt}},
+	{UniqueID: 1<<30 + 1, Name: "__DORIS_ROW_NUMBER__", Type: value.Type{Kind: value.BigInt}},
 }
-
-// FileInfo describes a written file.
-type FileInfo struct {
-	Rows int64
-	// Bytes is the size of the file, RowBytes about that of its rows in the block codec.
-	Bytes, RowBytes int64
-}
-
-type owedKey struct{}
-
-func owed(ctx context.Context) context.Context { return context.WithValue(ctx, owedKey{}, true) }
-
-// Owed reports whether a call of the Codec is for rows that were committed or acknowledged: for a
-// publish, or for the replay of a WAL. Nothing can refuse such rows any more, so the call should
-// neither wait for other work nor fail for the memory that it takes.
-func Owed(ctx context.Context) bool { return ctx.Value(owedKey{}) != nil }

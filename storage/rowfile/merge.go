@@ -1,88 +1,110 @@
-package be
+package rowfile
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 
+	"dorisgo/block"
+	"dorisgo/block/extsort"
 	"dorisgo/block/parquet"
 	"dorisgo/internal/filesum"
-	"dorisgo/internal/fulltext"
-	"dorisgo/storage"
 )
 
-// fileMerge is the merge of one compaction.
-type fileMerge struct {
-	fileCodec
-	spec *storage.FileSpec
+// Input is a file to be merged.
+type Input struct {
+	File
+	// Keep is nil if all rows stay as they are.
+	Keep Filter
+}
+
+// Filter makes rows of the output from rows with File.Columns, which begin at a position in
+// the file. It changes no value of a column that both have.
+type Filter = func(b *block.Block, position int) (*block.Block, error)
+
+// Filtered passes all rows of a file through keep, unless that is nil.
+func Filtered(blocks Blocks, keep Filter) Blocks {
+	return func(yield func(*block.Block, error) bool) {
+		position := 0
+		for b, err := range blocks {
+			if err == nil && keep != nil {
+				position += b.Rows()
+				b, err = keep(b, position-b.Rows())
+			}
+			if !yield(b, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// merger merges the inputs of one Spec.
+type merger struct {
+	Codec
+	spec *Spec
 	// path is that of the output.
 	path string
-	// fields are those of its word filters.
-	fields []fulltext.Field
-	// files are the open inputs.
-	files map[*parquet.Reader]io.Closer
+	// open are the files that are being read.
+	open map[*parquet.Reader]io.Closer
 }
 
 // mergeGroups is how many row groups of the largest size a merge may hold.
 const mergeGroups = 16
 
-func (m *fileMerge) close() {
-	for r := range m.files {
-		m.release(r)
-	}
-}
-
-// release closes an input, which gives the space of a temporary one back.
-func (m *fileMerge) release(r *parquet.Reader) {
-	_ = m.files[r].Close() // it was only read, or nobody needs what it has
-	delete(m.files, r)
-}
-
-func (m *fileMerge) write(ctx context.Context, out io.Writer) (_ parquet.Info, err error) {
-	m.files = map[*parquet.Reader]io.Closer{}
-	inputs := make([]parquet.Input, len(m.spec.Files))
-	for i, f := range m.spec.Files {
-		if inputs[i], err = m.input(ctx, f); err != nil {
+func (m *merger) write(ctx context.Context, out io.Writer) (_ parquet.Info, err error) {
+	m.open = map[*parquet.Reader]io.Closer{}
+	defer func() {
+		for r := range m.open {
+			m.release(r)
+		}
+	}()
+	inputs := make([]parquet.Input, len(m.spec.Inputs))
+	for i, in := range m.spec.Inputs {
+		if inputs[i], err = m.input(ctx, in); err != nil {
 			return parquet.Info{}, err
 		}
 	}
 	return m.merge(ctx, out, inputs)
 }
 
+// release closes a file, which gives the space of a temporary one back.
+func (m *merger) release(r *parquet.Reader) {
+	_ = m.open[r].Close() // it was only read, or nobody needs what it has
+	delete(m.open, r)
+}
+
 // input opens a file. One from an older release, or with other key columns, is rewritten first.
-func (m *fileMerge) input(ctx context.Context, f storage.MergedFile) (parquet.Input, error) {
-	file, r, err := openParquet(ctx, f.File)
-	if err == nil {
-		if m.files[r] = file; r.SortedBy(m.spec.Columns) {
-			return parquet.Input{Reader: r, Keep: f.Keep}, nil
-		}
-		m.release(r)
-	} else if !errors.Is(err, parquet.ErrForeign) {
+func (m *merger) input(ctx context.Context, in Input) (parquet.Input, error) {
+	file, r, err := Open(ctx, in.File)
+	if err != nil && !errors.Is(err, parquet.ErrForeign) {
 		return parquet.Input{}, err
 	}
+	if err == nil {
+		m.open[r] = file
+		if r.SortedBy(m.spec.Columns) {
+			return parquet.Input{Reader: r, Keep: in.Keep}, nil
+		}
+		m.release(r)
+	}
 	return m.temporary(func(out io.Writer) (parquet.Info, error) {
-		return m.db.WriteParquet(ctx, out, m.spec.Columns, f.Kept(ctx, m.fileCodec), m.spec.SortKey, m.fields...)
+		return m.writeRows(ctx, out, m.spec, Filtered(m.Read(ctx, in.File, in.Columns), in.Keep))
 	})
 }
 
 // merge takes several passes if too many of the inputs' row groups overlap for the memory.
-func (m *fileMerge) merge(ctx context.Context, out io.Writer, inputs []parquet.Input) (_ parquet.Info, err error) {
-	w := parquet.NewWriter(out, m.spec.Columns, m.db.GroupBytes())
-	w.FilterWords(m.fields)
-	if len(inputs) > 2 && w.MergeMemory(inputs) > mergeGroups*m.db.GroupBytes() {
-		halves := make([]parquet.Input, 2)
-		for i, half := range [][]parquet.Input{inputs[:len(inputs)/2], inputs[len(inputs)/2:]} {
-			if halves[i] = half[0]; len(half) == 1 {
-				continue
-			}
-			if halves[i], err = m.temporary(func(out io.Writer) (parquet.Info, error) { return m.merge(ctx, out, half) }); err != nil {
-				return parquet.Info{}, err
-			}
+func (m *merger) merge(ctx context.Context, out io.Writer, inputs []parquet.Input) (parquet.Info, error) {
+	w := m.newWriter(out, m.spec)
+	if len(inputs) > 2 && w.MergeMemory(inputs) > mergeGroups*m.GroupBytes {
+		first, err := m.asOne(ctx, inputs[:len(inputs)/2])
+		if err != nil {
+			return parquet.Info{}, err
 		}
-		inputs = halves
+		second, err := m.asOne(ctx, inputs[len(inputs)/2:])
+		if err != nil {
+			return parquet.Info{}, err
+		}
+		inputs = []parquet.Input{first, second}
 	}
 	if err := w.Merge(ctx, inputs); err != nil {
 		return parquet.Info{}, err
@@ -93,25 +115,31 @@ func (m *fileMerge) merge(ctx context.Context, out io.Writer, inputs []parquet.I
 	return w.Close()
 }
 
+func (m *merger) asOne(ctx context.Context, inputs []parquet.Input) (parquet.Input, error) {
+	if len(inputs) == 1 {
+		return inputs[0], nil
+	}
+	return m.temporary(func(out io.Writer) (parquet.Info, error) { return m.merge(ctx, out, inputs) })
+}
+
 // temporary returns what write writes, in a file beside the output that has no name. If a crash
 // leaves the name, the storage removes it as it would the output.
-func (m *fileMerge) temporary(write func(io.Writer) (parquet.Info, error)) (parquet.Input, error) {
-	file, err := os.CreateTemp(filepath.Dir(m.path), "*"+filepath.Ext(m.path))
+func (m *merger) temporary(write func(io.Writer) (parquet.Info, error)) (parquet.Input, error) {
+	path := m.path + ".pass"
+	file, err := extsort.CreateUnnamed(m.FS, path)
 	if err != nil {
 		return parquet.Input{}, err
 	}
-	var r *parquet.Reader
+	// A vfs.File may change what it is given to write, so the sums come first.
 	var sums filesum.Sums
-	if err = os.Remove(file.Name()); err == nil {
-		_, err = write(io.MultiWriter(file, &sums))
+	if _, err := write(io.MultiWriter(&sums, file)); err != nil {
+		return parquet.Input{}, errors.Join(err, file.Close())
 	}
-	if err == nil {
-		source := &filesum.Source{Damaged: func(how string) error { return fmt.Errorf("temporary file %s is %s", file.Name(), how) }}
-		r, err = parquet.Open(filesum.Check(file, source, sums), sums.Size, m.spec.Columns)
-	}
+	source := &filesum.Source{Damaged: func(how string) error { return fmt.Errorf("temporary file %s is %s", path, how) }}
+	r, err := parquet.Open(filesum.Check(file, source, sums), sums.Size, m.spec.Columns)
 	if err != nil {
 		return parquet.Input{}, errors.Join(err, file.Close())
 	}
-	m.files[r] = file
+	m.open[r] = file
 	return parquet.Input{Reader: r}, nil
 }

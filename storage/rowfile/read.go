@@ -1,55 +1,74 @@
-package be
+package rowfile
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
-	"strings"
 	"sync"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
-	"dorisgo/query/duck"
-	"dorisgo/storage"
+	"dorisgo/internal/filesum"
 	"dorisgo/value"
 )
 
-// ReadParquet implements storage.Codec.
-func (c fileCodec) ReadParquet(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+// Open returns parquet.ErrForeign for a file of an older release. The caller closes the
+// file unless there is an error.
+func Open(ctx context.Context, f File) (filesum.File, *parquet.Reader, error) {
+	file, err := filesum.Open(ctx, f.Path, f.Source)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, err := parquet.Open(file, f.Bytes, f.Columns)
+	if err != nil {
+		return nil, nil, errors.Join(err, file.Close())
+	}
+	return file, r, nil
+}
+
+// Read yields some columns of all rows of a file, dead or not, in the file's order. With File.Keys
+// it yields only the listed rows, in any order. It leaves out the rows that match File.Without.
+func (c Codec) Read(ctx context.Context, f File, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
-		file, r, err := openParquet(ctx, f)
-		if errors.Is(err, parquet.ErrForeign) {
-			c.readForeign(ctx, f, cols)(yield)
-			return
-		}
-		if err != nil {
+		err := readOwn(ctx, f, cols, func(b *block.Block) bool { return yield(b, nil) })
+		if errors.Is(err, parquet.ErrForeign) && c.ReadOld != nil {
+			c.ReadOld(ctx, f, cols)(yield)
+		} else if err != nil {
 			yield(nil, fmt.Errorf("cannot read %s: %w", f.Path, err))
-			return
-		}
-		defer file.Close()
-		read := r.Stored(slices.Concat(cols, block.Tested(f.Without)))
-		blocks := r.All(read)
-		if f.Keys != nil {
-			blocks = listedRows(r, f, read)
-		}
-		for b, err := range blocks {
-			if err = errors.Join(err, context.Cause(ctx)); err == nil && len(f.Without) > 0 {
-				b, err = b.Without(read, f.Without)
-			}
-			if err == nil {
-				b, err = b.Project(read, cols)
-			}
-			if err != nil {
-				yield(nil, fmt.Errorf("cannot read %s: %w", f.Path, err))
-				return
-			}
-			if !yield(b, nil) {
-				return
-			}
 		}
 	}
+}
+
+func readOwn(ctx context.Context, f File, cols []value.Column, yield func(*block.Block) bool) error {
+	file, r, err := Open(ctx, f)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if value.Aggregated(cols) {
+		if r, err = r.WithRanks(); err != nil {
+			return err
+		}
+	}
+	read := r.Stored(slices.Concat(cols, block.Tested(f.Without)))
+	blocks := r.All(read)
+	if f.Keys != nil {
+		blocks = listedRows(r, f, read)
+	}
+	for b, err := range blocks {
+		err = errors.Join(err, context.Cause(ctx))
+		if err == nil && len(f.Without) > 0 {
+			b, err = b.Without(read, f.Without)
+		}
+		if err == nil {
+			b, err = b.Project(read, cols)
+		}
+		if err != nil || !yield(b) {
+			return err
+		}
+	}
+	return nil
 }
 
 // listedGroups hold a row group while some of its rows are picked. A partial update reads one
@@ -57,7 +76,7 @@ func (c fileCodec) ReadParquet(ctx context.Context, f storage.File, cols []value
 var listedGroups = sync.Pool{New: func() any { return new(block.Block) }}
 
 // listedRows reads the rows that f.Deleted or f.Dead list, from the row groups that may have their keys.
-func listedRows(r *parquet.Reader, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+func listedRows(r *parquet.Reader, f File, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
 		l, end := newListing(f), 0
 		group := listedGroups.Get().(*block.Block)
@@ -88,11 +107,11 @@ type listing struct {
 	read      *block.Block
 }
 
-func newListing(f storage.File) *listing {
+func newListing(f File) *listing {
 	if f.Dead == nil {
 		return &listing{positions: f.Deleted}
 	}
-	l := &listing{addresses: map[[2]int64]bool{}, read: block.New(value.Types(storage.AddressColumns))}
+	l := &listing{addresses: map[[2]int64]bool{}, read: block.New(value.Types(AddressColumns))}
 	for i := range f.Dead.Rows() {
 		l.addresses[address(f.Dead, i)] = true
 	}
@@ -120,7 +139,7 @@ func (l *listing) in(r *parquet.Reader, group, position int) (rows []int32, _ er
 	if i, _ := slices.BinarySearch(l.keys, g.Low); i == len(l.keys) || l.keys[i] > g.High {
 		return rows, nil
 	}
-	if err := r.ReadGroup(l.read, group, storage.AddressColumns); err != nil {
+	if err := r.ReadGroup(l.read, group, AddressColumns); err != nil {
 		return nil, err
 	}
 	for i := range g.Rows {
@@ -129,42 +148,4 @@ func (l *listing) in(r *parquet.Reader, group, position int) (rows []int32, _ er
 		}
 	}
 	return rows, nil
-}
-
-// readForeign is ReadParquet by DuckDB.
-func (c fileCodec) readForeign(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
-	db, err := c.engine(ctx)
-	if err != nil {
-		return func(yield func(*block.Block, error) bool) { yield(nil, err) }
-	}
-	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Source: f.Source, Columns: f.Columns, Rows: f.Rows, Without: f.Without}}}
-	q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(cols), Wide: true}
-	if f.Keys != nil {
-		onlyListed(q, f)
-	}
-	return db.Blocks(ctx, q)
-}
-
-// onlyListed narrows the query of a file, which reads its key columns, to the listed rows.
-// The join with their keys drops none of them, but lets DuckDB skip row groups.
-func onlyListed(q *duck.Query, f storage.File) {
-	t := &q.Tables[0]
-	d := &t.Files[0]
-	d.Inverted, d.Deleted, d.Except, d.ExceptBy = true, f.Deleted, f.Dead, storage.AddressColumns
-	keys := duck.TableInput{Name: "k", Blocks: []*block.Block{f.Keys}}
-	var using []string
-	t.Columns = slices.Clone(t.Columns)
-	for i := range t.Columns {
-		c := &t.Columns[i]
-		if c.Name = fmt.Sprint("c", i); !c.Key {
-			continue
-		}
-		if f.Keys.Col(len(keys.Columns)).NullCount() == 0 {
-			using = append(using, c.Name)
-		}
-		keys.Columns = append(keys.Columns, *c)
-	}
-	if len(using) > 0 {
-		q.SQL, q.Tables = q.SQL+" SEMI JOIN k USING ("+strings.Join(using, ", ")+")", append(q.Tables, keys)
-	}
 }

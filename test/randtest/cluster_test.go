@@ -38,7 +38,7 @@ func newCluster(t *testing.T, w *world, d dice) *cluster {
 	db, err := duck.Open(duck.Options{Dirs: []string{dir}, TempDir: filepath.Join(dir, "spill"), Threads: 1, MaxConcurrent: 256})
 	must(t, err)
 	t.Cleanup(func() { db.Close() })
-	c := &cluster{store: newStore(t, w, d, filepath.Join(dir, "storage"), db), executors: map[int64]*exec.Executor{}}
+	c := &cluster{store: newStore(t, w, d, filepath.Join(dir, "storage")), executors: map[int64]*exec.Executor{}}
 	for _, id := range c.backends {
 		c.executors[id] = &exec.Executor{Self: id, Storage: replicas{c.engine, c.holders, id}, Peers: c, Duck: db}
 	}

@@ -36,9 +36,9 @@ type store struct {
 // inlineBytes makes a file of about four rows or more.
 const inlineBytes = 300
 
-func newStore(t *testing.T, w *world, d dice, dir string, db *duck.DB) *store {
+func newStore(t *testing.T, w *world, d dice, dir string) *store {
 	engine, err := storage.Open(t.Context(), storage.Options{
-		Roots: []storage.Root{{Path: dir}}, Codec: codec{db}, InlineLimitBytes: inlineBytes, MinFreeBytes: -1, StaleSweep: -1,
+		Roots: []storage.Root{{Path: dir}}, InlineLimitBytes: inlineBytes, MinFreeBytes: -1, StaleSweep: -1,
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, engine.Close()) })
@@ -186,26 +186,4 @@ func (r replicas) Snapshot(ctx context.Context, partition, tablet, version int64
 		return nil, fmt.Errorf("backend %d has no replica of tablet %d", r.backend, tablet)
 	}
 	return r.Engine.Snapshot(ctx, partition, tablet, version)
-}
-
-type codec struct{ db *duck.DB }
-
-// WriteParquet implements storage.Codec.
-func (c codec) WriteParquet(ctx context.Context, path string, spec *storage.FileSpec) (storage.FileInfo, error) {
-	f, err := os.Create(path)
-	if err != nil {
-		return storage.FileInfo{}, err
-	}
-	info, err := c.db.WriteParquet(ctx, f, spec.Columns, spec.Blocks, spec.SortKey)
-	return storage.FileInfo(info), errors.Join(err, f.Close())
-}
-
-// Fold implements storage.Codec: no query asks for it.
-func (codec) Fold(context.Context, []storage.Run, []value.Column) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
-}
-
-// ReadParquet implements storage.Codec: no query asks for it.
-func (codec) ReadParquet(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
-	return func(yield func(*block.Block, error) bool) { yield(nil, errors.ErrUnsupported) }
 }

@@ -18,7 +18,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
-	"dorisgo/storage/storagetest"
 )
 
 // backend is a BE: its disk, its engine and the server of its gRPC calls.
@@ -64,7 +63,7 @@ func (c *cluster) newBackend(n int) *backend {
 func (b *backend) options(fs vfs.FS) storage.Options {
 	b.incarnations++
 	return storage.Options{
-		FS: fs, Roots: b.roots, Codec: storagetest.Codec{FS: fs}, Rand: newRand(b.c.seed, uint64(b.n), uint64(b.incarnations)),
+		FS: fs, Roots: b.roots, Rand: newRand(b.c.seed, uint64(b.n), uint64(b.incarnations)),
 		Now: func() time.Time { return b.c.now }, MemTableBytes: 128 << 10, CacheBytes: 256 << 10, MinFreeBytes: -1,
 		InlineLimitBytes: 1 << 10, InlineBatchBytes: 3 << 10, CompactMinFiles: 2, StaleSweep: time.Minute, KeepEntries: keepEntries,
 		Fatal: func(root, msg string) { b.c.note("FATAL %s: %s", root, msg) },

@@ -18,7 +18,6 @@ import (
 	"dorisgo/raftfsm"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
-	"dorisgo/storage/storagetest"
 )
 
 const (
@@ -281,9 +280,9 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	if err != nil {
 		return nil, err
 	}
-	cfg.FS = l.disk
+	cfg.FS, cfg.NoQueries = l.disk, true
 	s := &cfg.Storage
-	s.Codec, s.BallastBytes, s.MemTableBytes, s.CacheBytes = storagetest.Codec{FS: l.disk}, -1, 256<<10, 1<<20
+	s.BallastBytes, s.MemTableBytes, s.CacheBytes = -1, 256<<10, 1<<20
 	s.Fatal = func(_, msg string) { c.problem("the storage of %s fails: %s", n.name, msg) }
 	started, err := be.Start(l.ctx, cfg)
 	l.be.Store(started)

@@ -80,10 +80,7 @@ func (r *runner) inputs(tr *translate.Translated, at place) []duck.TableInput {
 			cold := b.Gather(span(0, half))
 			path := filepath.Join(r.dir, fmt.Sprintf("%d.parquet", r.files))
 			r.files++
-			blocks := func(yield func(*block.Block, error) bool) { yield(cold, nil) }
-			var file bytes.Buffer
-			_, err := r.db.WriteParquet(r.t.Context(), &file, in.Columns, blocks, nil)
-			if err := errors.Join(err, os.WriteFile(path, file.Bytes(), 0o600)); err != nil {
+			if err := os.WriteFile(path, storagetest.Parquet(in.Columns, cold), 0o600); err != nil {
 				r.t.Fatal(err)
 			}
 			in.Files = []duck.File{{Path: path}}

@@ -1,0 +1,39 @@
+package storage
+
+import (
+	"context"
+
+	"dorisgo/block/parquet"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+// These names are for callers that need nothing else of the packages rowset and rowfile.
+type (
+	// RowsetID names a rowset.
+	RowsetID = rowset.ID
+	// RowsetMeta describes a rowset as its coordinator built it.
+	RowsetMeta = rowset.Meta
+	// File is a Parquet file of a snapshot.
+	File = rowfile.File
+	// Run is a rowset of an AGGREGATE tablet.
+	Run = rowfile.Run
+)
+
+// Codec is a rowfile.Codec, or a test's wrapper around one (Options.WrapCodec).
+type Codec interface {
+	Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error)
+	Read(ctx context.Context, f File, cols []value.Column) rowfile.Blocks
+	Fold(ctx context.Context, runs []Run, cols []value.Column) rowfile.Blocks
+}
+
+type publishKey struct{}
+
+func forPublish(ctx context.Context) context.Context {
+	return context.WithValue(ctx, publishKey{}, true)
+}
+
+// ForPublish reports whether a file is read or written to publish rows. They are committed and cannot
+// be refused any more, so the call should neither wait for other work nor fail for lack of memory.
+func ForPublish(ctx context.Context) bool { return ctx.Value(publishKey{}) != nil }

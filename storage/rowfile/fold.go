@@ -1,0 +1,153 @@
+package rowfile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/block/extsort"
+	"dorisgo/block/parquet"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+)
+
+// To fold the rows of an AGGREGATE tablet is to make one row of all that have the same key. The
+// result does not depend on which neighbours were folded before, except for the rounding of
+// floating-point sums. Queries fold with a SELECT (query/duck/fold.go), which must agree.
+
+// Run is a rowset of an AGGREGATE tablet, to be folded with its neighbours.
+type Run struct {
+	// Rows have the columns Columns. They are nil if the run is File.
+	Rows    *block.Block
+	Columns []value.Column
+	File    File
+	// Bytes is the size of all its rows in the block codec, estimated for a merged file.
+	Bytes int64
+	// Rank is the version that a load's rows count as. Values replace those of lower ranks,
+	// then those of earlier runs, then those of earlier rows. A folded file keeps the ranks
+	// of its values instead.
+	Rank int64
+}
+
+// Ranked are the columns of a folded file: cols, and then their ranks.
+func Ranked(cols []value.Column) []value.Column {
+	return slices.Concat(cols, parquet.RankColumns(cols))
+}
+
+// Fold yields one row of cols for each key in runs, in the order of the keys. cols include all keys.
+func (c Codec) Fold(ctx context.Context, runs []Run, cols []value.Column) Blocks {
+	ranked := Ranked(cols)
+	return Filtered(c.foldRanked(ctx, nil, runs, cols), func(b *block.Block, _ int) (*block.Block, error) {
+		return b.Project(ranked, cols)
+	})
+}
+
+// foldRanked is Fold for rows that have the Ranked columns. earlier rows, unless nil, come before runs.
+func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column) Blocks {
+	return func(yield func(*block.Block, error) bool) {
+		// The sort is stable, so the rows of a key stay in the order in which they came.
+		s, err := c.sort(ctx, Ranked(cols), c.rankedRows(ctx, earlier, runs, cols), rowset.KeyColumns(cols))
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		defer s.Close()
+		if rows, order := s.InMemory(); rows != nil {
+			yield(aggregate(rows, order, cols), nil)
+		} else if err := foldPieces(ctx, s, cols, yield); err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+// foldPieces folds a few sorted rows at a time. The last key of a piece may continue, so its
+// row begins the next one.
+func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, yield func(*block.Block, error) bool) error {
+	next, err := s.Rows()
+	if err != nil {
+		return err
+	}
+	piece := block.New(value.Types(Ranked(cols)))
+	for {
+		b, err := next()
+		if err := cmp.Or(err, context.Cause(ctx)); err != nil {
+			return err
+		}
+		if b == nil {
+			yield(piece, nil)
+			return nil
+		}
+		piece.AppendBlock(b)
+		out := aggregate(piece, piece.SortPermutation(nil), cols)
+		piece.Reset()
+		piece.AppendRow(out, out.Rows()-1)
+		out.Truncate(out.Rows() - 1)
+		if !yield(out, nil) {
+			return nil
+		}
+	}
+}
+
+// rankedRows yields all rows with the Ranked columns.
+func (c Codec) rankedRows(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column) Blocks {
+	return func(yield func(*block.Block, error) bool) {
+		all := make([]Blocks, 0, len(runs)+1)
+		if earlier != nil {
+			all = append(all, earlier)
+		}
+		ranked := Ranked(cols)
+		for _, r := range runs {
+			all = append(all, c.rankedRun(ctx, r, cols, ranked))
+		}
+		for _, blocks := range all {
+			for b, err := range blocks {
+				if !yield(b, err) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (c Codec) rankedRun(ctx context.Context, r Run, cols, ranked []value.Column) Blocks {
+	if r.Rows == nil {
+		return Filtered(c.Read(ctx, r.File, ranked), func(b *block.Block, _ int) (*block.Block, error) {
+			fillRanks(b, len(cols), r.Rank)
+			return b, nil
+		})
+	}
+	return Filtered(One(r.Rows, nil), func(b *block.Block, _ int) (*block.Block, error) {
+		b, err := b.Project(r.Columns, ranked) // a copy, since the run has no ranks
+		if err == nil {
+			fillRanks(b, len(cols), r.Rank)
+		}
+		return b, err
+	})
+}
+
+// fillRanks replaces the NULLs in the columns of ranks, of which the first is the row's. The rows
+// of a load have no ranks, and those that are older than a column have none for it.
+func fillRanks(b *block.Block, first int, ofRun int64) {
+	rows := b.Col(first)
+	for i := first; i < b.NumCols(); i++ {
+		ranks := b.Col(i)
+		if ranks.NullCount() == 0 {
+			continue
+		}
+		filled := newColumn(ranks.Type())
+		for row := range b.Rows() {
+			switch {
+			case !ranks.IsNull(row):
+				filled.AppendFrom(ranks, row)
+			case !rows.IsNull(row):
+				filled.AppendFrom(rows, row)
+			default:
+				filled.AppendInt64(ofRun)
+			}
+		}
+		*ranks = *filled
+	}
+}
+
+func newColumn(t value.Type) *block.Column { return block.New([]value.Type{t}).Col(0) }
