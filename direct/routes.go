@@ -20,7 +20,7 @@ type Route struct {
 }
 
 // Routes are the paths of all protocols.
-var Routes = slices.Concat(influxRoutes)
+var Routes = slices.Concat(influxRoutes, otlpRoutes, bulkRoutes)
 
 // Protocol is how one product's clients write, and what they expect to hear.
 type Protocol struct {

@@ -1,6 +1,7 @@
 package direct
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -49,10 +50,14 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 			Encoding: valid(r.Header.Get("Content-Encoding")), Mode: valid(r.Header.Get("Group_commit")),
 		}
 		var reply *bepb.DirectReply
-		var err error
+		var err, wrong error
+		if rt.describe != nil { // first, since it may say in which form a refusal is wanted
+			wrong = rt.describe(r, h)
+		}
 		if !open {
 			h.User, err = n.logIn(ctx, r)
 		}
+		err = cmp.Or(err, wrong)
 		if err == nil {
 			reply, err = rt.serve(ctx, n, r, h)
 		}
@@ -69,9 +74,6 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.DirectHead) (*bepb.DirectReply, error) {
 	if rt.probe != nil {
 		return rt.probe(r), nil
-	}
-	if err := rt.describe(r, h); err != nil {
-		return nil, err
 	}
 	h.Db, h.Option = record.PlainName(h.Db), valid(h.Option)
 	if ddl.CheckDatabaseName(h.Db) != nil {

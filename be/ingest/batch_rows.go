@@ -21,6 +21,7 @@ type partDecoder struct {
 	// places are the indexes in columns of the part's own, -1 for those that the table lacks.
 	places []int
 	fields [][]byte
+	line   []byte
 	guard  partitionGuard
 	// maxRow is in bytes. A larger row would fail the whole load.
 	maxRow int
@@ -54,7 +55,7 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 	full := load.NewFull(maxBytes)
 	for d.done < len(d.table.Rows) {
 		row := &d.batch.Rows[d.table.Rows[d.done]]
-		source := d.batch.Bytes(row.Source)
+		source := d.batch.Line(row, &d.line)
 		d.done++
 		if row.Reason == "" {
 			row.Reason = d.fill(row)

@@ -56,6 +56,8 @@ var doors = []door{
 		"one package decides which credentials are used and what errors reveal", "filestore.OpenS3"},
 	{"github.com/twmb/avro", []string{"internal/iceberg"},
 		"Iceberg's manifests have one home", "iceberg.NewManifests"},
+	{"go.opentelemetry.io/proto", []string{"load/otlp"},
+		"its messages take many times the memory of their bytes, which one place accounts for", "otlp.Signals"},
 	{"github.com/spf13/cobra", []string{"cmd/dorisgo"},
 		"flags are the command line's", "conf"},
 	{"github.com/schollz/progressbar", []string{"cmd/dorisgo"},

@@ -39,7 +39,7 @@ type Value struct {
 type Row struct {
 	// Table is nil for a bad row that names none.
 	Table *Table
-	// Source is the row as it was sent.
+	// Source is the row as it was sent, or zero if that was not text.
 	Source Text
 	// Micros is its time, since 1970.
 	Micros int64
@@ -100,6 +100,36 @@ func (b *Batch) Make(appendTo func(dst []byte) []byte) Text {
 	start := len(b.texts.Extra)
 	b.texts.Extra = appendTo(b.texts.Extra)
 	return Text{Start: ^int32(start), End: int32(len(b.texts.Extra))}
+}
+
+// Copy is Make for a text as it is.
+func (b *Batch) Copy(text []byte) Text {
+	return b.Make(func(dst []byte) []byte { return append(dst, text...) })
+}
+
+// Line is a row as it was sent. One without a source is spelled as a JSON object, in scratch.
+func (b *Batch) Line(r *Row, scratch *[]byte) []byte {
+	if r.Source != (Text{}) {
+		return b.Bytes(r.Source)
+	}
+	*scratch = b.appendObject((*scratch)[:0], r)
+	return *scratch
+}
+
+func (b *Batch) appendObject(dst []byte, r *Row) []byte {
+	dst = append(dst, '{')
+	for i, v := range b.Values(r) {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(value.AppendQuoted(dst, []byte(r.Table.Columns[v.Column].Name)), ':')
+		if v.Kind == String {
+			dst = value.AppendQuoted(dst, b.Bytes(v.Text))
+		} else {
+			dst = append(dst, b.Bytes(v.Text)...)
+		}
+	}
+	return append(dst, '}')
 }
 
 // Begin opens a row of the table that a sender's name stands for. All rows of a table have the same layout.
@@ -209,13 +239,17 @@ func (b *Batch) End(source Text) error {
 	case r.Reason == "":
 		t.Good++
 	case t != nil:
+		if source == (Text{}) {
+			r.end = int32(len(b.values))
+			source = b.Make(func(dst []byte) []byte { return b.appendObject(dst, r) })
+		}
 		t.truncate(b.known)
 		b.values = b.values[:r.first]
 	}
 	r.Source, r.end = source, int32(len(b.values))
 	b.Rows, b.other = append(b.Rows, *r), b.other+len(r.Reason)
-	if len(b.Rows) == sampleRows && source.Start >= 0 {
-		b.expect(len(b.Body()) / max(int(source.End), 1))
+	if len(b.Rows) == sampleRows && source.Start > 0 {
+		b.expect(len(b.Body()) / int(source.End))
 	}
 	return b.Reserve(0)
 }

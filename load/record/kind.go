@@ -5,13 +5,14 @@ import "dorisgo/value"
 // Kind is the type that a sender gives a value.
 type Kind uint8
 
-// The kinds. A String may also spell a time, a document or an array, for a column of that type.
+// The kinds. A String may also spell a time. A Document is JSON, which may also spell an array.
 const (
 	String Kind = iota
 	Float
 	Integer
 	Unsigned
 	Boolean
+	Document
 )
 
 var kinds = [...]struct{ name, column string }{
@@ -20,6 +21,7 @@ var kinds = [...]struct{ name, column string }{
 	Integer:  {"an integer", "BIGINT"},
 	Unsigned: {"an unsigned integer", "DECIMAL(20,0)"},
 	Boolean:  {"a boolean", "BOOLEAN"},
+	Document: {"a document", "VARIANT"},
 }
 
 // String names the kind in a sentence.
@@ -41,5 +43,5 @@ func (k Kind) Fits(t value.Type) bool {
 	case value.Variant:
 		return true
 	}
-	return k == String
+	return k == String || k == Document
 }

@@ -227,6 +227,12 @@ var rules = []Rule{
 	{"FE BE GET /ping", open, nil},
 	{"FE BE GET /health", open, nil},
 	{"FE BE /query", login, nil},
+	{"FE BE POST /v1/{signal}", table, []Privilege{Load}},
+	{"FE BE POST /otlp/{db}/v1/{signal}", table, []Privilege{Load}},
+	{"FE BE /elasticsearch/{db}/_bulk", table, []Privilege{Load}},
+	{"FE BE /elasticsearch/{db}/{index}/_bulk", table, []Privilege{Load}},
+	{"FE BE /elasticsearch/{db}", login, nil},
+	{"FE BE /elasticsearch/{db}/{path...}", login, nil},
 }
 
 var byName = map[string]*Rule{}

@@ -70,7 +70,7 @@ func directOptions(frontends, backends int) Options {
 	return Options{
 		Frontends: frontends, Backends: backends,
 		DefaultLimits: admin.Limits{
-			ReplicationNum: int32(backends), IntervalMs: 100, DataBytes: 64 << 20, MaxAutoDatabases: 100, MaxAutoTables: 6, MaxAutoColumns: 10,
+			ReplicationNum: int32(backends), IntervalMs: 100, DataBytes: 64 << 20, MaxAutoDatabases: 100, MaxAutoTables: 7, MaxAutoColumns: 25,
 		},
 		TuneBackend: func(cfg *be.Config) {
 			cfg.Loads.MemoryBytes = 16 << 20
@@ -88,7 +88,7 @@ func TestDirectWrites(t *testing.T) {
 	c := startWith(t, directOptions(1, 1))
 	for name, run := range map[string]func(*session, sender){
 		"types": influxTypes, "bad rows": influxBadRows, "limits": influxLimits, "privileges": influxPrivileges,
-		"own tables": influxOwnTables, "bodies": influxBodies,
+		"own tables": influxOwnTables, "bodies": influxBodies, "bulk": bulkDocuments, "otlp": otlpSignals,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := connect(t, c, 0)
@@ -126,8 +126,12 @@ func influxBadRows(s *session, w sender) {
 
 func influxLimits(s *session, w sender) {
 	const path = "/write?db=limits&precision=s"
-	w.want(path, "a v=1\nb v=1\nc v=1\nd v=1\ne v=1\nf v=1\ng v=1", 400, "1 of 7 points rejected, the first in line 7: there is no table g, and max_auto_table_num (6)")
-	w.want(path, "a v=2\na c1=1,c2=1,c3=1,c4=1,c5=1,c6=1,c7=1,c8=1,c9=1", 400, "line 2: cannot add column c1: table a would have 11 columns, and max_auto_column_num is 10")
+	w.want(path, "a v=1\nb v=1\nc v=1\nd v=1\ne v=1\nf v=1\ng v=1\nh v=1", 400, "1 of 8 points rejected, the first in line 8: there is no table h, and max_auto_table_num (7)")
+	wide := "a v=2\na c0=1"
+	for i := 1; i < 24; i++ {
+		wide += fmt.Sprintf(",c%d=1", i)
+	}
+	w.want(path, wide, 400, "line 2: cannot add column c0: table a would have 26 columns, and max_auto_column_num is 25")
 	w.want(path, fmt.Sprintf("a v=3 %d\na v=4 %d\na v=5 0", time.Now().Unix()+6*86400, time.Now().Unix()+8*86400), 400, "1 of 3 points rejected, the first in line 2: no partition is made")
 	s.want("SELECT v FROM limits.a ORDER BY v", "1", "2", "3", "5")
 	s.want("SELECT count(*) FROM limits.a$rejected", "2")
@@ -178,6 +182,39 @@ func influxBodies(s *session, w sender) {
 	w.want(path, line, 400, "Invalid Content-Encoding", "Content-Encoding", "br")
 	w.want(path, line, 400, "group_commit can only be", "group_commit", "fast")
 	s.want("SELECT count(*) FROM bodies.m", "10000")
+}
+
+func bulkDocuments(s *session, w sender) {
+	w.want("/elasticsearch/shipped/_bulk", `{"create":{"_index":"app-2023.11.14"}}
+{"@timestamp":"2023-11-14T22:13:20Z","message":"a java.lang.NullPointerException","host":{"name":"h1"}}
+{"index":{"_index":"app","_id":"7"}}
+{"@timestamp":1700000001000,"n":1}
+{"index":{"_index":"app"}}
+{"@timestamp":"2200-01-01"}
+`, 200, `"status":201}},{"index":{"_index":"app","status":400,"error":{"type":"document_parsing_exception","reason":"no partition is made`)
+	s.want("SELECT time, message MATCH 'nullpointerexception', doc['host']['name'], _id FROM shipped.app ORDER BY time",
+		"2023-11-15 00:13:20.000000,1,h1,NULL", "2023-11-15 00:13:21.000000,NULL,NULL,7")
+	s.want("SELECT line FROM shipped.app$rejected", `{"index":{"_index":"app"}}`+"\n"+`{"@timestamp":"2200-01-01"}`)
+}
+
+func otlpSignals(s *session, w sender) {
+	const at, attributes = `"timeUnixNano":"1700000000000000000"`, `"attributes":[{"key":"k","value":{"arrayValue":{"values":[{"intValue":"1"}]}}}]`
+	post := func(signal, body, answer string) {
+		w.want("/v1/"+signal, body, 200, answer, "Content-Type", "application/json")
+	}
+	post("logs", `{"resourceLogs":[{"scopeLogs":[{"logRecords":[{`+at+`,"body":{"stringValue":"card declined"},`+attributes+`},
+		{"timeUnixNano":"9000000000000000000","severityText":"LATE"}]}]}]}`, `"rejectedLogRecords":"1"`)
+	s.want("SELECT timestamp, log_attributes['k'] FROM otel.otel_logs WHERE body MATCH 'declined'", "2023-11-15 00:13:20.000000,[1]")
+	s.want("SELECT get_json_string(line, '$.severity_text') FROM otel.otel_logs$rejected", "LATE")
+	post("traces", `{"resourceSpans":[{"scopeSpans":[{"spans":[{"startTimeUnixNano":"1700000000000000000","events":[{`+at+`,`+attributes+`}],"links":[{"spanId":"00000000000000ff"}]}]}]}]}`, "{}")
+	s.want("SELECT events[1].timestamp, events[1].attributes['k'], links[1].span_id FROM otel.otel_traces", "2023-11-15 00:13:20.000000,[1],00000000000000ff")
+	post("metrics", strings.ReplaceAll(`{"resourceMetrics":[{"scopeMetrics":[{"metrics":[
+		{"gauge":{"dataPoints":[{AT,"asDouble":0.5,"exemplars":[{AT,"asInt":"2"}]}]}}, {"sum":{"isMonotonic":true,"dataPoints":[{AT,"asInt":"7"}]}},
+		{"histogram":{"dataPoints":[{AT,"bucketCounts":["1","2"],"explicitBounds":["Infinity"]}]}}, {"exponentialHistogram":{"dataPoints":[{AT,"scale":3}]}},
+		{"summary":{"dataPoints":[{AT,"quantileValues":[{"value":8}]}]}}]}]}]}`, "AT", at), "{}")
+	s.want(`SELECT g.value, g.exemplars[1].value, s.value, s.is_monotonic, h.explicit_bounds, h.min, e.scale, q.quantile_values[1].value
+		FROM otel.otel_metrics_gauge g, otel.otel_metrics_sum s, otel.otel_metrics_histogram h, otel.otel_metrics_exponential_histogram e, otel.otel_metrics_summary q`,
+		"0.5,2,7,1,[Infinity],NULL,3,8")
 }
 
 // TestDirectWritesToAnyNode: a hundred senders bring a database, a table and new columns at once.

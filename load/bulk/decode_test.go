@@ -1,0 +1,105 @@
+package bulk
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dorisgo/load/record/recordtest"
+	"dorisgo/value"
+)
+
+var now = time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+
+const (
+	index   = `{"index":{}}` + "\n"
+	arrived = " time=2026-03-04 05:06:07.000000Z"
+	notJSON = "logs bad: the document is not a JSON object on one line, in UTF-8, of at most 100 levels"
+)
+
+var examples = []struct{ body, want string }{
+	{"\n", ""},
+	{index + `{"a":1}`, "logs" + arrived + ` doc={"a":1}`},
+	{`{ "create" : {"_index":"app.x-2026.03.04","_id":"k\u0031","pipeline":"p"} }` + "\r\n{}\r\n\n" + `{"index":{"_id":null}}` + "\n{}\n",
+		"app_x" + arrived + " doc={}\r _id=k1 | logs" + arrived + " doc={}"},
+
+	{index + `{"message":"a\n\"b\"","x":1}`, "logs" + arrived + " message=a\n\"b\" doc={\"x\":1}"},
+	{index + `{"msg":"c", "log" : "b" , "message":{}}`, "logs" + arrived + ` message=b doc={"msg":"c" , "message":{}}`},
+	{index + `{"log":{"offset":1},"message":""}`, "logs" + arrived + ` message= doc={"log":{"offset":1}}`},
+	{index + `{ "msg":"m" }`, "logs" + arrived + " message=m doc={}"},
+
+	{index + `{"@timestamp":"2025-01-02T03:04:05.678+01:00"}`, `logs time=2025-01-02 02:04:05.678000Z doc={"@timestamp":"2025-01-02T03:04:05.678+01:00"}`},
+	{index + `{"@timestamp":1700000000123,"time":"2025-01-02T03:04:05Z"}`, `logs time=2023-11-14 22:13:20.123000Z doc={"@timestamp":1700000000123,"time":"2025-01-02T03:04:05Z"}`},
+	{index + `{"@timestamp":null,"timestamp":"2025-01-02T03:04:05Z"}`, `logs time=2025-01-02 03:04:05.000000Z doc={"@timestamp":null,"timestamp":"2025-01-02T03:04:05Z"}`},
+	{index + `{"time":"3 ms","timestamp":17}`, "logs" + arrived + ` doc={"time":"3 ms","timestamp":17}`},
+	{index + `{"@timestamp":"NaN"}`, `logs bad: column_name[time], the @timestamp "NaN" is neither a time in ISO 8601 nor milliseconds since 1970`},
+
+	{index + "[]\n" + index + "{a:1}\n" + index + "\n" + index, strings.Repeat(notJSON+" | ", 3) + notJSON},
+	{`{"delete":{}}` + "\n" + `{"update":{}}` + "\n{}\n" + index + "{}",
+		"logs bad: the action delete is not supported: use index or create, and change rows with SQL | " +
+			"logs bad: the action update is not supported: use index or create, and change rows with SQL | logs" + arrived + " doc={}"},
+	{`{"index":{"_index":""}}` + "\n{}", `? bad: "" cannot name a table: a name has 1 to 64 bytes`},
+
+	{index + "{}\n" + `{"message":"a document without its action"}`, "line 3 is not an action"},
+	{`{"index":{},"create":{}}` + "\n{}", "line 1 is not an action"},
+	{`{"index":1}` + "\n{}", "line 1 is not an action"},
+	{`{"index":{}`, "line 1 is not an action"},
+}
+
+func TestDecode(t *testing.T) {
+	for _, e := range examples {
+		b := recordtest.New(e.body)
+		err := Decode(b, "logs", now)
+		got := strings.Join(recordtest.Rows(t, b), " | ")
+		if err != nil {
+			got, _, _ = strings.Cut(err.Error(), " such as")
+		}
+		if got != e.want {
+			t.Errorf("%q\n got %q\nwant %q", e.body, got, e.want)
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	for _, e := range examples {
+		f.Add(e.body)
+	}
+	f.Fuzz(func(t *testing.T, body string) {
+		b := recordtest.New(body)
+		if Decode(b, "logs", now) != nil {
+			return
+		}
+		recordtest.Rows(t, b)
+		for i := range b.Rows {
+			r := &b.Rows[i]
+			if a := string(Action(b, r)); !slices.Contains([]string{"index", "create", "update", "delete"}, a) {
+				t.Fatalf("row %d has the action %q", i, a)
+			}
+			values := map[string][]byte{}
+			for _, v := range b.Values(r) {
+				values[r.Table.Columns[v.Column].Name] = b.Bytes(v.Text)
+			}
+			if r.Reason == "" {
+				_, sent, _ := strings.Cut(string(b.Bytes(r.Source)), "\n")
+				wantOnlyMessageMoved(t, sent, values["doc"], values["message"] != nil)
+			}
+		}
+	})
+}
+
+func wantOnlyMessageMoved(t *testing.T, sent string, doc []byte, moved bool) {
+	var want, got map[string]json.RawMessage
+	if json.Unmarshal([]byte(sent), &want) != nil || json.Unmarshal(doc, &got) != nil || !value.ValidJSON(doc) {
+		t.Fatalf("%q became %q", sent, doc)
+	}
+	isMessage := func(key string, _ json.RawMessage) bool { return moved && slices.Contains(messageKeys, key) }
+	maps.DeleteFunc(want, isMessage)
+	maps.DeleteFunc(got, isMessage)
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("%q became %q", sent, doc)
+	}
+}

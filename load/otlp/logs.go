@@ -1,0 +1,31 @@
+package otlp
+
+import (
+	"cmp"
+
+	logspb "go.opentelemetry.io/proto/slim/otlp/logs/v1"
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/load/record"
+)
+
+var logsTable = newTable("otel_logs", "body", timestampColumn, serviceColumn, instanceColumn,
+	"trace_id VARCHAR(200)", "span_id STRING", "severity_number INT", "severity_text STRING", "body STRING",
+	"resource_attributes VARIANT", "log_attributes VARIANT", "scope_name STRING", "scope_version STRING")
+
+var logs = &Signal{
+	Rejected: "rejectedLogRecords", add: addLog, broken: logsTable,
+	request: func() proto.Message { return &logspb.LogsData{} }, item: func() proto.Message { return &logspb.LogRecord{} },
+}
+
+func addLog(w *writer, item proto.Message) error {
+	r := item.(*logspb.LogRecord)
+	w.begin(logsTable)
+	w.id("trace_id", r.TraceId)
+	w.id("span_id", r.SpanId)
+	w.integer("severity_number", int64(r.SeverityNumber))
+	w.text("severity_text", r.SeverityText)
+	w.put("body", record.String, func(dst []byte) []byte { return appendText(dst, r.Body) })
+	w.attributes("log_attributes", r.Attributes)
+	return w.end(cmp.Or(r.TimeUnixNano, r.ObservedTimeUnixNano, w.now))
+}
