@@ -42,7 +42,8 @@ import (
 //   - a backup records the partitions that it is to save;
 //   - an account records when it got its password;
 //   - a small commit is VISIBLE at once, and a commit may begin the next transaction;
-//   - commands of transactions share entries of the log.
+//   - commands of transactions share entries of the log;
+//   - a table may bound its size.
 var FeatureLevel = 3 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
@@ -105,6 +106,11 @@ func (s *State) MayPropose(c Command) error {
 		t = c.Table
 	case *PutView:
 		t = c.View
+	case *AlterTableProps:
+		t = &Table{Props: c.Props}
+	}
+	if s.featureLevel < 3 && t != nil && t.Props.Dynamic.RetentionBytes != 0 {
+		return doriserr.New(doriserr.Unsupported, "partition.retention_bytes needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)
 	}
 	if s.featureLevel < 2 && t != nil && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type.Kind == value.Variant }) {
 		return doriserr.New(doriserr.Unsupported, "type VARIANT needs feature level 2, and this cluster is at %d: finish its upgrade", s.featureLevel)

@@ -66,6 +66,8 @@ type Dynamic struct {
 	Reserved string `wire:"ReservedPeriods"`
 	// RetentionCount, unless it is 0, is how many past partitions an automatic table keeps.
 	RetentionCount int32
+	// RetentionBytes, unless it is 0, is the size of one replica above which the oldest past partitions are erased.
+	RetentionBytes int64
 }
 
 // Tuple is a value of the partition columns.

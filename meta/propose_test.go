@@ -21,3 +21,15 @@ func TestWhatWaitsForLevel2(t *testing.T) {
 		}
 	}
 }
+
+func TestSizeBoundWaitsForLevel3(t *testing.T) {
+	table := &Table{Props: Properties{Dynamic: Dynamic{RetentionBytes: 1}}}
+	s := New()
+	for _, c := range []Command{&CreateTable{Table: table}, &AlterTable{Table: table}, &Statement{Command: &AlterTableProps{Props: table.Props}}} {
+		for s.featureLevel = 2; s.featureLevel <= 3; s.featureLevel++ {
+			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == 3) {
+				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
+			}
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
 )
@@ -45,17 +46,18 @@ func (s *Server) addFree(ctx context.Context, t *meta.Table, parts []*meta.Parti
 }
 
 // KeepPartitions adds the partitions that are due at a time, and moves those that have
-// expired to the recycle bin. The leader calls it.
+// expired to the recycle bin, and erases those that make a table too large. The leader calls it.
 func (s *Server) KeepPartitions(ctx context.Context, now time.Time) {
 	var tables []*meta.Table
 	s.Catalog.View(func(st *meta.State) { tables = st.Tables(0) })
 	round := map[int64]cluster.Upkeep{}
 	for _, t := range tables {
-		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 || ctx.Err() != nil {
+		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 && d.RetentionBytes == 0 || ctx.Err() != nil {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)
-		u := cluster.Upkeep{At: now, Drop: s.dropExpired(ctx, t.ID, now), Add: s.addDue(ctx, t.ID, now)}
+		dropErr := errors.Join(s.dropExpired(ctx, t.ID, now), s.eraseExcess(ctx, t.ID, now))
+		u := cluster.Upkeep{At: now, Drop: dropErr, Add: s.addDue(ctx, t.ID, now)}
 		cancel()
 		if round[t.ID] = u; u.Add != nil || u.Drop != nil {
 			s.Logger.Warn("cannot keep the partitions of a table up to date", "table", t.Name, "table_id", t.ID, "err", errors.Join(u.Add, u.Drop))
@@ -92,6 +94,47 @@ func (s *Server) dropExpired(ctx context.Context, table int64, now time.Time) er
 		s.Logger.Info("expired partitions were moved to the recycle bin", "table", t.Name, "table_id", t.ID, "partitions", names)
 	}
 	return err
+}
+
+// eraseExcess keeps a table within its RetentionBytes. It bypasses the recycle bin, which would keep the disk full.
+func (s *Server) eraseExcess(ctx context.Context, table int64, now time.Time) error {
+	t, err := s.Catalog.TableByID(table)
+	if err != nil || t.Props.Dynamic.RetentionBytes == 0 {
+		return err
+	}
+	// Rows have their times in this zone. In the leader's own, today's partition might seem past.
+	name, errName := s.Catalog.Globals().Get("time_zone")
+	zone, _, errZone := session.LoadLocation(name.Str)
+	if err := cmp.Or(errName, errZone); err != nil {
+		return err
+	}
+	past, err := partition.Past(t, now.In(zone))
+	if err != nil {
+		return err
+	}
+	excess, sizes := -t.Props.Dynamic.RetentionBytes, map[string]int64{}
+	for _, p := range t.Partitions {
+		size := s.Cluster.Size(p)
+		sizes[p.Name] = size.Bytes * int64(len(p.Tablets)) / int64(max(size.Replicas, 1))
+		excess += sizes[p.Name]
+	}
+	drop := 0
+	for ; drop < len(past) && excess > 0; drop++ {
+		excess -= sizes[past[drop]]
+	}
+	if drop > 0 {
+		if err := s.checkClock(now); err != nil {
+			return err
+		}
+		if err := s.change(ctx, &meta.DropPartitions{TableID: t.ID, Names: past[:drop], Force: true, ExpectModIndex: t.ModIndex}); err != nil {
+			return err
+		}
+		s.Logger.Info("the oldest partitions were erased, for partition.retention_bytes", "table", t.Name, "table_id", t.ID, "partitions", past[:drop])
+	}
+	if excess > 0 {
+		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", excess)
+	}
+	return nil
 }
 
 // clockSlack is how far the leader's clock may be ahead of a backend's last heartbeat.

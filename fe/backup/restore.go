@@ -80,7 +80,8 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 		t.Partitions[0].Name = t.Name
 	}
 	if !job.KeepDynamic { // retention might drop what was just restored
-		t.Props.Dynamic.Enable, t.Props.Dynamic.RetentionCount = false, 0
+		d := &t.Props.Dynamic
+		d.Enable, d.RetentionCount, d.RetentionBytes = false, 0, 0
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 const (
 	dynamic        = "dynamic_partition."
 	retentionCount = "partition.retention_count"
+	retentionBytes = "partition.retention_bytes"
 	// maxDynamic bounds the partitions that the properties ask for at once.
 	maxDynamic = 4096
 )
@@ -171,6 +172,24 @@ func showRetentionCount(t *meta.Table) (string, bool) {
 	return strconv.Itoa(int(n)), n != 0
 }
 
+func parseRetentionBytes(c *context, name, v string) error {
+	if v == "-1" {
+		c.p.Dynamic.RetentionBytes = 0
+		return nil
+	}
+	n, ok := sizeOf(v)
+	if !ok || n == 0 {
+		return bad("Invalid %s: %s, must be a size above 0, such as 500M or 10G, or -1 for none", name, v)
+	}
+	c.p.Dynamic.RetentionBytes = n
+	return nil
+}
+
+func showRetentionBytes(t *meta.Table) (string, bool) {
+	n := t.Props.Dynamic.RetentionBytes
+	return strconv.FormatInt(n, 10), n != 0
+}
+
 // HistoryOf is how many past periods get a partition.
 func HistoryOf(d *meta.Dynamic) int {
 	if !d.History {
@@ -187,6 +206,8 @@ func checkDynamic(c *context) error {
 		return bad("all partitions have the %d replicas of their table: set replication_num instead", c.p.ReplicationNum)
 	case d.RetentionCount != 0 && (by.Unit == "" || d.Enable):
 		return bad("%s needs an AUTO PARTITION BY RANGE table without dynamic partitions", retentionCount)
+	case d.RetentionBytes != 0 && by.Unit == "" && d.Unit == "":
+		return bad("%s needs an AUTO PARTITION BY RANGE table, or dynamic partitions", retentionBytes)
 	case d.Unit == "" && !d.Enable:
 		if by.Kind != meta.ByRange { // else the rest may follow, and must not switch retention on
 			*d = meta.Dynamic{}

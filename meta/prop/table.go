@@ -51,6 +51,7 @@ var table = []entry{
 	{name: "storage_policy", mutable: true, parse: parseStoragePolicy},
 	{name: dynamic + "storage_medium", parse: oneOf("HDD", "SSD")},
 	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: showRetentionCount},
+	{name: retentionBytes, mutable: true, parse: parseRetentionBytes, show: showRetentionBytes},
 	{name: "in_memory", parse: parseInMemory},
 	{name: "storage_medium", parse: parseStorageMedium, show: shown(func(p *meta.Properties) string { return p.StorageMedium })},
 	{name: "storage_format", parse: oneOf("V2", "V3", "DEFAULT"), show: always("V2")},

@@ -1458,6 +1458,7 @@ type Dynamic struct {
 	MonthOffset     int32                  `protobuf:"varint,11,opt,name=month_offset,json=monthOffset,proto3" json:"month_offset,omitempty"`
 	ReservedPeriods string                 `protobuf:"bytes,12,opt,name=reserved_periods,json=reservedPeriods,proto3" json:"reserved_periods,omitempty"`
 	RetentionCount  int32                  `protobuf:"varint,13,opt,name=retention_count,json=retentionCount,proto3" json:"retention_count,omitempty"`
+	RetentionBytes  int64                  `protobuf:"varint,14,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1579,6 +1580,13 @@ func (x *Dynamic) GetReservedPeriods() string {
 func (x *Dynamic) GetRetentionCount() int32 {
 	if x != nil {
 		return x.RetentionCount
+	}
+	return 0
+}
+
+func (x *Dynamic) GetRetentionBytes() int64 {
+	if x != nil {
+		return x.RetentionBytes
 	}
 	return 0
 }
@@ -3086,7 +3094,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"5\n" +
 	"\x05Tuple\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1a\n" +
-	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xfa\x02\n" +
+	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xa3\x03\n" +
 	"\aDynamic\x12\x16\n" +
 	"\x06enable\x18\x01 \x01(\bR\x06enable\x12\x12\n" +
 	"\x04unit\x18\x02 \x01(\tR\x04unit\x12\x12\n" +
@@ -3102,7 +3110,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"weekOffset\x12!\n" +
 	"\fmonth_offset\x18\v \x01(\x05R\vmonthOffset\x12)\n" +
 	"\x10reserved_periods\x18\f \x01(\tR\x0freservedPeriods\x12'\n" +
-	"\x0fretention_count\x18\r \x01(\x05R\x0eretentionCount\"\xa1\x01\n" +
+	"\x0fretention_count\x18\r \x01(\x05R\x0eretentionCount\x12'\n" +
+	"\x0fretention_bytes\x18\x0e \x01(\x03R\x0eretentionBytes\"\xa1\x01\n" +
 	"\x10DroppedPartition\x127\n" +
 	"\tpartition\x18\x01 \x01(\v2\x19.dorisgo.metapb.PartitionR\tpartition\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\x12\x1d\n" +

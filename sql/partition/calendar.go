@@ -181,6 +181,24 @@ func Due(t *meta.Table, now time.Time) (add []*meta.Partition, drop []string, er
 	return add, drop, err
 }
 
+// Past names the partitions that have ended at a time and are not spared, oldest first. now's zone
+// counts unless the table has its own.
+func Past(t *meta.Table, now time.Time) ([]string, error) {
+	d := &t.Props.Dynamic
+	if d.Zone != "" {
+		zone, err := value.ParseZone(d.Zone)
+		if err != nil {
+			return nil, err
+		}
+		now = now.In(zone)
+	}
+	reserved, err := prop.ReservedPeriods(d)
+	if err != nil {
+		return nil, err
+	}
+	return expired(t, wall(now), reserved)
+}
+
 // Ended names the partitions of a table in UTC that end by a time, oldest first.
 func Ended(t *meta.Table, by time.Time) ([]string, error) { return expired(t, by.UTC(), nil) }
 

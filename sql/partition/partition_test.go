@@ -112,6 +112,22 @@ func TestDue(t *testing.T) {
 	}
 }
 
+func TestPast(t *testing.T) {
+	table := tableOf(meta.ByRange, value.Date)
+	table.Partitions = days(table, "2024-02-23", "2024-03-03")
+	table.Partitions[0].Kept = true
+	now := time.Date(2024, 2, 26, 23, 0, 0, 0, time.FixedZone("", -8*3600))
+	for d, want := range map[meta.Dynamic]string{
+		{}: "[p_20240224 p_20240225]",
+		{Unit: meta.Day, Zone: "UTC", Reserved: "[2024-02-25,2024-02-25]"}: "[p_20240224 p_20240226]",
+	} {
+		table.Props.Dynamic = d
+		if past, err := Past(table, now); err != nil || fmt.Sprint(past) != want {
+			t.Errorf("%+v: %v, %v", d, past, err)
+		}
+	}
+}
+
 func TestMatching(t *testing.T) {
 	table := tableOf(meta.ByList, value.Int)
 	parts := must(Needed(table, 0, rowsOf(table, "1", "2", "3")))

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -162,4 +164,44 @@ func TestAStreamOutlastsADrop(t *testing.T) {
 		t.Error("a load succeeded in part, with a row for a truncated partition")
 	}
 	s.want("SELECT k FROM t")
+}
+
+func TestRetentionBytes(t *testing.T) {
+	t.Parallel()
+	c := start(t, 1, 2)
+	s := connect(t, c, 0)
+	s.exec("CREATE DATABASE d")
+	s.exec("USE d")
+	s.refused(`CREATE TABLE t (day DATE) PROPERTIES ("partition.retention_bytes" = "1G")`, "needs an AUTO PARTITION BY RANGE table")
+	s.exec(`CREATE TABLE t (day DATE NOT NULL, line STRING) DUPLICATE KEY(day) AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()
+		DISTRIBUTED BY RANDOM BUCKETS 1 PROPERTIES ("replication_num" = "2", "partition.retention_bytes" = "1G")`)
+	random := rand.NewChaCha8([32]byte{})
+	for _, day := range []string{"2020-01-01", "2020-01-02", "2020-01-03", "2200-01-01"} {
+		line := make([]byte, 20_000)
+		random.Read(line)
+		s.exec(fmt.Sprintf("INSERT INTO t VALUES ('%s', '%x')", day, line))
+	}
+	leader := c.FEs[0].Node.Admin
+	if !poll(t, time.Minute, func() bool {
+		return !slices.ContainsFunc(c.table(t, "d", "t").Partitions, func(p *meta.Partition) bool {
+			return slices.ContainsFunc(p.Tablets[0].Replicas, func(r meta.Replica) bool {
+				report, _ := leader.Cluster.Replica(r.BackendID, p.Tablets[0].ID, r.ID)
+				return report.Rows == 0
+			})
+		})
+	}) {
+		t.Fatal("the backends report no sizes")
+	}
+	size := leader.Cluster.Size(c.table(t, "d", "t").Partitions[0]).Bytes / 2
+	keeps := func(bytes int64, now time.Time, days ...string) {
+		t.Helper()
+		s.exec(fmt.Sprintf(`ALTER TABLE t SET ("partition.retention_bytes" = "%d")`, bytes))
+		leader.KeepPartitions(t.Context(), now)
+		s.want("SELECT day FROM t ORDER BY day", days...)
+	}
+	keeps(size*9/2, time.Now(), "2020-01-01", "2020-01-02", "2020-01-03", "2200-01-01")
+	keeps(size*5/2, time.Now(), "2020-01-03", "2200-01-01")
+	keeps(1, time.Now(), "2200-01-01")
+	keeps(1, time.Now().AddDate(300, 0, 0), "2200-01-01") // no backend confirms that time
+	s.want("SHOW CATALOG RECYCLE BIN")
 }
