@@ -32,6 +32,11 @@ func (s server) Processes(context.Context, *fepb.ProcessesRequest) (*fepb.Proces
 	return &fepb.ProcessesReply{Processes: s.n.facts.ProcessList()}, nil
 }
 
+// SlowQueries implements fepb.FrontendServer.
+func (s server) SlowQueries(_ context.Context, r *fepb.SlowQueriesRequest) (*fepb.SlowQueriesReply, error) {
+	return &fepb.SlowQueriesReply{Queries: s.n.facts.Slow.Latest(r)}, nil
+}
+
 // Kill implements fepb.FrontendServer.
 func (s server) Kill(_ context.Context, r *fepb.KillRequest) (*fepb.KillReply, error) {
 	found, err := s.n.facts.Kill(r)
@@ -67,6 +72,16 @@ func (c otherFrontends) Processes(ctx context.Context, f *meta.Frontend) ([]*fep
 	}
 	r, err := fe.Processes(ctx, &fepb.ProcessesRequest{})
 	return r.GetProcesses(), doriserr.FromStatus(err)
+}
+
+// SlowQueries implements cluster.Frontends.
+func (c otherFrontends) SlowQueries(ctx context.Context, f *meta.Frontend, r *fepb.SlowQueriesRequest) ([]*fepb.SlowQuery, error) {
+	fe, err := c.n.dial(f)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := fe.SlowQueries(ctx, r)
+	return reply.GetQueries(), doriserr.FromStatus(err)
 }
 
 // Kill implements cluster.Frontends.

@@ -22,6 +22,8 @@ type Facts struct {
 	Frontends Frontends
 	// Processes are this frontend's connections. It is set before the first one.
 	Processes *mysql.Server
+	// Slow are its latest slow statements.
+	Slow SlowLog
 	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
 	LowOnSpace func() error
 

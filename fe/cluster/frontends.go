@@ -20,7 +20,9 @@ type Frontends interface {
 	Show(ctx context.Context, r *fepb.ShowRequest) (*fepb.ShowReply, error)
 	// Processes asks a frontend for its clients' connections.
 	Processes(ctx context.Context, f *meta.Frontend) ([]*fepb.Process, error)
-	// Kill ends one of them, and reports whether it was there.
+	// SlowQueries asks a frontend for its slow statements.
+	SlowQueries(ctx context.Context, f *meta.Frontend, r *fepb.SlowQueriesRequest) ([]*fepb.SlowQuery, error)
+	// Kill ends one of its connections, and reports whether it was there.
 	Kill(ctx context.Context, f *meta.Frontend, r *fepb.KillRequest) (found bool, err error)
 }
 

@@ -18,6 +18,10 @@ func (away) Show(context.Context, *fepb.ShowRequest) (*fepb.ShowReply, error) {
 	return nil, doriserr.New(doriserr.NotLeader, "")
 }
 
+func (away) SlowQueries(context.Context, *meta.Frontend, *fepb.SlowQueriesRequest) ([]*fepb.SlowQuery, error) {
+	return nil, doriserr.New(doriserr.NotLeader, "")
+}
+
 func (away) Processes(context.Context, *meta.Frontend) ([]*fepb.Process, error) {
 	return nil, doriserr.New(doriserr.Unknown, "connection refused")
 }

@@ -23,7 +23,9 @@ import (
 // insertSelect runs INSERT INTO … SELECT and returns the rows loaded. The rows come to
 // this FE only if they are constants, which may join a group, part of a transaction, or
 // depend on the rows that their keys have.
-func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *statement, w *output) (int64, error) {
+func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *statement, w *output) (loaded int64, err error) {
+	start := time.Now()
+	defer func() { s.noteSlow(start, st.id, st.text, loaded, err) }()
 	ctx = s.insertContext(ctx, st, meta.OffMode)
 	env := s.env()
 	q, end, err := c.header.Query(st.text, s.vars.NoBackslashEscapes())

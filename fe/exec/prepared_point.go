@@ -68,6 +68,7 @@ func (p *preparedText) read(ctx context.Context, q pointQuery, args *mysql.Execu
 		err = s.timedOut(err, start.Add(s.vars.QueryTimeout()))
 	}
 	s.foundRows, s.rowCount = rows, w.affected
+	s.noteSlow(start, id, sql, rows, err)
 	s.audit(start, id, sql, rows, false, err)
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
 )
@@ -160,7 +161,8 @@ func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) (err 
 	s.text = sql
 	defer func() { s.text = nil }()
 	s.noticeDbt(sql)
-	switch token.ClassifyMode(sql, s.vars.NoBackslashEscapes()) {
+	class := token.ClassifyMode(sql, s.vars.NoBackslashEscapes())
+	switch class {
 	case token.Empty:
 		return doriserr.New(doriserr.Parse, "Query was empty")
 	case token.Insert:
@@ -176,9 +178,24 @@ func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) (err 
 		err = s.command(ctx, id, sql, w)
 		sql = token.WithoutSecrets(sql)
 	}
+	if class != token.Insert { // one with VALUES waits for its group on purpose, and insertSelect notes the others
+		s.noteSlow(start, id, sql, rows, err)
+	}
 	s.rowCount = w.affected
 	s.audit(start, id, sql, rows, false, err)
 	return s.answerRiders(ctx, start, err)
+}
+
+// noteSlow keeps a statement that has just ended, if it took long.
+func (s *Session) noteSlow(start time.Time, id [16]byte, sql []byte, rows int64, err error) {
+	took := time.Since(start)
+	if took < s.vars.LongQueryTime() {
+		return
+	}
+	s.srv.Cluster.Slow.Add(&fepb.SlowQuery{
+		Id: queryID(id), User: s.vars.User, Host: s.vars.RemoteHost, Db: s.vars.DB, Frontend: s.srv.Cluster.Host,
+		StartMs: start.UnixMilli(), Ms: took.Milliseconds(), Rows: rows,
+	}, sql, err)
 }
 
 func (s *Session) audit(start time.Time, id [16]byte, sql []byte, rows int64, prepared bool, err error) {

@@ -39,6 +39,7 @@ type Session struct {
 	maxAllowedPacket int
 	waitTimeout      time.Duration
 	queryTimeout     time.Duration
+	longQueryTime    time.Duration
 	insertTimeout    time.Duration
 	reads            Reads
 }
@@ -98,6 +99,7 @@ var hot = map[int]func(s *Session, v Value){
 	mustID("max_allowed_packet"):      func(s *Session, v Value) { s.maxAllowedPacket = int(v.Int) },
 	mustID("wait_timeout"):            func(s *Session, v Value) { s.waitTimeout = seconds(v) },
 	mustID("query_timeout"):           func(s *Session, v Value) { s.queryTimeout = seconds(v) },
+	mustID("long_query_time"):         func(s *Session, v Value) { s.longQueryTime = time.Duration(v.Float * float64(time.Second)) },
 	mustID("insert_timeout"):          func(s *Session, v Value) { s.insertTimeout = seconds(v) },
 
 	mustID(readOwnWrites): setReads(readOwnWrites),
@@ -180,6 +182,9 @@ func (s *Session) WaitTimeout() time.Duration { return s.waitTimeout }
 
 // QueryTimeout is query_timeout.
 func (s *Session) QueryTimeout() time.Duration { return s.queryTimeout }
+
+// LongQueryTime is long_query_time.
+func (s *Session) LongQueryTime() time.Duration { return s.longQueryTime }
 
 // InsertTimeout is insert_timeout.
 func (s *Session) InsertTimeout() time.Duration { return s.insertTimeout }

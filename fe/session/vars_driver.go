@@ -39,6 +39,7 @@ var driverVars = []*Variable{
 	ranged("net_buffer_length", 16384, 1024, 1048576),
 	ranged("wait_timeout", 28800, 1, 31536000),
 	ranged("interactive_timeout", 3600, 1, 31536000),
+	number("long_query_time", 1, 0, 31536000),
 	ranged("lock_wait_timeout", 31536000, 1, 31536000),
 	choice("tx_isolation", "READ-COMMITTED", "REPEATABLE-READ", "READ-UNCOMMITTED", "SERIALIZABLE"),
 	choice("transaction_isolation", "READ-COMMITTED", "REPEATABLE-READ", "READ-UNCOMMITTED", "SERIALIZABLE"),

@@ -44,22 +44,27 @@ func showProcesslist(ctx context.Context, s *request, _ *ddl.Show) (*Result, err
 		}
 	}
 	add(s.Cluster.Host, s.Cluster.ProcessList())
+	askOthers(ctx, s, "connections", cluster.Frontends.Processes, add)
+	return r, nil
+}
+
+// askOthers gets a list from each of the other frontends, and warns of those that give none.
+func askOthers[T any](ctx context.Context, s *request, what string, ask func(cluster.Frontends, context.Context, *meta.Frontend) ([]T, error), add func(host string, list []T)) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.PeerTimeout)
 	defer cancel()
 	others := s.Cluster.OtherFrontends()
-	lists, errs := make([][]*fepb.Process, len(others)), make([]error, len(others))
+	lists, errs := make([][]T, len(others)), make([]error, len(others))
 	var wg sync.WaitGroup
 	for i, f := range others {
-		wg.Go(func() { lists[i], errs[i] = s.Cluster.Frontends.Processes(ctx, f) })
+		wg.Go(func() { lists[i], errs[i] = ask(s.Cluster.Frontends, ctx, f) })
 	}
 	wg.Wait()
 	for i, f := range others {
 		if errs[i] != nil {
-			s.user.Warn("frontend " + cluster.HostPort(f.Host, f.MySQL) + " does not list its connections: " + errs[i].Error())
+			s.user.Warn("frontend " + cluster.HostPort(f.Host, f.MySQL) + " does not list its " + what + ": " + errs[i].Error())
 		}
 		add(f.Host, lists[i])
 	}
-	return r, nil
 }
 
 func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {

@@ -5416,6 +5416,222 @@ func (x *Process) GetInfo() string {
 	return ""
 }
 
+type SlowQueriesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whose they have to be, empty for anybody's.
+	User          string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Limit         int32  `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SlowQueriesRequest) Reset() {
+	*x = SlowQueriesRequest{}
+	mi := &file_fepb_fe_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SlowQueriesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SlowQueriesRequest) ProtoMessage() {}
+
+func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
+func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *SlowQueriesRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *SlowQueriesRequest) GetLimit() int32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type SlowQueriesReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The last to end comes first.
+	Queries       []*SlowQuery `protobuf:"bytes,1,rep,name=queries,proto3" json:"queries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SlowQueriesReply) Reset() {
+	*x = SlowQueriesReply{}
+	mi := &file_fepb_fe_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SlowQueriesReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SlowQueriesReply) ProtoMessage() {}
+
+func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
+func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
+	if x != nil {
+		return x.Queries
+	}
+	return nil
+}
+
+type SlowQuery struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	User  string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Host  string                 `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"`
+	Db    string                 `protobuf:"bytes,4,opt,name=db,proto3" json:"db,omitempty"`
+	// statement is the beginning of its text, without secrets.
+	Statement string `protobuf:"bytes,5,opt,name=statement,proto3" json:"statement,omitempty"`
+	StartMs   int64  `protobuf:"varint,6,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
+	Ms        int64  `protobuf:"varint,7,opt,name=ms,proto3" json:"ms,omitempty"`
+	Rows      int64  `protobuf:"varint,8,opt,name=rows,proto3" json:"rows,omitempty"`
+	Error     string `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
+	// frontend is the host of the one that ran it.
+	Frontend      string `protobuf:"bytes,10,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SlowQuery) Reset() {
+	*x = SlowQuery{}
+	mi := &file_fepb_fe_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SlowQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SlowQuery) ProtoMessage() {}
+
+func (x *SlowQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
+func (*SlowQuery) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *SlowQuery) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SlowQuery) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *SlowQuery) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *SlowQuery) GetDb() string {
+	if x != nil {
+		return x.Db
+	}
+	return ""
+}
+
+func (x *SlowQuery) GetStatement() string {
+	if x != nil {
+		return x.Statement
+	}
+	return ""
+}
+
+func (x *SlowQuery) GetStartMs() int64 {
+	if x != nil {
+		return x.StartMs
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetMs() int64 {
+	if x != nil {
+		return x.Ms
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *SlowQuery) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
 type KillRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -5429,7 +5645,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5441,7 +5657,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5454,7 +5670,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -5488,7 +5704,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5716,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5513,7 +5729,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -5540,7 +5756,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5552,7 +5768,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5565,7 +5781,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -5627,7 +5843,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5639,7 +5855,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5652,7 +5868,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Header) GetName() string {
@@ -5680,7 +5896,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5692,7 +5908,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5705,7 +5921,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -6215,7 +6431,24 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x02db\x18\x04 \x01(\tR\x02db\x12\x18\n" +
 	"\acommand\x18\x05 \x01(\tR\acommand\x12\x19\n" +
 	"\bsince_ms\x18\x06 \x01(\x03R\asinceMs\x12\x12\n" +
-	"\x04info\x18\a \x01(\tR\x04info\"G\n" +
+	"\x04info\x18\a \x01(\tR\x04info\">\n" +
+	"\x12SlowQueriesRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\x05R\x05limit\"E\n" +
+	"\x10SlowQueriesReply\x121\n" +
+	"\aqueries\x18\x01 \x03(\v2\x17.dorisgo.fepb.SlowQueryR\aqueries\"\xe2\x01\n" +
+	"\tSlowQuery\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
+	"\x04host\x18\x03 \x01(\tR\x04host\x12\x0e\n" +
+	"\x02db\x18\x04 \x01(\tR\x02db\x12\x1c\n" +
+	"\tstatement\x18\x05 \x01(\tR\tstatement\x12\x19\n" +
+	"\bstart_ms\x18\x06 \x01(\x03R\astartMs\x12\x0e\n" +
+	"\x02ms\x18\a \x01(\x03R\x02ms\x12\x12\n" +
+	"\x04rows\x18\b \x01(\x03R\x04rows\x12\x14\n" +
+	"\x05error\x18\t \x01(\tR\x05error\x12\x1a\n" +
+	"\bfrontend\x18\n" +
+	" \x01(\tR\bfrontend\"G\n" +
 	"\vKillRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x14\n" +
 	"\x05query\x18\x02 \x01(\bR\x05query\x12\x12\n" +
@@ -6247,7 +6480,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tTableFate\x12\x0f\n" +
 	"\vTABLE_LIVES\x10\x00\x12\x12\n" +
 	"\x0eTABLE_RECYCLED\x10\x01\x12\x10\n" +
-	"\fTABLE_ERASED\x10\x022\x9d\x0f\n" +
+	"\fTABLE_ERASED\x10\x022\xee\x0f\n" +
 	"\bFrontend\x12I\n" +
 	"\tHeartbeat\x12\x1e.dorisgo.fepb.HeartbeatRequest\x1a\x1c.dorisgo.fepb.HeartbeatReply\x12=\n" +
 	"\x05Begin\x12\x1a.dorisgo.fepb.BeginRequest\x1a\x18.dorisgo.fepb.BeginReply\x12@\n" +
@@ -6276,7 +6509,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"WatchHints\x12\x1f.dorisgo.fepb.WatchHintsRequest\x1a\x13.dorisgo.fepb.Hints0\x01\x12:\n" +
 	"\x04Show\x12\x19.dorisgo.fepb.ShowRequest\x1a\x17.dorisgo.fepb.ShowReply\x12I\n" +
 	"\tProcesses\x12\x1e.dorisgo.fepb.ProcessesRequest\x1a\x1c.dorisgo.fepb.ProcessesReply\x12:\n" +
-	"\x04Kill\x12\x19.dorisgo.fepb.KillRequest\x1a\x17.dorisgo.fepb.KillReply\x12F\n" +
+	"\x04Kill\x12\x19.dorisgo.fepb.KillRequest\x1a\x17.dorisgo.fepb.KillReply\x12O\n" +
+	"\vSlowQueries\x12 .dorisgo.fepb.SlowQueriesRequest\x1a\x1e.dorisgo.fepb.SlowQueriesReply\x12F\n" +
 	"\bRedirect\x12\x1d.dorisgo.fepb.RedirectRequest\x1a\x1b.dorisgo.fepb.RedirectReply2\xcf\x01\n" +
 	"\n" +
 	"Membership\x12@\n" +
@@ -6297,7 +6531,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -6376,25 +6610,28 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*ProcessesRequest)(nil),      // 74: dorisgo.fepb.ProcessesRequest
 	(*ProcessesReply)(nil),        // 75: dorisgo.fepb.ProcessesReply
 	(*Process)(nil),               // 76: dorisgo.fepb.Process
-	(*KillRequest)(nil),           // 77: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 78: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 79: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 80: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 81: dorisgo.fepb.RedirectReply
-	nil,                           // 82: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 83: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 84: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 85: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 86: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 87: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 88: dorisgo.fepb.Hints.FlightEntry
+	(*SlowQueriesRequest)(nil),    // 77: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 78: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 79: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 80: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 81: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 82: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 83: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 84: dorisgo.fepb.RedirectReply
+	nil,                           // 85: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 86: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 87: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 88: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 89: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 90: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 91: dorisgo.fepb.Hints.FlightEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	8,  // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
 	17, // 1: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	26, // 2: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	82, // 3: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
-	83, // 4: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	85, // 3: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	86, // 4: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
 	26, // 5: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	22, // 6: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	21, // 7: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
@@ -6402,11 +6639,11 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	24, // 9: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
 	2,  // 10: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
 	26, // 11: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	84, // 12: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	87, // 12: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	25, // 13: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
 	16, // 14: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
 	29, // 15: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	85, // 16: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	88, // 16: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
 	34, // 17: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
 	16, // 18: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
 	36, // 19: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
@@ -6421,78 +6658,81 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	1,  // 28: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
 	36, // 29: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
 	51, // 30: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	86, // 31: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	89, // 31: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
 	26, // 32: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	87, // 33: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	88, // 34: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	90, // 33: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	91, // 34: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
 	73, // 35: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
 	76, // 36: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	80, // 37: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	80, // 38: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	21, // 39: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	20, // 40: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	28, // 41: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	37, // 42: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	42, // 43: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	44, // 44: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	46, // 45: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	48, // 46: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	50, // 47: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	63, // 48: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	65, // 49: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	67, // 50: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	53, // 51: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	59, // 52: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	55, // 53: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	32, // 54: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	57, // 55: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	5,  // 56: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	7,  // 57: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	3,  // 58: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	40, // 59: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	61, // 60: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	69, // 61: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	71, // 62: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	74, // 63: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	77, // 64: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	79, // 65: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	10, // 66: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	12, // 67: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	14, // 68: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	27, // 69: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	31, // 70: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	38, // 71: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	43, // 72: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	45, // 73: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	47, // 74: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	49, // 75: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	52, // 76: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	64, // 77: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	66, // 78: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	68, // 79: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	54, // 80: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	60, // 81: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	56, // 82: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	33, // 83: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	58, // 84: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	6,  // 85: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	9,  // 86: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	4,  // 87: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	41, // 88: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	62, // 89: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	70, // 90: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	72, // 91: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	75, // 92: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	78, // 93: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	81, // 94: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	11, // 95: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	13, // 96: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	15, // 97: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	69, // [69:98] is the sub-list for method output_type
-	40, // [40:69] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	79, // 37: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	83, // 38: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	83, // 39: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	21, // 40: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	20, // 41: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	28, // 42: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	37, // 43: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	42, // 44: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	44, // 45: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	46, // 46: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	48, // 47: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	50, // 48: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	63, // 49: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	65, // 50: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	67, // 51: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	53, // 52: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	59, // 53: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	55, // 54: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	32, // 55: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	57, // 56: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	5,  // 57: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	7,  // 58: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	3,  // 59: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	40, // 60: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	61, // 61: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	69, // 62: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	71, // 63: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	74, // 64: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	80, // 65: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	77, // 66: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	82, // 67: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	10, // 68: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	12, // 69: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	14, // 70: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	27, // 71: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	31, // 72: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	38, // 73: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	43, // 74: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	45, // 75: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	47, // 76: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	49, // 77: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	52, // 78: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	64, // 79: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	66, // 80: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	68, // 81: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	54, // 82: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	60, // 83: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	56, // 84: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	33, // 85: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	58, // 86: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	6,  // 87: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	9,  // 88: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	4,  // 89: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	41, // 90: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	62, // 91: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	70, // 92: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	72, // 93: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	75, // 94: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	81, // 95: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	78, // 96: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	84, // 97: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	11, // 98: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	13, // 99: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	15, // 100: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	71, // [71:101] is the sub-list for method output_type
+	41, // [41:71] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -6507,7 +6747,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   86,
+			NumMessages:   89,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

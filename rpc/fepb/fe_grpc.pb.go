@@ -47,6 +47,7 @@ const (
 	Frontend_Show_FullMethodName           = "/dorisgo.fepb.Frontend/Show"
 	Frontend_Processes_FullMethodName      = "/dorisgo.fepb.Frontend/Processes"
 	Frontend_Kill_FullMethodName           = "/dorisgo.fepb.Frontend/Kill"
+	Frontend_SlowQueries_FullMethodName    = "/dorisgo.fepb.Frontend/SlowQueries"
 	Frontend_Redirect_FullMethodName       = "/dorisgo.fepb.Frontend/Redirect"
 )
 
@@ -105,6 +106,8 @@ type FrontendClient interface {
 	Processes(ctx context.Context, in *ProcessesRequest, opts ...grpc.CallOption) (*ProcessesReply, error)
 	// Kill ends one of them, or what it runs.
 	Kill(ctx context.Context, in *KillRequest, opts ...grpc.CallOption) (*KillReply, error)
+	// SlowQueries lists the latest slow statements of this frontend. One of 0.3.0 lacks this call.
+	SlowQueries(ctx context.Context, in *SlowQueriesRequest, opts ...grpc.CallOption) (*SlowQueriesReply, error)
 	// Redirect answers an HTTP request that another frontend got: a Stream Load, or one to the Iceberg catalog.
 	Redirect(ctx context.Context, in *RedirectRequest, opts ...grpc.CallOption) (*RedirectReply, error)
 }
@@ -385,6 +388,16 @@ func (c *frontendClient) Kill(ctx context.Context, in *KillRequest, opts ...grpc
 	return out, nil
 }
 
+func (c *frontendClient) SlowQueries(ctx context.Context, in *SlowQueriesRequest, opts ...grpc.CallOption) (*SlowQueriesReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SlowQueriesReply)
+	err := c.cc.Invoke(ctx, Frontend_SlowQueries_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) Redirect(ctx context.Context, in *RedirectRequest, opts ...grpc.CallOption) (*RedirectReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(RedirectReply)
@@ -450,6 +463,8 @@ type FrontendServer interface {
 	Processes(context.Context, *ProcessesRequest) (*ProcessesReply, error)
 	// Kill ends one of them, or what it runs.
 	Kill(context.Context, *KillRequest) (*KillReply, error)
+	// SlowQueries lists the latest slow statements of this frontend. One of 0.3.0 lacks this call.
+	SlowQueries(context.Context, *SlowQueriesRequest) (*SlowQueriesReply, error)
 	// Redirect answers an HTTP request that another frontend got: a Stream Load, or one to the Iceberg catalog.
 	Redirect(context.Context, *RedirectRequest) (*RedirectReply, error)
 	mustEmbedUnimplementedFrontendServer()
@@ -536,6 +551,9 @@ func (UnimplementedFrontendServer) Processes(context.Context, *ProcessesRequest)
 }
 func (UnimplementedFrontendServer) Kill(context.Context, *KillRequest) (*KillReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Kill not implemented")
+}
+func (UnimplementedFrontendServer) SlowQueries(context.Context, *SlowQueriesRequest) (*SlowQueriesReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method SlowQueries not implemented")
 }
 func (UnimplementedFrontendServer) Redirect(context.Context, *RedirectRequest) (*RedirectReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Redirect not implemented")
@@ -997,6 +1015,24 @@ func _Frontend_Kill_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_SlowQueries_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SlowQueriesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).SlowQueries(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_SlowQueries_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).SlowQueries(ctx, req.(*SlowQueriesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_Redirect_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(RedirectRequest)
 	if err := dec(in); err != nil {
@@ -1113,6 +1149,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Kill",
 			Handler:    _Frontend_Kill_Handler,
+		},
+		{
+			MethodName: "SlowQueries",
+			Handler:    _Frontend_SlowQueries_Handler,
 		},
 		{
 			MethodName: "Redirect",

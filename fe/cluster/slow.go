@@ -1,0 +1,47 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"dorisgo/rpc/fepb"
+	"dorisgo/sql/token"
+	"dorisgo/value"
+)
+
+// A frontend keeps MaxSlowQueries, each with up to slowTextBytes of its statement and of its error.
+const (
+	MaxSlowQueries = 1000
+	slowTextBytes  = 4096
+)
+
+// SlowLog has the latest slow statements. It is safe for concurrent use.
+type SlowLog struct {
+	mu sync.Mutex
+	// queries are in the order in which they ended, and never change.
+	queries []*fepb.SlowQuery
+}
+
+// Add keeps q with the text of its statement, which must have no password any more, and its error, if it has one.
+func (l *SlowLog) Add(q *fepb.SlowQuery, sql []byte, err error) {
+	q.Statement = strings.ToValidUTF8(string(token.WithoutKeys(value.TruncateUTF8(sql, slowTextBytes))), "?")
+	if err != nil {
+		q.Error = strings.ToValidUTF8(string(value.TruncateUTF8([]byte(err.Error()), slowTextBytes)), "?")
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.queries = append(l.queries[max(0, len(l.queries)+1-MaxSlowQueries):], q)
+}
+
+// Latest are those that a request asks for, the last to end first.
+func (l *SlowLog) Latest(r *fepb.SlowQueriesRequest) (list []*fepb.SlowQuery) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, q := range slices.Backward(l.queries) {
+		if len(list) < int(r.Limit) && (r.User == "" || q.User == r.User) {
+			list = append(list, q)
+		}
+	}
+	return list
+}

@@ -1,0 +1,19 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+
+	"dorisgo/rpc/fepb"
+)
+
+func TestSlowLogIsBounded(t *testing.T) {
+	var l SlowLog
+	for i := range MaxSlowQueries + 5 {
+		l.Add(&fepb.SlowQuery{Ms: int64(i)}, []byte(strings.Repeat("é", slowTextBytes)), nil)
+	}
+	all := l.Latest(&fepb.SlowQueriesRequest{Limit: 2 * MaxSlowQueries})
+	if len(all) != MaxSlowQueries || all[0].Ms != MaxSlowQueries+4 || len(all[0].Statement) != slowTextBytes {
+		t.Errorf("%d are kept, the first is number %d and has %d bytes", len(all), all[0].Ms, len(all[0].Statement))
+	}
+}

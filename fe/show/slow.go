@@ -1,0 +1,38 @@
+package show
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"dorisgo/fe/access"
+	"dorisgo/fe/cluster"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+// SlowQueries are up to limit of each frontend's slow statements that a user may see, the last to end first.
+func (s *Server) SlowQueries(ctx context.Context, user *access.User, limit int32) []*fepb.SlowQuery {
+	r := &fepb.SlowQueriesRequest{Limit: limit}
+	if user.Check("SHOW PROCESSLIST OF OTHERS", meta.Scope{}) != nil {
+		r.User = user.Vars.User
+	}
+	all := s.Cluster.Slow.Latest(r)
+	ask := func(others cluster.Frontends, ctx context.Context, f *meta.Frontend) ([]*fepb.SlowQuery, error) {
+		return others.SlowQueries(ctx, f, r)
+	}
+	askOthers(ctx, &request{s, user}, "slow queries", ask, func(_ string, list []*fepb.SlowQuery) { all = append(all, list...) })
+	slices.SortStableFunc(all, func(a, b *fepb.SlowQuery) int { return cmp.Compare(b.StartMs+b.Ms, a.StartMs+a.Ms) })
+	return all
+}
+
+func (r *schemaReader) slowQueries() error {
+	for _, q := range r.s.SlowQueries(r.ctx, r.s.user, cluster.MaxSlowQueries) {
+		var failure cell
+		if q.Error != "" {
+			failure = q.Error
+		}
+		r.add(r.s.localTime(q.StartMs), itoa(q.Ms), q.User, q.Host, q.Db, itoa(q.Rows), failure, q.Statement, q.Id, q.Frontend)
+	}
+	return nil
+}
