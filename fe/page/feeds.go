@@ -18,6 +18,7 @@ type feed struct {
 var feeds = map[string]feed{
 	"activity":     {time.Second, pollActivity},
 	"statements":   {time.Second, pollStatements},
+	"slow":         {2 * time.Second, pollSlow},
 	"transactions": {time.Second, func(_ context.Context, v viewer) (any, error) { return first(100, v.openTxns()), nil }},
 	"errors":       {2 * time.Second, pollErrors},
 	"cluster":      {5 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.Look(ctx, v) }},
@@ -61,6 +62,14 @@ func pollErrors(ctx context.Context, v viewer) (any, error) {
 	all, err := v.Show.StreamLoads(ctx, v.user, &bepb.StreamLoadsRequest{Flawed: true})
 	slices.Reverse(all)
 	return first(50, all), err
+}
+
+func pollSlow(ctx context.Context, v viewer) (any, error) {
+	const most = 50
+	v.user.NextStatement()
+	l := first(most, v.Show.SlowQueries(ctx, v.user, most))
+	l.Warnings = v.user.Warnings
+	return l, nil
 }
 
 func pollStatements(ctx context.Context, v viewer) (any, error) {

@@ -37,7 +37,8 @@ func open(t *testing.T, url string) *browser {
 				t.Errorf("the browser says: %s", e.Entry.Text)
 			}
 		case *network.EventRequestWillBeSent:
-			if !strings.HasPrefix(e.Request.URL, url+"/") {
+			// Chromium draws the icon of its date picker from data.
+			if !strings.HasPrefix(e.Request.URL, url+"/") && !strings.HasPrefix(e.Request.URL, "data:") {
 				t.Errorf("the page asks for %s", e.Request.URL)
 			}
 		}

@@ -120,7 +120,7 @@ func runQueries(c *cluster, b *browser) {
 	b.press("#stop")
 	b.see("Stopped")
 	b.view("activity")
-	b.until("!document.body.innerText.includes('SLEEP')")
+	b.until("!document.querySelector('[data-do=askKill][data-sql*=SLEEP]')")
 }
 
 func killStatement(c *cluster, b *browser) {
@@ -134,7 +134,12 @@ func killStatement(c *cluster, b *browser) {
 	b.see("Kill this statement")
 	b.shoot("kill")
 	b.press("[data-do=kill]")
-	b.until("!document.body.innerText.includes('SLEEP')")
+	b.until("!document.querySelector('[data-do=askKill][data-sql*=SLEEP]')")
+	b.see(`Slow queries.* SELECT SLEEP\(600\) .*root at`) // of the other frontend
+	b.shoot("slow")
+	b.press("[data-do=slowQuery][data-sql*='600']")
+	b.choose("Open in SQL")
+	b.until("location.hash === '#sql' && editor.value === 'SELECT SLEEP(600)'")
 }
 
 func readErrorRows(c *cluster, b *browser) (url string) {
@@ -165,7 +170,7 @@ func seeLess(c *cluster, b *browser, errorURL string) {
 	b.keys("#user", "ann\tsecret\r")
 	b.see("To see the nodes you need")
 	run(b, dp.Reload())
-	for _, view := range []string{"overview", "tables", "activity", "errors", "import", "sql"} {
+	for _, view := range []string{"overview", "tables", "logs", "activity", "errors", "import", "sql"} {
 		b.view(view)
 		b.neverSee("refunds")
 		b.neverSee("orders")

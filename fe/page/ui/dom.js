@@ -3,7 +3,7 @@
 
 export const $ = id => document.getElementById(id);
 
-const svgTags = new Set(['svg', 'path', 'rect']);
+const svgTags = new Set(['svg', 'path', 'rect', 'text']);
 const present = children => children.flat(Infinity).filter(c => c != null && c !== false && c !== '');
 
 // h('td.number', {title: 'x'}, children…) makes an element. Attributes are optional.

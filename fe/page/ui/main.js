@@ -4,6 +4,7 @@ import {$, h, patch, scroll} from './dom.js';
 import {sqlText} from './format.js';
 import {forget} from './history.js';
 import * as files from './import.js';
+import * as logs from './logs.js';
 import {failure} from './result.js';
 import * as sidebar from './sidebar.js';
 import * as sql from './sql.js';
@@ -12,7 +13,7 @@ import {views} from './views.js';
 let view, stream, paused = false, pointer = null;
 let feeds = {}; // the last event of each
 
-const draw = () => patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value}));
+const draw = () => patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value, order: $('order').value}));
 
 function navigate() {
   const name = Object.hasOwn(views, location.hash.slice(1)) ? location.hash.slice(1) : 'overview';
@@ -39,6 +40,7 @@ const offers = {
   relations(event) {
     sidebar.offer(event);
     files.offerTables(event.value?.items ?? []);
+    if (event.value) logs.offer(event.value.items);
   },
 };
 
@@ -100,6 +102,14 @@ const actions = {
     sidebar.draw();
     $('tab-history').focus();
   },
+  zoom: data => logs.zoom(Number(data.from), Number(data.to)),
+  logLine: data => dialog('Line', '', logs.detail(Number(data.row))),
+  slowQuery: data => dialog('Slow query', data.note, scroll('Statement', h('pre', data.sql)),
+    h('button', {'data-do': 'edit', 'data-sql': data.sql, 'data-db': data.db}, 'Open in SQL')),
+  edit(data) {
+    location.hash = 'sql';
+    sql.offer(data.sql, data.db);
+  },
   askKill: data => dialog('Kill this statement?', `Connection ${data.id}`, scroll('Statement', h('pre', data.sql)),
     h('button.danger', {'data-do': 'kill', 'data-id': data.id, 'data-sql': data.sql}, 'Kill')),
   async kill(data) {
@@ -132,7 +142,7 @@ function enter() {
   $('door').remove();
   $('app').hidden = false;
   $('who').textContent = api.session().user;
-  $('filter').oninput = draw;
+  $('filter').oninput = $('order').onchange = draw;
   $('view').onpointermove = $('view').onpointerleave = point;
   $('editor').onkeydown = e => {
     if (e.key !== 'Enter' || !(e.ctrlKey || e.metaKey)) return;

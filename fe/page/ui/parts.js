@@ -26,6 +26,9 @@ export function button(classes, text, act) {
   return made;
 }
 
+// A value of more characters, such as a document, is wrapped.
+const longCell = 100;
+
 /**
  * grid is a table of values.
  * @param {string} label
@@ -36,7 +39,7 @@ export function grid(label, columns, rows) {
   const kinds = columns.map(c => c.number ? 'number' : '');
   return scroll(label, h('table',
     h('thead', h('tr', columns.map((c, i) => h(`th.${kinds[i]}`, {scope: 'col'}, c.title)))),
-    h('tbody', rows.map(row => h('tr', row.map((cell, i) => h(`td.${kinds[i]}`, cell ?? h('i.muted', 'NULL'))))))));
+    h('tbody', rows.map(row => h('tr', row.map((cell, i) => h(`td.${cell && cell.length > longCell ? 'long' : kinds[i]}`, cell ?? h('i.muted', 'NULL'))))))));
 }
 
 /**

@@ -19,15 +19,17 @@ export const views = {
   },
   tables: {
     title: 'Tables', feeds: ['tables', 'activity'],
-    draw: (f, {filter}) => [
+    draw: (f, {filter, order}) => [
       card('Group commit queues', 'A group is committed when it is full or old enough', shown(f.activity, a => queues(a, filter))),
-      card('All tables', 'Sizes as the backends last reported them', shown(f.tables, t => tables(t, f.activity?.value?.loads ?? {}, filter))),
+      card('All tables', 'Sizes as the backends last reported them', shown(f.tables, t => tables(t, f.activity?.value?.loads ?? {}, filter, order))),
     ],
   },
+  logs: {title: 'Logs', feeds: ['relations'], draw: () => []},
   activity: {
-    title: 'Activity', feeds: ['statements', 'transactions', 'activity', 'cluster'],
+    title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'cluster'],
     draw: f => [
       card('Running statements', 'On all frontends, longest first', shown(f.statements, statements)),
+      card('Slow queries', 'The latest that took long_query_time or more', shown(f.slow, slowQueries)),
       card('Transactions', 'Begun and not visible yet', shown(f.transactions, transactions)),
       h('div.columns',
         card('Write-ahead logs', 'One file for each async group', shown(f.activity, wals)),
@@ -105,14 +107,17 @@ function nodes(c) {
     ])));
 }
 
-// A busy table keeps its row between two groups, so that the list does not jump.
+const mostQueues = 5;
+
+// The busiest tables keep their rows between two groups, so that the list does not jump.
 function queues(a, filter) {
   const open = new Set(a.queues.map(q => q.table));
-  const all = [...a.queues, ...Object.keys(a.loads).filter(table => !open.has(table)).map(table => ({table}))]
-    .filter(q => matches(q.table, filter))
+  const busy = [...new Set([...open, ...Object.keys(a.loads)])].filter(table => matches(table, filter))
+    .sort((x, y) => sum(a.loads[y] ?? []) - sum(a.loads[x] ?? []) || x.localeCompare(y));
+  const all = busy.slice(0, mostQueues).flatMap(table => open.has(table) ? a.queues.filter(q => q.table === table) : {table})
     .sort((x, y) => x.table.localeCompare(y.table) || x.backend - y.backend || !x.async - !y.async);
   const ifOpen = cell => q => q.loads ? cell({age_ms: 0, seal_in_ms: 0, bytes: 0, ...q}) : '–';
-  return list(all, 'No group is open. Loads in async_mode or sync_mode gather here.', [
+  return [list(all, 'No group is open. Loads in async_mode or sync_mode gather here.', [
     ['Table', 'medium', q => lines(h('b', q.table), h('small', q.loads ? `on backend ${q.backend}` : 'no open group'))],
     ['Fill', 'medium', ifOpen(q => lines(h('span', bytes(q.bytes), h('small', ` of ${bytes(q.max_bytes)}`)), meter(q.bytes / q.max_bytes, 'accent')))],
     ['Mode', '', ifOpen(q => q.async ? tag('accent', 'async') : tag('second', 'sync'))],
@@ -121,14 +126,15 @@ function queues(a, filter) {
     ['Loads', 'number', ifOpen(q => count(q.loads))],
     ['Rows', 'number', ifOpen(q => count(q.rows))],
     ['Waiters', 'number', ifOpen(q => count(q.async ? 0 : q.loads))],
-  ]);
+  ]), busy.length > mostQueues && empty(`These are the busiest. Use the filter to find the other ${count(busy.length - mostQueues)}.`)];
 }
 
 const mostTables = 200;
 
-function tables({items}, loads, filter) {
+function tables({items}, loads, filter, order) {
   const name = t => `${t.database}.${t.table}`;
-  const found = items.filter(t => matches(name(t), filter));
+  const weight = {size: t => t.bytes ?? 0, rows: t => t.rows ?? 0, loads: t => sum(loads[name(t)] ?? []), name: () => 0}[order];
+  const found = items.filter(t => matches(name(t), filter)).sort((x, y) => weight(y) - weight(x));
   const browse = t => ({href: '#sql', 'data-do': 'browse', 'data-sql': rowsQuery(t.database, t.table)});
   return [list(found.slice(0, mostTables), filter ? 'No table matches.' : 'There is no table that you may see.', [
     ['Table', 'wide', t => h('a', browse(t), name(t))],
@@ -139,13 +145,25 @@ function tables({items}, loads, filter) {
   ], name), found.length > mostTables && empty(`Use the filter to find the other ${count(found.length - mostTables)}.`)];
 }
 
+const beginning = sql => h('code', sql.length > 160 ? sql.slice(0, 160) + '…' : sql);
+
 const statements = ({items}) => list(items, 'No statement is running.', [
-  ['Statement', 'wide.half', s => h('code', s.Info.length > 160 ? s.Info.slice(0, 160) + '…' : s.Info)],
+  ['Statement', 'wide.half', s => beginning(s.Info)],
   ['User', 'medium', s => lines(s.User, h('small', s.Host))],
   ['Database', '', s => s.Db || '–'],
   ['Running for', 'number', s => s.Time > 0 ? duration(1e3 * s.Time) : '< 1 s'],
   ['Action', 'action.number', s => h('button.danger', {'data-do': 'askKill', 'data-id': s.Id, 'data-sql': s.Info, 'aria-label': `Kill the statement of connection ${s.Id}`}, 'Kill')],
 ], s => s.Id);
+
+const slowQueries = ({items}) => list(items, 'No frontend remembers a slow query.', [
+  ['Statement', 'wide.half', q => lines(beginning(q.statement), q.error && h('small.dot.bad', q.error.slice(0, 160)))],
+  ['Started', 'medium', q => lines(clock(q.start_ms), h('small', `${q.user} at ${q.host}`))],
+  ['Rows', 'number', q => count(q.rows ?? 0)],
+  ['Took', 'number', q => duration(q.ms ?? 0)],
+  ['Action', 'action.number', q => h('button', {
+    'data-do': 'slowQuery', 'data-sql': q.statement, 'data-db': q.db ?? '', 'data-note': `${duration(q.ms ?? 0)} on frontend ${q.frontend}`, 'aria-label': `Show query ${q.id}`,
+  }, 'Show')],
+], q => q.id);
 
 const transactions = ({items}) => list(items, 'No transaction is open.', [
   ['Label', 'wide.half', t => h('code', t.label)],

@@ -1,0 +1,215 @@
+// The Logs view: words, a time range, a histogram and the newest lines. What its buttons do is in main.js.
+
+import * as api from './api.js';
+import {timeMarks} from './axes.js';
+import {empty, h, notice, patch, scroll, tag} from './dom.js';
+import {count, counted, duration, sqlName} from './format.js';
+import {part, plain} from './parts.js';
+import {describe} from './requests.js';
+import {failure} from './result.js';
+import {parseStamp, plan, stamp, termsOf, textColumns} from './search.js';
+import {fullName} from './suggest.js';
+
+/**
+ * @typedef {import('./requests.js').Outcome} Outcome
+ * @typedef {import('./search.js').Source} Source
+ * @typedef {(string | null)[]} Row
+ */
+
+const form = part('log-search', HTMLFormElement), found = part('log-found', HTMLElement);
+const tableBox = part('log-table', HTMLSelectElement), columnBox = part('log-column', HTMLSelectElement), rangeBox = part('log-range', HTMLSelectElement);
+const words = part('log-words', HTMLInputElement), follow = part('log-follow', HTMLInputElement);
+const fromBox = part('log-from', HTMLInputElement), toBox = part('log-to', HTMLInputElement);
+
+// A search that follows waits followMs, or longer if it is slow, so that it takes a fifth of the time at most.
+const followMs = 2e3;
+// A range that ends now includes the lines of senders whose clocks are this far ahead.
+const aheadMs = 5e3;
+
+/** @type {Map<string, {db: string, table: string}>} by their quoted names */
+let tables = new Map();
+/** @type {AbortController | undefined} */
+let running;
+/** @type {{columns: string[], rows: Row[]}} */
+let shown = {columns: [], rows: []};
+let begun = false, timer = 0;
+
+/**
+ * offer lists the tables. The first time, it searches one that has an index of words.
+ * @param {import('./sidebar.js').Relation[]} relations
+ */
+export async function offer(relations) {
+  tables = new Map(relations.map(t => [fullName(t.database, t.table), {db: t.database, table: t.table}]));
+  const chosen = tableBox.value;
+  patch(tableBox, [...tables].map(([name, t]) => h('option', {value: name}, `${t.db}.${t.table}`)));
+  if (tables.has(chosen)) tableBox.value = chosen;
+  if (!tables.size) patch(found, h('div.card', empty('No tables yet. Logs that are sent by OTLP or by Elasticsearch\'s bulk API make their own.')));
+  if (begun || !tables.size || form.offsetParent === null) return;
+  begun = true;
+  /** @type {{outcomes: Outcome[]}} */
+  const {outcomes} = await api.run({sql: "SELECT table_schema, table_name FROM information_schema.statistics WHERE index_type = 'INVERTED' ORDER BY 1, 2 LIMIT 1"});
+  const [db, table] = outcomes[0].rows?.[0] ?? [];
+  if (running) return; // the user was faster
+  if (db && table && tables.has(fullName(db, table))) tableBox.value = fullName(db, table);
+  await search();
+}
+
+/** @type {(from: number, to: number) => Promise<void>} */
+export function zoom(from, to) {
+  rangeBox.value = 'between';
+  fromBox.valueAsNumber = Math.floor(from / 1e3) * 1e3;
+  toBox.valueAsNumber = to;
+  follow.checked = false;
+  return search();
+}
+
+/** @param {boolean} again says that nobody has asked: the last result stays until the next is there */
+async function search(again = false) {
+  clearTimeout(timer);
+  running?.abort();
+  const {signal} = running = new AbortController(), began = performance.now();
+  part('log-between', HTMLElement).hidden = rangeBox.value !== 'between';
+  found.ariaBusy = String(!again);
+  const drawn = await find(signal).catch(err => failure({error: plain(err)}));
+  if (signal.aborted) return;
+  found.ariaBusy = 'false';
+  patch(found, drawn);
+  timer = setTimeout(followUp, Math.max(followMs, 4 * (performance.now() - began)));
+}
+
+function followUp() {
+  if (!follow.checked) return;
+  if (document.hidden || form.offsetParent === null) timer = setTimeout(followUp, followMs);
+  else search(true);
+}
+
+/**
+ * ask runs statements, and throws the first error.
+ * @param {string[]} statements
+ * @param {AbortSignal} signal
+ */
+async function ask(statements, signal) {
+  /** @type {{outcomes: Outcome[]}} */
+  const {outcomes} = await api.run({sql: statements.join(';\n')}, signal);
+  const failed = outcomes.find(o => o.error);
+  if (failed) throw new Error(failed.error);
+  return outcomes;
+}
+
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<Source>}
+ */
+async function chosenSource(signal) {
+  const table = tableBox.value, names = tables.get(table);
+  const columns = (names && (await describe(names, signal)).columns) ?? [];
+  const texts = textColumns(columns).map(c => c.name), chosen = columnBox.value;
+  patch(columnBox, texts.map(name => h('option', {value: name}, name)));
+  columnBox.value = texts.includes(chosen) ? chosen : texts[0];
+  const time = columns.find(c => /^datetime/i.test(c.type)) ?? columns.find(c => /^date/i.test(c.type));
+  if (!time) throw new Error('Choose a table that has a column of type DATETIME or DATE.');
+  words.disabled = columnBox.disabled = !texts.length;
+  return {table, time: time.name, text: columnBox.value};
+}
+
+/**
+ * @param {Source} source
+ * @param {AbortSignal} signal
+ */
+async function chosenRange({table, time}, signal) {
+  if (rangeBox.value === 'between') {
+    if (fromBox.valueAsNumber < toBox.valueAsNumber) return {from: fromBox.valueAsNumber, to: toBox.valueAsNumber};
+    throw new Error('Choose a start, and an end that is later.');
+  }
+  const all = rangeBox.value === 'all';
+  const sql = all ? `SELECT coalesce(min(${sqlName(time)}), now()), coalesce(max(${sqlName(time)}), now()) FROM ${table}` : 'SELECT now(), now()';
+  const [first, last] = ((await ask([sql], signal))[0].rows?.[0] ?? []).map(text => Math.floor(parseStamp(text ?? '') / 1e3) * 1e3);
+  fromBox.valueAsNumber = all ? first : first - 60e3 * Number(rangeBox.value);
+  toBox.valueAsNumber = last + aheadMs;
+  return {from: all ? first : fromBox.valueAsNumber, to: last + aheadMs};
+}
+
+/** @param {AbortSignal} signal */
+async function find(signal) {
+  const source = await chosenSource(signal), typed = words.value;
+  const p = plan(source, await chosenRange(source, signal), typed);
+  const [bars, warned, lines] = await ask([p.counts, 'SHOW WARNINGS', p.lines], signal);
+  const counts = Array(p.bars).fill(0);
+  for (const [bar, n] of bars.rows ?? []) counts[Number(bar)] = Number(n);
+  const {columns = [], rows = []} = lines, total = counts.reduce((a, b) => a + b);
+  shown = {columns, rows};
+  return [
+    warned.rows?.map(row => notice('warn', row[2])),
+    h('section.card.result',
+      h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration((bars.ms ?? 0) + (lines.ms ?? 0))}`),
+        h('div.actions', h('button.small', {'data-do': 'browse', 'data-sql': p.lines}, 'Open in SQL'))),
+      total > 0 && histogram(counts, p.start, p.step),
+      rows.length ? list(source, typed) : empty('No line matches in this time range.'),
+      rows.length > 0 && total > rows.length && empty(`These are the newest ${count(rows.length)}. For earlier ones, choose a bar.`)),
+  ];
+}
+
+/** @type {(counts: number[], start: number, step: number) => HTMLElement} */
+function histogram(counts, start, step) {
+  const most = Math.max(...counts), span = counts.length * step;
+  /** @type {(n: number, i: number) => HTMLElement} */
+  const bar = (n, i) => {
+    const from = start + i * step, label = `${counted(n, 'line')} from ${stamp(from).slice(0, 19)}`, height = Math.max(100 * n / most, 2);
+    return !n ? h('span') : h('button', {'data-do': 'zoom', 'data-from': from, 'data-to': from + step, title: label, 'aria-label': label},
+      h('svg', {viewBox: '0 0 1 100', preserveAspectRatio: 'none'}, h('rect', {width: 1, y: 100 - height, height})));
+  };
+  const marks = timeMarks(start + span / 20, start + span - span / 20, false);
+  return h('div.histogram', h('small', count(most)), h('div', {role: 'group', 'aria-label': 'Lines over time'}, counts.map(bar)),
+    h('svg.times', {'aria-hidden': true}, marks.map(m => h('text', {x: `${100 * (m.at - start) / span}%`, y: 12}, m.label))));
+}
+
+/** @type {[RegExp, string][]} */
+const tones = [[/^(err|fatal|crit|emerg|alert|panic)/i, 'bad'], [/^warn/i, 'warn']];
+
+/** @type {(source: Source, typed: string) => HTMLElement} */
+function list(source, typed) {
+  const {columns, rows} = shown, time = columns.indexOf(source.time), text = columns.indexOf(source.text ?? '');
+  const level = columns.findIndex(name => /^(level|severity|severity_text)$/i.test(name));
+  const wanted = termsOf(typed).filter(t => !t.excluded).map(t => t.text.replace(/[^\p{L}\p{N} ]/gu, c => `\\u{${c.codePointAt(0)?.toString(16)}}`));
+  const pattern = wanted.length ? new RegExp(`(${wanted.join('|')})`, 'iu') : null;
+  /** @param {string} line */
+  const marked = line => pattern ? line.split(pattern).map((piece, i) => i % 2 ? h('mark', piece) : piece) : line;
+  /** @param {Row} row */
+  const others = row => columns.flatMap((name, i) => i === time || !row[i] ? [] : `${name}=${row[i]}`).join(' ');
+  return h('div.log', rows.map((row, i) => h('button', {'data-do': 'logLine', 'data-row': i},
+    h('time', row[time]?.slice(0, 23)),
+    h('code', row[level] && tag(tones.find(([names]) => names.test(row[level] ?? ''))?.[1] ?? '', row[level]), marked((row[text] || others(row)).slice(0, 1000))))));
+}
+
+/**
+ * indented lays out JSON. It does not parse it, which would round large numbers.
+ * @param {string} json
+ */
+function indented(json) {
+  let depth = 0;
+  const line = () => `\n${'  '.repeat(Math.max(depth, 0))}`;
+  return json.replace(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\]]|[,:] ?/g, token => {
+    if (token === '{' || token === '[') depth++;
+    else if (token === '}' || token === ']') depth--;
+    return {'{': `{${line()}`, '[': `[${line()}`, '}': `${line()}}`, ']': `${line()}]`, ',': `,${line()}`, ':': ': '}[token.trimEnd()] ?? token;
+  });
+}
+
+/**
+ * detail has all values of a line.
+ * @param {number} row
+ */
+export const detail = row => scroll('Values', h('dl.values', shown.columns.map((name, i) => {
+  const value = shown.rows[row][i];
+  return [h('dt', name), h('dd', value == null ? h('i.muted', 'NULL') : h('pre', /^(\{"|\[\{").*[}\]]$/.test(value) ? indented(value) : value))];
+})));
+
+form.onsubmit = (/** @type {Event} */ e) => {
+  e.preventDefault();
+  search();
+};
+form.onchange = (/** @type {Event} */ e) => {
+  if (e.target === tableBox) columnBox.replaceChildren();
+  if (e.target === follow && follow.checked && rangeBox.value === 'between') rangeBox.value = '15';
+  if (e.target !== words) search();
+};
