@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"dorisgo/block"
@@ -77,35 +76,30 @@ type joined struct {
 	key      uint64       // of its token, or 0
 	repeat   bool
 	sync     bool // a repeat that wants to see the rows, whatever the first try asked for
-	switched string
+	switched SyncReason
 }
 
 // join finds the place of a load. Until it returns without an error nothing of
 // the load is anywhere.
 func (t *table) join(ctx context.Context, l *Load) (joined, error) {
-	async, switched, noWitness := l.Async, "", false
+	async, switched := l.Async, l.Switched
 	if async && l.bytes() >= t.m.wals.Available()/10*8 {
-		async, switched = false, "WAL space is short: "+t.m.walSpace()
+		async, switched = false, SyncWALSpace
 	}
 	for {
 		j, wait, err := t.tryJoin(l, async)
 		switch {
 		case err == nil && wait == nil:
-			if switched != "" {
-				t.m.counters.Switched.Add(1)
-			}
-			if noWitness {
-				t.m.counters.NoWitness.Add(1)
-			}
+			t.m.counters.countSwitch(switched)
 			j.switched = switched
 			return j, nil
 		case err == nil:
 			err = wait.await(ctx)
 		}
-		switch {
+		switch why := syncReasonOf(err); {
 		case err == nil:
-		case errors.Is(err, errNoWAL) || errors.Is(err, errElsewhere) || errors.Is(err, wal.ErrNoSpace) || errors.Is(err, errNoWitness):
-			async, switched, noWitness = false, err.Error(), errors.Is(err, errNoWitness)
+		case why != "":
+			async, switched = false, why
 		case errors.Is(err, errNextGroup) || errors.Is(err, wal.ErrDead) || errors.Is(err, block.ErrFull):
 			// That group is sealed; the next one takes the load.
 		default:
@@ -149,7 +143,7 @@ func (t *table) place(l *Load, async bool) (j joined, wait *opening, err error) 
 	if err != nil {
 		return joined{}, nil, err
 	}
-	if !async && (l.Async || l.Switched) {
+	if !async && (l.Async || l.Switched != "") {
 		q.want() // its client expects no wait
 	}
 	return joined{g: q.group, rows: l.Rows, pending: p, key: l.Token.Key}, nil, nil
@@ -273,12 +267,4 @@ func (t *table) awaitRecovery(ctx context.Context) error {
 		t.mu.Unlock()
 		return notJoined(ctx, "the take-over of the WALs of table "+name, cause)
 	}
-}
-
-func (m *Manager) walSpace() string {
-	var b strings.Builder
-	for _, s := range m.wals.Space() {
-		b.WriteString(s.String())
-	}
-	return b.String()
 }

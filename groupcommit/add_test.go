@@ -411,7 +411,7 @@ func TestSwitchToSync(t *testing.T) {
 		}
 		big := newLoad(tb, true, 2, 1)
 		big.Bytes = 900 << 10
-		if ack := n.mustAdd(big); ack.Async || !ack.Visible || !strings.Contains(ack.Switched, "WAL space is short: [/wal: limit ") {
+		if ack := n.mustAdd(big); ack.Async || !ack.Visible || ack.Switched != SyncWALSpace {
 			t.Fatalf("900 KiB of 1 MiB: %+v", ack)
 		}
 		mem.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: 1})

@@ -46,9 +46,12 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 	for err != nil && j.orphaned() {
 		j, ack, err = t.tryAlone(ctx, l, next, written)
 	}
-	if err == nil && l.Async && !ack.Async {
-		ack.Switched = "the load is larger than group_commit_data_bytes"
-		m.counters.Switched.Add(1)
+	if err == nil && !ack.Async {
+		ack.Switched = l.Switched
+		if l.Async {
+			ack.Switched = SyncSize
+		}
+		m.counters.countSwitch(ack.Switched)
 	}
 	if err == nil && !j.repeat {
 		m.counters.Loads.Add(1)

@@ -96,7 +96,7 @@ func (p *parked) firstCopy() (first *parked) {
 		line.mu.Lock()
 		for _, o := range line.parked {
 			id := o.txnID.Load()
-			if o.origin == p.origin && id != 0 && !o.asking && o.attempts == 0 && (first == nil || id < first.txnID.Load()) {
+			if o.origin == p.origin && id != 0 && o.state != asking && o.attempts == 0 && (first == nil || id < first.txnID.Load()) {
 				first = o
 			}
 		}
@@ -111,7 +111,7 @@ func (t *table) failingCopies() (n int, why error) {
 	for _, line := range t.copyLines() {
 		line.mu.Lock()
 		for _, p := range line.parked {
-			if p.attempts > 0 && !p.recycled {
+			if p.attempts > 0 && p.state != recycled {
 				n, why = n+1, line.lastErr
 			}
 		}

@@ -262,7 +262,7 @@ func TestTheNextGroupBeginsBeforeTheReaderComes(t *testing.T) {
 // begin and for a commit. A load that asked for sync still waits for the interval.
 func TestASwitchedLoadWaitsForNoInterval(t *testing.T) {
 	for name, change := range map[string]func(*paced, *Load){
-		"by the caller": func(_ *paced, l *Load) { l.Switched = true },
+		"by the caller": func(_ *paced, l *Load) { l.Switched = SyncChunked },
 		"for want of a WAL": func(p *paced, l *Load) {
 			l.Async = true
 			_ = p.table(l.Table.DBID, l.Table.ID, l.Table.Name).pauseAsync(errNoWAL)
@@ -296,7 +296,7 @@ func TestSwitchedLoadsShareGroups(t *testing.T) {
 		for i := range int64(1000) {
 			wg.Go(func() {
 				l := newLoad(tableWithInterval(1, 10000), false, i, 1)
-				l.Switched = true
+				l.Switched = SyncChunked
 				begin := time.Now()
 				if _, err := p.Add(t.Context(), l); err != nil || time.Since(begin) > 20*ms {
 					t.Errorf("load %d took %v: %v", i, time.Since(begin), err)

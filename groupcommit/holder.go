@@ -37,9 +37,14 @@ func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
 		m.counters.TakeOvers.Add(1)
 		p.logger().Warn("taking over a group from its origin", "origin", p.origin, "rows", p.rows)
 	}
-	p.t.mu.Lock()
-	defer p.t.mu.Unlock()
-	p.asking = blocked || err != nil && !doriserr.Decided(err) && (p.witnessed || p.unused)
+	switch {
+	case err == nil:
+		p.on(decided)
+	case blocked || !doriserr.Decided(err) && (p.witnessed || p.unused):
+		p.on(deferred)
+	default:
+		p.on(failed)
+	}
 	return tx, state, err
 }
 
@@ -68,14 +73,15 @@ func (p *parked) settle(incomplete bool) error {
 		return err
 	}
 	p.t.m.release(p.group)
-	return errGone
+	p.on(walGone)
+	return nil
 }
 
 // parkUnused has the replay settle an empty group whose state this backend does not know.
 func (b *batch) parkUnused() {
 	p := &parked{
 		group: b.group, path: b.log.Path(), header: *b.log.Header(), since: time.Now(),
-		read: true, unused: true, asking: true,
+		read: true, unused: true, state: asking,
 	}
 	b.t.mu.Lock()
 	defer b.t.mu.Unlock()

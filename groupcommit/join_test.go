@@ -109,7 +109,7 @@ func TestAWALWithRoomForItsHeaderAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	oneNode(t, func(o *Options) { o.WAL = small }, func(t *testing.T, n *node, _ *calls) {
-		if ack := n.mustAdd(newLoad(testTable(1), true, 0, 1)); !ack.Visible || !strings.HasPrefix(ack.Switched, wal.ErrNoSpace.Error()) {
+		if ack := n.mustAdd(newLoad(testTable(1), true, 0, 1)); !ack.Visible || ack.Switched != SyncWALSpace {
 			t.Errorf("%+v", ack)
 		}
 	})
@@ -183,7 +183,7 @@ func TestWhatTryAddLeavesToAdd(t *testing.T) {
 func TestAGroupIsSealedWhenItIsFull(t *testing.T) {
 	oneNode(t, nil, func(t *testing.T, n *node, c *calls) {
 		l, start := newLoad(testTable(1), false, 0, 1), time.Now()
-		l.Bytes, l.Switched = int64(l.Table.Props.GroupCommitDataBytes), true
+		l.Bytes, l.Switched = int64(l.Table.Props.GroupCommitDataBytes), SyncChunked
 		if n.mustAdd(l); time.Since(start) > 0 || c.of("Begin") != 1 {
 			t.Errorf("after %v and %d begins", time.Since(start), c.of("Begin"))
 		}

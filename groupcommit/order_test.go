@@ -126,7 +126,7 @@ func TestASealEndsALateBegin(t *testing.T) {
 		defer n.end()
 		tb := testTable(1)
 		tb.Keys = meta.UniqueKeys
-		if ack := n.mustAdd(newLoad(tb, true, 0, 1)); !ack.Elsewhere() {
+		if ack := n.mustAdd(newLoad(tb, true, 0, 1)); ack.Switched != SyncOrder {
 			t.Errorf("the load ran as sync because %q", ack.Switched)
 		}
 		synctest.Wait() // the refused group becomes a stray after its load has moved on

@@ -2,7 +2,6 @@ package groupcommit
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"dorisgo/doriserr"
@@ -84,7 +83,7 @@ func (t *table) recovering() bool {
 		if p.attempts > 0 {
 			return false
 		}
-		untried = untried || p.found && !p.asking
+		untried = untried || p.found && p.state != asking
 	}
 	return untried
 }
@@ -121,7 +120,7 @@ func newFound(t *table, f wal.FileInfo) *parked {
 	g := t.newGroup(tb, true, f.Label)
 	close(g.ticket.begun)
 	return &parked{
-		group: g, path: f.Path, size: f.Bytes, since: time.Now(), found: true,
+		group: g, path: f.Path, size: f.Bytes, since: time.Now(), found: true, state: unclaimed,
 		header: wal.Header{Label: f.Label, DBID: f.DBID, TableID: f.TableID},
 	}
 }
@@ -143,10 +142,10 @@ func (t *table) takeOver(found []*parked) {
 				return
 			}
 		}
-		if err != nil {
+		if p.state != owned {
 			t.attempted(p, err)
 		}
-		if !errors.Is(err, errGone) {
+		if p.state != ended {
 			left = append(left, p)
 		}
 	}
@@ -164,5 +163,5 @@ func (t *table) takeOver(found []*parked) {
 
 // unanswered says that the FSM gave no answer to a claim.
 func (p *parked) unanswered(err error) bool {
-	return err != nil && !errors.Is(err, errGone) && p.read && !p.recycled && !doriserr.Decided(err)
+	return err != nil && p.read && p.state != recycled && !doriserr.Decided(err)
 }

@@ -163,7 +163,7 @@ func (t *table) abandon() {
 func (t *table) waiting() int {
 	n := 0
 	for _, p := range t.parked {
-		if !p.recycled && !p.unused {
+		if p.state != recycled && !p.unused {
 			n++
 		}
 	}

@@ -19,9 +19,9 @@ type Load struct {
 	Table *meta.Table
 	// Async asks for an ack after the WAL's fsync instead of VISIBLE.
 	Async bool
-	// Switched says that the client asked for async, and the caller made the load a sync one.
+	// Switched is set if the client asked for async, and the caller made the load a sync one.
 	// Its group is sealed early, like that of a load that Add switches.
-	Switched bool
+	Switched SyncReason
 	// RequestID is the same on every repeat of one request and on no other.
 	RequestID [16]byte
 	// Token, unless it is zero, takes the place of RequestID, on all backends.
@@ -93,17 +93,10 @@ type Ack struct {
 	Index uint64
 	// Switched says why a load that asked for async ran as sync; empty if it
 	// did not.
-	Switched string
+	Switched SyncReason
 	// Duplicate: the load's token is known, and Label and TxnID are those of its first try.
 	Duplicate bool
 }
-
-// Elsewhere reports whether the load ran as sync because another backend orders the async
-// loads of its table.
-func (a *Ack) Elsewhere() bool { return a.Switched == errElsewhere.Error() }
-
-// NoWitness reports whether it did because no backend could keep a second copy of the WAL.
-func (a *Ack) NoWitness() bool { return a.Switched == errNoWitness.Error() }
 
 // Txn is a group's transaction under one owner.
 type Txn struct {

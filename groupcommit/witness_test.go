@@ -205,7 +205,7 @@ func TestWithoutAWitnessLoadsRunAsSync(t *testing.T) {
 		set(&w.onDisk, diskFails(errorfs.OpCreate))
 		tb, start := slowTable(), time.Now()
 		ack := a.mustAdd(newLoad(tb, true, 0, 1))
-		if !ack.Visible || ack.Switched != errNoWitness.Error() || time.Since(start) > 0 || a.Counters().NoWitness.Load() != 1 {
+		if !ack.Visible || ack.Switched != SyncWitness || time.Since(start) > 0 || a.Counters().NoWitness.Load() != 1 {
 			t.Errorf("after %v: %+v", time.Since(start), ack)
 		}
 		w.onDisk.Store(nil)
@@ -576,7 +576,7 @@ func TestAWitnessThatCannotBeDialedIsPassedOver(t *testing.T) {
 func TestAnOriginWithoutAFileDismissesItsWitness(t *testing.T) {
 	twoHolders(t, func(t *testing.T, _ *cluster, a, _ *machine) {
 		set(&a.onDisk, diskFails(errorfs.OpCreate))
-		if ack := a.mustAdd(newLoad(slowTable(), true, 0, 1)); !ack.Visible || ack.NoWitness() {
+		if ack := a.mustAdd(newLoad(slowTable(), true, 0, 1)); !ack.Visible || ack.Switched == SyncWitness {
 			t.Errorf("%+v", ack)
 		}
 	})

@@ -99,7 +99,7 @@ func (f *fakeBackend) called(format string, args ...any) {
 }
 
 func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (ingest.GroupResult, error) {
-	f.called("group async=%v own=%v%s", l.Async, l.Own != nil, map[bool]string{true: " switched"}[l.Switched])
+	f.called("group async=%v own=%v%s", l.Async, l.Own != nil, map[bool]string{true: " switched"}[l.Switched != ""])
 	if f.hold != nil {
 		f.started <- l
 		select {
@@ -144,7 +144,7 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (ing
 	if f.groupResult.Label != "" {
 		return f.groupResult, nil
 	}
-	return ingest.GroupResult{Label: "group_commit_0a1b2c3d4e5f6071_8293a4b5c6d7e8f9", TxnID: 81, Async: l.Async, Visible: !l.Async}, nil
+	return ingest.GroupResult{Label: "group_commit_0a1b2c3d4e5f6071_8293a4b5c6d7e8f9", TxnID: 81, Async: l.Async, Switched: l.Switched, Visible: !l.Async}, nil
 }
 
 func (f *fakeBackend) Normal(ctx context.Context, l *ingest.NormalLoad) (ingest.NormalResult, error) {

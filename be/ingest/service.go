@@ -126,7 +126,7 @@ func (s *Service) tryJoin(item *bepb.LoadItem) (j groupcommit.Joined, ok bool) {
 		return j, false
 	}
 	rows, err := s.checkItem(t, item)
-	if err != nil {
+	if err != nil || rows != nil && checkRowsFit(t, rows) != nil {
 		return j, false
 	}
 	if t.Partitioned() {
@@ -134,7 +134,7 @@ func (s *Service) tryJoin(item *bepb.LoadItem) (j groupcommit.Joined, ok bool) {
 			return j, false
 		}
 	}
-	return s.w.Groups.TryAdd(s.groupLoad(t, item))
+	return s.w.Groups.TryAdd(groupLoadOf(t, item))
 }
 
 func rowsOf(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
@@ -143,17 +143,17 @@ func rowsOf(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
 	return rows, err
 }
 
-// checkItem is checkSize and checkRowsFit for a frontend's load. It decodes and returns the rows only if they
+// checkItem is checkSize for a frontend's load. It decodes and returns the rows only if they
 // are large, or the table has partitions or a schema change; all others go into the WAL as they came.
 func (s *Service) checkItem(t *meta.Table, item *bepb.LoadItem) (*block.Block, error) {
-	if _, share := s.w.rowLimits(t); len(item.Block) <= share && t.Rewrite == nil && !t.Partitioned() {
+	if _, share := s.w.rowLimits(t); len(item.Block) <= share && !needsRows(t) {
 		return nil, nil
 	}
 	rows, err := rowsOf(t, item)
 	if err != nil {
 		return nil, err
 	}
-	return rows, cmp.Or(s.w.checkSize(t, rows), checkRowsFit(t, rows))
+	return rows, s.w.checkSize(t, rows)
 }
 
 func (s *Service) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadReply, err error) {
@@ -170,26 +170,25 @@ func (s *Service) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRe
 	}
 	for {
 		rows, err := s.checkItem(t, item)
-		if err == nil && t.Partitioned() { // the frontend has filtered by its own catalog
-			t, err = s.w.Sink.Cover(ctx, t, 0, rows)
-		}
 		if err != nil {
 			return nil, err
 		}
-		ack, err := s.w.Groups.Add(ctx, s.groupLoad(t, item))
+		load := groupLoadOf(t, item)
+		ack, err := s.w.enterGroup(ctx, load, rows)
 		if err == nil {
 			return groupReply(&ack), nil
 		}
 		// A new epoch alone does not make the FE plan again.
-		if t = s.w.Tables.newer(ctx, t, err); t == nil || t.SchemaVersion != item.SchemaVersion {
+		t = s.w.Tables.newer(ctx, cmp.Or(load.Table, t), err)
+		if t == nil || t.SchemaVersion != item.SchemaVersion {
 			return nil, err
 		}
 	}
 }
 
-func (s *Service) groupLoad(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {
+func groupLoadOf(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {
 	return &groupcommit.Load{
-		Table: t, Async: meta.CommitMode(item.Mode) == meta.AsyncMode && !s.w.ForceSync(), RequestID: [16]byte(item.RequestId),
+		Table: t, Async: meta.CommitMode(item.Mode) == meta.AsyncMode, RequestID: [16]byte(item.RequestId),
 		Encoded: item.Block, Rows: int(item.Rows), Bytes: item.Bytes, Token: txn.TokenOf(item.Token), BeginBy: item.BeginBy,
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -67,8 +68,8 @@ type GroupLoad struct {
 	// Async asks for async_mode. The callee may run the load as sync (disk
 	// space); the result tells.
 	Async bool
-	// Switched says that the client asked for async_mode, and the load runs as sync.
-	Switched bool
+	// Switched is set if the client asked for async_mode, and the load runs as sync.
+	Switched groupcommit.SyncReason
 	// Block holds all rows, at least one; nil if Own is set.
 	Block *block.Block
 	// Own is set instead of Block for a load that outgrew
@@ -87,11 +88,9 @@ type GroupResult struct {
 	// Label and TxnID are those of the group.
 	Label string
 	TxnID int64
-	// Async is false if a load that asked for async_mode ran as sync. Elsewhere says
-	// that it did because another backend orders the async loads of its table.
-	Async, Elsewhere bool
-	// NoWitness says that it was for want of a backend to keep the second copy of the WAL.
-	NoWitness bool
+	// Async is false if a load that asked for async_mode ran as sync, and Switched then says why.
+	Async    bool
+	Switched groupcommit.SyncReason
 	// Visible is true for a sync load whose group is visible. A sync load that
 	// is committed and not yet visible in time has Async and Visible false, and
 	// is reported as Publish Timeout.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/meta"
 )
 
@@ -21,7 +22,7 @@ func (l *Load) write(ctx context.Context, src *source) (err error) {
 	case mode == meta.OffMode:
 		err = l.writeNormal(ctx, src)
 	case mode == meta.AsyncMode && !async:
-		err = l.writeGrouped(ctx, src, false, "chunked")
+		err = l.writeGrouped(ctx, src, false, groupcommit.SyncChunked)
 	default:
 		err = l.writeGrouped(ctx, src, async, "")
 	}
@@ -74,7 +75,7 @@ func (l *Load) groupLimit() int {
 // writeGrouped collects the body and adds it to a group. A load without rows is a normal load:
 // there is nothing to merge, and its label is taken as elsewhere. whySync is set if the load
 // asked for async_mode and cannot have it.
-func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySync string) error {
+func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySync groupcommit.SyncReason) error {
 	o, limit := &l.out, l.groupLimit()
 	o.GroupCommit = true
 	b, complete, err := src.collect(ctx, limit)
@@ -82,7 +83,7 @@ func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySyn
 		return err
 	}
 	g := &l.group
-	*g = GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Switched: whySync != ""}
+	*g = GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Switched: whySync}
 	if complete {
 		if err := l.bad.check(src.rows); err != nil {
 			return err
@@ -103,9 +104,9 @@ func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySyn
 		}
 	} else {
 		if async && b.Bytes() < limit {
-			whySync = "memory"
+			g.Switched = groupcommit.SyncMemory
 		} else if async {
-			whySync = "size"
+			g.Switched = groupcommit.SyncSize
 		}
 		src.first, g.Own = b, keepAtEnd{src}
 	}
@@ -121,16 +122,8 @@ func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySyn
 	if !res.Async && !res.Visible {
 		o.publishTimedOut()
 	}
-	switch {
-	case res.Elsewhere:
-		whySync = "order"
-	case res.NoWitness:
-		whySync = "witness"
-	case async && !res.Async:
-		whySync = cmp.Or(whySync, "wal_space")
-	}
-	if whySync != "" {
-		l.p.m.switched.WithLabelValues(whySync).Inc()
+	if res.Switched != "" {
+		l.p.m.switched.WithLabelValues(string(res.Switched)).Inc()
 	}
 	return nil
 }
