@@ -2,8 +2,9 @@ package value
 
 import (
 	"bytes"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"dorisgo/value/jsonscan"
 )
 
 // Entries walks over the top level of the text of an ARRAY, a MAP or a STRUCT. It yields
@@ -138,14 +139,11 @@ func Unquote(token []byte) []byte {
 		switch {
 		case b[0] != '\\' || len(b) == 1:
 			out = append(out, b[0])
-		case b[1] == 'u' && hex4(b[2:]) >= 0:
-			switch n = jsonEscape(b); n {
-			case 0:
+		case b[1] == 'u' && jsonscan.Hex4(b[2:]) >= 0:
+			if r, size := jsonscan.Escape(b); size > 0 {
+				out, n = utf8.AppendRune(out, r), size
+			} else {
 				out, n = append(out, 0xff), 6
-			case 6:
-				out = utf8.AppendRune(out, rune(hex4(b[2:])))
-			default:
-				out = utf8.AppendRune(out, utf16.DecodeRune(rune(hex4(b[2:])), rune(hex4(b[8:]))))
 			}
 		case bytes.IndexByte(escapeLetters, b[1]) >= 0:
 			out, n = append(out, escapedBytes[bytes.IndexByte(escapeLetters, b[1])]), 2

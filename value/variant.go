@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync"
 	"unicode/utf8"
+
+	"dorisgo/value/jsonscan"
 )
 
 // A VARIANT is kept as canonical JSON (docs/internals/format/block.md), so that equal values are
@@ -52,9 +54,8 @@ func VariantText(v []byte) []byte {
 
 // BeginsDocument reports whether a text begins like a JSON object or array.
 func BeginsDocument(text []byte) bool {
-	p := jsonScan{text}
-	p.blanks()
-	return p.skip('{') || p.skip('[')
+	i := jsonscan.SkipSpace(text, 0)
+	return i < len(text) && (text[i] == '{' || text[i] == '[')
 }
 
 // variantWriter makes valid JSON canonical.

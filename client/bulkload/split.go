@@ -1,6 +1,10 @@
 package bulkload
 
-import "bytes"
+import (
+	"bytes"
+
+	"dorisgo/load/csv"
+)
 
 // splitter finds where rows end in a stream whose bytes come piece by piece.
 // The rules are those of load/csv, which reads what is sent.
@@ -164,48 +168,14 @@ func (r *records) ahead() int { return max(len(r.separator), len(r.delimiter), 2
 
 // enclosed goes through an enclosed field behind its opening byte, past its end.
 func (r *records) enclosed(w []byte, eof bool) (n int, row, ok bool) {
-	for {
-		i := bytes.IndexByte(w[n:], r.enclose)
-		if r.escape != 0 && r.escape != r.enclose {
-			upto := w[n:]
-			if i >= 0 {
-				upto = w[n : n+i]
-			}
-			if k := bytes.IndexByte(upto, r.escape); k >= 0 {
-				i = k
-			}
-		}
-		if i < 0 {
-			return len(w), false, eof
-		}
-		n += i
-		if !eof && len(w)-n <= r.ahead() {
-			return n, false, false
-		}
-		var after byte
-		has := n+1 < len(w)
-		if has {
-			after = w[n+1]
-		}
-		switch {
-		case w[n] != r.enclose: // the escape byte
-			n++
-			if has && (after == r.enclose || after == r.escape) {
-				n++
-			}
-		case has && after == r.enclose:
-			n += 2
-		default:
-			what, size, _ := r.endAt(w[n+1:], eof)
-			n++
-			r.inside = false
-			if what == noEnd { // more text makes it a plain field
-				r.open = true
-				return n, false, true
-			}
-			return n + size, what == rowEnd, true
-		}
+	n, found := csv.Quoting{Enclose: r.enclose, Escape: r.escape}.Closing(w, 0, eof)
+	if !found || !eof && len(w)-n <= r.ahead() {
+		return n, false, eof
 	}
+	what, size, _ := r.endAt(w[n+1:], eof)
+	// More text makes it a plain field.
+	r.inside, r.open = false, what == noEnd
+	return n + 1 + size, what == rowEnd, true
 }
 
 type fieldEnd uint8

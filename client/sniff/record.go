@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"dorisgo/load/csv"
 	"dorisgo/value"
 )
 
@@ -89,13 +90,14 @@ func (d *dialect) cut(b []byte, eof bool, spans []span) (_ []span, n int, malfor
 		}
 		s, closed := span{from: at}, -1
 		if d.quote != 0 && at < len(b) && b[at] == d.quote {
-			if closed = d.closing(b, at+1); closed < 0 && !eof {
+			last, found := d.quoting().Closing(b, at+1, eof)
+			if !found && !eof {
 				return spans, 0, false
 			}
-			if closed < 0 {
+			if !found {
 				return append(spans, span{at, len(b), false}), len(b), true
 			}
-			at = closed
+			at, closed = last+1, last+1
 		}
 		if lineEnd < at {
 			if lineEnd = bytes.Index(b[at:], eol); lineEnd >= 0 {
@@ -123,37 +125,14 @@ func (d *dialect) cut(b []byte, eof bool, spans []span) (_ []span, n int, malfor
 	}
 }
 
-// closing is the place after the quote that ends a field, -1 if b has none.
-func (d *dialect) closing(b []byte, i int) int {
-	for ; i < len(b); i++ {
-		switch {
-		case d.isPair(b[i], b[min(i+1, len(b)-1)]) && i+1 < len(b):
-			i++
-		case b[i] == d.quote:
-			return i + 1
-		}
-	}
-	return -1
-}
-
-// isPair reports whether two bytes within quotes stand for the second.
-func (d *dialect) isPair(a, b byte) bool {
-	return a == d.quote && b == d.quote || d.escape != 0 && a == d.escape && (b == d.quote || b == d.escape)
-}
+func (d *dialect) quoting() csv.Quoting { return csv.Quoting{Enclose: d.quote, Escape: d.escape} }
 
 func (d *dialect) unquote(raw string) string {
 	s := raw[1 : len(raw)-1]
 	if strings.IndexByte(s, d.quote) < 0 && (d.escape == 0 || strings.IndexByte(s, d.escape) < 0) {
 		return s
 	}
-	out := make([]byte, 0, len(s))
-	for i := 0; i < len(s); i++ {
-		if i+1 < len(s) && d.isPair(s[i], s[i+1]) {
-			i++
-		}
-		out = append(out, s[i])
-	}
-	return string(out)
+	return string(d.quoting().Text([]byte(s), new([]byte)))
 }
 
 // read calls visit for each record, blank lines too, until that returns false. The first

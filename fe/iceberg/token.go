@@ -1,14 +1,13 @@
 package feiceberg
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"dorisgo/internal/signer"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -19,9 +18,8 @@ const tokenLifetime = time.Hour
 // newToken makes a bearer token. It grants no privilege, and its signature covers the hashes of
 // the password, so that it is void once that changes. It has no dots, so nobody takes it for a JWT.
 func newToken(secret []byte, u *meta.User, until int64) string {
-	m := hmac.New(sha256.New, secret)
-	fmt.Fprintf(m, "iceberg %d %q %s", until, u.Name, u.Stamp())
-	return fmt.Sprintf("dorisgo-%d-%x-%s", until, m.Sum(nil)[:16], base64.RawURLEncoding.EncodeToString([]byte(u.Name)))
+	signature := signer.Sign(secret, "iceberg %d %q %s", until, u.Name, u.Stamp())
+	return fmt.Sprintf("dorisgo-%d-%x-%s", until, signature[:16], base64.RawURLEncoding.EncodeToString([]byte(u.Name)))
 }
 
 // holderOf returns the user of a token that one of the secrets has signed.
@@ -37,14 +35,11 @@ func holderOf(token string, secrets [][]byte, accounts priv.Accounts) (*meta.Use
 	if badTime != nil || badName != nil || u == nil {
 		return nil, invalid
 	}
-	for _, secret := range secrets {
-		if !hmac.Equal([]byte(token), []byte(newToken(secret, u, until))) {
-			continue
-		}
-		if time.Now().Unix() >= until {
-			return nil, notAuthorized.because("the token has expired: get a new one from %s/v1/oauth/tokens", root)
-		}
-		return u, nil
+	if signer.Issuer(secrets, token, func(secret []byte) string { return newToken(secret, u, until) }) == nil {
+		return nil, invalid
 	}
-	return nil, invalid
+	if time.Now().Unix() >= until {
+		return nil, notAuthorized.because("the token has expired: get a new one from %s/v1/oauth/tokens", root)
+	}
+	return u, nil
 }

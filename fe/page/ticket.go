@@ -1,7 +1,6 @@
 package page
 
 import (
-	"crypto/hmac"
 	"fmt"
 	"net/http"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/route"
+	"dorisgo/internal/signer"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -56,7 +56,7 @@ func (p *Page) bearer(r *http.Request) (user string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if a.User == nil || !hmac.Equal([]byte(ticket), []byte(p.ticket(a, until))) {
+	if a.User == nil || !signer.Equal(ticket, p.ticket(a, until)) {
 		return "", errLoggedOut
 	}
 	return user, nil

@@ -1,14 +1,13 @@
 package s3serve
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"strings"
 	"time"
 
+	"dorisgo/internal/signer"
 	"dorisgo/meta"
 )
 
@@ -55,7 +54,5 @@ func parseClaim(id string) (c claim, ok bool) {
 }
 
 func (c claim) secret(clusterSecret []byte, u *meta.User) string {
-	m := hmac.New(sha256.New, clusterSecret)
-	fmt.Fprintf(m, "s3 %s %s", c.id(), u.Stamp())
-	return hex.EncodeToString(m.Sum(nil)[:20])
+	return hex.EncodeToString(signer.Sign(clusterSecret, "s3 %s %s", c.id(), u.Stamp())[:20])
 }

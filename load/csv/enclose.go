@@ -50,9 +50,10 @@ func (d *Decoder) field(w []byte, p int) (f []byte, end int, ok bool) {
 		}
 		return f, end, ok
 	}
-	i, ok := d.closing(w, p+1)
-	if !ok || i < 0 {
-		return nil, i, ok
+	quoting := Quoting{d.o.Enclose, d.o.Escape}
+	i, closed := quoting.Closing(w, p+1, d.in.EOF())
+	if !closed {
+		return nil, -1, d.in.EOF()
 	}
 	switch what, _ := d.endAt(w[i+1:]); what {
 	case undecided:
@@ -66,9 +67,9 @@ func (d *Decoder) field(w []byte, p int) (f []byte, end int, ok bool) {
 		if f = w[p:end]; f[len(f)-1] == d.o.Enclose {
 			f = f[1 : len(f)-1]
 		}
-		return d.unescape(f), end, true
+		return quoting.Text(f, &d.scratch), end, true
 	}
-	return d.unescape(w[p+1 : i]), i + 1, true
+	return quoting.Text(w[p+1:i], &d.scratch), i + 1, true
 }
 
 // fieldEnd is where a separator, a line end or the end of the body comes first
@@ -98,70 +99,6 @@ func (d *Decoder) fieldEnd(w []byte, p int) (end int, ok bool) {
 		return eol, true
 	}
 	return p + len(d.trimCR(w[p:eol])), true
-}
-
-// closing is the first enclose byte from i on that stands for itself, -1 if the
-// body ends before it.
-func (d *Decoder) closing(w []byte, i int) (end int, ok bool) {
-	for {
-		i = d.special(w, i)
-		switch {
-		case i+1 >= len(w) && !d.in.EOF():
-			return 0, false
-		case i >= len(w):
-			return -1, true
-		case d.isPair(w[i:]):
-			i += 2
-		case w[i] == d.o.Enclose:
-			return i, true
-		default:
-			i++
-		}
-	}
-}
-
-// isPair reports whether b starts with two bytes that stand for the second.
-func (d *Decoder) isPair(b []byte) bool {
-	enclose, escape := d.o.Enclose, d.o.Escape
-	return len(b) > 1 && (b[0] == enclose && b[1] == enclose || escape != 0 && b[0] == escape && (b[1] == enclose || b[1] == escape))
-}
-
-// unescape is the text of an enclosed field: b if nothing in it stands for
-// another byte.
-func (d *Decoder) unescape(b []byte) []byte {
-	from := len(d.scratch)
-	for start, i := 0, 0; ; {
-		switch i = d.special(b, i); {
-		case i == len(b) && start == 0:
-			return b
-		case i == len(b):
-			d.scratch = append(d.scratch, b[start:]...)
-			return d.scratch[from:len(d.scratch):len(d.scratch)]
-		case d.isPair(b[i:]):
-			d.scratch = append(d.scratch, b[start:i]...)
-			start = i + 1
-			i += 2
-		default:
-			i++
-		}
-	}
-}
-
-// special is the next enclose or escape byte from i on, or len(w).
-func (d *Decoder) special(w []byte, i int) int {
-	if i >= len(w) {
-		return len(w)
-	}
-	j := bytes.IndexByte(w[i:], d.o.Enclose)
-	if j < 0 {
-		j = len(w) - i
-	}
-	if d.o.Escape != 0 {
-		if k := bytes.IndexByte(w[i:i+j], d.o.Escape); k >= 0 {
-			j = k
-		}
-	}
-	return i + j
 }
 
 // ending is what follows a field.

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/load"
+	"dorisgo/value/jsonscan"
 )
 
 // Texts of row errors.
@@ -165,15 +166,14 @@ func (d *Decoder) nextLine(r *load.Rows) (n int, err error) {
 
 // line reads the values of a line.
 func (d *Decoder) line(r *load.Rows, line []byte) {
-	for i := skipSpace(line, 0); i < len(line); i = skipSpace(line, i) {
+	for i := jsonscan.SkipSpace(line, 0); i < len(line); i = jsonscan.SkipSpace(line, i) {
 		if line[i] == '{' && d.o.Root == nil && !d.o.StripOuterArray {
 			if end := d.fast(r, line[i:]); end >= 0 {
 				i += end
 				continue
 			}
 		}
-		s := scanner{line}
-		end, esc := s.value(i, 0)
+		end, esc := jsonscan.Value(line, i, maxDepth)
 		if end < 0 {
 			reason := syntaxError(line[i:], true)
 			if line[i] == '[' && !d.o.StripOuterArray {
@@ -210,15 +210,11 @@ func (d *Decoder) document(r *load.Rows, v value) {
 		d.row.value(r, v)
 	default:
 		d.batch.Flush(r)
-		s := scanner{v.raw}
-		for i := skipSpace(s.b, 1); s.b[i] != ']'; {
-			end, esc := s.value(i, 1)
-			if end < 0 { // deeper by one than when it was checked
-				d.reject(r, tooDeep, s.b[i:])
-				return
-			}
-			d.element(r, value{s.b[i:end], esc}, root)
-			i = s.after(end)
+		b := v.raw
+		for i := jsonscan.SkipSpace(b, 1); b[i] != ']'; {
+			end, esc := jsonscan.Value(b, i, maxDepth)
+			d.element(r, value{b[i:end], esc}, root)
+			i = jsonscan.Next(b, end)
 		}
 	}
 }
@@ -241,7 +237,7 @@ func (d *Decoder) element(r *load.Rows, v value, root Path) {
 func (d *Decoder) nextValue(r *load.Rows) (n int, err error) {
 	for {
 		w := d.in.Bytes()
-		if i := skipSpace(w, 0); i > 0 && d.frame.pos == 0 {
+		if i := jsonscan.SkipSpace(w, 0); i > 0 && d.frame.pos == 0 {
 			d.in.Advance(i)
 			continue
 		}
@@ -320,7 +316,7 @@ func (d *Decoder) punctuation(r *load.Rows, w []byte) (used int, start bool, err
 
 // framed reads the rows of a value that was only framed so far.
 func (d *Decoder) framed(r *load.Rows, b []byte) error {
-	end, esc := scanner{b}.value(0, 0)
+	end, esc := jsonscan.Value(b, 0, maxDepth)
 	inArray := d.array != outside
 	if inArray {
 		d.array = afterElement

@@ -1,12 +1,11 @@
 package json
 
 import (
-	"encoding/binary"
-	"math/bits"
 	"slices"
 
 	"dorisgo/block"
 	"dorisgo/load"
+	"dorisgo/value/jsonscan"
 )
 
 // fast reads the object at the start of w into a row of the batch and returns
@@ -16,8 +15,7 @@ func (rr *rowReader) fast(batch *load.Batch, w []byte) int {
 	base := batch.Offset(w)
 	row := batch.Row()
 	copy(row, rr.blank)
-	s := scanner{w}
-	i := skipSpace(w, 1)
+	i := jsonscan.SkipSpace(w, 1)
 	if i < len(w) && w[i] == '}' {
 		return rr.endObject(batch, row, base, w[:i+1])
 	}
@@ -26,18 +24,18 @@ func (rr *rowReader) fast(batch *load.Batch, w []byte) int {
 		if n < len(rr.order) && hasPrefix(w[min(i, len(w)):], rr.order[n].key) {
 			field = rr.order[n].field
 			i += len(rr.order[n].key)
-		} else if field, i = rr.key(s, n, i); i < 0 {
+		} else if field, i = rr.key(w, n, i); i < 0 {
 			break
 		}
-		if i = skipSpace(w, i); i >= len(w) {
+		if i = jsonscan.SkipSpace(w, i); i >= len(w) {
 			break
 		}
 		start := i
 		var escaped bool
-		if i, escaped = s.value(i, 1); i < 0 || field >= 0 && !rr.set(batch, row, w, base, value{w[start:i], escaped}, field) {
+		if i, escaped = jsonscan.Value(w, i, maxDepth-1); i < 0 || field >= 0 && !rr.set(batch, row, w, base, value{w[start:i], escaped}, field) {
 			break
 		}
-		if i = skipSpace(w, i); i >= len(w) {
+		if i = jsonscan.SkipSpace(w, i); i >= len(w) {
 			break
 		}
 		if w[i] == '}' {
@@ -46,7 +44,7 @@ func (rr *rowReader) fast(batch *load.Batch, w []byte) int {
 		if w[i] != ',' {
 			break
 		}
-		i = skipSpace(w, i+1)
+		i = jsonscan.SkipSpace(w, i+1)
 	}
 	batch.Drop()
 	return -1
@@ -78,7 +76,7 @@ func (rr *rowReader) cell(batch *load.Batch, at int, v value, field int) (c bloc
 			break
 		}
 		if v.escaped {
-			return batch.Text(func(dst []byte) ([]byte, bool) { return unescape(dst, v.raw) })
+			return batch.Text(func(dst []byte) ([]byte, bool) { return jsonscan.Unescape(dst, v.raw) })
 		}
 		return block.Cell{Start: int32(at + 1), End: int32(at + len(v.raw) - 1)}, true
 	case '{', '[':
@@ -125,43 +123,10 @@ func hasPrefix(b, prefix []byte) bool {
 }
 
 // key reads the n-th key of an object and the colon behind it.
-func (rr *rowReader) key(s scanner, n, i int) (field, end int) {
-	if i >= len(s.b) || s.b[i] != '"' {
-		return -1, -1
-	}
-	end, escaped := s.str(i)
+func (rr *rowReader) key(w []byte, n, i int) (field, end int) {
+	keyEnd, end, escaped := jsonscan.Key(w, i)
 	if end < 0 {
 		return -1, -1
 	}
-	field = rr.lookup(n, value{s.b[i:end], escaped})
-	if end = skipSpace(s.b, end); end >= len(s.b) || s.b[end] != ':' {
-		return -1, -1
-	}
-	return field, end + 1
-}
-
-const (
-	ones    = 0x0101010101010101
-	highs   = 0x8080808080808080
-	blanks  = ones * ' '
-	quotes  = ones * '"'
-	slashes = ones * '\\'
-)
-
-// plainEnd is the first byte at or after i that ends the plain part of a string:
-// a quote, a backslash or a control byte; len(b) if there is none.
-func plainEnd(b []byte, i int) int {
-	for ; i+8 <= len(b); i += 8 {
-		x := binary.LittleEndian.Uint64(b[i:])
-		q, s := x^quotes, x^slashes
-		// A subtraction that borrows marks bytes above the first hit wrongly, never
-		// below it.
-		if m := ((x-blanks)&^x | (q-ones)&^q | (s-ones)&^s) & highs; m != 0 {
-			return i + bits.TrailingZeros64(m)>>3
-		}
-	}
-	for i < len(b) && !special[b[i]] {
-		i++
-	}
-	return i
+	return rr.lookup(n, value{w[i:keyEnd], escaped}), end
 }

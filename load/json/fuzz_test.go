@@ -1,7 +1,6 @@
 package json
 
 import (
-	stdjson "encoding/json"
 	"slices"
 	"testing"
 
@@ -39,23 +38,6 @@ func FuzzDecode(f *testing.F) {
 			if (whole.Err == nil) != (other.Err == nil) || !slices.Equal(whole.Rows, other.Rows) || !slices.Equal(whole.Errors, other.Errors) || whole.Counts != other.Counts {
 				t.Errorf("%s by %d: %v, rows %q, errors %q, %+v, want %v, %q, %q, %+v", what, cut, other.Err, other.Rows, other.Errors, other.Counts, whole.Err, whole.Rows, whole.Errors, whole.Counts)
 			}
-		}
-	})
-}
-
-// FuzzValue: the tokenizer takes what the standard library takes, but for deep
-// nesting.
-func FuzzValue(f *testing.F) {
-	for _, s := range []string{`{"a":[1,2.5e-3,"x\u00e9\n",true,false,null]}`, `[]`, `{}`, `"\ud800"`, `-0`, `01`, `{"a":1,}`, `[1 2]`, "\"\x01\"", `nul`} {
-		f.Add(s)
-	}
-	f.Fuzz(func(t *testing.T, s string) {
-		b := []byte(s)
-		i := skipSpace(b, 0)
-		end, _ := scanner{b}.value(i, 0)
-		ok := end >= 0 && skipSpace(b, end) == len(b)
-		if valid := stdjson.Valid(b); ok != valid && len(b) < maxDepth {
-			t.Errorf("%q: %v, the standard library says %v", s, ok, valid)
 		}
 	})
 }

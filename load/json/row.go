@@ -10,6 +10,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/load"
 	types "dorisgo/value"
+	"dorisgo/value/jsonscan"
 )
 
 // rowReader turns one value into one row.
@@ -80,11 +81,11 @@ func newRowReader(m *load.Mapping, paths []Path) *rowReader {
 		switch {
 		case len(p) == 0:
 			rr.rootFields = append(rr.rootFields, i)
-		case p[0].key != nil:
-			k, ok := rr.byName.find(p[0].key)
+		case p[0].Member:
+			k, ok := rr.byName.find([]byte(p[0].Key))
 			if !ok {
 				k = len(rr.byKey)
-				rr.byName.add(string(p[0].key), k)
+				rr.byName.add(p[0].Key, k)
 				rr.byKey = append(rr.byKey, nil)
 			}
 			rr.byKey[k] = append(rr.byKey[k], pathEnd{i, p[1:]})
@@ -109,16 +110,13 @@ func (rr *rowReader) value(r *load.Rows, v value) {
 		return
 	}
 	rr.reset()
-	s := scanner{v.raw}
-	for n, i := 0, skipSpace(s.b, 1); rr.paths == nil && s.b[i] != '}'; n++ {
-		key, val, end := s.member(i, 1)
-		if end < 0 {
-			return
-		}
+	b := v.raw
+	for n, i := 0, jsonscan.SkipSpace(b, 1); rr.paths == nil && b[i] != '}'; n++ {
+		key, val, end := memberAt(b, i)
 		if f := rr.lookup(n, key); f >= 0 {
 			rr.fields[f], rr.escaped[f] = val.raw, val.escaped
 		}
-		i = s.after(end)
+		i = jsonscan.Next(b, end)
 	}
 	for i, p := range rr.paths {
 		if found, ok := p.find(v); ok {
@@ -141,7 +139,7 @@ func (rr *rowReader) lookup(n int, key value) int {
 	name := text
 	if key.escaped {
 		var ok bool
-		if name, ok = unescape(nil, key.raw); !ok {
+		if name, ok = jsonscan.Unescape(nil, key.raw); !ok {
 			return -1
 		}
 	}
@@ -212,7 +210,7 @@ func (rr *rowReader) append(r *load.Rows, line []byte) {
 			}
 			from := len(rr.scratch)
 			var ok bool
-			if rr.scratch, ok = unescape(rr.scratch, f); !ok {
+			if rr.scratch, ok = jsonscan.Unescape(rr.scratch, f); !ok {
 				r.Reject(halfSurrogate, line)
 				return
 			}
@@ -225,7 +223,7 @@ func (rr *rowReader) append(r *load.Rows, line []byte) {
 // staysString reports false for a string that holds a whole object or array, which is how many
 // connectors send a document, and for one that cannot be unescaped.
 func (rr *rowReader) staysString(token []byte) bool {
-	text, ok := unescape(rr.content[:0], token)
+	text, ok := jsonscan.Unescape(rr.content[:0], token)
 	rr.content = text
 	return ok && !(types.BeginsDocument(text) && types.ValidJSON(text))
 }
@@ -233,7 +231,7 @@ func (rr *rowReader) staysString(token []byte) bool {
 // hasHalfSurrogate finds one in an object or array that goes to a VARIANT. The whole document
 // would count as malformed, and be NULL without a word unless the load is strict.
 func (rr *rowReader) hasHalfSurrogate(field int, doc []byte) bool {
-	return rr.documents[field] && bytes.Contains(doc, []byte(`\u`)) && !types.ValidJSON(doc) && utf8.Valid(doc)
+	return rr.documents[field] && jsonscan.HasHalfSurrogate(doc)
 }
 
 func isPresent(field []byte) bool { return &field[0] != &load.Missing[0] }

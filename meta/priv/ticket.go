@@ -1,15 +1,13 @@
 package priv
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/signer"
 	"dorisgo/meta"
 )
 
@@ -42,9 +40,8 @@ func NewTicket(key []byte, u *meta.User, p Purpose, now time.Time) string {
 }
 
 func ticket(key []byte, u *meta.User, p Purpose, until int64) string {
-	m := hmac.New(sha256.New, key)
-	fmt.Fprintf(m, "%d %q %s %q %q %q %q %q", until, u.Name, u.Stamp(), p.db, p.table, p.txnID, p.label, p.operation)
-	return ticketPrefix + strconv.FormatInt(until, 10) + "-" + hex.EncodeToString(m.Sum(nil)[:16])
+	signature := signer.Sign(key, "%d %q %s %q %q %q %q %q", until, u.Name, u.Stamp(), p.db, p.table, p.txnID, p.label, p.operation)
+	return ticketPrefix + strconv.FormatInt(until, 10) + "-" + hex.EncodeToString(signature[:16])
 }
 
 // CheckTicket reports whether text is a ticket that one of the keys has signed for this user and
@@ -52,12 +49,8 @@ func ticket(key []byte, u *meta.User, p Purpose, until int64) string {
 func CheckTicket(keys [][]byte, u *meta.User, p Purpose, text string, now time.Time) (bool, error) {
 	digits, _, _ := strings.Cut(strings.TrimPrefix(text, ticketPrefix), "-")
 	until, err := strconv.ParseInt(digits, 10, 64)
-	signed := false
-	if err == nil && u != nil && p != (Purpose{}) {
-		for _, key := range keys {
-			signed = signed || hmac.Equal([]byte(text), []byte(ticket(key, u, p, until)))
-		}
-	}
+	signed := err == nil && u != nil && p != (Purpose{}) &&
+		signer.Issuer(keys, text, func(key []byte) string { return ticket(key, u, p, until) }) != nil
 	if signed && now.Unix() >= until {
 		return false, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s': the ticket of the redirect has expired. Send the request to a frontend again, or compare the nodes' clocks", u.Name)
 	}

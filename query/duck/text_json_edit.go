@@ -5,15 +5,14 @@ import "C"
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/value"
+	"dorisgo/value/jsonscan"
 )
 
 // json_compact(text) is a document as a JSON column stores it, NULL if it is not valid.
@@ -58,29 +57,8 @@ func dorisgo_json_edit(info, input, output unsafe.Pointer) {
 	}
 }
 
-// jsonStep leads to a member of an object, or else to an element of an array.
-type jsonStep struct {
-	member bool
-	key    string
-	index  int
-}
-
-var jsonStepText = regexp.MustCompile(`^(?:\.?\[\s*([0-9]{1,9})\s*\]|\.("(?:[^"\\]|\\.)*")|\.([^.\[*"\s]+))`)
-
-func jsonPath(text string) (steps []jsonStep, _ error) {
-	rest, ok := strings.CutPrefix(strings.TrimSpace(text), "$")
-	for ok && rest != "" {
-		m := jsonStepText.FindStringSubmatch(rest)
-		if ok = m != nil; !ok {
-			break
-		}
-		step := jsonStep{member: m[1] == "", key: m[3]}
-		if m[2] != "" {
-			ok = json.Unmarshal([]byte(m[2]), &step.key) == nil
-		}
-		step.index, _ = strconv.Atoi(m[1]) // 0 for a member
-		steps, rest = append(steps, step), rest[len(m[0]):]
-	}
+func jsonPath(text string) ([]jsonscan.Step, error) {
+	steps, ok := jsonscan.ParsePath(text)
 	if !ok {
 		return nil, fmt.Errorf("%q is not a JSON path such as $.a[0], without wildcards", value.TruncateUTF8([]byte(text), 64))
 	}
@@ -90,9 +68,9 @@ func jsonPath(text string) (steps []jsonStep, _ error) {
 type jsonEdit struct{ verb, value string }
 
 // apply changes a compact document. What is not on the path keeps its text.
-func (e jsonEdit) apply(doc string, path []jsonStep) string {
+func (e jsonEdit) apply(doc string, path []jsonscan.Step) string {
 	// As in MySQL, anything but an array is its own first element.
-	for e.verb != "remove" && len(path) > 0 && path[0] == (jsonStep{}) && doc[0] != '[' {
+	for e.verb != "remove" && len(path) > 0 && path[0] == (jsonscan.Step{}) && doc[0] != '[' {
 		path = path[1:]
 	}
 	if len(path) == 0 {
@@ -104,17 +82,17 @@ func (e jsonEdit) apply(doc string, path []jsonStep) string {
 	step, rest := path[0], path[1:]
 	adds := len(rest) == 0 && (e.verb == "set" || e.verb == "insert")
 	switch {
-	case !step.member && doc[0] != '[' && adds:
+	case !step.Member && doc[0] != '[' && adds:
 		return "[" + doc + "," + e.value + "]"
-	case step.member && doc[0] != '{', !step.member && doc[0] != '[':
+	case step.Member && doc[0] != '{', !step.Member && doc[0] != '[':
 		return doc
 	}
-	parts, i, name := splitJSON(doc[1:len(doc)-1], ','), step.index, ""
-	if step.member {
-		name = string(value.AppendQuoted(nil, []byte(step.key))) + ":"
+	parts, i, name := splitJSON(doc[1:len(doc)-1], ','), step.Index, ""
+	if step.Member {
+		name = string(value.AppendQuoted(nil, []byte(step.Key))) + ":"
 		i = slices.IndexFunc(parts, func(part string) bool {
 			var key string
-			return json.Unmarshal([]byte(splitJSON(part, ':')[0]), &key) == nil && key == step.key
+			return json.Unmarshal([]byte(splitJSON(part, ':')[0]), &key) == nil && key == step.Key
 		})
 	}
 	switch found := i >= 0 && i < len(parts); {
@@ -123,7 +101,7 @@ func (e jsonEdit) apply(doc string, path []jsonStep) string {
 	case !found:
 	case len(rest) == 0 && e.verb == "remove":
 		parts = slices.Delete(parts, i, i+1)
-	case step.member:
+	case step.Member:
 		pair := splitJSON(parts[i], ':')
 		parts[i] = pair[0] + ":" + e.apply(pair[1], rest)
 	default:

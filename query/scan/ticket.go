@@ -11,8 +11,6 @@ package scan
 
 import (
 	"bytes"
-	"crypto/hmac"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"time"
@@ -20,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/signer"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
@@ -58,18 +57,13 @@ func Seal(keys [][]byte, t *bepb.ScanTicket, u *meta.User) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot make a ticket: %w", err)
 	}
-	return slices.Concat([]byte(prefix), sign(keys[0], "scan ticket ", payload), payload), nil
+	return slices.Concat([]byte(prefix), sign(keys[0], payload), payload), nil
 }
 
-func sign(key []byte, purpose string, message []byte) []byte {
-	m := hmac.New(sha256.New, key)
-	_, _ = m.Write([]byte(purpose)) // writing to a hash cannot fail
-	_, _ = m.Write(message)
-	return m.Sum(nil)
-}
+func sign(key, payload []byte) []byte { return signer.Sign(key, "scan ticket %s", payload) }
 
 func login(key []byte, u *meta.User) []byte {
-	return sign(key, "scan login ", fmt.Appendf(nil, "%q %s", u.Name, u.Stamp()))[:16]
+	return signer.Sign(key, "scan login %q %s", u.Name, u.Stamp())[:16]
 }
 
 // IsTicket reports whether a handle claims to be one that Seal made.
@@ -79,12 +73,11 @@ func IsTicket(handle []byte) bool { return bytes.HasPrefix(handle, []byte(prefix
 // goes on with Check.
 func Open(keys [][]byte, handle []byte, now time.Time) (*Ticket, error) {
 	t := &Ticket{ScanTicket: &bepb.ScanTicket{}}
-	if rest, ok := bytes.CutPrefix(handle, []byte(prefix)); ok && len(rest) > sha256.Size {
-		signature, payload := rest[:sha256.Size], rest[sha256.Size:]
-		for _, key := range keys {
-			if hmac.Equal(signature, sign(key, "scan ticket ", payload)) && proto.Unmarshal(payload, t.ScanTicket) == nil {
-				t.key = key
-			}
+	if rest, ok := bytes.CutPrefix(handle, []byte(prefix)); ok && len(rest) > signer.Size {
+		signature, payload := rest[:signer.Size], rest[signer.Size:]
+		key := signer.Issuer(keys, signature, func(key []byte) []byte { return sign(key, payload) })
+		if key != nil && proto.Unmarshal(payload, t.ScanTicket) == nil {
+			t.key = key
 		}
 	}
 	switch {
@@ -99,7 +92,7 @@ func Open(keys [][]byte, handle []byte, now time.Time) (*Ticket, error) {
 // Check refuses a ticket whose user or table is no longer what it was.
 func (t *Ticket) Check(c Catalog, remoteHost string) error {
 	u := c.User(t.Query.User)
-	if u == nil || !hmac.Equal(t.Login, login(t.key, u)) {
+	if u == nil || !signer.Equal(t.Login, login(t.key, u)) {
 		return doriserr.New(doriserr.NoPrivilege, "Access denied for user '%s': the user was dropped or its password changed after the query", t.Query.User)
 	}
 	if err := priv.For("SELECT").Check(c, priv.Who{User: u.Name, Host: remoteHost}, meta.Scope{DB: t.Db, Table: t.Table}); err != nil {

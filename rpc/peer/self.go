@@ -3,7 +3,6 @@ package peer
 import (
 	"cmp"
 	"context"
-	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/internal/signer"
 	"dorisgo/internal/trust"
 )
 
@@ -93,9 +93,7 @@ func (s *Self) Accepts(token string) bool { return s.keys.Tokens.Accept(token) }
 // Sign authenticates a message with the cluster's token, or else for this node alone. It never
 // gives the proof of a handshake.
 func (s *Self) Sign(message []byte) []byte {
-	m := hmac.New(sha256.New, []byte(cmp.Or(s.keys.Tokens.All()[0], s.secret)))
-	_, _ = m.Write(append([]byte("dorisgo signs "), message...)) // a hash takes all
-	return m.Sum(nil)
+	return signer.Sign([]byte(cmp.Or(s.keys.Tokens.All()[0], s.secret)), "dorisgo signs %s", message)
 }
 
 // TicketKeys are secrets that all nodes of the cluster share, one for each token; the first is

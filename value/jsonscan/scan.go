@@ -1,0 +1,224 @@
+// Package jsonscan checks and measures JSON (RFC 8259) in place, without allocating, and parses
+// paths into it. Its functions take a text and an offset, and return the offset behind what they
+// have read, or -1 if that is not JSON. They do not check UTF-8.
+package jsonscan
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// IsSpace reports whether c may stand between tokens.
+func IsSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' }
+
+// SkipSpace is the offset of the next token from i on, or len(b).
+func SkipSpace(b []byte, i int) int {
+	for i < len(b) && IsSpace(b[i]) {
+		i++
+	}
+	return i
+}
+
+// Next is where the next member or element of a checked value begins, or its closing bracket,
+// given the end of the one before.
+func Next(b []byte, end int) int {
+	i := SkipSpace(b, end)
+	if b[i] == ',' {
+		return SkipSpace(b, i+1)
+	}
+	return i
+}
+
+// Value measures the value at i, in which arrays and objects may nest so deep. escaped is as for String.
+func Value(b []byte, i, depth int) (end int, escaped bool) {
+	if i >= len(b) {
+		return -1, false
+	}
+	switch c := b[i]; {
+	case c == '"':
+		return String(b, i)
+	case c == '{' && depth > 0:
+		return object(b, i, depth), false
+	case c == '[' && depth > 0:
+		return array(b, i, depth), false
+	case c == 't':
+		return word(b, i, "true"), false
+	case c == 'f':
+		return word(b, i, "false"), false
+	case c == 'n':
+		return word(b, i, "null"), false
+	case c == '-' || '0' <= c && c <= '9':
+		return number(b, i), false
+	}
+	return -1, false
+}
+
+func word(b []byte, i int, w string) int {
+	if len(b)-i < len(w) || string(b[i:i+len(w)]) != w {
+		return -1
+	}
+	return i + len(w)
+}
+
+// special marks the bytes that end the plain part of a string.
+var special = func() (t [256]bool) {
+	for c := range 0x20 {
+		t[c] = true
+	}
+	t['"'], t['\\'] = true, true
+	return t
+}()
+
+// String measures the string at i, and reports whether it has backslashes. Half of a surrogate pair
+// passes here, and not in Unescape.
+func String(b []byte, i int) (end int, escaped bool) {
+	for i++; ; {
+		i = plainEnd(b, i)
+		if i+1 >= len(b) {
+			if i < len(b) && b[i] == '"' {
+				return i + 1, escaped
+			}
+			return -1, false
+		}
+		switch b[i] {
+		case '"':
+			return i + 1, escaped
+		case '\\':
+			escaped = true
+			switch b[i+1] {
+			case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
+				i += 2
+			case 'u':
+				if Hex4(b[i+2:]) < 0 {
+					return -1, false
+				}
+				i += 6
+			default:
+				return -1, false
+			}
+		default:
+			return -1, false
+		}
+	}
+}
+
+func digits(b []byte, i int) int {
+	for i < len(b) && '0' <= b[i] && b[i] <= '9' {
+		i++
+	}
+	return i
+}
+
+func number(b []byte, i int) int {
+	if b[i] == '-' {
+		i++
+	}
+	end := digits(b, i)
+	if end == i || b[i] == '0' && end > i+1 {
+		return -1
+	}
+	if end < len(b) && b[end] == '.' {
+		i = end + 1
+		if end = digits(b, i); end == i {
+			return -1
+		}
+	}
+	if end < len(b) && b[end]|0x20 == 'e' {
+		i = end + 1
+		if i < len(b) && (b[i] == '+' || b[i] == '-') {
+			i++
+		}
+		if end = digits(b, i); end == i {
+			return -1
+		}
+	}
+	return end
+}
+
+// Key measures the key at i, up to keyEnd. Its value begins at next, which is -1 if there is no key and colon.
+func Key(b []byte, i int) (keyEnd, next int, escaped bool) {
+	if i >= len(b) || b[i] != '"' {
+		return -1, -1, false
+	}
+	if keyEnd, escaped = String(b, i); keyEnd < 0 {
+		return -1, -1, false
+	}
+	if i = SkipSpace(b, keyEnd); i >= len(b) || b[i] != ':' {
+		return -1, -1, false
+	}
+	return keyEnd, SkipSpace(b, i+1), escaped
+}
+
+func member(b []byte, i, depth int) (end int) {
+	if _, i, _ = Key(b, i); i < 0 {
+		return -1
+	}
+	end, _ = Value(b, i, depth)
+	return end
+}
+
+func object(b []byte, i, depth int) int {
+	for first, end := SkipSpace(b, i+1), 0; ; first = SkipSpace(b, end+1) {
+		if end == 0 && first < len(b) && b[first] == '}' {
+			return first + 1
+		}
+		if end = member(b, first, depth-1); end < 0 {
+			return -1
+		}
+		end = SkipSpace(b, end)
+		switch {
+		case end >= len(b):
+			return -1
+		case b[end] == '}':
+			return end + 1
+		case b[end] != ',':
+			return -1
+		}
+	}
+}
+
+func array(b []byte, i, depth int) int {
+	for first, end := SkipSpace(b, i+1), 0; ; first = SkipSpace(b, end+1) {
+		if end == 0 && first < len(b) && b[first] == ']' {
+			return first + 1
+		}
+		if end, _ = Value(b, first, depth-1); end < 0 {
+			return -1
+		}
+		end = SkipSpace(b, end)
+		switch {
+		case end >= len(b):
+			return -1
+		case b[end] == ']':
+			return end + 1
+		case b[end] != ',':
+			return -1
+		}
+	}
+}
+
+const (
+	ones    = 0x0101010101010101
+	highs   = 0x8080808080808080
+	blanks  = ones * ' '
+	quotes  = ones * '"'
+	slashes = ones * '\\'
+)
+
+// plainEnd is the first byte at or after i that ends the plain part of a string:
+// a quote, a backslash or a control byte; len(b) if there is none.
+func plainEnd(b []byte, i int) int {
+	for ; i+8 <= len(b); i += 8 {
+		x := binary.LittleEndian.Uint64(b[i:])
+		q, s := x^quotes, x^slashes
+		// A subtraction that borrows marks bytes above the first hit wrongly, never
+		// below it.
+		if m := ((x-blanks)&^x | (q-ones)&^q | (s-ones)&^s) & highs; m != 0 {
+			return i + bits.TrailingZeros64(m)>>3
+		}
+	}
+	for i < len(b) && !special[b[i]] {
+		i++
+	}
+	return i
+}
