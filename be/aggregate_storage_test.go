@@ -18,6 +18,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -231,7 +232,7 @@ func (m *aggregateModel) repair(i int) {
 	m.away = nil
 	target, err := to.BeginClone(ctx, 1, m.version, storage.TabletReplica{TabletID: 1, ReplicaID: 1})
 	m.must(err)
-	source, err := from.OpenClone(ctx, 1, 1, target.Ends(), m.version)
+	source, err := clone.Open(ctx, from, 1, 1, target.Ends(), m.version)
 	m.must(err)
 	for n, rs := range source.Rowsets {
 		r, err := source.Read(ctx, n)

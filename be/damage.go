@@ -11,11 +11,12 @@ import (
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
+	"dorisgo/storage/disk"
 )
 
 // StartsAgain reports whether an incarnation that failed is followed by another in the same process.
 func StartsAgain(err error) bool {
-	return errors.Is(err, ErrOutdated) || errors.Is(err, storage.ErrDamaged) || errors.Is(err, storage.ErrRoom)
+	return errors.Is(err, ErrOutdated) || errors.Is(err, disk.ErrDamaged) || errors.Is(err, storage.ErrRoom)
 }
 
 // reportLoss tells the frontends what a repair of the storage has cost, before anything is served.

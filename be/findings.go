@@ -12,6 +12,7 @@ import (
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
+	"dorisgo/storage/disk"
 )
 
 const (
@@ -48,7 +49,7 @@ func (n *Node) findFailures() func(context.Context) error {
 			}
 		}
 		for _, d := range n.Engine.Disks() {
-			if d.Shortage != storage.NoShortage {
+			if d.Shortage != disk.NoShortage {
 				add(&fepb.Failure{Kind: fepb.Failure_DISK_FULL, Path: d.Path, Reason: fmt.Sprintf("it has %d MB free, and %d MB must stay free", d.Avail>>20, d.Floor>>20)})
 			}
 		}

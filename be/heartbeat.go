@@ -20,6 +20,7 @@ func (n *Node) startPeriodicTasks() {
 	n.orphans.readNames()
 	reported, reports := map[int64]int64{}, &replicaReports{term: n.term, tablets: map[int64]reportedReplica{}}
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", func(ctx context.Context) error { return n.beat(ctx, reported, reports) })
+	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", n.beatWhileStalled)
 	n.every(n.cfg.Heartbeat, "cannot list quarantined WAL files", n.findFailures())
 	n.every(resolveEvery, "still waiting for the outcome of transactions", n.resolvePending())
 	n.every(dropEvery, "cannot remove dropped partitions", newDropper(n).run)
@@ -28,8 +29,15 @@ func (n *Node) startPeriodicTasks() {
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
 	n.every(n.cfg.Heartbeat, "cannot record the names of partitions", n.orphans.noteNames)
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)
+	n.every(derivedEvery, "cannot remove derived files", func(context.Context) error {
+		n.exporter.Sweep()
+		return nil
+	})
 	n.wg.Go(func() { n.Pins.Run(n.ctx) })
 }
+
+// derivedEvery is how often the files that were made for Iceberg's readers are looked through.
+const derivedEvery = 30 * time.Second
 
 // every calls f now, and again after each interval until the node stops. failure is the
 // log's line for its errors.
@@ -50,23 +58,19 @@ var ErrOutdated = errors.New("the metadata was rolled back and continues in a ne
 // beat reports to the leader that this backend is alive, and which publishes are durable since
 // the last report.
 func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *replicaReports) error {
-	ctx, cancel := context.WithTimeout(ctx, max(5*n.cfg.Heartbeat, 5*time.Second))
+	// These two may wait for the storage, so the time of the call begins after them.
+	partitions, all := n.Engine.Partitions(), n.allReplicas()
+	ctx, cancel := context.WithTimeout(ctx, n.beatTimeout())
 	defer cancel()
-	r := &fepb.HeartbeatRequest{BackendId: n.ID, BootEpoch: n.Epoch, Durable: map[int64]int64{}, WallMs: time.Now().UnixMilli()}
-	for _, p := range n.Engine.Partitions() {
+	r, at := n.status(), time.Now()
+	r.Durable = map[int64]int64{}
+	for _, p := range partitions {
 		if p.Durable > reported[p.PartitionID] {
 			r.Durable[p.PartitionID] = p.Durable
 		}
 	}
-	for _, c := range n.WALs.Counts() {
-		r.WalFiles += int64(c)
-	}
-	r.Counted, r.Findings = n.counted.Load(), n.findings()
-	n.addUsage(r)
-	at := time.Now()
-	replicas := reports.next(n.allReplicas(), at, n.cfg.Heartbeat)
+	replicas := reports.next(all, at, n.cfg.Heartbeat)
 	r.Replicas, r.Term = replicaStates(replicas), reports.term
-	r.Stopping, r.Leaving = n.inflight.Closed(), n.leaving.asked.Load()
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
 		n.leaving.observe(reply, n.log)
@@ -92,6 +96,35 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	case err != nil && n.cfg.Pool.Self().Outdated():
 		n.fail(ErrOutdated)
 	}
+	return err
+}
+
+func (n *Node) beatTimeout() time.Duration { return max(5*n.cfg.Heartbeat, 5*time.Second) }
+
+// status is the part of a heartbeat that takes no lock of a tablet or a partition.
+func (n *Node) status() *fepb.HeartbeatRequest {
+	r := &fepb.HeartbeatRequest{
+		BackendId: n.ID, BootEpoch: n.Epoch, WallMs: time.Now().UnixMilli(), Counted: n.counted.Load(), Findings: n.findings(),
+		Stopping: n.inflight.Closed(), Leaving: n.leaving.asked.Load(),
+	}
+	for _, c := range n.WALs.Counts() {
+		r.WalFiles += int64(c)
+	}
+	n.addUsage(r)
+	return r
+}
+
+// beatWhileStalled keeps a backend alive whose storage holds back writes under a heavy load, and beat
+// with them. A backend whose disk hangs is not stalled in this sense, and falls silent.
+func (n *Node) beatWhileStalled(ctx context.Context) error {
+	if !n.Engine.Stalled() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, n.beatTimeout())
+	defer cancel()
+	r := n.status()
+	r.Leaving = false // only beat acts on the answer
+	_, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	return err
 }
 

@@ -43,6 +43,8 @@ import (
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
+	"dorisgo/storage/disk"
+	"dorisgo/storage/export"
 	"dorisgo/storage/rowfile"
 )
 
@@ -127,6 +129,7 @@ type Node struct {
 
 	queries  *duck.DB
 	oldFiles oldFiles
+	exporter *export.Exporter
 	policies *policies
 	files    *files.Service
 	executor *exec.Executor
@@ -382,9 +385,9 @@ func (n *Node) askToRegister(ctx context.Context, r *fepb.RegisterRequest) (repl
 
 // acceptedRoots are the UUIDs of storage roots among those that the operator
 // gave; WAL directories have another form.
-func acceptedRoots(list []string) (ids []storage.UUID) {
+func acceptedRoots(list []string) (ids []disk.UUID) {
 	for _, s := range list {
-		if id, err := storage.ParseUUID(s); err == nil {
+		if id, err := disk.ParseUUID(s); err == nil {
 			ids = append(ids, id)
 		}
 	}
@@ -408,7 +411,8 @@ func (n *Node) serve() error {
 	n.Sink.SetFeatureLevel(n.level)
 	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: parquet.GroupBytes(cfg.flushMemory()), FieldsOf: n.policies.fieldsOf}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)
-	n.Pins = pins.New(n.ID, n.Engine, cfg.Pins, n.log)
+	n.exporter = export.New(n.Engine, export.Options{Logger: n.log, IndexBytes: cfg.Storage.CacheBytes / 2})
+	n.Pins = pins.New(n.ID, n.Engine, n.exporter, cfg.Pins, n.log)
 	n.Metrics = bemetrics.New(n.Engine, n.WALs, n.Pins)
 	n.Sink.Observe = n.Metrics.Step
 	g := cfg.Groups
@@ -529,6 +533,7 @@ func (n *Node) close() error {
 	}
 	if n.Pins != nil {
 		n.Pins.Close()
+		n.exporter.Close()
 	}
 	if n.WALs != nil {
 		errs = append(errs, n.WALs.Close())

@@ -14,6 +14,7 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/query/duck/ducktest"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 	"dorisgo/value/valuetest"
@@ -186,20 +187,20 @@ func TestFilesAreForEveryEngine(t *testing.T) {
 	}
 	two := storage.ContentSum{Sum: 2 * one.Sum, Rows: 2 * one.Rows}
 	check("compaction", direct, directFiles(), 2, two, 3)
-	if err := clone(t.Context(), target, direct, part, tablet); err != nil {
+	if err := cloneTablet(t.Context(), target, direct, part, tablet); err != nil {
 		t.Fatal(err)
 	}
 	check("clone", target, targetFiles(), 2, two, 3)
 }
 
-// clone fills a replica of one engine from another engine.
-func clone(ctx context.Context, to, from *storage.Engine, partition, tablet int64) (err error) {
+// cloneTablet fills a replica of one engine from another engine.
+func cloneTablet(ctx context.Context, to, from *storage.Engine, partition, tablet int64) (err error) {
 	c, err := to.BeginClone(ctx, partition, 1, storage.TabletReplica{TabletID: tablet, ReplicaID: 1, FromClone: true})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	s, err := from.OpenClone(ctx, partition, tablet, c.Ends(), 2)
+	s, err := clone.Open(ctx, from, partition, tablet, c.Ends(), 2)
 	if err != nil {
 		return err
 	}

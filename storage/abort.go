@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 )
 
@@ -22,7 +23,7 @@ func (e *Engine) Abort(_ context.Context, txnID int64) error {
 // its owner records if all is set; tx.mu is held.
 func (e *Engine) removePending(tx *txn, gone []*pendingRowset, all bool) error {
 	for _, r := range e.roots {
-		b := r.db.NewBatch()
+		b := r.DB.NewBatch()
 		var errs []error
 		var files []string
 		for _, rs := range gone {
@@ -34,18 +35,18 @@ func (e *Engine) removePending(tx *txn, gone []*pendingRowset, all bool) error {
 			}
 		}
 		if _, ok := tx.fenced[r]; ok && all {
-			errs = append(errs, b.Delete(key(keyOwner, tx.id), nil))
+			errs = append(errs, b.Delete(record.Key(record.KeyOwner, tx.id), nil))
 		}
 		if !b.Empty() {
-			errs = append(errs, r.apply(b))
+			errs = append(errs, r.Apply(b))
 		}
 		if err := errors.Join(append(errs, b.Close())...); err != nil {
 			return err
 		}
 		if len(files) > 0 {
-			r.dur.after(func() {
+			r.AfterDurable(func() {
 				for _, f := range files {
-					r.unlink(f)
+					r.Unlink(f)
 				}
 			})
 		}

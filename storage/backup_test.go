@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 // TestBackupIsOfItsVersion exports a tablet that has moved on. The copy survives a crash, and
@@ -29,7 +30,7 @@ func TestBackupIsOfItsVersion(t *testing.T) {
 			}
 			advance(2, moment-5)
 			advance(moment-4, moment+5)
-			pinned, err := from.PinForBackup(t.Context(), part, uniqueTablet, moment)
+			pinned, err := clone.Pin(t.Context(), from.Engine, part, uniqueTablet, moment)
 			noError(t, err)
 			defer pinned.Close()
 			now.advance(time.Hour)
@@ -46,7 +47,7 @@ func TestBackupIsOfItsVersion(t *testing.T) {
 			to.o.Rand = newRand(9)
 			to.start()
 			restore := func(data []byte) error {
-				return to.Restore(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, moment, rowsets, bytes.NewReader(data))
+				return clone.Restore(t.Context(), to.Engine, part, storage.TabletReplica{TabletID: uniqueTablet}, moment, rowsets, bytes.NewReader(data))
 			}
 			var end int64
 			for i, p := range pieces {

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -115,17 +116,17 @@ func (e *Engine) Distrust(_ context.Context, partitionID int64, r TabletReplica)
 	if t == nil || t.isDropped() {
 		return errDropped("tablet", r.TabletID)
 	}
-	err := t.root.writeSync(func(b *pebble.Batch) error {
-		return t.record(b, func(rec *tabletRecord) { rec.hole, rec.added = 2, true })
+	err := t.root.WriteSync(func(b *pebble.Batch) error {
+		return t.record(b, func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })
 	})
 	if err != nil {
 		return err
 	}
 	t.setHole(2)
 	t.mu.Lock()
-	t.added = true
+	t.Added = true
 	t.mu.Unlock()
 	e.opts.Logger.Error("tablet is out of service on this backend: its rows differ from the other replicas",
-		"tablet_id", t.id, "replica_id", r.ReplicaID, "root", t.root.path)
+		"tablet_id", t.id, "replica_id", r.ReplicaID, "root", t.root.Path)
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 // cloneFrom clones what a replica lacks from another engine, as two BEs do.
@@ -24,7 +25,7 @@ func cloneFrom(ctx context.Context, from, to *storage.Engine, base int64, r stor
 	if c.Complete(least) {
 		return c.Through(), nil
 	}
-	src, err := from.OpenClone(ctx, part, r.TabletID, c.Ends(), c.Least(least))
+	src, err := clone.Open(ctx, from, part, r.TabletID, c.Ends(), c.Least(least))
 	if err != nil {
 		return 0, err
 	}
@@ -35,7 +36,7 @@ func cloneFrom(ctx context.Context, from, to *storage.Engine, base int64, r stor
 	return c.Finish(ctx, src.Keep, src.Through)
 }
 
-func fetch(ctx context.Context, src *storage.CloneSource, c *storage.CloneTarget) error {
+func fetch(ctx context.Context, src *clone.Source, c *storage.CloneTarget) error {
 	for i, rs := range src.Rowsets {
 		r, err := src.Read(ctx, i)
 		if err != nil {
@@ -152,7 +153,7 @@ func TestCloneTakesNothingBack(t *testing.T) {
 	if least := c.Least(2); least != 5 {
 		t.Errorf("it wants at least version %d", least)
 	}
-	src, err := from.OpenClone(t.Context(), part, 11, c.Ends(), 2)
+	src, err := clone.Open(t.Context(), from, part, 11, c.Ends(), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +216,7 @@ func TestCloneFills(t *testing.T) {
 	sfs, so, to := second(t, 1)
 	load(t, from, 2, 2, rows(2, 2, 11, 2))
 	load(t, from, 3, 3, rows(3, 3, 11, 3))
-	from3, err := from.OpenClone(t.Context(), part, 11, []int64{1}, 3)
+	from3, err := clone.Open(t.Context(), from, part, 11, []int64{1}, 3)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,7 +278,7 @@ func TestCloneRefuses(t *testing.T) {
 	load(t, from, 3, 3, rows(31, 3, 11, 2))
 	wantHoles(t, from, order(4, 4, rows(41, 4, 11, 2)), map[int64]int64{11: 4})
 	for tablet, least := range map[int64]int64{11: 4, 12: 5, 99: 5} {
-		if _, err := from.OpenClone(t.Context(), part, tablet, []int64{1}, least); !doriserr.Is(err, doriserr.VersionGone) {
+		if _, err := clone.Open(t.Context(), from, part, tablet, []int64{1}, least); !doriserr.Is(err, doriserr.VersionGone) {
 			t.Errorf("source of tablet %d: %v", tablet, err)
 		}
 	}
@@ -312,7 +313,7 @@ func TestCloneRefuses(t *testing.T) {
 	finish(begin(r13, 3), 1, 5, doriserr.VersionGone)
 	// Damage on the way.
 	c := begin(storage.TabletReplica{TabletID: 12, ReplicaID: 10, FromClone: true}, 3)
-	src, err := from.OpenClone(t.Context(), part, 12, c.Ends(), 3)
+	src, err := clone.Open(t.Context(), from, part, 12, c.Ends(), 3)
 	if err != nil {
 		t.Fatal(err)
 	}

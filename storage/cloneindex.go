@@ -6,39 +6,18 @@ import (
 	"io"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowfile"
 )
-
-// exportReader streams an index out of a goroutine, which ends with Close.
-type exportReader struct {
-	*io.PipeReader
-	done chan struct{}
-}
-
-// Close implements io.Closer.
-func (r exportReader) Close() error {
-	err := r.PipeReader.Close()
-	<-r.done
-	return err
-}
-
-func (s *CloneSource) readIndex() io.ReadCloser {
-	r, w := io.Pipe()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_, err := s.index.Export(s.db, w)
-		w.CloseWithError(err)
-	}()
-	return exportReader{r, done}
-}
 
 // addIndex stores the source's index as the tablet's next generation.
 func (c *CloneTarget) addIndex(ctx context.Context, bytes int64, r io.Reader) error {
-	if err := c.e.checkSpace(c.state.root, 2*bytes, false); err != nil {
+	if err := c.state.root.CheckSpace(2*bytes, false); err != nil {
 		return err
 	}
 	c.spareIndex = true
-	err := c.state.index(c.state.indexGen + 1).Import(ctxReader{ctx, r})
+	err := c.state.index(c.state.indexGen + 1).Import(rowfile.Until(ctx, r))
 	c.hasIndex = err == nil
 	return err
 }
@@ -48,7 +27,7 @@ func (c *CloneTarget) switchIndex(b *pebble.Batch) error {
 	t := c.state
 	switch {
 	case c.hasIndex:
-		return errors.Join(t.index(t.indexGen).Clear(b), b.Set(key(keyIndexGen, t.id), encodeIndexGen(t.indexGen+1), nil))
+		return errors.Join(t.index(t.indexGen).Clear(b), b.Set(record.Key(record.KeyIndexGen, t.id), record.EncodeIndexGen(t.indexGen+1), nil))
 	case t.graph.Unique():
 		return t.index(t.indexGen).Clear(b) // the source never had rows
 	}

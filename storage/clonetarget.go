@@ -12,6 +12,8 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -68,7 +70,7 @@ func (e *Engine) BeginClone(ctx context.Context, partitionID, base int64, r Tabl
 	}
 	t.cloning = true
 	c := &CloneTarget{
-		e: e, part: part, state: t, replica: r.ReplicaID, hole: t.hole, through: t.gapFree(published), last: t.graph.Last(),
+		e: e, part: part, state: t, replica: r.ReplicaID, hole: t.Hole, through: t.gapFree(published), last: t.graph.Last(),
 		data: map[rowset.ID][]byte{}, columns: map[rowset.ColumnsID][]byte{},
 	}
 	c.ends = t.graph.Ends(c.through)
@@ -108,7 +110,7 @@ func (c *CloneTarget) Add(ctx context.Context, rs CloneRowset, r io.Reader) erro
 	if err != nil {
 		return err
 	}
-	if err := c.e.checkSpace(c.state.root, rs.Bytes, false); err != nil {
+	if err := c.state.root.CheckSpace(rs.Bytes, false); err != nil {
 		return err
 	}
 	if rec.Kind == rowset.File {
@@ -147,7 +149,7 @@ func (c *CloneTarget) record(rs CloneRowset) (*rowset.Record, error) {
 
 func (c *CloneTarget) addInline(ctx context.Context, rec *rowset.Record, r io.Reader) error {
 	// One byte more shows that there are too many.
-	data, err := io.ReadAll(io.LimitReader(ctxReader{ctx, r}, rec.Bytes+1))
+	data, err := io.ReadAll(io.LimitReader(rowfile.Until(ctx, r), rec.Bytes+1))
 	if err != nil {
 		return err
 	}
@@ -176,7 +178,7 @@ func (c *CloneTarget) addFile(ctx context.Context, rec *rowset.Record, r io.Read
 		}
 		h, sums := rowset.NewHash(), &filesum.Sums{}
 		// A vfs.File may change what it is given to write, so the hash comes first.
-		n, err := copyThrough(io.MultiWriter(h, sums, f), io.LimitReader(ctxReader{ctx, r}, rec.FileBytes+1))
+		n, err := rowfile.Copy(ctx, io.MultiWriter(h, sums, f), io.LimitReader(r, rec.FileBytes+1))
 		if err := errors.Join(err, f.Close()); err != nil {
 			return err
 		}
@@ -239,7 +241,7 @@ func (c *CloneTarget) finish(keep, through int64) (done bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	have := t.gapFree(c.part.published.Load())
-	if t.hole == 0 && have >= through {
+	if t.Hole == 0 && have >= through {
 		return true, nil
 	}
 	old, ok := t.graph.After(keep)
@@ -250,27 +252,27 @@ func (c *CloneTarget) finish(keep, through int64) (done bool, err error) {
 		return false, doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d is useless: it already has version %d", t.id, through, have)
 	case through < t.graph.Last():
 		return false, doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would drop version %d", t.id, through, t.graph.Last())
-	case through < max(h.floor, t.base):
+	case through < max(h.Floor, t.Base):
 		return false, doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would leave a gap: it must reach version %d",
-			t.id, through, max(h.floor, t.base))
+			t.id, through, max(h.Floor, t.Base))
 	case len(c.rowsets) > 0 && c.rowsets[len(c.rowsets)-1].End > through:
 		return false, corrupt("a clone of tablet %d up to version %d has rowsets above that version", t.id, through)
 	case len(c.rowsets) > 0 && pk.Unique(c.rowsets[0].Columns) && (!c.hasIndex || keep != 1):
 		return false, corrupt("a clone of tablet %d lacks its key index or its first rowsets", t.id)
 	}
-	rec := t.tabletRecord
-	rec.cloned, rec.hole, rec.added = through, 0, false
+	rec := t.Tablet
+	rec.Cloned, rec.Hole, rec.Added = through, 0, false
 	if through < h.through {
-		rec.hole = through + 1 // fill checks whether it lacks
+		rec.Hole = through + 1 // fill checks whether it lacks
 	}
 	return false, c.switchIn(rec, old, keep)
 }
 
 // switchIn commits the switch and takes it into memory; t.mu is held. After an
 // error the files stay: the batch may be durable.
-func (c *CloneTarget) switchIn(rec tabletRecord, old []*tablet.Rowset, keep int64) error {
+func (c *CloneTarget) switchIn(rec record.Tablet, old []*tablet.Rowset, keep int64) error {
 	t, now := c.state, c.e.opts.Now().UnixMilli()
-	b := t.root.db.NewBatch()
+	b := t.root.DB.NewBatch()
 	defer b.Close()
 	if err := c.batch(b, rec, old, now); err != nil {
 		return err
@@ -280,41 +282,41 @@ func (c *CloneTarget) switchIn(rec tabletRecord, old []*tablet.Rowset, keep int6
 		return corrupt("cannot switch to the clone of tablet %d: %v", t.id, err)
 	}
 	c.made, c.spareIndex = nil, false
-	if err := t.root.applySync(b); err != nil {
+	if err := t.root.ApplySync(b); err != nil {
 		return err
 	}
 	t.graph.Switch(keep, c.rowsets, now)
-	t.cloned, t.hole, t.added, t.recorded = rec.cloned, rec.hole, rec.added, true
+	t.Cloned, t.Hole, t.Added, t.recorded = rec.Cloned, rec.Hole, rec.Added, true
 	t.recount()
 	if c.hasIndex {
 		t.indexGen++
 		t.marksSwept = false
-		if err := t.countDead(0, rec.cloned); err != nil {
-			return t.root.fail(err.Error())
+		if err := t.countDead(0, rec.Cloned); err != nil {
+			return t.root.Fail(err.Error())
 		}
 	}
 	for id, encoded := range c.columns {
 		cols, err := rowset.DecodeColumns(encoded)
 		if err != nil {
-			return t.root.fail(err.Error())
+			return t.root.Fail(err.Error())
 		}
 		t.root.addColumns(id, cols)
 	}
 	return nil
 }
 
-func (c *CloneTarget) batch(b *pebble.Batch, rec tabletRecord, old []*tablet.Rowset, nowMs int64) error {
+func (c *CloneTarget) batch(b *pebble.Batch, rec record.Tablet, old []*tablet.Rowset, nowMs int64) error {
 	t := c.state
-	errs := []error{b.Set(key(keyTablet, t.id), rec.encode(), nil), c.switchIndex(b)}
+	errs := []error{b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil), c.switchIndex(b)}
 	for id, encoded := range c.columns {
-		errs = append(errs, b.Set(columnsKey(id), encoded, nil))
+		errs = append(errs, b.Set(record.ColumnsKey(id), encoded, nil))
 	}
 	for _, rs := range old {
-		errs = append(errs, replaceRecord(b, t.gen, rs, rowset.ID{}, nowMs))
+		errs = append(errs, replaceRecord(b, t.Gen, rs, rowset.ID{}, nowMs))
 	}
 	for _, rs := range c.rowsets {
-		errs = append(errs, b.Set(liveKey(t.id, t.gen, rs.End, rs.Seq), rowset.AppendRecord(nil, &rs.Record), nil))
-		errs = append(errs, b.Set(dataKey(t.id, rs.TxnID, rs.ID), c.data[rs.ID], nil))
+		errs = append(errs, b.Set(record.LiveKey(t.id, t.Gen, rs.End, rs.Seq), rowset.AppendRecord(nil, &rs.Record), nil))
+		errs = append(errs, b.Set(record.DataKey(t.id, rs.TxnID, rs.ID), c.data[rs.ID], nil))
 	}
 	return errors.Join(errs...)
 }
@@ -325,7 +327,7 @@ func (c *CloneTarget) Close() error {
 		return nil
 	}
 	for _, path := range c.made {
-		c.state.root.unlink(path)
+		c.state.root.Unlink(path)
 	}
 	err := c.dropSpareIndex()
 	c.state.mu.Lock()

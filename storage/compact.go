@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"dorisgo/storage/compaction"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -31,11 +32,11 @@ func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.
 	defer t.compactMu.RUnlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	room := e.mergeRoom(t.root, sizes)
+	room := t.root.mergeRoom(sizes)
 	policy, series := e.policyOf(t)
 	t.mu.Lock()
 	inputs, run := e.nextMerge(t, policy, series, sizes)
-	if inputs == nil || !smallMerges.Has(inputs) && fileBytes(inputs) > room {
+	if inputs == nil || !compaction.Small.Has(inputs) && fileBytes(inputs) > room {
 		t.mu.Unlock()
 		e.noteWork(ctx, Compacting, t, sizes.Above, nil)
 		return false, nil
@@ -56,13 +57,13 @@ func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.
 func (e *Engine) nextMerge(t *tabletState, policy TimeSeries, series bool, sizes tablet.Sizes) (
 	inputs []*tablet.Rowset, run func(context.Context, *tabletState, []*tablet.Rowset) error,
 ) {
-	if t.droppedMs != 0 || t.cloning {
+	if t.DroppedMs != 0 || t.cloning {
 		return nil, nil
 	}
 	p := e.compactPolicy(t)
 	p.UpTo, p.Sizes = e.mergeLimit(t), sizes
 	if t.graph.Waiting(p) >= p.MinFiles && !series && t.graph.InlineAmongFiles() {
-		e.flush.want(t.id)
+		e.flush.Want(t.id)
 	}
 	for _, inputs := range [][]*tablet.Rowset{e.compactInputs(t, policy, series, p), t.graph.PurgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
 		if inputs != nil && sizes.Has(inputs) {
@@ -74,7 +75,7 @@ func (e *Engine) nextMerge(t *tabletState, policy TimeSeries, series bool, sizes
 		return inputs, e.clean
 	}
 	if rs == nil && t.graph.Deletes(p.UpTo).Last() != 0 {
-		e.flush.want(t.id) // it drops the DELETEs
+		e.flush.Want(t.id) // it drops the DELETEs
 	}
 	return nil, nil
 }
@@ -105,15 +106,12 @@ func (t *tabletState) beginMerge(inputs []*tablet.Rowset, cancel context.CancelF
 // mergeRoom is how large the files of a merge that is not small may be. Such a merge can wait, so
 // it leaves half of the space above the floor to loads. One of several passes takes twice the
 // space of its files.
-func (e *Engine) mergeRoom(r *root, sizes tablet.Sizes) int64 {
-	if sizes == smallMerges || e.opts.MinFreeBytes < 0 {
+func (r *root) mergeRoom(sizes tablet.Sizes) int64 {
+	spare, limited := r.Spare()
+	if sizes == compaction.Small || !limited {
 		return math.MaxInt64
 	}
-	usage, err := r.fs.GetDiskUsage(r.path)
-	if err != nil {
-		return math.MaxInt64 // checkSpace reports it
-	}
-	return (int64(usage.AvailBytes) - e.opts.MinFreeBytes) / 4
+	return spare / 4
 }
 
 func fileBytes(rowsets []*tablet.Rowset) (n int64) {
@@ -163,7 +161,7 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	if len(inputs) == 1 {
 		out.Merges-- // a time series still has to merge it
 	}
-	if err := e.checkSpace(t.root, fileBytes(inputs), true); err != nil {
+	if err := t.root.CheckSpace(fileBytes(inputs), true); err != nil {
 		return err
 	}
 	replaced, err := e.merge(ctx, t, inputs, out)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -37,13 +38,13 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 	if _, noted := errors.AsType[*BehindError](err); !ok || noted {
 		return err
 	}
-	part := e.partition(t.partitionID)
+	part := e.partition(t.PartitionID)
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	e.dropMu.RLock()
 	defer e.dropMu.RUnlock()
 	t.mu.Lock()
-	live, hole, version := d.rs.Live() && t.droppedMs == 0, t.hole, d.rs.Start
+	live, hole, version := d.rs.Live() && t.DroppedMs == 0, t.Hole, d.rs.Start
 	d.rs.Damaged = d.rs.Damaged || live
 	t.mu.Unlock()
 	if !live || e.tablet(t.id) != t {
@@ -52,11 +53,11 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 	if hole == 0 || version < hole {
 		t.mu.Lock()
 		t.damageFrom(version, part.throughOn(t.root))
-		rec := t.tabletRecord
+		rec := t.Tablet
 		t.mu.Unlock()
-		err = errors.Join(err, t.root.writeSync(func(b *pebble.Batch) error { return b.Set(key(keyTablet, t.id), rec.encode(), nil) }))
+		err = errors.Join(err, t.root.WriteSync(func(b *pebble.Batch) error { return b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil) }))
 		e.opts.Logger.Error("tablet is out of service on this backend: a rowset is damaged",
-			"tablet_id", t.id, "rowset", d.rs.ID.String(), "version", version, "root", t.root.path, "err", err)
+			"tablet_id", t.id, "rowset", d.rs.ID.String(), "version", version, "root", t.root.Path, "err", err)
 	}
 	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.id, Version: d.rs.End, Hole: version}, err)
 }
@@ -64,7 +65,7 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 // damageFrom moves the hole down to a damaged rowset, in a partition that is published through a
 // version. The base keeps how far the tablet had come, for resumeAt. t.mu is held.
 func (t *tabletState) damageFrom(version, published int64) {
-	t.base, t.hole = max(t.base, t.gapFree(published)), version
+	t.Base, t.Hole = max(t.Base, t.gapFree(published)), version
 }
 
 // IsDamage reports whether an error says that the data of a rowset are damaged.

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 // rewrite changes a file in place.
@@ -104,7 +105,7 @@ func TestDamage(t *testing.T) {
 			return e
 		}},
 		{"lost file in a clone", lose, func(t *testing.T, _ storage.Options, e *storage.Engine) *storage.Engine {
-			s, err := e.OpenClone(t.Context(), part, 11, []int64{1}, 6)
+			s, err := clone.Open(t.Context(), e, part, 11, []int64{1}, 6)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -117,7 +118,7 @@ func TestDamage(t *testing.T) {
 			return e
 		}},
 		{"changed rows in a clone", nil, func(t *testing.T, _ storage.Options, e *storage.Engine) *storage.Engine {
-			s, err := e.OpenClone(t.Context(), part, 11, []int64{1}, 6)
+			s, err := clone.Open(t.Context(), e, part, 11, []int64{1}, 6)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -87,7 +87,7 @@ func (e *Engine) purge(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rows
 
 // writeUndeleted is writeMerged for a DUPLICATE tablet.
 func (e *Engine) writeUndeleted(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
-	db := t.root.db.NewSnapshot()
+	db := t.root.DB.NewSnapshot()
 	defer func() { err = errors.Join(err, db.Close()) }()
 	h := e.purge(t, inputs, out)
 	var rows int64
@@ -123,7 +123,7 @@ func (e *Engine) clean(ctx context.Context, t *tabletState, file []*tablet.Rowse
 	d := t.graph.Deletes(e.mergeLimit(t))
 	predicates := d.For(rs)
 	t.mu.Unlock()
-	left, err := e.rowsLeft(ctx, t.root.db, t, rs, predicates)
+	left, err := e.rowsLeft(ctx, t.root.DB, t, rs, predicates)
 	if err != nil {
 		return e.noteDamage(t, err)
 	}
@@ -143,7 +143,7 @@ func (e *Engine) wantCleaning() {
 		due := t.graph.Deletes(e.mergeLimit(t)).Last() != 0
 		t.mu.Unlock()
 		if due {
-			e.compact.want(t.id)
+			e.compact.Want(t.id)
 		}
 	}
 }

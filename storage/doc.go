@@ -46,12 +46,23 @@
 //   - A UNIQUE tablet shows the same rows at a version on every replica, whatever each
 //     has merged, swept or cloned (TestUniqueModel, TestUniqueCrash).
 //   - Damage in Pebble costs the replicas that it touches, never a wrong answer or a
-//     Parquet file (repair.go, gaps.go, reindex.go; TestDamagedPebble, TestRepairCrash).
+//     Parquet file (TestDamagedPebble, TestRepairCrash).
 //   - Pebble never meets a full disk (TestDiskFull).
 //
-// Start with Engine, then pending.go, replica.go, publish.go, fill.go,
-// snapshot.go, flush.go, compact.go, clonesource.go and clonetarget.go. UNIQUE
-// tablets add package pk, upsert.go, dead.go, lookup.go, partial.go and cloneindex.go;
-// DUPLICATE ones add deletes.go, and AGGREGATE ones fold.go as well. plain.go offers tablets
-// to other programs.
+// Start with Engine, then pending.go, replica.go, publish.go, holes.go, snapshot.go,
+// flush.go, compact.go and clonetarget.go. UNIQUE tablets add upsert.go, deadrows.go, lookup.go and
+// partial.go; DUPLICATE ones add deletes.go, and AGGREGATE ones fold.go as well.
+//
+// The engine has the tablets, their versions and their locks. It builds on these packages:
+//
+//	disk        one storage root: identity, Pebble, free space, trash
+//	record      the keys and records in that Pebble; rowset has those of rowsets
+//	tablet      the rowsets of one tablet by version, and which of them to merge
+//	pk          the key index of a UNIQUE tablet
+//	rowfile     rows to Parquet files and back
+//	compaction  when to merge, and how much to slow down loads
+//	mend        repairs Pebble's files, and repair then the records in them
+//
+// Two more build on the engine's View: clone sends a tablet to another backend or a backup, and
+// export offers it to Iceberg's readers.
 package storage

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/record"
 )
 
 // DropTablets drops tablets by a decision that is in the metadata log. They
@@ -45,7 +47,7 @@ func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Dispos
 	}
 	var ids []int64
 	for _, t := range e.tabletsSorted() {
-		if how, meant := partitions[t.partitionID]; meant {
+		if how, meant := partitions[t.PartitionID]; meant {
 			t.erased.Store(how == Erase)
 			ids = append(ids, t.id)
 		}
@@ -61,17 +63,17 @@ func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Dispos
 func (e *Engine) dropUnrecorded(partitions map[int64]Disposal) error {
 	var errs []error
 	for _, r := range e.roots {
-		if !r.exhausted() {
+		if !r.Exhausted() {
 			continue
 		}
-		refuse := r.waiting.Load() > 0 // whoever waits may hold dropMu
+		refuse := r.WritesWait() // whoever waits may hold dropMu
 		for _, t := range e.tabletsSorted() {
-			if _, meant := partitions[t.partitionID]; meant && t.root == r {
+			if _, meant := partitions[t.PartitionID]; meant && t.root == r {
 				refuse, errs = true, append(errs, t.removeFiles())
 			}
 		}
 		if refuse {
-			errs = append(errs, r.errFull())
+			errs = append(errs, r.ErrFull())
 		}
 	}
 	return errors.Join(errs...)
@@ -121,12 +123,12 @@ func (e *Engine) markPartition(partitionID int64) error {
 		if h == nil {
 			continue
 		}
-		rec := h.partitionRecord
-		rec.droppedMs = now
-		if err := h.root.setSync(key(keyPartition, partitionID), rec.encode()); err != nil {
+		rec := h.Partition
+		rec.DroppedMs = now
+		if err := h.root.SetSync(record.Key(record.KeyPartition, partitionID), rec.Encode()); err != nil {
 			return err
 		}
-		h.partitionRecord = rec
+		h.Partition = rec
 	}
 	p.wake(true)
 	return nil
@@ -142,7 +144,7 @@ func (e *Engine) markDropped(tabletIDs []int64) error {
 			continue
 		}
 		var dropped []*tabletState
-		b := r.db.NewBatch()
+		b := r.DB.NewBatch()
 		var errs []error
 		for _, id := range tabletIDs {
 			t := e.tablet(id)
@@ -150,21 +152,21 @@ func (e *Engine) markDropped(tabletIDs []int64) error {
 				continue
 			}
 			t.mu.Lock()
-			rec := t.tabletRecord
+			rec := t.Tablet
 			t.mu.Unlock()
-			rec.droppedMs = now
-			errs = append(errs, b.Set(key(keyTablet, id), rec.encode(), nil))
+			rec.DroppedMs = now
+			errs = append(errs, b.Set(record.Key(record.KeyTablet, id), rec.Encode(), nil))
 			dropped = append(dropped, t)
 		}
 		if len(dropped) > 0 {
-			errs = append(errs, r.applySync(b))
+			errs = append(errs, r.ApplySync(b))
 		}
 		if err := errors.Join(append(errs, b.Close())...); err != nil {
 			return err
 		}
 		for _, t := range dropped {
 			t.mu.Lock()
-			t.droppedMs, t.recorded = now, true
+			t.DroppedMs, t.recorded = now, true
 			for _, cancel := range t.merges {
 				cancel()
 			}
@@ -201,23 +203,9 @@ func (e *Engine) dropPendingOf(txnID int64) error {
 	return e.removePending(tx, gone, len(gone) == len(tx.rowsets) && len(gone) > 0)
 }
 
-// deleteTablet puts into a batch that all keys of a tablet go, but for its pending rowsets.
-func deleteTablet(b *pebble.Batch, id int64) error {
-	return errors.Join(b.Delete(key(keyTablet, id), nil), deleteRows(b, id))
-}
-
-// deleteRows is deleteTablet, but leaves the tablet's own record.
-func deleteRows(b *pebble.Batch, id int64) error {
-	var errs []error
-	for _, letter := range tabletLetters {
-		errs = append(errs, deleteRange(b, key(letter, id)))
-	}
-	return errors.Join(errs...)
-}
-
 // erase removes what Pebble has of a dropped tablet.
 func (e *Engine) erase(t *tabletState) error {
-	if err := t.root.writeSync(func(b *pebble.Batch) error { return deleteTablet(b, t.id) }); err != nil {
+	if err := t.root.WriteSync(func(b *pebble.Batch) error { return record.DeleteTablet(b, t.id) }); err != nil {
 		return err
 	}
 	e.mu.Lock()
@@ -225,8 +213,4 @@ func (e *Engine) erase(t *tabletState) error {
 	e.mu.Unlock()
 	t.root.tablets.Add(-1)
 	return nil
-}
-
-func deleteRange(b *pebble.Batch, prefix []byte) error {
-	return b.DeleteRange(prefix, prefixEnd(prefix), nil)
 }

@@ -14,16 +14,19 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/doriserr"
 	"dorisgo/internal/pace"
 	"dorisgo/internal/retry"
+	"dorisgo/storage/compaction"
+	"dorisgo/storage/disk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/tablet"
 )
 
 // Engine is the storage of one BE. All methods may be called at the same time.
 //
-// Locks are taken in this order: indexMu, partition, transaction, dropMu, tablet; mu is
-// held only for map access and under any of them.
+// Locks are taken in this order: tabletState.flushMu, tabletState.compactMu, partition.indexMu,
+// partition.mu, txn.mu, dropMu, tabletState.mu. All others, such as mu, guard a map or a
+// field, and are taken under any of these.
 type Engine struct {
 	opts  Options
 	fs    vfs.FS
@@ -50,8 +53,9 @@ type Engine struct {
 	// while tablets become dropped.
 	dropMu sync.RWMutex
 	// flush and compact are the tablets that are due for it.
-	flush    *workQueue
-	compact  compactors
+	flush    *compaction.Queue
+	compact  *compaction.Scheduler
+	throttle compaction.Throttle
 	stats    stats
 	failures failures
 	// fileLookups has room for the lookups that read files.
@@ -60,9 +64,6 @@ type Engine struct {
 	steps chan struct{}
 	// pools are those of publishes, the smallest first.
 	pools []publishPool
-	plain plainState
-	// kept are the rowsets that were written lately.
-	kept *pace.Budget
 
 	// open is set once Open is done; healthy counts the roots in service.
 	open     atomic.Bool
@@ -73,8 +74,8 @@ type Engine struct {
 	// trashExpire is a time.Duration; trashDue says that Trash has work.
 	trashExpire atomic.Int64
 	trashDue    atomic.Bool
-	// noted are the roots, by UUID, that others continued without before this start.
-	noted map[UUID]lostRecord
+	// returned are the roots, by UUID, that were out of service before this start, while the others went on.
+	returned map[disk.UUID]record.Lost
 }
 
 // tabletState is a tablet on this BE.
@@ -85,7 +86,7 @@ type tabletState struct {
 	mu sync.Mutex // guards what follows
 	// tabletRecord changes only while the partition's lock and dropMu are held
 	// as well, or dropMu alone; its partition never does.
-	tabletRecord
+	record.Tablet
 	graph tablet.Graph
 	// indexGen is the generation of the key index. Only a clone changes it, holding the
 	// partition's indexMu as well.
@@ -124,7 +125,7 @@ type tabletState struct {
 
 // RootInfo describes a storage root.
 type RootInfo struct {
-	UUID UUID
+	UUID disk.UUID
 	Path string
 	// BootEpoch is the last one that was recorded, 0 if none was.
 	BootEpoch uint64
@@ -145,7 +146,7 @@ func Open(ctx context.Context, opts Options) (*Engine, error) {
 	}
 	for {
 		e, err := openMending(ctx, opts)
-		if !noSpace(err) {
+		if !disk.NoSpace(err) {
 			return e, err
 		}
 		opts.Logger.Error("the start waits for free disk space", "err", err)
@@ -158,7 +159,7 @@ func Open(ctx context.Context, opts Options) (*Engine, error) {
 func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 	// Damage that one try meets is mended or noted for the next.
 	for range 2*len(opts.Roots) + 1 {
-		if e, err = openOnce(ctx, opts); !errors.Is(err, ErrDamaged) && !pebble.IsCorruptionError(err) {
+		if e, err = openOnce(ctx, opts); !errors.Is(err, disk.ErrDamaged) && !pebble.IsCorruptionError(err) {
 			break
 		}
 	}
@@ -170,12 +171,13 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		opts: opts, fs: opts.FS, codec: opts.Files, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
-		flush: newWorkQueue(), compact: newCompactors(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
+		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes),
-		kept:  pace.New(opts.RowsetMemory/keptRowsetBytes, opts.StaleSweep),
-		plain: plainState{
-			longTurns: make(chan struct{}, maxLargeWork), shortTurns: make(chan struct{}, maxLargeWork), caches: map[*tabletState]*plainCache{},
-		},
+	}
+	e.compact = compaction.NewScheduler(backlogs{e}, opts.MaxVersions, opts.Logger)
+	e.throttle = compaction.Throttle{
+		Tablets: backlogs{e}, FlushRowsets: opts.FlushRowsets, MaxRowsets: opts.MaxVersions,
+		Records: pace.New(opts.RowsetMemory/keptRowsetBytes, opts.StaleSweep),
 	}
 	if opts.WrapCodec != nil {
 		e.codec = opts.WrapCodec(e.codec)
@@ -196,12 +198,12 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		}
 		e.roots = append(e.roots, r)
 		for _, other := range e.roots[:i] {
-			if other.id.uuid == r.id.uuid {
-				return e, corrupt("storage roots %s and %s have the same UUID %s: one is a copy", other.path, r.path, r.id.uuid)
+			if other.UUID == r.UUID {
+				return e, corrupt("storage roots %s and %s have the same UUID %s: one is a copy", other.Path, r.Path, r.UUID)
 			}
 		}
 	}
-	if e.noted, err = e.readLost(ctx); err != nil {
+	if e.returned, err = e.readLost(ctx); err != nil {
 		return e, err
 	}
 	if err := e.resolveClaims(ctx); err != nil {
@@ -209,7 +211,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	}
 	for _, r := range e.roots {
 		if err := e.recover(ctx, r); err != nil {
-			return e, fmt.Errorf("cannot recover storage root %s: %w", r.path, err)
+			return e, fmt.Errorf("cannot recover storage root %s: %w", r.Path, err)
 		}
 	}
 	if err := e.finishRecovery(ctx); err != nil {
@@ -223,13 +225,12 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 // and all Snapshots must be closed.
 func (e *Engine) Close() error {
 	e.ending.Store(true)
-	e.stopPlain()
 	var errs []error
 	for _, r := range e.roots {
-		if r.err() == nil {
-			errs = append(errs, r.sync())
+		if r.Err() == nil {
+			errs = append(errs, r.Sync())
 		}
-		errs = append(errs, r.close())
+		errs = append(errs, r.Close())
 	}
 	e.roots = nil
 	e.cache.Unref()
@@ -240,10 +241,7 @@ func (e *Engine) Close() error {
 func (e *Engine) Roots() []RootInfo {
 	infos := make([]RootInfo, len(e.roots))
 	for i, r := range e.roots {
-		r.idMu.Lock()
-		infos[i] = RootInfo{UUID: r.id.uuid, Path: r.path, BootEpoch: r.id.bootEpoch, Err: r.err()}
-		r.idMu.Unlock()
-		infos[i].Repaired = r.repaired.Load()
+		infos[i] = RootInfo{UUID: r.UUID, Path: r.Path, BootEpoch: r.BootEpoch(), Repaired: r.Repaired(), Err: r.Err()}
 	}
 	return infos
 }
@@ -255,30 +253,10 @@ func (e *Engine) SetBootEpoch(_ context.Context, epoch uint64) error {
 		if r.abandoned.Load() {
 			continue
 		}
-		if err := r.setBootEpoch(epoch); err != nil {
+		if err := r.SetBootEpoch(epoch); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-func (r *root) setBootEpoch(epoch uint64) error {
-	r.idMu.Lock()
-	defer r.idMu.Unlock()
-	if epoch < r.id.bootEpoch {
-		return doriserr.New(doriserr.StaleEpoch, "boot epoch %[3]d is outdated: storage root %[1]s has %[2]d", r.path, r.id.bootEpoch, epoch)
-	}
-	if epoch == r.id.bootEpoch {
-		return nil
-	}
-	id := r.id
-	id.bootEpoch = epoch
-	if err := writeIdentity(r.fs, r.path, id); noSpace(err) {
-		return err
-	} else if err != nil {
-		return r.fail(err.Error())
-	}
-	r.id = id
 	return nil
 }
 

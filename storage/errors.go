@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 
 	"dorisgo/doriserr"
 )
@@ -67,3 +69,5 @@ func corrupt(format string, args ...any) error {
 func errDropped(what string, id int64) error {
 	return doriserr.New(doriserr.StaleEpoch, "%s %d was dropped on this backend", what, id)
 }
+
+func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 
+	"dorisgo/storage/disk"
 	"dorisgo/storage/mend"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 )
 
 // SpoilInline changes the data of a tablet's inline rowsets that begin at a
@@ -16,13 +18,13 @@ func SpoilInline(e *Engine, tabletID, version int64) error {
 		if rs.Start != version {
 			continue
 		}
-		k := dataKey(tabletID, rs.TxnID, rs.ID)
-		data, err := t.root.get(k)
+		k := record.DataKey(tabletID, rs.TxnID, rs.ID)
+		data, err := t.root.Get(k)
 		if err != nil {
 			return err
 		}
 		data[len(data)/2] ^= 1
-		if err := t.root.setSync(k, data); err != nil {
+		if err := t.root.SetSync(k, data); err != nil {
 			return err
 		}
 	}
@@ -32,7 +34,7 @@ func SpoilInline(e *Engine, tabletID, version int64) error {
 // AbandonRoots abandons the roots that are out of service, as Run does.
 func AbandonRoots(ctx context.Context, e *Engine) error {
 	for _, r := range e.roots {
-		if r.err() != nil && !r.abandoned.Load() {
+		if r.Err() != nil && !r.abandoned.Load() {
 			if err := e.abandonRoot(ctx, r); err != nil {
 				return err
 			}
@@ -44,7 +46,7 @@ func AbandonRoots(ctx context.Context, e *Engine) error {
 // PollSpace maintains the ballast files, as Run does.
 func PollSpace(e *Engine) {
 	for _, r := range e.roots {
-		e.keepBallast(r)
+		r.KeepBallast()
 	}
 }
 
@@ -60,15 +62,15 @@ func TabletsOn(e *Engine) []int64 {
 // Marks are the rows of a tablet that died in some versions.
 func Marks(e *Engine, tabletID, first, last int64) (rows []pk.Row, err error) {
 	t := e.tablet(tabletID)
-	err = t.index(t.indexGen).Dead(t.root.db, first, last, func(row pk.Row, _ int64) { rows = append(rows, row) })
+	err = t.index(t.indexGen).Dead(t.root.DB, first, last, func(row pk.Row, _ int64) { rows = append(rows, row) })
 	return rows, err
 }
 
 // HasIndex reports whether the first root has anything of a key index.
 func HasIndex(e *Engine) bool {
-	it, _ := e.roots[0].db.NewIter(nil)
+	it, _ := e.roots[0].DB.NewIter(nil)
 	defer it.Close()
-	return it.SeekGE(key(keyIndex)) && it.Key()[0] == keyIndex
+	return it.SeekGE(record.Key(record.KeyIndex)) && it.Key()[0] == record.KeyIndex
 }
 
 // HasDeletes reports whether predicates hide rows of a snapshot.
@@ -76,7 +78,7 @@ func HasDeletes(s *Snapshot) bool { return s.hidden != nil }
 
 // FlushPebble moves the log of the first root into a table, and may merge all tables.
 func FlushPebble(e *Engine, compact bool) error {
-	db := e.roots[0].db
+	db := e.roots[0].DB
 	// These overlap every table.
 	if err := errors.Join(db.Delete([]byte("a"), nil), db.Delete([]byte("z"), nil), db.Flush()); err != nil || !compact {
 		return err
@@ -86,24 +88,24 @@ func FlushPebble(e *Engine, compact bool) error {
 
 func indexRange(e *Engine, tabletID int64, from, to string) mend.Gap {
 	gen := e.tablet(tabletID).indexGen
-	return mend.Gap{From: append(key(keyIndex, tabletID, gen), from...), To: append(key(keyIndex, tabletID, gen), to...)}
+	return mend.Gap{From: append(record.Key(record.KeyIndex, tabletID, gen), from...), To: append(record.Key(record.KeyIndex, tabletID, gen), to...)}
 }
 
 // LoseIndexKeys has the next start find a gap in a key index.
 func LoseIndexKeys(e *Engine, tabletID int64, from, to string) error {
-	return e.roots[0].writeDamageNote(damageNote{Kept: "damaged-1", Gaps: mend.Gaps{indexRange(e, tabletID, from, to)}})
+	return e.roots[0].NoteDamage(disk.Damage{Kept: "damaged-1", Gaps: mend.Gaps{indexRange(e, tabletID, from, to)}})
 }
 
 // DeleteIndexKeys takes a part out of a key index, unnoticed.
 func DeleteIndexKeys(e *Engine, tabletID int64, from, to string) error {
 	g := indexRange(e, tabletID, from, to)
-	return e.roots[0].db.DeleteRange(g.From, g.To, nil)
+	return e.roots[0].DB.DeleteRange(g.From, g.To, nil)
 }
 
 // FirstTable is a file of the first root's Pebble that is in use.
 func FirstTable(e *Engine) (string, error) {
 	r := e.roots[0]
-	tables, err := mend.Tables(r.fs, r.metaDir(), r.db)
+	tables, err := mend.Tables(r.FS, r.MetaDir(), r.DB)
 	if err != nil {
 		return "", err
 	}
@@ -123,9 +125,9 @@ func (e *Engine) DurableVersion(partitionID int64) int64 {
 
 // HasInlineRows reports whether the first root's Pebble has rows of any tablet.
 func HasInlineRows(e *Engine) bool {
-	it, _ := e.roots[0].db.NewIter(nil)
+	it, _ := e.roots[0].DB.NewIter(nil)
 	defer it.Close()
-	return it.SeekGE(key(keyData)) && it.Key()[0] == keyData
+	return it.SeekGE(record.Key(record.KeyData)) && it.Key()[0] == record.KeyData
 }
 
 // Heal is one round of what Run does for a damaged tablet.
@@ -135,5 +137,5 @@ func Heal(ctx context.Context, e *Engine, tabletID int64) error {
 
 // ForgetSums makes the files of a tablet without inline rowsets those of an earlier release.
 func ForgetSums(e *Engine, tabletID int64) error {
-	return e.roots[0].db.DeleteRange(key(keyData, tabletID), key(keyData, tabletID+1), nil)
+	return e.roots[0].DB.DeleteRange(record.Key(record.KeyData, tabletID), record.Key(record.KeyData, tabletID+1), nil)
 }

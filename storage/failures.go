@@ -67,7 +67,7 @@ func (f *failures) note(ctx context.Context, k failureKey, err error) {
 }
 
 func (e *Engine) noteWork(ctx context.Context, w Work, t *tabletState, above int64, err error) {
-	e.failures.note(ctx, failureKey{w, t.partitionID, t.id, above}, err)
+	e.failures.note(ctx, failureKey{w, t.PartitionID, t.id, above}, err)
 }
 
 // NotePublish records how an order ended for a partition. Publish cannot: a repeated order

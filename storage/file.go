@@ -9,7 +9,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/internal/buffer"
 	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/rowfile"
@@ -37,7 +36,7 @@ func (e *Engine) writeFile(ctx context.Context, t *tabletState, rec *rowset.Reco
 			return corrupt("%d rows were written instead of %d", info.Rows, rec.Rows)
 		}
 		rec.Kind = rowset.File
-		sums, rec.FileChecksum, err = t.root.sum(ctx, tmp)
+		sums, rec.FileChecksum, err = rowfile.Sum(ctx, t.root.FS, tmp)
 		rec.FileBytes = sums.Size
 		return err
 	})
@@ -68,15 +67,15 @@ func (e *Engine) storeFile(t *tabletState, rec *rowset.Record, data []byte) ([]b
 // another one. All of it is durable on return, and gone after an error.
 func (e *Engine) makeFile(t *tabletState, id RowsetID, write func(tmp string) error) (err error) {
 	r := t.root
-	if err := r.err(); err != nil {
+	if err := r.Err(); err != nil {
 		return err
 	}
 	path := r.file(t.id, id)
 	tmp := path + tmpSuffix
 	defer func() {
 		if err != nil {
-			r.unlink(tmp)
-			r.unlink(path)
+			r.Unlink(tmp)
+			r.Unlink(path)
 			err = fmt.Errorf("cannot write rowset file %s: %w", path, err)
 		}
 	}()
@@ -94,28 +93,6 @@ func (e *Engine) makeFile(t *tabletState, id RowsetID, write func(tmp string) er
 		return err
 	}
 	return fsutil.Rename(e.fs, tmp, path)
-}
-
-// copyThrough is io.Copy in larger steps. The buffer is borrowed, since most files are far smaller.
-func copyThrough(w io.Writer, r io.Reader) (int64, error) {
-	const step = 256 << 10
-	buf := buffer.Get(step)
-	defer buf.Release()
-	return io.CopyBuffer(w, r, buf.B[:step])
-}
-
-// ctxReader ends with its context.
-type ctxReader struct {
-	ctx context.Context
-	io.Reader
-}
-
-// Read implements io.Reader.
-func (r ctxReader) Read(p []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return r.Reader.Read(p)
 }
 
 // makeTabletDir makes a tablet's directory, durably. The lock keeps others from

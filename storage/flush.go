@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -32,7 +33,7 @@ func (e *Engine) Flush(ctx context.Context, tabletID int64) (err error) {
 	for {
 		t.mu.Lock()
 		inputs := t.graph.InlineRun(upTo, e.opts.FlushMaxBytes)
-		if t.droppedMs != 0 || t.cloning {
+		if t.DroppedMs != 0 || t.cloning {
 			inputs = nil
 		}
 		t.mu.Unlock()
@@ -51,13 +52,13 @@ func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.
 	if err != nil {
 		return err
 	}
-	if err := e.checkSpace(t.root, out.Bytes, false); err != nil {
+	if err := t.root.CheckSpace(out.Bytes, false); err != nil {
 		return err
 	}
 	replaced, err := e.merge(ctx, t, inputs, out)
 	if replaced {
 		e.stats.flushes.Add(1)
-		e.compact.want(t.id)
+		e.compact.Want(t.id)
 	}
 	return err
 }
@@ -71,7 +72,7 @@ func (e *Engine) merge(ctx context.Context, t *tabletState, inputs []*tablet.Row
 	}
 	switched, err := e.switchInputs(t, inputs, out, sums)
 	if err == nil && !switched {
-		t.root.unlink(t.root.file(t.id, out.ID)) // nothing names the file
+		t.root.Unlink(t.root.file(t.id, out.ID)) // nothing names the file
 	}
 	return switched, err
 }
@@ -108,11 +109,11 @@ func (e *Engine) newID(id *rowset.ID) error {
 func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.droppedMs != 0 || t.hole != 0 && t.hole <= out.End || !t.graph.Replaceable(inputs) {
+	if t.DroppedMs != 0 || t.Hole != 0 && t.Hole <= out.End || !t.graph.Replaceable(inputs) {
 		return false, nil
 	}
 	now := e.opts.Now().UnixMilli()
-	if err := t.root.writeSync(func(b *pebble.Batch) error { return switchBatch(b, t.gen, inputs, out, sums, now) }); err != nil {
+	if err := t.root.WriteSync(func(b *pebble.Batch) error { return switchBatch(b, t.Gen, inputs, out, sums, now) }); err != nil {
 		return false, err
 	}
 	t.graph.Replace(inputs, out, now)
@@ -121,11 +122,11 @@ func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tabl
 }
 
 func switchBatch(b *pebble.Batch, gen uint32, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte, nowMs int64) error {
-	errs := []error{b.Set(dataKey(out.TabletID, out.TxnID, out.ID), sums, nil)}
+	errs := []error{b.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)}
 	for _, in := range inputs {
 		errs = append(errs, replaceRecord(b, gen, in, out.ID, nowMs))
 	}
-	errs = append(errs, b.Set(liveKey(out.TabletID, gen, out.End, out.Seq), rowset.AppendRecord(nil, &out.Record), nil))
+	errs = append(errs, b.Set(record.LiveKey(out.TabletID, gen, out.End, out.Seq), rowset.AppendRecord(nil, &out.Record), nil))
 	return errors.Join(errs...)
 }
 
@@ -134,19 +135,18 @@ func replaceRecord(b *pebble.Batch, gen uint32, rs *tablet.Rowset, by rowset.ID,
 	rec := rs.Record
 	rec.ReplacedBy, rec.ReplacedAtMs = by, nowMs
 	return errors.Join(
-		b.Delete(liveKey(rs.TabletID, gen, rs.End, rs.Seq), nil),
-		b.Set(replacedKey(rs.TabletID, gen, rs.ID), rowset.AppendRecord(nil, &rec), nil))
+		b.Delete(record.LiveKey(rs.TabletID, gen, rs.End, rs.Seq), nil),
+		b.Set(record.ReplacedKey(rs.TabletID, gen, rs.ID), rowset.AppendRecord(nil, &rec), nil))
 }
 
 // Sweep removes replaced rowsets that were replaced longer than StaleSweep ago
 // and that no snapshot holds, the delete marks of rows that went with them, and
-// entries of key indexes that were replaced as long ago. It also removes unused derived files.
+// entries of key indexes that were replaced as long ago.
 func (e *Engine) Sweep(context.Context) error {
 	cutoff := e.opts.Now().Add(-max(e.opts.StaleSweep, 0)).UnixMilli()
-	e.sweepPlain()
 	var errs []error
 	for _, t := range e.tabletsSorted() {
-		if t.root.err() == nil && !t.root.full() {
+		if t.root.Err() == nil && !t.root.Full() {
 			errs = append(errs, e.sweepTablet(t, cutoff), t.sweepMarks(), e.sweepIndex(t))
 		}
 	}
@@ -157,32 +157,32 @@ func (e *Engine) sweepTablet(t *tabletState, cutoffMs int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	gone := t.graph.Sweep(cutoffMs)
-	if len(gone) == 0 || t.droppedMs != 0 {
+	if len(gone) == 0 || t.DroppedMs != 0 {
 		return nil
 	}
-	b := t.root.db.NewBatch()
+	b := t.root.DB.NewBatch()
 	defer b.Close()
 	t.marksSwept = false
 	var files []string
 	for _, rs := range gone {
-		if err := deleteReplaced(b, t.gen, &rs.Record); err != nil {
+		if err := deleteReplaced(b, t.Gen, &rs.Record); err != nil {
 			return err
 		}
 		if rs.Kind == rowset.File {
 			files = append(files, t.root.file(t.id, rs.ID))
 		}
 	}
-	if err := t.root.apply(b); err != nil {
+	if err := t.root.Apply(b); err != nil {
 		return err
 	}
-	t.root.dur.after(func() {
+	t.root.AfterDurable(func() {
 		for _, f := range files {
-			t.root.unlink(f)
+			t.root.Unlink(f)
 		}
 	})
 	return nil
 }
 
 func deleteReplaced(b *pebble.Batch, gen uint32, rec *rowset.Record) error {
-	return errors.Join(b.Delete(replacedKey(rec.TabletID, gen, rec.ID), nil), b.Delete(dataKey(rec.TabletID, rec.TxnID, rec.ID), nil))
+	return errors.Join(b.Delete(record.ReplacedKey(rec.TabletID, gen, rec.ID), nil), b.Delete(record.DataKey(rec.TabletID, rec.TxnID, rec.ID), nil))
 }

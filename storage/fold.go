@@ -52,7 +52,7 @@ func (s *Snapshot) Runs(ctx context.Context) ([]Run, error) {
 	if !s.needsFolding() {
 		return nil, nil
 	}
-	runs, err := runsOf(ctx, s.db, s.state, withRows(s.rowsets), s.hidden)
+	runs, err := runsOf(ctx, s.db, s.state, tablet.WithRows(s.rowsets), s.hidden)
 	return runs, s.e.noteDamage(s.state, err)
 }
 
@@ -60,12 +60,8 @@ func (s *Snapshot) needsFolding() bool {
 	if !s.aggregated() {
 		return false
 	}
-	filled := withRows(s.rowsets)
+	filled := tablet.WithRows(s.rowsets)
 	return len(filled) > 1 || len(filled) == 1 && filled[0].Unfolded()
-}
-
-func withRows(rowsets []*tablet.Rowset) []*tablet.Rowset {
-	return slices.DeleteFunc(slices.Clone(rowsets), func(rs *tablet.Rowset) bool { return rs.Rows == 0 })
 }
 
 // folded yields an AGGREGATE tablet as rows of cols, which include all keys.
@@ -89,7 +85,7 @@ func (s *Snapshot) foldedSum(ctx context.Context, cols []value.Column) (out Cont
 
 // writeFolded is writeMerged for an AGGREGATE tablet.
 func (e *Engine) writeFolded(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
-	runs, err := runsOf(ctx, t.root.db, t, inputs, e.purge(t, inputs, out))
+	runs, err := runsOf(ctx, t.root.DB, t, inputs, e.purge(t, inputs, out))
 	if err != nil {
 		return nil, err
 	}

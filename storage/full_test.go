@@ -12,15 +12,16 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/disk"
 )
 
 // tightOptions are those of a disk that the test fills.
 func tightOptions(t *testing.T) (*smallDisk, storage.Options) {
-	disk := &smallDisk{FS: vfs.NewMem(), total: 64 << 20}
-	o := options(disk)
+	fs := &smallDisk{FS: vfs.NewMem(), total: 64 << 20}
+	o := options(fs)
 	o.MinFreeBytes, o.BallastBytes = 8<<20, -1
 	o.Fatal = func(_, msg string) { t.Error("fatal: ", msg) }
-	return disk, o
+	return fs, o
 }
 
 func check(t *testing.T, errs ...error) {
@@ -37,7 +38,7 @@ func wantTrash(t *testing.T, fs vfs.FS, e *storage.Engine, names string, bytes i
 	}
 }
 
-func wantShortage(t *testing.T, e *storage.Engine, want storage.Shortage) {
+func wantShortage(t *testing.T, e *storage.Engine, want disk.Shortage) {
 	t.Helper()
 	if d := e.Disks()[0]; d.Shortage != want || !d.InService {
 		t.Errorf("disk %+v, want shortage %d", d, want)
@@ -48,73 +49,73 @@ func wantShortage(t *testing.T, e *storage.Engine, want storage.Shortage) {
 // files get an hour, and what a repair has kept stays.
 func TestTrashGoesFirst(t *testing.T) {
 	const mb = 1 << 20
-	disk, o := tightOptions(t)
+	fs, o := tightOptions(t)
 	c := newClock()
 	o.Now = c.Now
 	closeEngine(t, open(t, o))
 	for _, path := range []string{"trash/1699999990000-tablet-2/f", "trash/1699999999000-replica-1/f", "trash/damaged-1/f", "data/stray"} {
-		writeFile(t, disk, "/r1/"+path, strings.Repeat("x", mb))
+		writeFile(t, fs, "/r1/"+path, strings.Repeat("x", mb))
 	}
 	const unknown = "1700000000000-unknown-stray "
 	e := opened(t, o)
 	check(t, e.Trash(t.Context()))
-	wantTrash(t, disk, e, "1699999990000-tablet-2 1699999999000-replica-1 "+unknown+"damaged-1", 4*mb)
+	wantTrash(t, fs, e, "1699999990000-tablet-2 1699999999000-replica-1 "+unknown+"damaged-1", 4*mb)
 
-	disk.leave(8*mb - mb/2)
+	fs.leave(8*mb - mb/2)
 	write(t, e, 1, rows(1, 1, 11, 1))
-	wantTrash(t, disk, e, "1699999999000-replica-1 "+unknown+"damaged-1", 3*mb)
+	wantTrash(t, fs, e, "1699999999000-replica-1 "+unknown+"damaged-1", 3*mb)
 	check(t, e.Trash(t.Context()))
-	wantTrash(t, disk, e, unknown+"damaged-1", 2*mb)
+	wantTrash(t, fs, e, unknown+"damaged-1", 2*mb)
 	c.advance(time.Hour)
 	check(t, e.Trash(t.Context()))
-	wantTrash(t, disk, e, "damaged-1", mb)
+	wantTrash(t, fs, e, "damaged-1", mb)
 
-	disk.others.Store(0)
+	fs.others.Store(0)
 	for _, empty := range []func(context.Context) error{
 		e.EmptyTrash,
 		func(ctx context.Context) error { e.SetTrashExpire(0); return e.Trash(ctx) },
 	} {
-		writeFile(t, disk, "/r1/trash/1700003600000-unknown-new", "x")
+		writeFile(t, fs, "/r1/trash/1700003600000-unknown-new", "x")
 		check(t, empty(t.Context()))
-		wantTrash(t, disk, e, "damaged-1", mb)
+		wantTrash(t, fs, e, "damaged-1", mb)
 	}
 }
 
 // TestShortageFollowsRefusals: loads stop short of the floor.
 func TestShortageFollowsRefusals(t *testing.T) {
-	disk, o := tightOptions(t)
+	fs, o := tightOptions(t)
 	e := opened(t, o)
-	disk.leave(8<<20 + 500)
-	wantShortage(t, e, storage.NoShortage)
+	fs.leave(8<<20 + 500)
+	wantShortage(t, e, disk.NoShortage)
 	refusedForSpace(t, "write", e.WritePending(t.Context(), 1, 1, []storage.PendingRowset{many(1, 1, 11, 0)}))
-	wantShortage(t, e, storage.RefusesLoads)
-	disk.leave(1 << 20)
-	wantShortage(t, e, storage.RefusesAll)
-	disk.leave(9 << 20)
-	wantShortage(t, e, storage.NoShortage)
+	wantShortage(t, e, disk.RefusesLoads)
+	fs.leave(1 << 20)
+	wantShortage(t, e, disk.RefusesAll)
+	fs.leave(9 << 20)
+	wantShortage(t, e, disk.NoShortage)
 }
 
 // TestErase: files and rows go once no reader holds them, and a late reader gets an error, not an empty tablet.
 func TestErase(t *testing.T) {
-	disk, o := tightOptions(t)
+	fs, o := tightOptions(t)
 	o.TrashExpire = -1
 	e := open(t, o)
 	load(t, e, 2, 1, rows(1, 1, 11, 1), many(2, 1, 11, 100))
 	pinned, err := e.Snapshot(t.Context(), part, 11, 2)
 	check(t, err, e.DropPartitions(t.Context(), map[int64]storage.Disposal{part: storage.Erase}), e.Trash(t.Context()))
-	if got, err := snapshotRows(t.Context(), disk, pinned); err != nil || len(got) != 201 {
+	if got, err := snapshotRows(t.Context(), fs, pinned); err != nil || len(got) != 201 {
 		t.Errorf("pinned: %d rows, %v", len(got), err)
 	}
 	e.SetTrashExpire(time.Hour)
 	check(t, pinned.Close(), e.Trash(t.Context()))
-	wantTrash(t, disk, e, "", 0)
-	if files := list(t, disk, "/r1/data"); len(files) > 0 || storage.HasInlineRows(e) {
+	wantTrash(t, fs, e, "", 0)
+	if files := list(t, fs, "/r1/data"); len(files) > 0 || storage.HasInlineRows(e) {
 		t.Errorf("files %v, rows in Pebble: %v", files, storage.HasInlineRows(e))
 	}
 	closeEngine(t, e)
 	e = opened(t, o)
 	check(t, e.EmptyTrash(t.Context()))
-	if _, err := read(t.Context(), disk, e, 11, 2); !doriserr.Is(err, doriserr.StaleEpoch) {
+	if _, err := read(t.Context(), fs, e, 11, 2); !doriserr.Is(err, doriserr.StaleEpoch) {
 		t.Errorf("read of an erased tablet: %v", err)
 	}
 }
@@ -122,20 +123,20 @@ func TestErase(t *testing.T) {
 // TestWritesWaitForRoom: another program keeps the disk full, and there is no ballast.
 func TestWritesWaitForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk, o := tightOptions(t)
+		fs, o := tightOptions(t)
 		e := opened(t, o)
 		load(t, e, 2, 1, rows(1, 1, 11, 1))
 		write(t, e, 2, rows(2, 2, 11, 2))
 		dropped := many(3, 3, 21, 0)
 		dropped.PartitionID = part + 1
 		write(t, e, 3, dropped)
-		disk.others.Store(disk.total)
+		fs.others.Store(fs.total)
 		for _, epoch := range []uint64{9, 10} {
 			check(t, e.SetBootEpoch(t.Context(), epoch))
 		}
 		// A drop must not be the write that waits, or it would free nothing.
-		if err := e.DropPartition(t.Context(), part+1); !doriserr.Is(err, doriserr.ExceededLimit) || len(list(t, disk, "/r1/data")) > 0 {
-			t.Errorf("drop: %v, files %v", err, list(t, disk, "/r1/data"))
+		if err := e.DropPartition(t.Context(), part+1); !doriserr.Is(err, doriserr.ExceededLimit) || len(list(t, fs, "/r1/data")) > 0 {
+			t.Errorf("drop: %v, files %v", err, list(t, fs, "/r1/data"))
 		}
 		jumped := make(chan error)
 		go func() { // it syncs, with the partition's lock
@@ -143,8 +144,8 @@ func TestWritesWaitForRoom(t *testing.T) {
 			jumped <- errors.Join(err, e.SyncPublished(t.Context()))
 		}()
 		time.Sleep(time.Minute)
-		wantShortage(t, e, storage.RefusesAll)
-		wantRows(t, disk, e, 11, 2, 1)
+		wantShortage(t, e, disk.RefusesAll)
+		wantRows(t, fs, e, 11, 2, 1)
 		if _, err := e.Publish(t.Context(), order(3, 2, rows(2, 2, 11, 2))); !doriserr.Is(err, doriserr.ExceededLimit) {
 			t.Errorf("publish: %v", err)
 		}
@@ -158,10 +159,10 @@ func TestWritesWaitForRoom(t *testing.T) {
 		}
 		check(t, e.Trash(t.Context()))
 
-		disk.others.Store(0)
+		fs.others.Store(0)
 		check(t, <-jumped)
 		publish(t, e, order(3, 2, rows(2, 2, 11, 2)))
-		wantRows(t, disk, e, 11, 3, 1, 2)
+		wantRows(t, fs, e, 11, 3, 1, 2)
 	})
 }
 
@@ -169,13 +170,13 @@ func TestWritesWaitForRoom(t *testing.T) {
 // may fill up in between.
 func TestAVisibleVersionIsPublishedOnAFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk, o := tightOptions(t)
+		fs, o := tightOptions(t)
 		e := opened(t, o)
 		load(t, e, 2, 1, rows(1, 1, 11, 1))
 		write(t, e, 2, rows(2, 2, 11, 2))
 		write(t, e, 3, rows(3, 3, 11, 3))
 		publish(t, e, order(3, 2, rows(2, 2, 11, 2)))
-		disk.others.Store(disk.total)
+		fs.others.Store(fs.total)
 		synced := make(chan error)
 		go func() { synced <- e.SyncPublished(t.Context()) }()
 		time.Sleep(time.Minute)
@@ -186,8 +187,8 @@ func TestAVisibleVersionIsPublishedOnAFullDisk(t *testing.T) {
 		}
 		last.Visible = 4
 		publish(t, e, last)
-		wantRows(t, disk, e, 11, 4, 1, 2, 3)
-		disk.others.Store(0)
+		wantRows(t, fs, e, 11, 4, 1, 2, 3)
+		fs.others.Store(0)
 		check(t, <-synced)
 	})
 }
@@ -196,7 +197,7 @@ func TestAVisibleVersionIsPublishedOnAFullDisk(t *testing.T) {
 func TestStartWithoutAByte(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const other = part + 1
-		disk, o := tightOptions(t)
+		fs, o := tightOptions(t)
 		e := open(t, o)
 		load(t, e, 2, 1, rows(1, 1, 11, 1))
 		dropped := many(2, 2, 21, 0)
@@ -204,19 +205,19 @@ func TestStartWithoutAByte(t *testing.T) {
 		write(t, e, 2, dropped)
 		closeEngine(t, e)
 
-		disk.others.Store(disk.total)
+		fs.others.Store(fs.total)
 		e = open(t, o)
 		ended := make(chan error)
 		go func() { ended <- e.Run(t.Context()) }()
 		check(t, e.SetBootEpoch(t.Context(), 10))
 		time.Sleep(time.Minute)
-		wantShortage(t, e, storage.RefusesAll)
-		wantRows(t, disk, e, 11, 2, 1)
-		if err := e.DropPartition(t.Context(), other); !doriserr.Is(err, doriserr.ExceededLimit) || len(list(t, disk, "/r1/data")) > 0 {
-			t.Errorf("drop: %v, files %v", err, list(t, disk, "/r1/data"))
+		wantShortage(t, e, disk.RefusesAll)
+		wantRows(t, fs, e, 11, 2, 1)
+		if err := e.DropPartition(t.Context(), other); !doriserr.Is(err, doriserr.ExceededLimit) || len(list(t, fs, "/r1/data")) > 0 {
+			t.Errorf("drop: %v, files %v", err, list(t, fs, "/r1/data"))
 		}
 
-		disk.others.Store(0)
+		fs.others.Store(0)
 		if err := <-ended; !errors.Is(err, storage.ErrRoom) {
 			t.Errorf("Run ends with %v", err)
 		}
@@ -224,7 +225,7 @@ func TestStartWithoutAByte(t *testing.T) {
 		e = opened(t, o)
 		check(t, e.DropPartition(t.Context(), other))
 		load(t, e, 3, 3, rows(3, 3, 11, 2))
-		wantRows(t, disk, e, 11, 3, 1, 2)
+		wantRows(t, fs, e, 11, 3, 1, 2)
 		if got := e.Roots()[0].BootEpoch; got != 10 {
 			t.Errorf("boot epoch %d", got)
 		}

@@ -15,10 +15,10 @@ import (
 // resumeAt is the first version that a tablet may lack besides its damaged rowsets, and 0 unless
 // damage is what keeps it out of service. t.mu is held.
 func (t *tabletState) resumeAt() int64 {
-	if t.hole == 0 || t.added || t.droppedMs != 0 || t.graph.Last() < t.hole {
+	if t.Hole == 0 || t.Added || t.DroppedMs != 0 || t.graph.Last() < t.Hole {
 		return 0
 	}
-	return max(t.graph.Last(), t.base, t.cloned) + 1
+	return max(t.graph.Last(), t.Base, t.Cloned) + 1
 }
 
 const (
@@ -59,16 +59,16 @@ func (e *Engine) heal(ctx context.Context, t *tabletState) error {
 	t.ref(suspects)
 	t.mu.Unlock()
 	defer t.unref(suspects)
-	if len(suspects) == 0 || t.root.err() != nil {
+	if len(suspects) == 0 || t.root.Err() != nil {
 		return nil
 	}
 	if loss, _, err := t.indexLoss(); loss != nil || err != nil {
 		return err // RebuildIndex comes first
 	}
-	if err := e.checkAll(ctx, t.root.db, t, suspects); err != nil {
+	if err := e.checkAll(ctx, t.root.DB, t, suspects); err != nil {
 		return e.noteDamage(t, err)
 	}
-	part := e.partition(t.partitionID)
+	part := e.partition(t.PartitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	part.mu.Lock()
@@ -90,7 +90,7 @@ func (e *Engine) heal(ctx context.Context, t *tabletState) error {
 			return err
 		}
 	}
-	e.opts.Logger.Warn("the damaged data of a tablet are sound again", "tablet_id", t.id, "root", t.root.path)
+	e.opts.Logger.Warn("the damaged data of a tablet are sound again", "tablet_id", t.id, "root", t.root.Path)
 	defer e.wantMerges(t)
 	return e.fill(part, t)
 }
@@ -98,11 +98,11 @@ func (e *Engine) heal(ctx context.Context, t *tabletState) error {
 // suspects are the rowsets whose damage keeps a tablet out of service. After a start only the hole
 // tells of one. t.mu is held.
 func (t *tabletState) suspects() (list []*tablet.Rowset) {
-	if t.hole == 0 || t.added || t.droppedMs != 0 {
+	if t.Hole == 0 || t.Added || t.DroppedMs != 0 {
 		return nil
 	}
 	for rs := range t.graph.Live() {
-		if rs.Damaged || rs.Start == t.hole {
+		if rs.Damaged || rs.Start == t.Hole {
 			list = append(list, rs)
 		}
 	}
@@ -126,8 +126,8 @@ func (e *Engine) entriesNeeded() map[int64]int64 {
 	first := map[int64]int64{}
 	for _, t := range e.tabletsSorted() {
 		t.mu.Lock()
-		if v, old := t.resumeAt(), first[t.partitionID]; v != 0 && (old == 0 || v < old) {
-			first[t.partitionID] = v
+		if v, old := t.resumeAt(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
+			first[t.PartitionID] = v
 		}
 		t.mu.Unlock()
 	}

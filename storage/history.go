@@ -25,7 +25,7 @@ func (e *Engine) PublishedTxns(partitionID, after int64) (from int64, txns []Pub
 	first, last := int64(math.MaxInt64), after
 	for _, h := range part.homes {
 		if h != nil {
-			first, last = min(first, h.floor), max(last, h.through)
+			first, last = min(first, h.Floor), max(last, h.through)
 		}
 	}
 	if last > after {
@@ -41,9 +41,9 @@ func (e *Engine) PublishedTxns(partitionID, after int64) (from int64, txns []Pub
 			if err != nil {
 				return 0, nil, err
 			}
-			txn.CountsAs, txn.Forget = entry.countsAs, entry.forget
-			if txn.ID = entry.txnID; len(entry.rowsets) > 0 {
-				txn.Group = entry.rowsets[0].RowsetID.Group()
+			txn.CountsAs, txn.Forget = entry.CountsAs, entry.Forget
+			if txn.ID = entry.TxnID; len(entry.Rowsets) > 0 {
+				txn.Group = entry.Rowsets[0].RowsetID.Group()
 			}
 		}
 		txns = append(txns, txn)
@@ -53,7 +53,7 @@ func (e *Engine) PublishedTxns(partitionID, after int64) (from int64, txns []Pub
 
 // has reports whether there is an entry of a version.
 func (h *home) has(version int64) bool {
-	return h != nil && h.floor < version && version <= h.through
+	return h != nil && h.Floor < version && version <= h.through
 }
 
 // Written are rowsets that a transaction brought to a tablet here.
@@ -90,10 +90,10 @@ func (e *Engine) Written(partitionID, after int64, txns []int64) ([]Written, err
 			if err != nil {
 				return nil, err
 			}
-			if entry.txnID != id {
-				return nil, conflict("version %d of partition %d is transaction %d here, not transaction %d", version, partitionID, entry.txnID, id)
+			if entry.TxnID != id {
+				return nil, conflict("version %d of partition %d is transaction %d here, not transaction %d", version, partitionID, entry.TxnID, id)
 			}
-			for _, rs := range entry.rowsets {
+			for _, rs := range entry.Rowsets {
 				add(rs.TabletID, rs.RowsetID, 0)
 			}
 		}

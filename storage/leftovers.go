@@ -14,7 +14,7 @@ func (rs *pendingRowset) waiting() bool {
 	}
 	rs.tablet.mu.Lock()
 	defer rs.tablet.mu.Unlock()
-	return rs.tablet.hole != 0 && rs.tablet.hole <= rs.waits && rs.tablet.droppedMs == 0
+	return rs.tablet.Hole != 0 && rs.tablet.Hole <= rs.waits && rs.tablet.DroppedMs == 0
 }
 
 // removeLeftovers removes the transaction's rowsets in a partition that were not
@@ -96,15 +96,15 @@ func (e *Engine) findWaits(part *partition, tx *txn, t *tabletState) error {
 	if h == nil || hole == 0 {
 		return nil
 	}
-	for v := max(hole, h.floor+1); v <= h.through; v++ {
+	for v := max(hole, h.Floor+1); v <= h.through; v++ {
 		entry, err := h.entry(part.id, v)
 		if err != nil {
 			return err
 		}
-		if entry.txnID != tx.id {
+		if entry.TxnID != tx.id {
 			continue
 		}
-		for _, n := range entry.rowsets {
+		for _, n := range entry.Rowsets {
 			if rs := tx.rowsets[n.RowsetID]; rs != nil && rs.TabletID == n.TabletID {
 				rs.waits = v
 			}

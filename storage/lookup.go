@@ -158,7 +158,7 @@ func (e *Engine) newestView(ctx context.Context, l Lookup) (*pk.View, error) {
 	if !t.graph.Unique() || l.Version < t.graph.Last() {
 		return nil, errNeedsPin
 	}
-	return t.index(t.indexGen).View(t.root.db, t.graph.Last())
+	return t.index(t.indexGen).View(t.root.DB, t.graph.Last())
 }
 
 // maxAnswerBytes bounds the rows of one lookup.
@@ -322,7 +322,7 @@ type visibleAt struct{ version, ms int64 }
 func (e *Engine) sweepIndex(t *tabletState) (err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.droppedMs != 0 || !t.graph.Unique() {
+	if t.DroppedMs != 0 || !t.graph.Unique() {
 		return nil
 	}
 	now, visible, oldest := e.opts.Now().UnixMilli(), min(e.mergeLimit(t), t.graph.Last()), int64(0)
@@ -330,11 +330,11 @@ func (e *Engine) sweepIndex(t *tabletState) (err error) {
 	for len(t.visibleSince) > 0 && now-t.visibleSince[0].ms >= e.opts.StaleSweep.Milliseconds() {
 		oldest, t.visibleSince = min(t.visibleSince[0].version, visible), t.visibleSince[1:]
 	}
-	x, b := t.index(t.indexGen), t.root.db.NewBatch()
+	x, b := t.index(t.indexGen), t.root.DB.NewBatch()
 	defer b.Close()
 	t.indexBytes, err = x.DiskBytes()
 	if err := errors.Join(err, x.Trim(b, oldest)); err != nil || b.Empty() {
 		return err
 	}
-	return t.root.apply(b)
+	return t.root.Apply(b)
 }

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"maps"
 	"slices"
+
+	"dorisgo/storage/disk"
+	"dorisgo/storage/record"
 )
 
 // lostTablet is a tablet whose root went out of service in this incarnation, while it
@@ -18,9 +21,9 @@ type lostTablet struct {
 
 // rootFailed is told once of each root that goes out of service. The engine
 // continues while it has another one; with the last root it is unfit.
-func (e *Engine) rootFailed(r *root, msg string) {
+func (e *Engine) rootFailed(path, msg string) {
 	if e.healthy.Add(-1) == 0 || !e.open.Load() {
-		e.opts.Fatal(r.path, msg)
+		e.opts.Fatal(path, msg)
 		return
 	}
 	e.wakeRoots()
@@ -38,11 +41,11 @@ func (e *Engine) wakeRoots() {
 func (e *Engine) runRoots(ctx context.Context) error {
 	for {
 		for _, r := range e.roots {
-			if r.err() == nil || r.abandoned.Load() || errors.Is(r.err(), ErrDamaged) {
+			if r.Err() == nil || r.abandoned.Load() || errors.Is(r.Err(), disk.ErrDamaged) {
 				continue
 			}
 			if err := e.abandonRoot(ctx, r); err != nil && ctx.Err() == nil {
-				e.opts.Logger.Error("cannot abandon a failed storage root yet", "root", r.path, "err", err)
+				e.opts.Logger.Error("cannot abandon a failed storage root yet", "root", r.Path, "err", err)
 			}
 		}
 		if err := e.rootsErr(); err != nil {
@@ -63,15 +66,15 @@ func (e *Engine) runRoots(ctx context.Context) error {
 // back (rejoinRoots). What it had is not touched.
 func (e *Engine) abandonRoot(ctx context.Context, r *root) error {
 	parts := e.partitionsSorted()
-	note := lostRecord{atMs: e.opts.Now().UnixMilli()}
+	note := record.Lost{AtMs: e.opts.Now().UnixMilli()}
 	for _, p := range parts {
 		p.mu.Lock()
 		if h := p.homes[r.index]; h != nil {
-			note.partitions = append(note.partitions, PartitionVersions{PartitionID: p.id, Published: h.through})
+			note.Partitions = append(note.Partitions, record.Published{PartitionID: p.id, Version: h.through})
 		}
 		p.mu.Unlock()
 	}
-	if err := e.noteLost(r.id.uuid, note); err != nil {
+	if err := e.noteLost(r.UUID, note); err != nil {
 		return err
 	}
 	n := 0
@@ -90,20 +93,20 @@ func (e *Engine) abandonRoot(ctx context.Context, r *root) error {
 	}
 	r.abandoned.Store(true)
 	e.opts.Logger.Error("storage root offline, continuing with the remaining roots; its tablets must be cloned from other backends",
-		"root", r.path, "tablets", n, "err", r.err())
+		"root", r.Path, "tablets", n, "err", r.Err())
 	return ctx.Err()
 }
 
 // noteLost notes, durably on every root that is in service, that they continue
 // without the root.
-func (e *Engine) noteLost(id UUID, note lostRecord) error {
+func (e *Engine) noteLost(id disk.UUID, note record.Lost) error {
 	noted := false
 	var errs []error
 	for _, o := range e.roots {
-		if o.err() != nil || o.id.uuid == id {
+		if o.Err() != nil || o.UUID == id {
 			continue
 		}
-		err := o.setSync(lostKey(id), note.encode())
+		err := o.SetSync(record.LostKey(id), note.Encode())
 		noted = noted || err == nil
 		errs = append(errs, err)
 	}
@@ -128,19 +131,19 @@ func (e *Engine) abandonHome(p *partition, r *root) (lost int, err error) {
 		// Somebody has to know how far the partition is published.
 		o := e.homeRoot(p.id)
 		h := newHome(o, p.published.Load())
-		if err := o.setSync(key(keyPartition, p.id), h.encode()); err != nil {
+		if err := o.SetSync(record.Key(record.KeyPartition, p.id), h.Encode()); err != nil {
 			return 0, err
 		}
 		p.homes[o.index] = h
 	}
 	p.homes[r.index] = nil
 	for _, t := range e.tabletsSorted() {
-		if t.root != r || t.partitionID != p.id {
+		if t.root != r || t.PartitionID != p.id {
 			continue
 		}
 		t.mu.Lock()
-		l := lostTablet{t.partitionID, t.replica, t.gen, r.path}
-		dropped := t.droppedMs != 0
+		l := lostTablet{t.PartitionID, t.Replica, t.Gen, r.Path}
+		dropped := t.DroppedMs != 0
 		t.mu.Unlock()
 		e.mu.Lock()
 		delete(e.tablets, t.id)
@@ -193,12 +196,12 @@ func (e *Engine) forgetLost(gone func(id int64, l lostTablet) bool) {
 // GiveUp notes that this BE continues without roots that it does not have, because
 // the operator accepted their loss: if one of them comes back, nothing that it
 // claims counts against what was rebuilt.
-func (e *Engine) GiveUp(ctx context.Context, ids []UUID) error {
+func (e *Engine) GiveUp(ctx context.Context, ids []disk.UUID) error {
 	for _, id := range ids {
-		if slices.ContainsFunc(e.roots, func(r *root) bool { return r.id.uuid == id }) {
+		if slices.ContainsFunc(e.roots, func(r *root) bool { return r.UUID == id }) {
 			continue
 		}
-		if err := errors.Join(ctx.Err(), e.noteLost(id, lostRecord{atMs: e.opts.Now().UnixMilli()})); err != nil {
+		if err := errors.Join(ctx.Err(), e.noteLost(id, record.Lost{AtMs: e.opts.Now().UnixMilli()})); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
+	"dorisgo/storage/disk"
 )
 
 // twoRoots are engines over two roots, the first of which breaks when the
@@ -47,7 +49,7 @@ func cloneTablet(t *testing.T, e, from *storage.Engine, tablet, replicaID int64)
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := from.OpenClone(t.Context(), part, tablet, c.Ends(), 2)
+	s, err := clone.Open(t.Context(), from, part, tablet, c.Ends(), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +191,7 @@ func TestNewerReplicaWins(t *testing.T) {
 	one := o
 	one.Roots, one.Rand = o.Roots[1:], newRand(7)
 	e = open(t, one)
-	if err := e.GiveUp(t.Context(), []storage.UUID{lost}); err != nil {
+	if err := e.GiveUp(t.Context(), []disk.UUID{lost}); err != nil {
 		t.Fatal(err)
 	}
 	load(t, e, 3, 2, asReplica(rows(3, 2, 11, 3), 211), asReplica(rows(4, 2, 12, 4), 112))

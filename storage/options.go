@@ -112,9 +112,6 @@ type Options struct {
 	// KeepEntries is how many publish entries of a partition are kept for
 	// comparison with repeated publishes; default 1024.
 	KeepEntries int64
-	// LargeWorkBytes is how many bytes of rows a call of PlainFiles may work on before it takes
-	// turns with others, and continues without its caller; default 32 MiB.
-	LargeWorkBytes int64
 }
 
 func (o Options) withDefaults() (Options, error) {
@@ -165,7 +162,6 @@ func (o Options) withDefaults() (Options, error) {
 	setDefault(&o.TrashExpire, 3*24*time.Hour)
 	setDefault(&o.ScrubInterval, 7*24*time.Hour)
 	setDefault(&o.KeepEntries, 1024)
-	setDefault(&o.LargeWorkBytes, 32<<20)
 	return o, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -38,7 +39,7 @@ type completion struct {
 // close removes what was not published.
 func (c *completion) close() {
 	for _, path := range c.files {
-		c.t.root.unlink(path)
+		c.t.root.Unlink(path)
 	}
 	_ = c.staged.Close() // it fails only if it is closed
 }
@@ -81,7 +82,7 @@ func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rows
 // read returns all of a pending rowset, which came in one message.
 func (c *completion) read(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
 	rows := block.New(value.Types(rs.Columns))
-	for b, err := range c.e.blocks(ctx, c.t.root.db, c.t, rs, rs.Columns) {
+	for b, err := range c.e.blocks(ctx, c.t.root.DB, c.t, rs, rs.Columns) {
 		if err != nil {
 			return nil, err
 		}
@@ -141,7 +142,7 @@ func (c *completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Ro
 		return out, nil
 	}
 	out.Columns, err = rowset.DecodeColumns(encoded)
-	return out, errors.Join(err, c.staged.Set(columnsKey(out.ColumnsID), encoded, nil))
+	return out, errors.Join(err, c.staged.Set(record.ColumnsKey(out.ColumnsID), encoded, nil))
 }
 
 // write stores the rows that m makes as the data of out.
@@ -154,7 +155,7 @@ func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset
 		data := block.AppendEncoded(nil, rows)
 		out.Bytes, out.Checksum = int64(len(data)), rowset.Checksum(data)
 		c.room -= out.Bytes
-		return c.staged.Set(dataKey(out.TabletID, out.TxnID, out.ID), data, nil)
+		return c.staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), data, nil)
 	}
 	spec := &rowfile.Spec{Columns: out.Columns}
 	spec.Blocks = func(yield func(*block.Block, error) bool) {
@@ -167,7 +168,7 @@ func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset
 		return cmp.Or(err, failed)
 	}
 	c.files = append(c.files, c.t.root.file(c.t.id, out.ID))
-	return c.staged.Set(dataKey(out.TabletID, out.TxnID, out.ID), sums, nil)
+	return c.staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)
 }
 
 // completer completes one rowset in steps, since a few narrow rows may meet very wide ones.
@@ -227,7 +228,7 @@ func (m *completer) next(ctx context.Context, out *tablet.Rowset) (*block.Block,
 	position := int(out.Rows)
 	out.Rows += int64(whole.Rows())
 	out.Bytes += int64(whole.Bytes())
-	if err := m.before.e.checkSpace(m.before.state.root, out.Bytes, true); err != nil {
+	if err := m.before.state.root.CheckSpace(out.Bytes, true); err != nil {
 		return nil, err
 	}
 	return whole, m.p.Add(m.cols, whole, position)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"dorisgo/storage/record"
 )
 
 // partition orders the publishes of one partition on this BE.
@@ -36,7 +38,7 @@ type partition struct {
 // home is the part of a partition that lies on one root.
 type home struct {
 	root *root
-	partitionRecord
+	record.Partition
 	through int64
 	durable atomic.Int64
 }
@@ -77,7 +79,7 @@ func (e *Engine) Visible(versions map[int64]int64) {
 		return
 	}
 	for _, t := range e.tabletsSorted() {
-		if grown[t.partitionID] {
+		if grown[t.PartitionID] {
 			e.wantMerges(t)
 		}
 	}
@@ -102,8 +104,8 @@ func raise(n *atomic.Int64, to int64) bool {
 // mergeable is the last version of a tablet that a flush or compaction may take
 // in, where its partition is visible through a version; t.mu is held.
 func (t *tabletState) mergeable(visible int64) int64 {
-	if t.hole != 0 {
-		return min(visible, t.hole-1)
+	if t.Hole != 0 {
+		return min(visible, t.Hole-1)
 	}
 	return visible
 }
@@ -111,7 +113,7 @@ func (t *tabletState) mergeable(visible int64) int64 {
 // newHome is a part of a partition on a root that had no rows of it through
 // base, as the entries of the other parts say.
 func newHome(r *root, base int64) *home {
-	h := &home{root: r, partitionRecord: partitionRecord{base: base, floor: base}, through: base}
+	h := &home{root: r, Partition: record.Partition{Base: base, Floor: base}, through: base}
 	h.durable.Store(base)
 	return h
 }
@@ -168,7 +170,7 @@ func (p *partition) throughOn(r *root) int64 {
 func (e *Engine) homeRoot(partitionID int64) *root {
 	first := int(uint64(partitionID) % uint64(len(e.roots)))
 	for i := range e.roots {
-		if r := e.roots[(first+i)%len(e.roots)]; r.err() == nil {
+		if r := e.roots[(first+i)%len(e.roots)]; r.Err() == nil {
 			return r
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -166,7 +167,7 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 		return errDropped("tablet", rs.TabletID) // since findTablets
 	}
 	t.mu.Lock()
-	dropped, known, versions := t.droppedMs != 0, t.graph.Get(rs.ID) != nil, t.graph.Len()
+	dropped, known, versions := t.DroppedMs != 0, t.graph.Get(rs.ID) != nil, t.graph.Len()
 	t.mu.Unlock()
 	if dropped {
 		return errDropped("tablet", rs.TabletID)
@@ -243,7 +244,7 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 			order[i] = i
 			total += int64(len(p.data[i])) + indexBytes(&rs.Record)
 		}
-		if err := w.e.checkSpace(p.root, total, w.reserve); err != nil {
+		if err := p.root.CheckSpace(total, w.reserve); err != nil {
 			return err
 		}
 		slices.SortStableFunc(order, func(a, b int) int { return int(p.add[a].Bytes - p.add[b].Bytes) })
@@ -279,7 +280,7 @@ func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []
 // undo removes the files of a call that failed before it committed anything.
 func (w *pendingWrite) undo() {
 	for _, path := range w.made {
-		w.e.roots[0].unlink(path)
+		w.e.roots[0].Unlink(path)
 	}
 }
 
@@ -313,38 +314,38 @@ func (w *pendingWrite) commit() error {
 }
 
 func (p *pendingPart) commit(w *pendingWrite) error {
-	b := p.root.db.NewBatch()
+	b := p.root.DB.NewBatch()
 	defer b.Close()
 	var errs []error
 	set := func(k, v []byte) { errs = append(errs, b.Set(k, v, nil)) }
 	for id, encoded := range p.columns {
-		set(columnsKey(id), encoded)
+		set(record.ColumnsKey(id), encoded)
 	}
 	for _, old := range p.older {
 		errs = append(errs, deletePending(b, old))
 	}
 	if p.fence {
-		set(key(keyOwner, w.tx.id), encodeOwner(w.epoch))
+		set(record.Key(record.KeyOwner, w.tx.id), record.EncodeOwner(w.epoch))
 	}
 	var buf []byte
 	for i, rs := range p.add {
 		rs.tablet.mu.Lock()
-		if rs.tablet.droppedMs != 0 {
+		if rs.tablet.DroppedMs != 0 {
 			errs = append(errs, errDropped("tablet", rs.TabletID))
 		}
 		rs.tablet.mu.Unlock()
 		buf = rowset.AppendRecord(buf[:0], &rs.Record)
-		set(pendingKey(rs.TxnID, rs.TabletID, rs.ID), buf)
-		set(dataKey(rs.TabletID, rs.TxnID, rs.ID), p.data[i])
+		set(record.PendingKey(rs.TxnID, rs.TabletID, rs.ID), buf)
+		set(record.DataKey(rs.TabletID, rs.TxnID, rs.ID), p.data[i])
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	return p.root.applySync(b)
+	return p.root.ApplySync(b)
 }
 
 func deletePending(b *pebble.Batch, rs *pendingRowset) error {
-	return errors.Join(b.Delete(pendingKey(rs.TxnID, rs.TabletID, rs.ID), nil), b.Delete(dataKey(rs.TabletID, rs.TxnID, rs.ID), nil))
+	return errors.Join(b.Delete(record.PendingKey(rs.TxnID, rs.TabletID, rs.ID), nil), b.Delete(record.DataKey(rs.TabletID, rs.TxnID, rs.ID), nil))
 }
 
 // done takes a durable part into memory.
@@ -355,7 +356,7 @@ func (p *pendingPart) done(tx *txn) {
 	for _, old := range p.older {
 		delete(tx.rowsets, old.ID)
 		if old.Kind == rowset.File {
-			p.root.unlink(p.root.file(old.TabletID, old.ID))
+			p.root.Unlink(p.root.file(old.TabletID, old.ID))
 		}
 	}
 	if p.fence {

@@ -7,9 +7,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
+
+// PublishTablet names one rowset of a version.
+type PublishTablet = record.Rowset
 
 // Publish gives a transaction's rowsets in one partition their version.
 type Publish struct {
@@ -25,15 +29,6 @@ type Publish struct {
 	// Tablets are the rowsets that this BE must hold: none is as definite as
 	// some. Several rowsets of one tablet are in the order of their rows.
 	Tablets []PublishTablet
-}
-
-// PublishTablet names a rowset of a tablet.
-type PublishTablet struct {
-	TabletID int64
-	RowsetID RowsetID
-	// ReplicaID and FromClone are those of TabletReplica.
-	ReplicaID int64
-	FromClone bool
 }
 
 // Publish makes a committed transaction readable here. Versions of a partition
@@ -123,8 +118,8 @@ func (e *Engine) publishSteps(part *partition, steps []*publishStep, p *Publish,
 }
 
 // entry is the record of the publish on a root that has some of its rowsets.
-func (p *Publish) entry(rowsets []PublishTablet) entryRecord {
-	return entryRecord{txnID: p.TxnID, rowsets: rowsets, countsAs: p.CountsAs, forget: p.Forget}
+func (p *Publish) entry(rowsets []PublishTablet) record.Entry {
+	return record.Entry{TxnID: p.TxnID, Rowsets: rowsets, CountsAs: p.CountsAs, Forget: p.Forget}
 }
 
 // replicas are those that a publish names, each once.
@@ -146,7 +141,7 @@ func (e *Engine) holes(partitionID int64, replicas []TabletReplica) []Hole {
 		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2, Sequence: e.looks.Add(1)}
 		if t := e.tablet(r.TabletID); t != nil && t.isReplica(r.ReplicaID) {
 			t.mu.Lock()
-			h.ReplicaID, h.Version, h.Sequence = t.replica, t.hole, e.looks.Add(1)
+			h.ReplicaID, h.Version, h.Sequence = t.Replica, t.Hole, e.looks.Add(1)
 			t.mu.Unlock()
 		}
 		if h.Version != 0 {
@@ -161,7 +156,7 @@ type publishStep struct {
 	root  *root
 	home  *home
 	isNew bool // the home is made by this publish, which has no rows
-	entry entryRecord
+	entry record.Entry
 	// rowsets are published, and holed are the tablets that the version makes a
 	// hole in.
 	rowsets []*pendingRowset
@@ -181,7 +176,7 @@ func (e *Engine) planPublish(part *partition, p *Publish) (steps []*publishStep,
 			if err := e.verify(h, p); err != nil {
 				return nil, false, err
 			}
-			known = known || p.Version > h.base
+			known = known || p.Version > h.Base
 		}
 	}
 	if err := e.placeNamed(part, p); err != nil {
@@ -226,7 +221,7 @@ func (e *Engine) placeNamed(part *partition, p *Publish) error {
 func (e *Engine) byRoot(p *Publish) [][]PublishTablet {
 	lists := make([][]PublishTablet, len(e.roots))
 	for _, t := range p.Tablets {
-		if state := e.tablet(t.TabletID); state != nil && state.partitionID == p.PartitionID {
+		if state := e.tablet(t.TabletID); state != nil && state.PartitionID == p.PartitionID {
 			i := state.root.index
 			lists[i] = append(lists[i], PublishTablet{TabletID: t.TabletID, RowsetID: t.RowsetID})
 		}
@@ -239,13 +234,13 @@ func (e *Engine) byRoot(p *Publish) [][]PublishTablet {
 func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) error {
 	for _, t := range p.replicas() {
 		state := e.tablet(t.TabletID)
-		if state == nil || state.root != s.root || state.partitionID != p.PartitionID {
+		if state == nil || state.root != s.root || state.PartitionID != p.PartitionID {
 			continue
 		}
 		if !state.takes(p.Version) {
 			continue
 		}
-		rowsets, ok := tx.named(state, s.entry.rowsets)
+		rowsets, ok := tx.named(state, s.entry.Rowsets)
 		intact, err := e.decide(u, rowsets, p.Version, &s.entry, nil)
 		if err != nil {
 			return err
@@ -261,21 +256,21 @@ func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) err
 
 // publishOn commits one root's part in one batch without an fsync.
 func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish, u upserts) error {
-	b := s.root.db.NewBatchWithSize(u.batchBytes(s.root))
+	b := s.root.DB.NewBatchWithSize(u.batchBytes(s.root))
 	defer b.Close()
 	var errs []error
 	if s.isNew {
-		errs = append(errs, b.Set(key(keyPartition, p.PartitionID), s.home.encode(), nil))
+		errs = append(errs, b.Set(record.Key(record.KeyPartition, p.PartitionID), s.home.Encode(), nil))
 	}
-	errs = append(errs, b.Set(key(keyEntry, p.PartitionID, p.Version), s.entry.encode(), nil))
+	errs = append(errs, b.Set(record.Key(record.KeyEntry, p.PartitionID, p.Version), s.entry.Encode(), nil))
 	for _, t := range s.holed {
-		errs = append(errs, t.record(b, func(r *tabletRecord) { r.hole = p.Version }))
+		errs = append(errs, t.record(b, func(r *record.Tablet) { r.Hole = p.Version }))
 	}
 	nodes, err := publishRowsets(b, s.rowsets, p.Version, p.CountsAs, u)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return err
 	}
-	if err := s.root.apply(b); err != nil {
+	if err := s.root.Apply(b); err != nil {
 		return err
 	}
 	for _, t := range s.holed {
@@ -287,7 +282,7 @@ func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish,
 	h, version := s.home, p.Version
 	h.through = version
 	part.homes[s.root.index] = h
-	s.root.dur.after(func() { h.reached(version) })
+	s.root.AfterDurable(func() { h.reached(version) })
 	return nil
 }
 
@@ -320,8 +315,8 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs
 		nodes[i] = node
 		buf = rowset.AppendRecord(buf[:0], &node.Record)
 		errs = append(errs,
-			b.Delete(pendingKey(rs.TxnID, rs.TabletID, rs.ID), nil),
-			b.Set(liveKey(rs.TabletID, rs.tablet.gen, node.End, node.Seq), buf, nil))
+			b.Delete(record.PendingKey(rs.TxnID, rs.TabletID, rs.ID), nil),
+			b.Set(record.LiveKey(rs.TabletID, rs.tablet.Gen, node.End, node.Seq), buf, nil))
 	}
 	return nodes, errors.Join(errs...)
 }
@@ -331,11 +326,11 @@ func (e *Engine) publishedRowsets(tx *txn, rowsets []*pendingRowset, nodes []*ta
 	for i, rs := range rowsets {
 		delete(tx.rowsets, rs.ID)
 		if r := rs.tablet.root; rs.Partial() && rs.Kind == rowset.File {
-			r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })
+			r.AfterDurable(func() { r.Unlink(r.file(rs.TabletID, rs.ID)) })
 		}
 		last := i+1 == len(rowsets) || rowsets[i+1].tablet != rs.tablet
 		if err := e.addLive(rs.tablet, nodes[i], last); err != nil {
-			return rs.tablet.root.fail(err.Error())
+			return rs.tablet.root.Fail(err.Error())
 		}
 	}
 	return nil
@@ -352,7 +347,7 @@ func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset, last bool) error {
 	t.mu.Unlock()
 	e.wantFlush(t)
 	if rs.Kind == rowset.File {
-		e.compact.want(t.id)
+		e.compact.Want(t.id)
 	}
 	return err
 }
@@ -360,7 +355,7 @@ func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset, last bool) error {
 // wantFlush asks for a flush if the tablet has enough for one, but for what is not
 // visible yet.
 func (e *Engine) wantFlush(t *tabletState) {
-	visible := e.partition(t.partitionID).visible.Load()
+	visible := e.partition(t.PartitionID).visible.Load()
 	t.mu.Lock()
 	n, bytes := t.inline, t.inlineBytes
 	due := func() bool { return n >= e.opts.FlushRowsets || bytes >= e.opts.FlushBytes }
@@ -371,7 +366,7 @@ func (e *Engine) wantFlush(t *tabletState) {
 	want := due()
 	t.mu.Unlock()
 	if want {
-		e.flush.want(t.id)
+		e.flush.Want(t.id)
 	}
 }
 
@@ -386,5 +381,5 @@ func (t *tabletState) count(rs *tablet.Rowset) {
 func (t *tabletState) isDropped() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.droppedMs != 0
+	return t.DroppedMs != 0
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"dorisgo/storage/disk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -12,27 +14,23 @@ import (
 // recover takes what a root holds into memory. All of it is durable: Pebble
 // has written what it found in its log to tables before it opened.
 func (e *Engine) recover(ctx context.Context, r *root) error {
-	rec := &recovery{e: e, r: r}
-	if r.damage != nil {
-		rec.damage = *r.damage
-		r.repaired.Store(rec.damage.Kept != "")
-	}
+	rec := &recovery{e: e, r: r, damage: r.Damage()}
 	for _, s := range []struct {
 		letter byte
 		load   func(k, v []byte) error
 	}{
-		{keyColumns, rec.column},
-		{keyTablet, rec.tablet},
-		{keyIndexGen, rec.indexGen},
-		{keyRemoved, rec.removed},
-		{keyPartition, rec.partition},
-		{keyEntry, rec.entry},
-		{keyLive, rec.live},
-		{keyReplaced, rec.replace},
-		{keyPending, rec.pending},
-		{keyOwner, rec.owner},
+		{record.KeyColumns, rec.column},
+		{record.KeyTablet, rec.tablet},
+		{record.KeyIndexGen, rec.indexGen},
+		{record.KeyRemoved, rec.removed},
+		{record.KeyPartition, rec.partition},
+		{record.KeyEntry, rec.entry},
+		{record.KeyLive, rec.live},
+		{record.KeyReplaced, rec.replace},
+		{record.KeyPending, rec.pending},
+		{record.KeyOwner, rec.owner},
 	} {
-		if err := r.scan(ctx, s.letter, s.load); err != nil {
+		if err := r.Scan(ctx, s.letter, s.load); err != nil {
 			return err
 		}
 	}
@@ -45,7 +43,7 @@ func (e *Engine) recover(ctx context.Context, r *root) error {
 type recovery struct {
 	e        *Engine
 	r        *root
-	damage   damageNote
+	damage   disk.Damage
 	replaced []replacedRowset
 	// named are the rowsets with a file, by tablet.
 	named map[int64]map[string]namedFile
@@ -76,15 +74,15 @@ func (rec *recovery) column(k, v []byte) error {
 }
 
 func (rec *recovery) tablet(k, v []byte) error {
-	t, err := decodeTablet(v)
+	t, err := record.DecodeTablet(v)
 	if err != nil {
 		return err
 	}
-	id := keyNum(k, 0)
+	id := record.KeyNum(k, 0)
 	if other := rec.e.tablets[id]; other != nil {
-		return corrupt("tablet %d is in root %s as well", id, other.root.path)
+		return corrupt("tablet %d is in root %s as well", id, other.root.Path)
 	}
-	state := &tabletState{id: id, root: rec.r, tabletRecord: t, recorded: true}
+	state := &tabletState{id: id, root: rec.r, Tablet: t, recorded: true}
 	state.durable.Store(true)
 	rec.e.tablets[id] = state
 	rec.r.tablets.Add(1)
@@ -92,42 +90,42 @@ func (rec *recovery) tablet(k, v []byte) error {
 }
 
 func (rec *recovery) indexGen(k, v []byte) (err error) {
-	t := rec.e.tablets[keyNum(k, 0)]
+	t := rec.e.tablets[record.KeyNum(k, 0)]
 	if t == nil || t.root != rec.r {
-		return corrupt("the key index of tablet %d has no tablet record", keyNum(k, 0))
+		return corrupt("the key index of tablet %d has no tablet record", record.KeyNum(k, 0))
 	}
-	t.indexGen, err = decodeIndexGen(v)
+	t.indexGen, err = record.DecodeIndexGen(v)
 	return err
 }
 
 func (rec *recovery) removed(k, v []byte) error {
-	partitionID, err := decodeRemoved(v)
+	partitionID, err := record.DecodeRemoved(v)
 	if err == nil {
-		rec.e.noteRemoved(keyNum(k, 0), keyNum(k, 1), partitionID)
+		rec.e.noteRemoved(record.KeyNum(k, 0), record.KeyNum(k, 1), partitionID)
 	}
 	return err
 }
 
 func (rec *recovery) partition(k, v []byte) error {
-	p, err := decodePartition(v)
+	p, err := record.DecodePartition(v)
 	if err != nil {
 		return err
 	}
-	part := rec.e.partition(keyNum(k, 0))
-	h := newHome(rec.r, p.floor)
-	h.partitionRecord = p
+	part := rec.e.partition(record.KeyNum(k, 0))
+	h := newHome(rec.r, p.Floor)
+	h.Partition = p
 	part.homes[rec.r.index] = h
-	part.dropped = part.dropped || p.droppedMs != 0
+	part.dropped = part.dropped || p.DroppedMs != 0
 	return nil
 }
 
 func (rec *recovery) entry(k, v []byte) error {
-	id, version := keyNum(k, 0), keyNum(k, 1)
+	id, version := record.KeyNum(k, 0), record.KeyNum(k, 1)
 	h := rec.e.partition(id).homes[rec.r.index]
 	if h == nil || version != h.through+1 {
 		return corrupt("the publish entries of partition %d have a hole before version %d", id, version)
 	}
-	if _, err := decodeEntry(v); err != nil {
+	if _, err := record.DecodeEntry(v); err != nil {
 		return err
 	}
 	h.through = version
@@ -148,7 +146,7 @@ func (rec *recovery) record(v []byte) (r rowset.Record, t *tabletState, err erro
 		return r, nil, corrupt("rowset %s has no tablet record or no columns", r.ID)
 	}
 	r.Columns = cols
-	if t.droppedMs != 0 {
+	if t.DroppedMs != 0 {
 		t = nil
 	}
 	return r, t, nil
@@ -176,13 +174,13 @@ func (rec *recovery) name(r *rowset.Record, damaged *bool) {
 	if rec.named[r.TabletID] == nil {
 		rec.named[r.TabletID] = map[string]namedFile{}
 	}
-	rec.named[r.TabletID][rec.r.fs.PathBase(rec.r.file(r.TabletID, r.ID))] = namedFile{r.FileBytes, damaged}
+	rec.named[r.TabletID][rec.r.FS.PathBase(rec.r.file(r.TabletID, r.ID))] = namedFile{r.FileBytes, damaged}
 }
 
 func (rec *recovery) replace(_, v []byte) error {
 	r, t, err := rec.record(v)
 	if err == nil && t != nil {
-		rec.replaced = append(rec.replaced, replacedRowset{r, t.gen})
+		rec.replaced = append(rec.replaced, replacedRowset{r, t.Gen})
 		rec.name(&r, new(bool))
 	}
 	return err
@@ -200,7 +198,7 @@ func (rec *recovery) pending(k, v []byte) error {
 			return err
 		}
 	}
-	tx := rec.e.lockTxn(keyNum(k, 0))
+	tx := rec.e.lockTxn(record.KeyNum(k, 0))
 	tx.rowsets[r.ID] = rs
 	tx.epoch = max(tx.epoch, r.OwnerEpoch)
 	rec.e.unlockTxn(tx)
@@ -208,11 +206,11 @@ func (rec *recovery) pending(k, v []byte) error {
 }
 
 func (rec *recovery) owner(k, v []byte) error {
-	epoch, err := decodeOwner(v)
+	epoch, err := record.DecodeOwner(v)
 	if err != nil {
 		return err
 	}
-	tx := rec.e.lockTxn(keyNum(k, 0))
+	tx := rec.e.lockTxn(record.KeyNum(k, 0))
 	tx.fenced[rec.r] = struct{}{}
 	tx.epoch = max(tx.epoch, epoch)
 	rec.e.unlockTxn(tx)
@@ -222,23 +220,23 @@ func (rec *recovery) owner(k, v []byte) error {
 // dropReplaced removes what was replaced before the start: no one reads it any
 // more, and the decision is durable.
 func (rec *recovery) dropReplaced() error {
-	if len(rec.replaced) == 0 || rec.r.readOnly {
+	if len(rec.replaced) == 0 || rec.r.ReadOnly {
 		return nil
 	}
-	b := rec.r.db.NewBatch()
+	b := rec.r.DB.NewBatch()
 	defer b.Close()
 	for i := range rec.replaced {
 		if err := deleteReplaced(b, rec.replaced[i].gen, &rec.replaced[i].Record); err != nil {
 			return err
 		}
 	}
-	if err := rec.r.applySync(b); err != nil {
+	if err := rec.r.ApplySync(b); err != nil {
 		return err
 	}
 	for i := range rec.replaced {
 		if old := &rec.replaced[i]; old.Kind == rowset.File {
-			rec.r.unlink(rec.r.file(old.TabletID, old.ID))
-			delete(rec.named[old.TabletID], rec.r.fs.PathBase(rec.r.file(old.TabletID, old.ID)))
+			rec.r.Unlink(rec.r.file(old.TabletID, old.ID))
+			delete(rec.named[old.TabletID], rec.r.FS.PathBase(rec.r.file(old.TabletID, old.ID)))
 		}
 	}
 	return nil
@@ -256,7 +254,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 	}
 	for _, t := range e.tabletsSorted() {
 		if t.isDropped() && e.beingRemoved(t) {
-			if err := e.RemoveReplica(ctx, t.id, t.replica); err != nil && !t.root.readOnly {
+			if err := e.RemoveReplica(ctx, t.id, t.Replica); err != nil && !t.root.ReadOnly {
 				return err
 			}
 			continue
@@ -267,7 +265,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.id, err)
 		}
-		if err := e.fillTablet(t); err != nil && !t.root.readOnly {
+		if err := e.fillTablet(t); err != nil && !t.root.ReadOnly {
 			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.id, err)
 		}
 		t.mu.Lock()

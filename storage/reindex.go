@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -30,7 +31,7 @@ func (e *Engine) LostIndexes() (ids []int64) {
 // indexLoss is nil unless the index is all that keeps the tablet out of service.
 func (t *tabletState) indexLoss() (*pk.Loss, pk.Index, error) {
 	t.mu.Lock()
-	x, suspect := t.index(t.indexGen), t.hole == 2 && !t.added && t.droppedMs == 0 && t.graph.Unique()
+	x, suspect := t.index(t.indexGen), t.Hole == 2 && !t.Added && t.DroppedMs == 0 && t.graph.Unique()
 	t.mu.Unlock()
 	if !suspect {
 		return nil, x, nil
@@ -48,7 +49,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 	if t == nil {
 		return nil
 	}
-	part := e.partition(t.partitionID)
+	part := e.partition(t.PartitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	loss, x, err := t.indexLoss()
@@ -85,25 +86,25 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 }
 
 // keptEntries are the publish entries that a root has of a partition, by version.
-func keptEntries(part *partition, r *root) (map[int64]*entryRecord, error) {
+func keptEntries(part *partition, r *root) (map[int64]*record.Entry, error) {
 	part.mu.Lock()
 	defer part.mu.Unlock()
-	entries, h := map[int64]*entryRecord{}, part.homes[r.index]
+	entries, h := map[int64]*record.Entry{}, part.homes[r.index]
 	if h == nil {
 		return entries, nil
 	}
-	for v := h.floor + 1; v <= h.through; v++ {
+	for v := h.Floor + 1; v <= h.through; v++ {
 		entry, err := h.entry(part.id, v)
 		if err != nil {
 			return nil, err
 		}
-		entry.rowsets, entries[v] = nil, &entry
+		entry.Rowsets, entries[v] = nil, &entry
 	}
 	return entries, nil
 }
 
 // publishAgain repeats what each version did to the index.
-func (s *Snapshot) publishAgain(ctx context.Context, x pk.Index, entries map[int64]*entryRecord) error {
+func (s *Snapshot) publishAgain(ctx context.Context, x pk.Index, entries map[int64]*record.Entry) error {
 	// Reset takes the marks, so what is left must be enough.
 	if err := s.e.checkAll(ctx, s.db, s.state, s.rowsets); err != nil {
 		return err
@@ -113,7 +114,7 @@ func (s *Snapshot) publishAgain(ctx context.Context, x pk.Index, entries map[int
 	}
 	for left := s.rowsets; len(left) > 0; {
 		version := left[0].End
-		p, err := x.Publish(pk.Version{Number: version, CountsAs: entries[version].countsAs, Forget: entries[version].forget})
+		p, err := x.Publish(pk.Version{Number: version, CountsAs: entries[version].CountsAs, Forget: entries[version].Forget})
 		for ; err == nil && len(left) > 0 && left[0].End == version; left = left[1:] {
 			err = s.e.addPart(ctx, p, s.state, left[0])
 		}
@@ -132,7 +133,7 @@ func (s *Snapshot) publishAgain(ctx context.Context, x pk.Index, entries map[int
 }
 
 // restoreKeys gives each row that has no delete mark its entry.
-func (s *Snapshot) restoreKeys(ctx context.Context, x pk.Index, entries map[int64]*entryRecord) (err error) {
+func (s *Snapshot) restoreKeys(ctx context.Context, x pk.Index, entries map[int64]*record.Entry) (err error) {
 	if s.dead, err = readDead(s.db, x, s.rowsets, s.last); err != nil {
 		return err
 	}
@@ -145,7 +146,7 @@ func (s *Snapshot) restoreKeys(ctx context.Context, x pk.Index, entries map[int6
 	}
 	countsAs := func(version int64) int64 {
 		if entry := entries[version]; entry != nil {
-			return cmp.Or(entry.countsAs, version)
+			return cmp.Or(entry.CountsAs, version)
 		}
 		return version
 	}
@@ -179,7 +180,7 @@ func (e *Engine) resume(part *partition, t *tabletState, x pk.Index, hole int64)
 	for rs := range t.graph.Live() {
 		rs.Dead = 0
 	}
-	err, distrusted := t.countDead(0, t.graph.Last()), t.added
+	err, distrusted := t.countDead(0, t.graph.Last()), t.Added
 	t.mu.Unlock()
 	if err != nil || distrusted {
 		return err
@@ -198,7 +199,7 @@ func (e *Engine) setHoleWith(t *tabletState, hole int64, change func(*pebble.Bat
 	if t.isDropped() {
 		return errDropped("tablet", t.id)
 	}
-	return t.storeHole(hole, t.root.writeSync, change)
+	return t.storeHole(hole, t.root.WriteSync, change)
 }
 
 // auditIndex reads the key index and the row store of a UNIQUE tablet, and compares them with its
@@ -234,18 +235,18 @@ func (s *Snapshot) auditIndex(ctx context.Context) error {
 
 // loseIndex takes a tablet out of service whose index is wrong.
 func (e *Engine) loseIndex(t *tabletState, gen int64) error {
-	part := e.partition(t.partitionID)
+	part := e.partition(t.PartitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	t.mu.Lock()
-	stale, resume := t.indexGen != gen || t.hole == 2, t.gapFree(part.throughOn(t.root))+1
+	stale, resume := t.indexGen != gen || t.Hole == 2, t.gapFree(part.throughOn(t.root))+1
 	t.mu.Unlock()
 	if stale {
 		return nil
 	}
-	e.opts.Logger.Error("tablet is out of service on this backend: its key index does not match its rows", "tablet_id", t.id, "root", t.root.path)
+	e.opts.Logger.Error("tablet is out of service on this backend: its key index does not match its rows", "tablet_id", t.id, "root", t.root.Path)
 	x := t.index(gen)
 	return e.setHoleWith(t, 2, func(b *pebble.Batch) error { return x.Distrust(b, resume) })
 }

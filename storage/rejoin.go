@@ -8,6 +8,9 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/disk"
+	"dorisgo/storage/record"
 )
 
 // A root that the others continued without may come back at a later start, with
@@ -20,31 +23,31 @@ import (
 // claim is what a root says of a tablet.
 type claim struct {
 	root *root
-	tabletRecord
+	record.Tablet
 }
 
 // newer reports whether c has the tablet rather than o; ok is false if nothing
 // tells.
-func (c claim) newer(o claim, noted map[UUID]lostRecord) (newer, ok bool) {
-	if c.replica != 0 && o.replica != 0 && c.replica != o.replica {
-		return c.replica > o.replica, true
+func (c claim) newer(o claim, noted map[disk.UUID]record.Lost) (newer, ok bool) {
+	if c.Replica != 0 && o.Replica != 0 && c.Replica != o.Replica {
+		return c.Replica > o.Replica, true
 	}
-	if c.gen != o.gen {
-		return c.gen > o.gen, true
+	if c.Gen != o.Gen {
+		return c.Gen > o.Gen, true
 	}
-	_, mine := noted[c.root.id.uuid]
-	_, others := noted[o.root.id.uuid]
+	_, mine := noted[c.root.UUID]
+	_, others := noted[o.root.UUID]
 	return others, mine != others
 }
 
 // readLost finds which roots were noted as lost by any other.
-func (e *Engine) readLost(ctx context.Context) (map[UUID]lostRecord, error) {
-	noted := map[UUID]lostRecord{}
+func (e *Engine) readLost(ctx context.Context) (map[disk.UUID]record.Lost, error) {
+	noted := map[disk.UUID]record.Lost{}
 	for _, r := range e.roots {
-		err := r.scan(ctx, keyLost, func(k, v []byte) error {
-			rec, err := decodeLost(v)
-			if old, ok := noted[UUID(k[1:])]; err == nil && (!ok || rec.atMs > old.atMs) {
-				noted[UUID(k[1:])] = rec
+		err := r.Scan(ctx, record.KeyLost, func(k, v []byte) error {
+			rec, err := record.DecodeLost(v)
+			if old, ok := noted[disk.UUID(k[1:])]; err == nil && (!ok || rec.AtMs > old.AtMs) {
+				noted[disk.UUID(k[1:])] = rec
 			}
 			return err
 		})
@@ -62,16 +65,16 @@ func (e *Engine) resolveClaims(ctx context.Context) error {
 	removed := map[int64]map[int64]*root{}
 	for _, r := range e.roots {
 		err := errors.Join(
-			r.scan(ctx, keyTablet, func(k, v []byte) error {
-				rec, err := decodeTablet(v)
-				claims[keyNum(k, 0)] = append(claims[keyNum(k, 0)], claim{r, rec})
+			r.Scan(ctx, record.KeyTablet, func(k, v []byte) error {
+				rec, err := record.DecodeTablet(v)
+				claims[record.KeyNum(k, 0)] = append(claims[record.KeyNum(k, 0)], claim{r, rec})
 				return err
 			}),
-			r.scan(ctx, keyRemoved, func(k, _ []byte) error {
-				if removed[keyNum(k, 0)] == nil {
-					removed[keyNum(k, 0)] = map[int64]*root{}
+			r.Scan(ctx, record.KeyRemoved, func(k, _ []byte) error {
+				if removed[record.KeyNum(k, 0)] == nil {
+					removed[record.KeyNum(k, 0)] = map[int64]*root{}
 				}
-				removed[keyNum(k, 0)][keyNum(k, 1)] = r
+				removed[record.KeyNum(k, 0)][record.KeyNum(k, 1)] = r
 				return nil
 			}))
 		if err != nil {
@@ -81,9 +84,9 @@ func (e *Engine) resolveClaims(ctx context.Context) error {
 	for _, id := range slices.Sorted(maps.Keys(claims)) {
 		best := claims[id][0]
 		for _, c := range claims[id][1:] {
-			newer, ok := c.newer(best, e.noted)
+			newer, ok := c.newer(best, e.returned)
 			if !ok {
-				return corrupt("tablet %d is in root %s and in root %s", id, best.root.path, c.root.path)
+				return corrupt("tablet %d is in root %s and in root %s", id, best.root.Path, c.root.Path)
 			}
 			loser := c
 			if newer {
@@ -94,7 +97,7 @@ func (e *Engine) resolveClaims(ctx context.Context) error {
 			}
 		}
 		// Another root removed this very replica while this one was away.
-		if r := removed[id][best.replica]; best.replica != 0 && r != nil && r != best.root {
+		if r := removed[id][best.Replica]; best.Replica != 0 && r != nil && r != best.root {
 			if err := e.discard(ctx, best.root, id); err != nil {
 				return err
 			}
@@ -106,21 +109,21 @@ func (e *Engine) resolveClaims(ctx context.Context) error {
 // discard moves a tablet's files to the root's trash and forgets its records. A
 // start that was cut off does it again.
 func (e *Engine) discard(ctx context.Context, r *root, id int64) error {
-	r.log.Warn("tablet has moved to another root: the old copy goes to the trash", "root", r.path, "tablet_id", id)
-	if err := r.fs.MkdirAll(r.fs.PathJoin(r.path, dirTrash), 0o755); err != nil {
+	r.Log.Warn("tablet has moved to another root: the old copy goes to the trash", "root", r.Path, "tablet_id", id)
+	if err := r.FS.MkdirAll(r.TrashPath(), 0o755); err != nil {
 		return err
 	}
 	if err := e.trashDir(r, id, "returned"); err != nil {
 		return err
 	}
-	return r.writeSync(func(b *pebble.Batch) error {
-		err := r.scan(ctx, keyPending, func(k, _ []byte) error {
-			if keyNum(k, 1) != id {
+	return r.WriteSync(func(b *pebble.Batch) error {
+		err := r.Scan(ctx, record.KeyPending, func(k, _ []byte) error {
+			if record.KeyNum(k, 1) != id {
 				return nil
 			}
 			return b.Delete(k, nil)
 		})
-		return errors.Join(err, deleteTablet(b, id))
+		return errors.Join(err, record.DeleteTablet(b, id))
 	})
 }
 
@@ -129,9 +132,9 @@ func (e *Engine) discard(ctx context.Context, r *root, id int64) error {
 // named by no version since, or else it would have been rebuilt: so only what
 // its own root lost of the time before is a hole.
 func (e *Engine) rejoinRoots() error {
-	newest := slices.MaxFunc(e.roots, func(a, b *root) int { return cmp.Compare(a.id.bootEpoch, b.id.bootEpoch) }).id.bootEpoch
+	newest := slices.MaxFunc(e.roots, func(a, b *root) int { return cmp.Compare(a.BootEpoch(), b.BootEpoch()) }).BootEpoch()
 	for _, r := range e.roots {
-		note, ok := e.noted[r.id.uuid]
+		note, ok := e.returned[r.UUID]
 		if !ok {
 			continue
 		}
@@ -141,22 +144,22 @@ func (e *Engine) rejoinRoots() error {
 			}
 		}
 		// From now on it is no older than the others.
-		if err := r.setBootEpoch(newest); err != nil {
+		if err := r.SetBootEpoch(newest); err != nil {
 			return err
 		}
 		for _, o := range e.roots {
-			if err := o.writeSync(func(b *pebble.Batch) error { return b.Delete(lostKey(r.id.uuid), nil) }); err != nil {
+			if err := o.WriteSync(func(b *pebble.Batch) error { return b.Delete(record.LostKey(r.UUID), nil) }); err != nil {
 				return err
 			}
 		}
-		e.opts.Logger.Info("storage root is back in service", "root", r.path)
+		e.opts.Logger.Info("storage root is back in service", "root", r.Path)
 	}
 	return nil
 }
 
 // catchUp gives a returned root the entries that it missed of a partition, none
 // of which brought it rows.
-func (e *Engine) catchUp(p *partition, r *root, note lostRecord) error {
+func (e *Engine) catchUp(p *partition, r *root, note record.Lost) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h := p.homes[r.index]
@@ -165,7 +168,7 @@ func (e *Engine) catchUp(p *partition, r *root, note lostRecord) error {
 		if o == nil || o == h {
 			continue
 		}
-		if _, away := e.noted[o.root.id.uuid]; !away && (from == nil || o.through > from.through) {
+		if _, away := e.returned[o.root.UUID]; !away && (from == nil || o.through > from.through) {
 			from = o
 		}
 	}
@@ -173,9 +176,9 @@ func (e *Engine) catchUp(p *partition, r *root, note lostRecord) error {
 		return nil
 	}
 	left := from.through // not known: the loss was accepted
-	for _, v := range note.partitions {
+	for _, v := range note.Partitions {
 		if v.PartitionID == p.id {
-			left = min(left, v.Published)
+			left = min(left, v.Version)
 		}
 	}
 	if left > h.through {
@@ -186,30 +189,28 @@ func (e *Engine) catchUp(p *partition, r *root, note lostRecord) error {
 			return err
 		}
 	}
-	b := r.db.NewBatch()
+	b := r.DB.NewBatch()
 	defer b.Close()
-	rec := h.partitionRecord
+	rec := h.Partition
 	first := h.through + 1
-	if from.floor > h.through {
-		rec.floor, first = from.floor, from.floor+1
-		if err := b.DeleteRange(key(keyEntry, p.id, h.floor+1), key(keyEntry, p.id, h.through+1), nil); err != nil {
+	if from.Floor > h.through {
+		rec.Floor, first = from.Floor, from.Floor+1
+		if err := b.DeleteRange(record.Key(record.KeyEntry, p.id, h.Floor+1), record.Key(record.KeyEntry, p.id, h.through+1), nil); err != nil {
 			return err
 		}
 	}
-	errs := []error{b.Set(key(keyPartition, p.id), rec.encode(), nil)}
+	errs := []error{b.Set(record.Key(record.KeyPartition, p.id), rec.Encode(), nil)}
 	for v := first; v <= from.through; v++ {
 		entry, err := from.entry(p.id, v)
-		errs = append(errs, err, b.Set(key(keyEntry, p.id, v), entryRecord{txnID: entry.txnID}.encode(), nil))
+		errs = append(errs, err, b.Set(record.Key(record.KeyEntry, p.id, v), record.Entry{TxnID: entry.TxnID}.Encode(), nil))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	if err := r.applySync(b); err != nil {
+	if err := r.ApplySync(b); err != nil {
 		return err
 	}
-	h.partitionRecord, h.through = rec, from.through
+	h.Partition, h.through = rec, from.through
 	h.reached(from.through)
 	return nil
 }
-
-func lostKey(id UUID) []byte { return append(key(keyLost), id[:]...) }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/record"
 )
 
 // RemoveReplica removes a replica by a decision that is in the metadata log. It
@@ -38,7 +40,7 @@ func (e *Engine) RemoveReplica(ctx context.Context, tabletID, replicaID int64) e
 // the tablet was dropped as a whole.
 func (e *Engine) markRemoved(t *tabletState, replicaID int64) (bool, error) {
 	if e.writesWait() {
-		return false, t.root.errFull() // the wait for dropMu would stop the publishes of all roots
+		return false, t.root.ErrFull() // the wait for dropMu would stop the publishes of all roots
 	}
 	e.dropMu.Lock()
 	defer e.dropMu.Unlock()
@@ -49,24 +51,24 @@ func (e *Engine) markRemoved(t *tabletState, replicaID int64) (bool, error) {
 		return false, nil
 	}
 	t.mu.Lock()
-	rec := t.tabletRecord
+	rec := t.Tablet
 	t.mu.Unlock()
-	rec.droppedMs = e.opts.Now().UnixMilli()
-	if rec.replica == 0 {
-		rec.replica = replicaID
+	rec.DroppedMs = e.opts.Now().UnixMilli()
+	if rec.Replica == 0 {
+		rec.Replica = replicaID
 	}
-	err := t.root.writeSync(func(b *pebble.Batch) error {
+	err := t.root.WriteSync(func(b *pebble.Batch) error {
 		return errors.Join(
-			b.Set(key(keyTablet, t.id), rec.encode(), nil),
-			b.Set(key(keyRemoved, t.id, rec.replica), encodeRemoved(t.partitionID), nil))
+			b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil),
+			b.Set(record.Key(record.KeyRemoved, t.id, rec.Replica), record.EncodeRemoved(t.PartitionID), nil))
 	})
 	if err != nil {
 		return false, err
 	}
 	t.mu.Lock()
-	t.droppedMs, t.replica, t.recorded = rec.droppedMs, rec.replica, true
+	t.DroppedMs, t.Replica, t.recorded = rec.DroppedMs, rec.Replica, true
 	t.mu.Unlock()
-	e.noteRemoved(t.id, rec.replica, t.partitionID)
+	e.noteRemoved(t.id, rec.Replica, t.PartitionID)
 	return true, nil
 }
 
@@ -74,7 +76,7 @@ func (e *Engine) markRemoved(t *tabletState, replicaID int64) (bool, error) {
 // cut off.
 func (e *Engine) beingRemoved(t *tabletState) bool {
 	t.mu.Lock()
-	replica := t.replica
+	replica := t.Replica
 	t.mu.Unlock()
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -139,7 +141,7 @@ type heldFiles struct {
 // if a reader holds the tablet.
 func (e *Engine) trashFiles(t *tabletState) error {
 	r, dir := t.root, t.root.tabletDir(t.id)
-	files, err := r.fs.List(dir)
+	files, err := r.FS.List(dir)
 	if isNotExist(err) || err == nil && len(files) == 0 {
 		return nil
 	}
@@ -161,7 +163,7 @@ func (e *Engine) trashFiles(t *tabletState) error {
 	r.dirMu.Lock()
 	defer r.dirMu.Unlock()
 	delete(r.dirs, t.id)
-	return e.toTrash(r, r.fs.PathDir(dir), strconv.FormatInt(t.id, 10), "replica")
+	return r.ToTrash(r.FS.PathDir(dir), strconv.FormatInt(t.id, 10), "replica")
 }
 
 // trashHeldFiles moves the files of removed replicas that no one holds any more.
@@ -174,11 +176,11 @@ func (e *Engine) trashHeldFiles() error {
 		l.state.mu.Lock()
 		held := l.state.snapshots > 0
 		l.state.mu.Unlock()
-		if held || l.state.root.err() != nil {
+		if held || l.state.root.Err() != nil {
 			continue
 		}
 		for _, name := range l.files {
-			err := e.toTrash(l.state.root, l.state.root.tabletDir(l.state.id), name, "replica-"+strconv.FormatInt(l.state.id, 10))
+			err := l.state.root.ToTrash(l.state.root.tabletDir(l.state.id), name, "replica-"+strconv.FormatInt(l.state.id, 10))
 			if !isNotExist(err) {
 				errs = append(errs, err)
 			}

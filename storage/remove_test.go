@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 func removeReplica(t testing.TB, e *storage.Engine, tablet, replica int64) {
@@ -50,7 +51,7 @@ func TestRemoveReplica(t *testing.T) {
 		}
 		// It is not a tablet that never had rows.
 		wantBehind(t, fs, e, 11, 3)
-		if _, err := e.OpenClone(t.Context(), part, 11, []int64{1}, 1); !doriserr.Is(err, doriserr.VersionGone) {
+		if _, err := clone.Open(t.Context(), e, part, 11, []int64{1}, 1); !doriserr.Is(err, doriserr.VersionGone) {
 			t.Errorf("clone from a removed replica: %v", err)
 		}
 		err := e.WritePending(t.Context(), 5, 1, ofReplica(700, false, rows(51, 5, 11, 5)))

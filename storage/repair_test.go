@@ -19,6 +19,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage"
+	"dorisgo/storage/disk"
 )
 
 // The fixture has a UNIQUE tablet and many others in one partition, whose records lie in tables of
@@ -228,7 +229,7 @@ func TestDamageWhileOpen(t *testing.T) {
 					if how == "zeros" {
 						ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 						defer cancel()
-						if err := c.Run(ctx); !errors.Is(err, storage.ErrDamaged) {
+						if err := c.Run(ctx); !errors.Is(err, disk.ErrDamaged) {
 							t.Errorf("Run ends with %v", err)
 						}
 						c.stop()

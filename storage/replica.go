@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/record"
 )
 
 // TabletReplica says which replica of a tablet this BE has.
@@ -71,11 +73,11 @@ func (e *Engine) Replicas() []ReplicaInfo {
 func (e *Engine) replicaInfo(t *tabletState) (ReplicaInfo, bool) {
 	// Publish sets a hole before the version counts as published, so the
 	// order of these two reads never makes up a Through.
-	published := e.PublishedVersion(t.partitionID)
+	published := e.PublishedVersion(t.PartitionID)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	info := ReplicaInfo{
-		PartitionID: t.partitionID, TabletID: t.id, ReplicaID: t.replica, Hole: t.hole, Through: t.gapFree(published),
+		PartitionID: t.PartitionID, TabletID: t.id, ReplicaID: t.Replica, Hole: t.Hole, Through: t.gapFree(published),
 		Bytes: t.indexBytes, Sequence: e.looks.Add(1),
 	}
 	for rs := range t.graph.Live() {
@@ -83,23 +85,23 @@ func (e *Engine) replicaInfo(t *tabletState) (ReplicaInfo, bool) {
 		info.Bytes += rs.DiskBytes()
 		info.Versions++
 	}
-	return info, t.droppedMs == 0
+	return info, t.DroppedMs == 0
 }
 
 // gapFree is the version through which the tablet lacks nothing, where its
 // partition is published through a version that was read before t.mu was taken.
 func (t *tabletState) gapFree(published int64) int64 {
-	if t.hole != 0 {
-		return t.hole - 1
+	if t.Hole != 0 {
+		return t.Hole - 1
 	}
-	return max(published, t.cloned)
+	return max(published, t.Cloned)
 }
 
 // holeNow is the tablet's hole, 0 for none.
 func (t *tabletState) holeNow() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.hole
+	return t.Hole
 }
 
 // isReplica reports whether the tablet is the replica that a call names, or
@@ -107,7 +109,7 @@ func (t *tabletState) holeNow() int64 {
 func (t *tabletState) isReplica(replicaID int64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.droppedMs == 0 && (t.replica == 0 || replicaID == 0 || t.replica == replicaID)
+	return t.DroppedMs == 0 && (t.Replica == 0 || replicaID == 0 || t.Replica == replicaID)
 }
 
 // wasRemoved reports whether a replica was removed from this BE, any replica of
@@ -141,8 +143,8 @@ func (e *Engine) place(part *partition, replicas []TabletReplica, synced bool) e
 			homes[i] = newHome(t.root, part.published.Load())
 		}
 		t.mu.Lock()
-		if t.replica == 0 && r.ReplicaID != 0 {
-			t.replica, t.recorded = r.ReplicaID, false
+		if t.Replica == 0 && r.ReplicaID != 0 {
+			t.Replica, t.recorded = r.ReplicaID, false
 		}
 		if !t.recorded || synced && !t.durable.Load() {
 			fresh[i] = append(fresh[i], t)
@@ -165,20 +167,20 @@ func (e *Engine) place(part *partition, replicas []TabletReplica, synced bool) e
 func (e *Engine) placeOn(r *root, part *partition, h *home, fresh []*tabletState, synced bool) error {
 	e.dropMu.RLock()
 	defer e.dropMu.RUnlock()
-	b := r.db.NewBatch()
+	b := r.DB.NewBatch()
 	defer b.Close()
 	var errs []error
 	if h != nil {
-		errs = append(errs, b.Set(key(keyPartition, part.id), h.encode(), nil))
+		errs = append(errs, b.Set(record.Key(record.KeyPartition, part.id), h.Encode(), nil))
 	}
 	for _, t := range fresh {
-		errs = append(errs, t.record(b, func(*tabletRecord) {}))
+		errs = append(errs, t.record(b, func(*record.Tablet) {}))
 	}
 	err := errors.Join(errs...)
 	if err == nil && synced {
-		err = r.applySync(b)
+		err = r.ApplySync(b)
 	} else if err == nil {
-		err = r.apply(b)
+		err = r.Apply(b)
 	}
 	if err != nil {
 		return err
@@ -195,7 +197,7 @@ func (e *Engine) placeOn(r *root, part *partition, h *home, fresh []*tabletState
 		part.homes[r.index] = h
 	}
 	if len(fresh) > 0 && !synced {
-		r.dur.after(func() {
+		r.AfterDurable(func() {
 			for _, t := range fresh {
 				t.durable.Store(true)
 			}
@@ -208,19 +210,19 @@ func (e *Engine) placeOn(r *root, part *partition, h *home, fresh []*tabletState
 // itself is changed once the batch is applied. Records are written while the
 // partition's lock and dropMu (shared, or alone) are held, so that none
 // overtakes a later one.
-func (t *tabletState) record(b *pebble.Batch, change func(*tabletRecord)) error {
+func (t *tabletState) record(b *pebble.Batch, change func(*record.Tablet)) error {
 	t.mu.Lock()
-	rec := t.tabletRecord
+	rec := t.Tablet
 	t.mu.Unlock()
 	change(&rec)
-	return b.Set(key(keyTablet, t.id), rec.encode(), nil)
+	return b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil)
 }
 
 // setHole notes the first version that the tablet lacks, 0 for none, after the
 // record that says so was applied.
 func (t *tabletState) setHole(version int64) {
 	t.mu.Lock()
-	t.hole, t.recorded = version, true
+	t.Hole, t.recorded = version, true
 	t.mu.Unlock()
 }
 
@@ -231,7 +233,7 @@ func (t *tabletState) storeHole(version int64, write func(func(*pebble.Batch) er
 		if also != nil {
 			err = also(b)
 		}
-		return errors.Join(err, t.record(b, func(r *tabletRecord) { r.hole = version }))
+		return errors.Join(err, t.record(b, func(r *record.Tablet) { r.Hole = version }))
 	})
 	if err == nil {
 		t.setHole(version)
@@ -243,8 +245,8 @@ func (t *tabletState) storeHole(version int64, write func(func(*pebble.Batch) er
 // best; place records it. part.mu is held.
 func (e *Engine) tabletFor(part *partition, r TabletReplica) (*tabletState, error) {
 	if t := e.tablet(r.TabletID); t != nil {
-		if t.partitionID != part.id {
-			return nil, conflict("tablet %d belongs to partition %d, not to partition %d", t.id, t.partitionID, part.id)
+		if t.PartitionID != part.id {
+			return nil, conflict("tablet %d belongs to partition %d, not to partition %d", t.id, t.PartitionID, part.id)
 		}
 		return t, nil
 	}
@@ -258,20 +260,20 @@ func (e *Engine) tabletFor(part *partition, r TabletReplica) (*tabletState, erro
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	best.tablets.Add(1)
-	t := &tabletState{id: r.TabletID, root: best, tabletRecord: tabletRecord{partitionID: part.id, base: 1}}
+	t := &tabletState{id: r.TabletID, root: best, Tablet: record.Tablet{PartitionID: part.id, Base: 1}}
 	lost, isLost := e.lost[r.TabletID]
 	if isLost {
 		// A higher generation wins over the lost one, should that come back.
-		t.gen = lost.gen + 1
+		t.Gen = lost.gen + 1
 		if r.ReplicaID == 0 || r.ReplicaID == lost.replica {
-			t.replica = lost.replica
+			t.Replica = lost.replica
 		}
 		delete(e.lost, r.TabletID)
 	}
 	if r.FromClone || isLost || len(e.removed[r.TabletID]) > 0 {
 		// Orders through what is published here did not name it, whatever rows
 		// those versions had.
-		t.added, t.hole, t.base = true, 2, part.throughOn(best)
+		t.Added, t.Hole, t.Base = true, 2, part.throughOn(best)
 	}
 	e.tablets[r.TabletID] = t
 	return t, nil

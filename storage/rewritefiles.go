@@ -80,11 +80,11 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 // next is the file to look at. t.mu is held.
 func (r *fileRewrite) next() (_ *tablet.Rowset, waits bool, _ error) {
 	t := r.t
-	if t.droppedMs != 0 {
+	if t.DroppedMs != 0 {
 		return nil, false, nil
 	}
-	if t.hole != 0 && t.hole <= r.last {
-		return nil, false, &BehindError{TabletID: t.id, Version: r.last, Hole: t.hole}
+	if t.Hole != 0 && t.Hole <= r.last {
+		return nil, false, &BehindError{TabletID: t.id, Version: r.last, Hole: t.Hole}
 	}
 	limit := r.e.mergeLimit(t)
 	for rs := range t.graph.Live() {

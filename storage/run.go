@@ -5,17 +5,17 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/internal/retry"
+	"dorisgo/storage/record"
 )
 
 // Run does the background work until ctx ends: it makes publishes durable soon
 // after they return, flushes tablets that have many inline rowsets, and removes
-// what was replaced or expired, scrubs and heals. The engine starts no goroutine of its own but
-// those of PlainFiles, which Close ends; the caller stops Run before it closes the engine.
+// what was replaced or expired, scrubs and heals. The engine starts no goroutine of its own.
+// The caller stops Run before it closes the engine.
 // A flush or compaction that fails is logged and tried again.
 // A root that goes out of service is abandoned while there is
 // another one (see abandonRoot); Run ends with an error when none is left, and with ErrDamaged
@@ -28,12 +28,13 @@ func (e *Engine) Run(ctx context.Context) error {
 	g.Go(func() error { return e.runSpace(ctx) })
 	for _, r := range e.roots {
 		g.Go(func() error { return e.runSync(ctx, r) })
-		g.Go(func() error { return e.runTableScrub(ctx, r) })
+		g.Go(func() error {
+			r.ScrubTables(ctx, e.opts.ScrubInterval)
+			return nil
+		})
 	}
 	g.Go(func() error { return e.runFlush(ctx) })
-	for _, c := range e.compact {
-		g.Go(func() error { return e.runCompact(ctx, c) })
-	}
+	g.Go(func() error { return e.compact.Run(ctx) })
 	g.Go(func() error { return e.runSweep(ctx) })
 	g.Go(func() error { return e.runTrash(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })
@@ -47,12 +48,12 @@ func (e *Engine) runSync(ctx context.Context, r *root) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-r.dur.wake:
+		case <-r.SyncWanted():
 		}
 		if !retry.Sleep(ctx, e.opts.SyncInterval) {
 			return nil
 		}
-		if r.sync() != nil {
+		if r.Sync() != nil {
 			return e.rootsErr()
 		}
 	}
@@ -66,13 +67,13 @@ func (e *Engine) runFlush(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-e.flush.wake:
+		case <-e.flush.Wanted():
 		}
 		failed := false
-		for _, id := range e.flush.take() {
+		for _, id := range e.flush.Take() {
 			if err := e.Flush(ctx, id); err != nil && ctx.Err() == nil {
 				e.opts.Logger.Warn("flush failed, will retry", "tablet_id", id, "err", err)
-				e.flush.want(id)
+				e.flush.Want(id)
 				failed = true
 			}
 		}
@@ -113,11 +114,11 @@ func (e *Engine) rootsErr() error {
 		return err
 	}
 	for _, r := range e.roots {
-		if r.err() == nil {
+		if r.Err() == nil {
 			return nil
 		}
 	}
-	return e.roots[0].err()
+	return e.roots[0].Err()
 }
 
 // TrimEntries removes old publish entries of partitions that have more than
@@ -132,7 +133,7 @@ func (e *Engine) TrimEntries() error {
 			durable = min(durable, first-1)
 		}
 		for _, h := range p.homes {
-			if h != nil && !p.dropped && h.root.err() == nil && !h.root.full() && h.through-h.floor > 2*e.opts.KeepEntries {
+			if h != nil && !p.dropped && h.root.Err() == nil && !h.root.Full() && h.through-h.Floor > 2*e.opts.KeepEntries {
 				errs = append(errs, h.trim(p.id, min(h.through-e.opts.KeepEntries, durable)))
 			}
 		}
@@ -142,15 +143,15 @@ func (e *Engine) TrimEntries() error {
 }
 
 func (h *home) trim(partitionID, floor int64) error {
-	rec := h.partitionRecord
-	rec.floor = max(floor, rec.floor)
-	err := h.root.write(func(b *pebble.Batch) error {
+	rec := h.Partition
+	rec.Floor = max(floor, rec.Floor)
+	err := h.root.Write(func(b *pebble.Batch) error {
 		return errors.Join(
-			b.Set(key(keyPartition, partitionID), rec.encode(), nil),
-			b.DeleteRange(key(keyEntry, partitionID, h.floor+1), key(keyEntry, partitionID, rec.floor+1), nil))
+			b.Set(record.Key(record.KeyPartition, partitionID), rec.Encode(), nil),
+			b.DeleteRange(record.Key(record.KeyEntry, partitionID, h.Floor+1), record.Key(record.KeyEntry, partitionID, rec.Floor+1), nil))
 	})
 	if err == nil {
-		h.partitionRecord = rec
+		h.Partition = rec
 	}
 	return err
 }

@@ -26,12 +26,12 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 		return nil, errLacksMore(r.TabletID, "all of its rows")
 	case t == nil:
 		return nil, nil
-	case t.partitionID != partitionID || !t.isReplica(r.ReplicaID):
+	case t.PartitionID != partitionID || !t.isReplica(r.ReplicaID):
 		return nil, conflict("this backend's replica of tablet %d is not replica %d", r.TabletID, r.ReplicaID)
-	case t.root.err() != nil:
-		return nil, t.root.err()
+	case t.root.Err() != nil:
+		return nil, t.root.Err()
 	}
-	s := &salvage{e: e, t: t, part: e.partition(partitionID), dir: t.root.fs.PathJoin(t.root.path, dirTrash, e.keptName())}
+	s := &salvage{e: e, t: t, part: e.partition(partitionID), dir: t.root.TrashPath(t.root.KeptName())}
 	defer s.close()
 	if err := s.findLive(ctx); err != nil {
 		return nil, err
@@ -65,9 +65,6 @@ func errLacksMore(tabletID int64, what string) error {
 	return corrupt("the replica of tablet %d has lost %s, which no salvage makes up for: restore the table from a backup, or give it up with TRUNCATE TABLE", tabletID, what)
 }
 
-// keptName is that of a new directory in the trash that does not expire.
-func (e *Engine) keptName() string { return fmt.Sprintf("damaged-%d", e.opts.Now().UnixMilli()) }
-
 // salvage is one call of Salvage.
 type salvage struct {
 	e    *Engine
@@ -85,11 +82,11 @@ func (s *salvage) close() { s.t.unref(s.held) }
 
 // isDamaged reads a rowset's data.
 func (s *salvage) isDamaged(ctx context.Context, rs *tablet.Rowset) (bool, error) {
-	err := s.e.checkData(ctx, s.t.root.db, s.t, rs)
+	err := s.e.checkData(ctx, s.t.root.DB, s.t, rs)
 	if !IsDamage(err) {
 		return false, err
 	}
-	if err = s.e.noteDamage(s.t, err); s.t.root.err() != nil {
+	if err = s.e.noteDamage(s.t, err); s.t.root.Err() != nil {
 		return true, err
 	}
 	return true, nil
@@ -100,7 +97,7 @@ func (s *salvage) findLive(ctx context.Context) error {
 	t.mu.Lock()
 	s.held = slices.Collect(t.graph.Live())
 	t.ref(s.held)
-	added := t.added
+	added := t.Added
 	t.mu.Unlock()
 	if added {
 		return errLacksMore(t.id, "its list of files")
@@ -139,7 +136,7 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 	t := s.t
 	loss, _, err := t.indexLoss()
 	t.mu.Lock()
-	h, first := s.part.homes[t.root.index], cmp.Or(t.resumeAt(), t.hole)
+	h, first := s.part.homes[t.root.index], cmp.Or(t.resumeAt(), t.Hole)
 	t.mu.Unlock()
 	if first == 0 || err != nil {
 		return nil, err
@@ -147,7 +144,7 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 	if loss != nil {
 		first = max(first, loss.Resume)
 	}
-	if h == nil || first <= h.floor {
+	if h == nil || first <= h.Floor {
 		return nil, errLacksMore(t.id, fmt.Sprintf("version %d", first))
 	}
 	for v := first; v <= h.through; v++ {
@@ -155,11 +152,11 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, named := range entry.rowsets {
+		for _, named := range entry.Rowsets {
 			if named.TabletID != t.id {
 				continue
 			}
-			rs := s.copyPending(entry.txnID, named.RowsetID)
+			rs := s.copyPending(entry.TxnID, named.RowsetID)
 			if rs == nil {
 				return nil, errLacksMore(t.id, fmt.Sprintf("version %d", v))
 			}
@@ -193,5 +190,5 @@ func (s *salvage) resume(ctx context.Context) error {
 	if hole := t.holeNow(); hole != 0 {
 		return errLacksMore(t.id, fmt.Sprintf("version %d", hole))
 	}
-	return t.root.sync()
+	return t.root.Sync()
 }

@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -34,7 +35,7 @@ func (s *salvage) giveUp(ctx context.Context) error {
 
 // keptPath is where a rowset's file goes.
 func (s *salvage) keptPath(rs *tablet.Rowset) string {
-	return s.t.root.fs.PathJoin(s.dir, fmt.Sprintf("%d-%s%s", s.t.id, rs.ID, fileSuffix))
+	return s.t.root.FS.PathJoin(s.dir, fmt.Sprintf("%d-%s%s", s.t.id, rs.ID, fileSuffix))
 }
 
 // setAside moves a rowset's file, if it has one. After a crash that is missing, so still damaged.
@@ -45,14 +46,14 @@ func (s *salvage) setAside(rs *tablet.Rowset) error {
 	if !s.hasFile(rs) {
 		return nil
 	}
-	if err := r.fs.MkdirAll(s.dir, 0o755); err != nil {
+	if err := r.FS.MkdirAll(s.dir, 0o755); err != nil {
 		return err
 	}
-	return errors.Join(fsutil.SyncDir(r.fs, r.fs.PathDir(s.dir)), fsutil.Rename(r.fs, r.file(s.t.id, rs.ID), s.keptPath(rs)))
+	return errors.Join(fsutil.SyncDir(r.FS, r.FS.PathDir(s.dir)), fsutil.Rename(r.FS, r.file(s.t.id, rs.ID), s.keptPath(rs)))
 }
 
 func (s *salvage) hasFile(rs *tablet.Rowset) bool {
-	_, err := s.t.root.fs.Stat(s.t.root.file(s.t.id, rs.ID))
+	_, err := s.t.root.FS.Stat(s.t.root.file(s.t.id, rs.ID))
 	return rs.Kind == rowset.File && !isNotExist(err)
 }
 
@@ -76,10 +77,10 @@ func (s *salvage) emptyPending(was *tablet.Rowset) error {
 	rec, data := rs.Record, block.AppendEncoded(nil, noRows(rs.Columns))
 	rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.Inline, 0, 0
 	rec.Rows, rec.Bytes, rec.Checksum = 0, int64(len(data)), rowset.Checksum(data)
-	err := s.t.root.writeSync(func(b *pebble.Batch) error {
+	err := s.t.root.WriteSync(func(b *pebble.Batch) error {
 		return errors.Join(
-			b.Set(pendingKey(rec.TxnID, rec.TabletID, rec.ID), rowset.AppendRecord(nil, &rec), nil),
-			b.Set(dataKey(rec.TabletID, rec.TxnID, rec.ID), data, nil))
+			b.Set(record.PendingKey(rec.TxnID, rec.TabletID, rec.ID), rowset.AppendRecord(nil, &rec), nil),
+			b.Set(record.DataKey(rec.TabletID, rec.TxnID, rec.ID), data, nil))
 	})
 	if err == nil {
 		rs.Record, rs.damaged = rec, false
@@ -95,7 +96,7 @@ func errChanged(t *tabletState) error {
 func (s *salvage) emptyLive(ctx context.Context, rs *tablet.Rowset) error {
 	t := s.t
 	if rs.Delete != nil { // its record has all that it means
-		return t.root.setSync(dataKey(t.id, rs.TxnID, rs.ID), block.AppendEncoded(nil, noRows(rs.Columns)))
+		return t.root.SetSync(record.DataKey(t.id, rs.TxnID, rs.ID), block.AppendEncoded(nil, noRows(rs.Columns)))
 	}
 	out, err := s.e.mergeOutput([]*tablet.Rowset{rs})
 	if err != nil {
@@ -115,7 +116,7 @@ func (s *salvage) emptyLive(ctx context.Context, rs *tablet.Rowset) error {
 	}
 	switched, err := s.switchToEmpty(rs, out, sums)
 	if !switched {
-		t.root.unlink(t.root.file(t.id, out.ID))
+		t.root.Unlink(t.root.file(t.id, out.ID))
 	}
 	return err
 }
@@ -139,20 +140,20 @@ func (s *salvage) switchToEmpty(rs, out *tablet.Rowset, sums []byte) (bool, erro
 	if err := s.setAside(rs); err != nil {
 		return false, err
 	}
-	rec, now := t.tabletRecord, e.opts.Now().UnixMilli()
+	rec, now := t.Tablet, e.opts.Now().UnixMilli()
 	if t.graph.Unique() {
-		out.Purged, rec.hole = max(t.graph.Last(), rs.Purged), 2
+		out.Purged, rec.Hole = max(t.graph.Last(), rs.Purged), 2
 	}
-	err := t.root.writeSync(func(b *pebble.Batch) (err error) {
+	err := t.root.WriteSync(func(b *pebble.Batch) (err error) {
 		if t.graph.Unique() {
 			err = t.index(t.indexGen).Lose(b, nil, resume)
 		}
-		return errors.Join(err, b.Set(key(keyTablet, t.id), rec.encode(), nil), switchBatch(b, t.gen, inputs, out, sums, now))
+		return errors.Join(err, b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil), switchBatch(b, t.Gen, inputs, out, sums, now))
 	})
 	if err != nil {
 		return true, err
 	}
-	t.hole = rec.hole
+	t.Hole = rec.Hole
 	t.graph.Replace(inputs, out, now)
 	t.recount()
 	return true, nil

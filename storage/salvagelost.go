@@ -83,7 +83,7 @@ func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, l
 
 // saveKeys is listKeys into a file beside the one that is set aside.
 func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset) error {
-	fs := s.t.root.fs
+	fs := s.t.root.FS
 	if err := fs.MkdirAll(s.dir, 0o755); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset
 func (s *salvage) listKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset, w io.Writer) error {
 	t := s.t
 	t.mu.Lock()
-	v, err := t.index(t.indexGen).View(t.root.db, t.graph.Last())
+	v, err := t.index(t.indexGen).View(t.root.DB, t.graph.Last())
 	t.mu.Unlock()
 	if err != nil {
 		return err

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
-	"dorisgo/storage/mend"
 	"dorisgo/storage/tablet"
 )
 
@@ -21,12 +19,12 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
 	if t == nil {
 		return nil
 	}
-	if err := t.root.err(); err != nil {
+	if err := t.root.Err(); err != nil {
 		return err
 	}
 	rowsets := t.refLive()
 	defer t.unref(rowsets)
-	if err := e.checkAll(ctx, t.root.db, t, rowsets); err != nil {
+	if err := e.checkAll(ctx, t.root.DB, t, rowsets); err != nil {
 		return e.noteDamage(t, err)
 	}
 	return e.scrubIndex(ctx, t)
@@ -37,7 +35,7 @@ func (t *tabletState) refLive() (rowsets []*tablet.Rowset) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for rs := range t.graph.Live() {
-		if t.droppedMs == 0 && !rs.Damaged {
+		if t.DroppedMs == 0 && !rs.Damaged {
 			rowsets = append(rowsets, rs)
 		}
 	}
@@ -46,66 +44,18 @@ func (t *tabletState) refLive() (rowsets []*tablet.Rowset) {
 }
 
 func (e *Engine) scrubIndex(ctx context.Context, t *tabletState) error {
-	published := e.PublishedVersion(t.partitionID)
+	published := e.PublishedVersion(t.PartitionID)
 	t.mu.Lock()
-	due := t.graph.Unique() && t.hole == 0 && t.droppedMs == 0 && t.cloned <= published
+	due := t.graph.Unique() && t.Hole == 0 && t.DroppedMs == 0 && t.Cloned <= published
 	t.mu.Unlock()
 	if !due {
 		return nil
 	}
-	s, err := e.Snapshot(ctx, t.partitionID, t.id, published)
+	s, err := e.Snapshot(ctx, t.PartitionID, t.id, published)
 	if err != nil {
 		return err
 	}
 	return errors.Join(s.auditIndex(ctx), s.Close())
-}
-
-// startCheckBytes is how much of a Pebble is read at a start, which takes a fraction of a second.
-// What is found then interrupts nobody.
-const startCheckBytes = 64 << 20
-
-// checkTables reads the tables of a root's Pebble, the newest first, up to so many bytes.
-func (r *root) checkTables(ctx context.Context, bytes int64) error {
-	tables, err := mend.Tables(r.fs, r.metaDir(), r.db)
-	for i := 0; i < len(tables) && tables[i].Size <= bytes && err == nil; i++ {
-		bytes -= tables[i].Size
-		err = cmp.Or(ctx.Err(), r.scrubTable(tables[i].Path))
-	}
-	return err
-}
-
-// scrubTable is checkTable for a table that a compaction may remove meanwhile.
-func (r *root) scrubTable(path string) error {
-	return r.checkTable(path, func() bool {
-		tables, _ := mend.Tables(r.fs, r.metaDir(), r.db) // if in doubt, the next round tells
-		return slices.ContainsFunc(tables, func(t mend.Table) bool { return t.Path == path })
-	})
-}
-
-// runTableScrub reads the files of a root's Pebble past its cache, spread over ScrubInterval: also
-// the records that are in memory, and the blocks that only a compaction would meet.
-func (e *Engine) runTableScrub(ctx context.Context, r *root) error {
-	for e.opts.ScrubInterval > 0 && r.err() == nil {
-		tables, err := mend.Tables(r.fs, r.metaDir(), r.db)
-		if err != nil {
-			r.log.Warn("cannot list the files of the key-value store", "root", r.path, "err", err)
-		}
-		pause := max(e.opts.ScrubInterval/time.Duration(len(tables)+1), time.Second)
-		rand.Shuffle(len(tables), func(i, j int) { tables[i], tables[j] = tables[j], tables[i] })
-		for _, t := range tables {
-			if !retry.Sleep(ctx, pause) {
-				return nil
-			}
-			if err := r.scrubTable(t.Path); err != nil && r.err() == nil {
-				r.log.Warn("cannot check a file of the key-value store", "root", r.path, "path", t.Path, "err", err)
-			}
-		}
-		// A new root has no tables yet.
-		if len(tables) == 0 && !retry.Sleep(ctx, min(pause, time.Hour)) {
-			return nil
-		}
-	}
-	return nil
 }
 
 // runScrub scrubs one tablet after the other, spread over ScrubInterval. It

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -70,8 +71,8 @@ func (e *Engine) lockForRead(ctx context.Context, partitionID, tabletID, version
 	if t == nil {
 		return nil, nil // no version brought it rows
 	}
-	if t.root.err() != nil {
-		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.root.path}
+	if t.root.Err() != nil {
+		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.root.Path}
 	}
 	t.mu.Lock()
 	defer func() {
@@ -80,13 +81,13 @@ func (e *Engine) lockForRead(ctx context.Context, partitionID, tabletID, version
 		}
 	}()
 	switch {
-	case t.droppedMs != 0:
+	case t.DroppedMs != 0:
 		return nil, errDropped("tablet", tabletID)
-	case t.partitionID != partitionID:
-		return nil, conflict("tablet %d belongs to partition %d, not to partition %d", tabletID, t.partitionID, partitionID)
+	case t.PartitionID != partitionID:
+		return nil, conflict("tablet %d belongs to partition %d, not to partition %d", tabletID, t.PartitionID, partitionID)
 	}
-	if t.hole != 0 && version >= t.hole {
-		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: t.hole}
+	if t.Hole != 0 && version >= t.Hole {
+		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: t.Hole}
 	}
 	return t, nil
 }
@@ -132,7 +133,7 @@ func (s *Snapshot) hold(t *tabletState, rowsets []*tablet.Rowset) {
 	t.ref(rowsets)
 	s.last = t.graph.Last()
 	s.hidden = hiddenBy(tablet.DeletesIn(rowsets, s.Version), rowsets)
-	s.state, s.rowsets, s.db, s.indexGen = t, rowsets, t.root.db.NewSnapshot(), t.indexGen
+	s.state, s.rowsets, s.db, s.indexGen = t, rowsets, t.root.DB.NewSnapshot(), t.indexGen
 }
 
 // Files are the Parquet files, in version order.
@@ -197,8 +198,8 @@ func inlineData(ctx context.Context, db pebble.Reader, rowsets []*tablet.Rowset,
 	if len(rowsets) == 0 {
 		return nil
 	}
-	prefix := key(keyData, rowsets[0].TabletID)
-	it, err := db.NewIterWithContext(ctx, &pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
+	prefix := record.Key(record.KeyData, rowsets[0].TabletID)
+	it, err := db.NewIterWithContext(ctx, &pebble.IterOptions{LowerBound: prefix, UpperBound: record.PrefixEnd(prefix)})
 	if err != nil {
 		return err
 	}
@@ -210,7 +211,7 @@ func inlineData(ctx context.Context, db pebble.Reader, rowsets []*tablet.Rowset,
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		k := dataKey(rs.TabletID, rs.TxnID, rs.ID)
+		k := record.DataKey(rs.TabletID, rs.TxnID, rs.ID)
 		// The second seek finds the block mended, if it can be: see checkTable.
 		found := it.SeekGE(k) || pebble.IsCorruptionError(it.Error()) && it.SeekGE(k)
 		if !found || string(it.Key()) != string(k) {

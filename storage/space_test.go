@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 // smallDisk is a file system of a fixed size, part of which others take. Writes
@@ -210,7 +211,7 @@ func TestCloneNeedsSpace(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := from.OpenClone(t.Context(), part, 11, c.Ends(), 2)
+	s, err := clone.Open(t.Context(), from, part, 11, c.Ends(), 2)
 	if err != nil {
 		t.Fatal(err)
 	}

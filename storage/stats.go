@@ -38,9 +38,9 @@ func (e *Engine) Stats() Stats {
 		t.mu.Lock()
 		all, files := t.graph.Count()
 		for rs := range t.graph.Live() {
-			s.Bytes[t.root.path] += rs.DiskBytes()
+			s.Bytes[t.root.Path] += rs.DiskBytes()
 		}
-		dropped := t.droppedMs != 0
+		dropped := t.DroppedMs != 0
 		t.mu.Unlock()
 		if dropped {
 			continue

@@ -3,14 +3,13 @@ package storage
 import (
 	"context"
 	"encoding/binary"
-	"errors"
-	"io"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/filesum"
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -21,7 +20,7 @@ import (
 
 // sumsHeader begins the stored sums of a file, and ties them to its record.
 func sumsHeader(rec *rowset.Record) []byte {
-	return binary.LittleEndian.AppendUint32([]byte{recordVersion}, rec.FileChecksum)
+	return binary.LittleEndian.AppendUint32([]byte{record.Version}, rec.FileChecksum)
 }
 
 func encodeSums(rec *rowset.Record, sums filesum.Sums) []byte {
@@ -30,7 +29,7 @@ func encodeSums(rec *rowset.Record, sums filesum.Sums) []byte {
 
 // storedSums reports false if the root has none that fit the record.
 func (t *tabletState) storedSums(rs *tablet.Rowset) (filesum.Sums, bool, error) {
-	v, err := t.root.get(dataKey(t.id, rs.TxnID, rs.ID))
+	v, err := t.root.Get(record.DataKey(t.id, rs.TxnID, rs.ID))
 	header := sumsHeader(&rs.Record)
 	if len(v) < len(header) || !slices.Equal(v[:len(header)], header) {
 		return filesum.Sums{}, false, err
@@ -50,11 +49,11 @@ func (t *tabletState) sumsOf(ctx context.Context, rs *tablet.Rowset) (filesum.Su
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.droppedMs != 0 || t.graph.Get(rs.ID) == nil {
+	if t.DroppedMs != 0 || t.graph.Get(rs.ID) == nil {
 		return sums, nil // nothing would remove them
 	}
-	return sums, t.root.write(func(b *pebble.Batch) error {
-		return b.Set(dataKey(t.id, rs.TxnID, rs.ID), encodeSums(&rs.Record, sums), nil)
+	return sums, t.root.Write(func(b *pebble.Batch) error {
+		return b.Set(record.DataKey(t.id, rs.TxnID, rs.ID), encodeSums(&rs.Record, sums), nil)
 	})
 }
 
@@ -67,31 +66,20 @@ func (t *tabletState) source(rs *tablet.Rowset) *filesum.Source {
 	}
 }
 
-func (r *root) open(path string) (filesum.File, error) { return r.fs.Open(path) }
+func (r *root) open(path string) (filesum.File, error) { return r.FS.Open(path) }
 
 // checkFile reads a rowset's file through, and compares it with the record.
 func (t *tabletState) checkFile(ctx context.Context, rs *tablet.Rowset) (filesum.Sums, error) {
-	sums, whole, err := t.root.sum(ctx, t.root.file(t.id, rs.ID))
+	sums, whole, err := rowfile.Sum(ctx, t.root.FS, t.root.file(t.id, rs.ID))
 	if err == nil && (sums.Size != rs.FileBytes || rs.FileChecksum != 0 && whole != rs.FileChecksum) {
 		return sums, damaged(rs, "damaged")
 	}
 	return sums, t.source(rs).Blame(err)
 }
 
-// sum reads a file through, and returns the sums of its blocks and the CRC32C of all of it.
-func (r *root) sum(ctx context.Context, path string) (sums filesum.Sums, whole uint32, err error) {
-	f, err := r.fs.Open(path, vfs.SequentialReadsOption)
-	if err != nil {
-		return sums, 0, err
-	}
-	h := rowset.NewHash()
-	_, err = copyThrough(io.MultiWriter(h, &sums), ctxReader{ctx, f})
-	return sums, h.Sum32(), errors.Join(err, f.Close())
-}
-
 // makeSums gives the files of a tablet the sums that they lack, so that no query has to.
 func (e *Engine) makeSums(ctx context.Context, t *tabletState) error {
-	if ctx.Err() != nil || t.root.err() != nil {
+	if ctx.Err() != nil || t.root.Err() != nil {
 		return nil
 	}
 	rowsets := t.refLive()

@@ -54,7 +54,7 @@ func (e *Engine) policyOf(t *tabletState) (TimeSeries, bool) {
 	if e.opts.TimeSeries == nil {
 		return TimeSeries{}, false
 	}
-	return e.opts.TimeSeries(t.partitionID)
+	return e.opts.TimeSeries(t.PartitionID)
 }
 
 // wantAged asks for compactions of time-series tablets whose files have waited
@@ -70,7 +70,7 @@ func (e *Engine) wantAged() {
 		due := !t.waitsSince.IsZero() && now.Sub(t.waitsSince) >= p.After
 		t.mu.Unlock()
 		if due {
-			e.compact.want(t.id)
+			e.compact.Want(t.id)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/internal/retry"
+	"dorisgo/storage/record"
 )
 
 // tabletOfDir reads the name of a tablet's directory.
@@ -37,7 +38,7 @@ func (e *Engine) TrashExpire() time.Duration { return time.Duration(e.trashExpir
 func (e *Engine) runTrash(ctx context.Context) error {
 	var last time.Time
 	for wasShort := false; retry.Sleep(ctx, spaceEvery); {
-		short := slices.ContainsFunc(e.roots, e.short)
+		short := slices.ContainsFunc(e.roots, (*root).Short)
 		if e.trashDue.Swap(false) || short && !wasShort || time.Since(last) >= sweepInterval {
 			last = time.Now()
 			if err := e.Trash(ctx); err != nil && ctx.Err() == nil {
@@ -61,15 +62,15 @@ func (e *Engine) trashOlder(ctx context.Context, age time.Duration) error {
 	cutoff, forget := now.Add(-age).UnixMilli(), now.Add(-max(e.TrashExpire(), rememberDropped)).UnixMilli()
 	errs := []error{ctx.Err(), e.trashHeldFiles()}
 	for _, r := range e.roots {
-		if r.err() != nil {
+		if r.Err() != nil {
 			continue
 		}
-		if !r.exhausted() {
+		if !r.Exhausted() {
 			errs = append(errs, e.trashTablets(r, cutoff, forget))
 		}
-		errs = append(errs, r.pruneTrash(func(x trashEntry) bool { return x.sinceMs <= cutoff || e.mayGoEarly(x) && e.short(r) }))
+		errs = append(errs, r.ExpireTrash(cutoff))
 	}
-	if slices.ContainsFunc(e.roots, (*root).exhausted) {
+	if slices.ContainsFunc(e.roots, (*root).Exhausted) {
 		e.trashDue.Store(true)
 		return errors.Join(errs...)
 	}
@@ -78,7 +79,7 @@ func (e *Engine) trashOlder(ctx context.Context, age time.Duration) error {
 
 // trashTablets looks after the dropped tablets of a root. Their rows in Pebble count as trash too.
 func (e *Engine) trashTablets(r *root, cutoffMs, forgetMs int64) error {
-	if e.short(r) {
+	if r.Short() {
 		cutoffMs = math.MaxInt64
 	}
 	var errs []error
@@ -89,9 +90,9 @@ func (e *Engine) trashTablets(r *root, cutoffMs, forgetMs int64) error {
 			freed, errs = freed || did, append(errs, err)
 		}
 	}
-	if freed && !r.full() {
+	if freed && !r.Full() {
 		// Pebble frees nothing for a deletion that is still in its memtable.
-		_, err := r.db.AsyncFlush()
+		_, err := r.DB.AsyncFlush()
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
@@ -108,7 +109,7 @@ func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, er
 		return false, nil // it was removed, and may be here again in the same directory
 	}
 	t.mu.Lock()
-	held, droppedMs := t.snapshots > 0, t.droppedMs
+	held, droppedMs := t.snapshots > 0, t.DroppedMs
 	t.mu.Unlock()
 	if held {
 		e.trashDue.Store(true)
@@ -130,13 +131,13 @@ func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, er
 	case droppedMs <= forgetMs:
 		return !t.emptied, e.erase(t)
 	}
-	err = t.root.write(func(b *pebble.Batch) error { return deleteRows(b, t.id) })
+	err = t.root.Write(func(b *pebble.Batch) error { return record.DeleteRows(b, t.id) })
 	t.emptied = err == nil
 	return t.emptied, err
 }
 
 func (t *tabletState) removeFiles() error {
-	if err := t.root.fs.RemoveAll(t.root.tabletDir(t.id)); !isNotExist(err) {
+	if err := t.root.FS.RemoveAll(t.root.tabletDir(t.id)); !isNotExist(err) {
 		return err
 	}
 	return nil
@@ -145,12 +146,12 @@ func (t *tabletState) removeFiles() error {
 // trashDir moves a tablet's directory to the trash, if it has one.
 func (e *Engine) trashDir(r *root, tabletID int64, why string) error {
 	dir := r.tabletDir(tabletID)
-	if _, err := r.fs.Stat(dir); isNotExist(err) {
+	if _, err := r.FS.Stat(dir); isNotExist(err) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return e.toTrash(r, r.fs.PathDir(dir), r.fs.PathBase(dir), why)
+	return r.ToTrash(r.FS.PathDir(dir), r.FS.PathBase(dir), why)
 }
 
 // expirePartitions forgets dropped partitions.
@@ -170,16 +171,16 @@ func (e *Engine) expirePartition(p *partition, cutoffMs int64) error {
 		return nil
 	}
 	for _, h := range p.homes {
-		if h != nil && h.droppedMs > cutoffMs {
+		if h != nil && h.DroppedMs > cutoffMs {
 			return nil
 		}
 	}
 	for _, h := range p.homes {
-		if h == nil || h.root.err() != nil {
+		if h == nil || h.root.Err() != nil {
 			continue
 		}
-		err := h.root.writeSync(func(b *pebble.Batch) error {
-			return errors.Join(b.Delete(key(keyPartition, p.id), nil), deleteRange(b, key(keyEntry, p.id)), e.forgetRemoved(b, p.id))
+		err := h.root.WriteSync(func(b *pebble.Batch) error {
+			return errors.Join(b.Delete(record.Key(record.KeyPartition, p.id), nil), record.DeleteRange(b, record.Key(record.KeyEntry, p.id)), e.forgetRemoved(b, p.id))
 		})
 		if err != nil {
 			return err
@@ -203,7 +204,7 @@ func (e *Engine) forgetRemoved(b *pebble.Batch, partitionID int64) error {
 	for tabletID, ids := range e.removed {
 		for replicaID, of := range ids {
 			if of == partitionID {
-				errs = append(errs, b.Delete(key(keyRemoved, tabletID, replicaID), nil))
+				errs = append(errs, b.Delete(record.Key(record.KeyRemoved, tabletID, replicaID), nil))
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -20,13 +21,13 @@ import (
 // index is a generation of the tablet's key index. Writing to it takes t.mu, so that
 // nothing arrives after the tablet was erased or the generation replaced.
 func (t *tabletState) index(gen int64) pk.Index {
-	return pk.Index{DB: t.root.db, Prefix: key(keyIndex, t.id, gen), Apply: func(b *pebble.Batch) error {
+	return pk.Index{DB: t.root.DB, Prefix: record.Key(record.KeyIndex, t.id, gen), Apply: func(b *pebble.Batch) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.droppedMs != 0 || gen < t.indexGen {
+		if t.DroppedMs != 0 || gen < t.indexGen {
 			return nil
 		}
-		return t.root.apply(b)
+		return t.root.Apply(b)
 	}}
 }
 
@@ -59,7 +60,7 @@ type upsert struct {
 
 // newCompletion shares Options.InlineBatchBytes with those of other tablets.
 func (u upserts) newCompletion(e *Engine, t *tabletState) *completion {
-	c := &completion{e: e, t: t, staged: t.root.db.NewIndexedBatch(), room: e.opts.InlineBatchBytes}
+	c := &completion{e: e, t: t, staged: t.root.DB.NewIndexedBatch(), room: e.opts.InlineBatchBytes}
 	for _, other := range u {
 		if other.whole != nil {
 			c.room = min(c.room, other.whole.room)
@@ -153,18 +154,18 @@ const tabletsAtOnce = 4
 func (t *tabletState) takes(version int64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.droppedMs == 0 && t.hole == 0 && version > t.cloned
+	return t.DroppedMs == 0 && t.Hole == 0 && version > t.Cloned
 }
 
 // decide adds to u what the rowsets of one tablet do to its index, unless u has that.
 // It reports false if one is damaged, so that the tablet lacks the version. The
 // partition's indexMu is held. allowed is completion.allowed.
-func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *entryRecord, allowed *int) (bool, error) {
+func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
 	t := rowsets[0].tablet
-	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.countsAs, Forget: entry.forget})
+	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget})
 	var whole *completion
 	if rowsets[0].Partial() {
 		whole = u.newCompletion(e, t)
@@ -200,7 +201,7 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 
 func (e *Engine) addPart(ctx context.Context, p *pk.Publish, t *tabletState, rs *tablet.Rowset) error {
 	cols, position := pk.Needed(rs.Columns), 0
-	for b, err := range e.blocks(ctx, t.root.db, t, rs, cols) {
+	for b, err := range e.blocks(ctx, t.root.DB, t, rs, cols) {
 		if err == nil {
 			err = p.Add(cols, b, position)
 		}
@@ -218,11 +219,11 @@ func (t *tabletState) countDead(first, last int64) error {
 	if !t.graph.Unique() {
 		return nil
 	}
-	return t.index(t.indexGen).Dead(t.root.db, first, last, t.graph.CountDead)
+	return t.index(t.indexGen).Dead(t.root.DB, first, last, t.graph.CountDead)
 }
 
 // wantMerges asks for the flush and the compaction that a tablet may be due for.
 func (e *Engine) wantMerges(t *tabletState) {
 	e.wantFlush(t)
-	e.compact.want(t.id)
+	e.compact.Want(t.id)
 }

@@ -39,7 +39,7 @@ func (e *Engine) SyncPublished(ctx context.Context) error {
 	var errs []error
 	for _, r := range e.roots {
 		if !r.abandoned.Load() {
-			errs = append(errs, ctx.Err(), r.sync())
+			errs = append(errs, ctx.Err(), r.Sync())
 		}
 	}
 	return errors.Join(errs...)

@@ -14,6 +14,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 const (
@@ -26,15 +27,15 @@ const (
 // Save copies what the repository lacks of some tablets, and reports each when it is done.
 // It pins all of them before it copies any, since old versions do not stay for long.
 func (r Repository) Save(ctx context.Context, e *storage.Engine, tablets []*bepb.TabletToSave, report func(*bepb.SavedTablet) error) (err error) {
-	var pins []*storage.Pinned
+	var pins []*clone.Pinned
 	defer func() {
 		for _, p := range pins {
 			err = errors.Join(err, p.Close())
 		}
 	}()
 	for _, t := range tablets {
-		p, err := storage.WhenPublished(ctx, e, publishWait, func() (*storage.Pinned, error) {
-			return e.PinForBackup(ctx, t.PartitionId, t.TabletId, t.Version)
+		p, err := storage.WhenPublished(ctx, e, publishWait, func() (*clone.Pinned, error) {
+			return clone.Pin(ctx, e, t.PartitionId, t.TabletId, t.Version)
 		})
 		if err != nil {
 			return err
@@ -58,7 +59,7 @@ func (r Repository) Save(ctx context.Context, e *storage.Engine, tablets []*bepb
 	return g.Wait()
 }
 
-func (r Repository) save(ctx context.Context, p *storage.Pinned, t *bepb.TabletToSave) (*bepb.SavedTablet, error) {
+func (r Repository) save(ctx context.Context, p *clone.Pinned, t *bepb.TabletToSave) (*bepb.SavedTablet, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (r Repository) save(ctx context.Context, p *storage.Pinned, t *bepb.TabletT
 		return nil, doriserr.New(doriserr.ExceededLimit, "it has too many rowsets: wait for compaction")
 	}
 	saved := &bepb.SavedTablet{Id: t.TabletId}
-	for _, piece := range append([]storage.Piece{{ID: sha256.Sum256(data), Bytes: int64(len(data)), Write: content(data)}}, pieces...) {
+	for _, piece := range append([]clone.Piece{{ID: sha256.Sum256(data), Bytes: int64(len(data)), Write: content(data)}}, pieces...) {
 		o := &bepb.SavedObject{Id: piece.ID[:], Bytes: piece.Bytes}
 		if err := r.put(ctx, r.path(objects, objectName(o)), piece); err != nil {
 			return nil, err
@@ -89,7 +90,7 @@ func (r Repository) save(ctx context.Context, p *storage.Pinned, t *bepb.TabletT
 }
 
 // put writes an object unless it is there. One of the wrong size is replaced.
-func (r Repository) put(ctx context.Context, name string, piece storage.Piece) error {
+func (r Repository) put(ctx context.Context, name string, piece clone.Piece) error {
 	if f, err := r.Store.Open(ctx, name); err == nil {
 		size := f.Size()
 		if f.Close(); size == piece.Bytes {
@@ -125,7 +126,7 @@ func (r Repository) Restore(ctx context.Context, e *storage.Engine, q *bepb.Rest
 	}
 	in := &joined{ctx: ctx, store: r.Store, name: names[0], names: names[1:]}
 	defer in.close()
-	if err := e.Restore(ctx, q.PartitionId, storage.TabletReplica{TabletID: q.TabletId, ReplicaID: q.ReplicaId}, plan.Through, rowsets, in); err != nil {
+	if err := clone.Restore(ctx, e, q.PartitionId, storage.TabletReplica{TabletID: q.TabletId, ReplicaID: q.ReplicaId}, plan.Through, rowsets, in); err != nil {
 		return doriserr.Wrap(doriserr.KindOf(err), err, "cannot restore %s", in.name)
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"dorisgo/internal/s3serve"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/export"
 )
 
 const (
@@ -157,7 +158,7 @@ func (w *world) space() (int64, bool) {
 	return 1 << 30, w.short
 }
 
-func (w *world) files(_ context.Context, req storage.PlainRequest) (files []dataFile, err error) {
+func (w *world) files(_ context.Context, req export.Request) (files []dataFile, err error) {
 	defer w.lock()()
 	if w.asked++; w.failures[req.TabletID] != nil {
 		return nil, w.failures[req.TabletID]
@@ -188,7 +189,7 @@ type fakeFile struct {
 	io.Closer
 }
 
-func (h *fakeHandle) Open() (storage.OpenFile, error) {
+func (h *fakeHandle) Open() (export.OpenFile, error) {
 	if f := h.w.opening; f != nil {
 		h.w.opening = nil
 		f()

@@ -17,6 +17,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
+	"dorisgo/storage/export"
 )
 
 const (
@@ -46,7 +47,7 @@ type request struct {
 	*Registry
 	*bepb.PinFilesRequest
 	// plain is filled in but for the tablet.
-	plain    storage.PlainRequest
+	plain    export.Request
 	columns  uint64
 	quota    quota
 	deadline time.Time
@@ -62,7 +63,7 @@ func (r *Registry) Pin(ctx context.Context, q *bepb.PinFilesRequest, send func(*
 	l, now := r.limits(), time.Now()
 	c := &request{
 		Registry: r, PinFilesRequest: q, columns: maphash.Bytes(digests, columns), quota: l.quota(capacity), deadline: now.Add(prepareWait),
-		plain: storage.PlainRequest{Columns: schema.FromPB(q.Columns), URLPrefix: s3serve.Path{Table: q.TableId, Node: s3serve.BackendNode(r.backendID)}.String()},
+		plain: export.Request{Columns: schema.FromPB(q.Columns), URLPrefix: s3serve.Path{Table: q.TableId, Node: s3serve.BackendNode(r.backendID)}.String()},
 	}
 	same, changed, err := c.reuse(now)
 	if err != nil {
@@ -125,7 +126,7 @@ func (c *request) note(h *holder, l *listing, now time.Time) {
 // has begun when the reader tries again. Recurring work is not begun ahead: it would be outdated by
 // then, and holds memory while it waits for its turn.
 func (c *request) listAll(ctx context.Context, tablets []*bepb.ScanTablet, out *replies) error {
-	var preparing atomic.Pointer[storage.PreparingError]
+	var preparing atomic.Pointer[export.PreparingError]
 	var next atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
 	for range min(listers, len(tablets)) {
@@ -133,7 +134,7 @@ func (c *request) listAll(ctx context.Context, tablets []*bepb.ScanTablet, out *
 			defer doriserr.Catch(c.log, &err)
 			for i := next.Add(1) - 1; i < int64(len(tablets)) && err == nil; i = next.Add(1) - 1 {
 				err = c.list(ctx, tablets[i], out)
-				if e, ok := errors.AsType[*storage.PreparingError](err); ok && e.Recurring {
+				if e, ok := errors.AsType[*export.PreparingError](err); ok && e.Recurring {
 					return e
 				} else if ok {
 					preparing.CompareAndSwap(nil, e)

@@ -11,6 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/export"
 )
 
 func TestWhatAFileSays(t *testing.T) {
@@ -88,8 +89,8 @@ func TestFailuresOfATablet(t *testing.T) {
 	}{
 		{&storage.BehindError{TabletID: 1}, doriserr.VersionGone, true, "tablet 1 on backend 7", false},
 		{&storage.NotYetError{}, doriserr.NotPublished, true, "timed out after 1s", false},
-		{&storage.PreparingError{TabletID: 1, Work: "a copy"}, doriserr.Blocked, false, "a copy", true},
-		{&storage.PreparingError{TabletID: 1, Work: "a step", Recurring: true}, doriserr.Blocked, false, "a step", false},
+		{&export.PreparingError{TabletID: 1, Work: "a copy"}, doriserr.Blocked, false, "a copy", true},
+		{&export.PreparingError{TabletID: 1, Work: "a step", Recurring: true}, doriserr.Blocked, false, "a step", false},
 	} {
 		inWorld(t, func(w *world) {
 			var tablets []int64

@@ -10,6 +10,7 @@ import (
 	"dorisgo/internal/s3serve"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/export"
 )
 
 // Registry has the pins of one backend. It is safe for concurrent use.
@@ -53,8 +54,8 @@ type pin struct {
 }
 
 // New returns an empty registry. Its owner calls Run, and Close before it closes e.
-func New(backendID int64, e *storage.Engine, limits func() Limits, log *slog.Logger) *Registry {
-	return newRegistry(backendID, engine{e}, limits, log)
+func New(backendID int64, e *storage.Engine, x *export.Exporter, limits func() Limits, log *slog.Logger) *Registry {
+	return newRegistry(backendID, engine{e, x}, limits, log)
 }
 
 func newRegistry(backendID int64, s store, limits func() Limits, log *slog.Logger) *Registry {
@@ -197,7 +198,7 @@ func (r *Registry) find(path s3serve.Path) (found handle, size int64) {
 }
 
 type object struct {
-	storage.OpenFile
+	export.OpenFile
 	size int64
 }
 

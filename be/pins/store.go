@@ -6,20 +6,21 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/export"
 )
 
 // store is where files come from.
 type store interface {
 	storage.Publisher
-	// files is storage.Engine.PlainFiles.
-	files(ctx context.Context, req storage.PlainRequest) ([]dataFile, error)
+	// files is export.Exporter.Files.
+	files(ctx context.Context, req export.Request) ([]dataFile, error)
 	// space is the size of all disks, and whether one is nearly full.
 	space() (capacity int64, short bool)
 }
 
-// handle is a *storage.Handle.
+// handle is an *export.Handle.
 type handle interface {
-	Open() (storage.OpenFile, error)
+	Open() (export.OpenFile, error)
 	Retired() bool
 	Release()
 }
@@ -31,7 +32,7 @@ type file struct {
 	rows, bytes int64
 }
 
-// dataFile is a storage.PlainFile.
+// dataFile is an export.File.
 type dataFile struct {
 	file
 	// deletes has no handle if all rows are alive.
@@ -62,10 +63,13 @@ func (f *dataFile) describe(tabletID int64) *bepb.PinnedFile {
 }
 
 // engine is the store of a backend.
-type engine struct{ *storage.Engine }
+type engine struct {
+	*storage.Engine
+	exporter *export.Exporter
+}
 
-func (e engine) files(ctx context.Context, req storage.PlainRequest) ([]dataFile, error) {
-	plain, err := e.PlainFiles(ctx, req)
+func (e engine) files(ctx context.Context, req export.Request) ([]dataFile, error) {
+	plain, err := e.exporter.Files(ctx, req)
 	files := make([]dataFile, len(plain))
 	for i, f := range plain {
 		files[i] = dataFile{fileOf(f.Data), fileOf(f.Deletes), f.Columns, f.SplitOffsets}
@@ -73,7 +77,7 @@ func (e engine) files(ctx context.Context, req storage.PlainRequest) ([]dataFile
 	return files, err
 }
 
-func fileOf(h *storage.Handle) file {
+func fileOf(h *export.Handle) file {
 	if h == nil {
 		return file{}
 	}

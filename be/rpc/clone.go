@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 const (
@@ -157,7 +158,7 @@ func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send fun
 	if err := s.Engine.WaitPublished(wait, r.PartitionId, r.Version); err != nil && wait.Err() == nil {
 		return err
 	}
-	src, err := s.Engine.OpenClone(ctx, r.PartitionId, r.TabletId, r.Ends, r.Version)
+	src, err := clone.Open(ctx, s.Engine, r.PartitionId, r.TabletId, r.Ends, r.Version)
 	if err != nil {
 		return err
 	}
@@ -177,7 +178,7 @@ func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send fun
 	return nil
 }
 
-func sendRowset(ctx context.Context, src *storage.CloneSource, i int, send func(*bepb.FetchTabletChunk) error) (err error) {
+func sendRowset(ctx context.Context, src *clone.Source, i int, send func(*bepb.FetchTabletChunk) error) (err error) {
 	in, err := src.Read(ctx, i)
 	if err != nil {
 		return err

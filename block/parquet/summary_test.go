@@ -20,7 +20,7 @@ import (
 	"dorisgo/value"
 )
 
-// Arrow reads position deletes, and DuckDB's files are summarized, in package be (TestPlainFilesModel).
+// Arrow reads position deletes, and DuckDB's files are summarized, in package storage/export (TestModel).
 
 func TestSummarize(t *testing.T) {
 	double := func(f float64) []byte { return binary.LittleEndian.AppendUint64(nil, math.Float64bits(f)) }

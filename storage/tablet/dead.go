@@ -68,3 +68,7 @@ func oldest(dst, from []*Rowset) []*Rowset {
 	}
 	return dst
 }
+
+// Addressed reports whether the rowset is a merged file of a UNIQUE tablet, which stores the
+// address of each row.
+func (rs *Rowset) Addressed() bool { return rs.Purged != 0 && pk.Unique(rs.Columns) }

@@ -1,6 +1,8 @@
 package tablet
 
 import (
+	"slices"
+
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -41,4 +43,9 @@ func Since(rowsets []*Rowset, version int64) (gained []*Rowset, ok bool) {
 		}
 	}
 	return gained, true
+}
+
+// WithRows leaves out the rowsets that are empty.
+func WithRows(rowsets []*Rowset) []*Rowset {
+	return slices.DeleteFunc(slices.Clone(rowsets), func(rs *Rowset) bool { return rs.Rows == 0 })
 }

@@ -3,21 +3,16 @@ package randtest
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"iter"
-	"os"
 	"slices"
 	"testing"
 
 	"dorisgo/block"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
-	"dorisgo/query/duck"
 	"dorisgo/sql/partition"
 	"dorisgo/storage"
-	"dorisgo/value"
 )
 
 const database = "d"

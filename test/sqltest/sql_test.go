@@ -1,7 +1,6 @@
 package sqltest
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 

@@ -1,0 +1,117 @@
+package clone
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"io"
+
+	"dorisgo/storage"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+)
+
+// Piece is the data of one or more consecutive rowsets.
+type Piece struct {
+	// ID is equal only for equal data, and stays the same as long as the rowsets do.
+	ID    [sha256.Size]byte
+	Bytes int64
+	// Write fails if the data do not match their checksums. The tablet must still be pinned.
+	Write func(ctx context.Context, w io.Writer) error
+}
+
+// Pinned is a tablet at the moment of a backup.
+type Pinned struct{ view *storage.View }
+
+// Pin pins a tablet for Export, which may come much later. Its errors are those of storage.Engine.View.
+func Pin(ctx context.Context, e *storage.Engine, partitionID, tabletID, version int64) (*Pinned, error) {
+	v, err := e.View(ctx, partitionID, tabletID, version)
+	if err != nil {
+		return nil, err
+	}
+	if v.Unique() {
+		x, db, last := v.Index()
+		if err := x.Keeps(db, min(version, last)); err != nil {
+			return nil, errors.Join(err, v.Close())
+		}
+	}
+	return &Pinned{v}, nil
+}
+
+// Close releases the tablet. It may be called again.
+func (p *Pinned) Close() error { return p.view.Close() }
+
+// Export describes the tablet as a full clone of exactly its version. Each file is a piece,
+// and so are each run of inline rowsets and the key index.
+func (p *Pinned) Export() (rowsets []storage.CloneRowset, pieces []Piece, err error) {
+	v := p.view
+	for left := v.Rowsets; len(left) > 0; {
+		n := 1
+		for n < len(left) && left[0].Kind == rowset.Inline && left[n].Kind == rowset.Inline {
+			n++
+		}
+		run, id := left[:n], sha256.New()
+		piece := Piece{Write: func(ctx context.Context, w io.Writer) error { return writeAll(ctx, w, v, run) }}
+		for _, rs := range run {
+			one := describe(v, rs)
+			id.Write(one.Record)
+			rowsets, piece.Bytes = append(rowsets, one), piece.Bytes+one.Bytes
+		}
+		id.Sum(piece.ID[:0])
+		pieces, left = append(pieces, piece), left[n:]
+	}
+	if !v.Unique() {
+		return rowsets, pieces, nil
+	}
+	x, db, last := v.Index()
+	version, id := min(v.Version, last), sha256.New()
+	index := Piece{Write: func(_ context.Context, w io.Writer) error {
+		_, err := x.ExportAt(db, version, w)
+		return err
+	}}
+	index.Bytes, err = x.ExportAt(db, version, id)
+	id.Sum(index.ID[:0])
+	return append(rowsets, storage.CloneRowset{Bytes: index.Bytes}), append(pieces, index), err
+}
+
+func writeAll(ctx context.Context, w io.Writer, v *storage.View, rowsets []*tablet.Rowset) error {
+	for _, rs := range rowsets {
+		r, err := read(ctx, v, rs)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(w, r)
+		if err := errors.Join(err, r.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Restore fills a replica of a new tablet, durably or not at all, with what Export gave of
+// another one. The version stays the same, since row addresses contain versions.
+func Restore(ctx context.Context, e *storage.Engine, partitionID int64, r storage.TabletReplica, version int64,
+	rowsets []storage.CloneRowset, data io.Reader,
+) (err error) {
+	r.FromClone = true
+	c, err := e.BeginClone(ctx, partitionID, version, r)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	for _, rs := range rowsets {
+		if len(rs.Record) > 0 {
+			rec, err := rowset.DecodeRecord(rs.Record)
+			if err != nil {
+				return err
+			}
+			rec.PartitionID, rec.TabletID = partitionID, r.TabletID
+			rs.Record = rowset.AppendRecord(nil, &rec)
+		}
+		if err := c.Add(ctx, rs, io.LimitReader(data, rs.Bytes)); err != nil {
+			return err
+		}
+	}
+	_, err = c.Finish(ctx, 1, version)
+	return err
+}

@@ -1,0 +1,135 @@
+// Package clone turns a tablet into streams of bytes that are checked on their way out: for another
+// backend that lacks versions of it, or for a backup. A storage.CloneTarget takes them in.
+package clone
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"hash"
+	"io"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/storage"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+)
+
+// Source is what another BE lacks of a tablet. It may be read by several goroutines; Close is
+// called once, when they are done.
+type Source struct {
+	// Keep is the version through which the other BE's rowsets stay, Through the
+	// one through which it is gap-free with Rowsets, published or not.
+	Keep, Through int64
+	Rowsets       []storage.CloneRowset
+
+	view *storage.View
+}
+
+// Open pins a Source. Its arguments and errors are those of storage.Engine.ViewForClone.
+func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, ends []int64, least int64) (*Source, error) {
+	v, err := e.ViewForClone(ctx, partitionID, tabletID, ends, least)
+	if err != nil {
+		return nil, err
+	}
+	s := &Source{Keep: v.Keep, Through: v.Version, view: v.View}
+	for _, rs := range v.Rowsets {
+		s.Rowsets = append(s.Rowsets, describe(v.View, rs))
+	}
+	if !v.Unique() {
+		return s, nil
+	}
+	size, err := s.writeIndex(io.Discard)
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	s.Rowsets = append(s.Rowsets, storage.CloneRowset{Bytes: size})
+	return s, nil
+}
+
+// describe gives the same bytes for a rowset whenever it was replaced.
+func describe(v *storage.View, rs *tablet.Rowset) storage.CloneRowset {
+	rec := v.Record(rs)
+	rec.ReplacedAtMs = 0
+	return storage.CloneRowset{Record: rowset.AppendRecord(nil, &rec), Columns: rowset.AppendColumns(nil, rec.Columns), Bytes: rec.DiskBytes()}
+}
+
+// Close releases what is pinned.
+func (s *Source) Close() error { return s.view.Close() }
+
+// Read streams the data of Rowsets[i]. It ends with an error instead of io.EOF
+// if they are not as the record says.
+func (s *Source) Read(ctx context.Context, i int) (io.ReadCloser, error) {
+	if i < len(s.view.Rowsets) {
+		return read(ctx, s.view, s.view.Rowsets[i])
+	}
+	r, w := io.Pipe()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_, err := s.writeIndex(w)
+		w.CloseWithError(err)
+	}()
+	return indexReader{r, done}, nil
+}
+
+func (s *Source) writeIndex(w io.Writer) (int64, error) {
+	x, db, _ := s.view.Index()
+	return x.Export(db, w)
+}
+
+// indexReader streams an index out of a goroutine, which ends with Close.
+type indexReader struct {
+	*io.PipeReader
+	done chan struct{}
+}
+
+// Close implements io.Closer.
+func (r indexReader) Close() error {
+	err := r.PipeReader.Close()
+	<-r.done
+	return err
+}
+
+func read(ctx context.Context, v *storage.View, rs *tablet.Rowset) (io.ReadCloser, error) {
+	if rs.Kind != rowset.File {
+		data, err := v.InlineData(ctx, rs)
+		if err != nil {
+			return nil, v.NoteDamage(err)
+		}
+		return io.NopCloser(bytes.NewReader(data)), nil
+	}
+	file := v.File(rs)
+	f, err := v.Root().FS.Open(file.Path, vfs.SequentialReadsOption)
+	if err != nil {
+		return nil, v.NoteDamage(file.Source.Blame(err))
+	}
+	damaged := func() error { return v.NoteDamage(file.Source.Damaged("damaged")) }
+	return &checkedReader{ctx: ctx, ReadCloser: f, left: rs.FileBytes, want: rs.FileChecksum, hash: rowset.NewHash(), note: damaged}, nil
+}
+
+// checkedReader fails at the end of a file, or before, if the file is not as
+// long as it should be or has another checksum.
+type checkedReader struct {
+	io.ReadCloser
+	ctx  context.Context
+	left int64
+	want uint32 // 0 = not known
+	hash hash.Hash32
+	note func() error // records the damage
+}
+
+// Read implements io.Reader.
+func (r *checkedReader) Read(p []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	n, err := r.ReadCloser.Read(p)
+	r.hash.Write(p[:n])
+	r.left -= int64(n)
+	if r.left < 0 || errors.Is(err, io.EOF) && (r.left != 0 || r.want != 0 && r.hash.Sum32() != r.want) {
+		return n, r.note()
+	}
+	return n, err
+}

@@ -1,0 +1,91 @@
+package disk
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fsutil"
+)
+
+// sizedDisk has as much free space as it is told, less the ballast.
+type sizedDisk struct {
+	vfs.FS
+	free uint64
+}
+
+func (d *sizedDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: d.free, TotalBytes: 1 << 40}, nil
+}
+
+const testFloor = 1 << 20
+
+func testOptions(fs vfs.FS) Options {
+	return Options{
+		FS: fs, Logger: slog.New(slog.DiscardHandler), Rand: rand.Reader, Now: time.Now, MemTableBytes: 128 << 10,
+		MinFreeBytes: testFloor, BallastBytes: 4096, FullPercent: 100,
+		Failed: func(string) {}, Damaged: func() {}, Trashed: func() {},
+		Started: func() bool { return true }, Stopping: func() bool { return false },
+		Repair: func(context.Context, *Root) error { return nil },
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestOnlySyncedWritesSurvive(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	r, err := Open(t.Context(), "/r", testOptions(fs))
+	must(t, err)
+	defer r.Close()
+	must(t, r.SetBootEpoch(7))
+	must(t, r.Write(func(b *pebble.Batch) error { return b.Set([]byte("a"), []byte("1"), nil) }))
+	durable := false
+	r.AfterDurable(func() { durable = true })
+	for _, want := range []string{"", "1"} {
+		after, err := Open(t.Context(), "/r", testOptions(fs.CrashClone(vfs.CrashCloneCfg{})))
+		must(t, err)
+		got, err := after.Get([]byte("a"))
+		if string(got) != want || durable != (want != "") || after.UUID != r.UUID || after.BootEpoch() != 7 {
+			t.Errorf("got %q, want %q; durable: %t; root %s at boot epoch %d", got, want, durable, after.UUID, after.BootEpoch())
+		}
+		must(t, errors.Join(err, after.Close(), r.Sync()))
+	}
+}
+
+// The trash goes first. Only acknowledged rows may go below the floor, and take the ballast.
+func TestCheckSpace(t *testing.T) {
+	for _, tc := range []struct {
+		name                      string
+		free                      uint64
+		reserve                   bool
+		refused, trash, ballasted bool
+	}{
+		{"above the floor", 2 * testFloor, false, false, true, true},
+		{"below the floor", testFloor / 2, false, true, false, true},
+		{"the reserve", testFloor / 2, true, false, true, true},
+		{"below the reserve", testFloor / 8, true, true, false, false},
+	} {
+		fs := &sizedDisk{vfs.NewMem(), 1 << 30}
+		r, err := Open(t.Context(), "/r", testOptions(fs))
+		must(t, err)
+		must(t, fsutil.WriteFile(fs, "/r/data/old", []byte("rows")))
+		must(t, r.ToTrash(r.DataDir(), "old", "tablet"))
+		fs.free = tc.free
+		err = r.CheckSpace(100, tc.reserve)
+		if info := r.Info(); errors.Is(err, ErrRefused) != tc.refused || info.Trash > 0 != tc.trash || info.Ballast > 0 != tc.ballasted {
+			t.Errorf("%s: %v, %+v", tc.name, err, info)
+		}
+		must(t, r.Close())
+	}
+}

@@ -1,0 +1,117 @@
+package disk
+
+import (
+	"errors"
+	"strings"
+	"time"
+)
+
+// Another program may take the last byte of a disk, and the ballast's space too. Reads go on then.
+// A write that Pebble has begun waits for room, and no new one is begun. A start on such a disk opens
+// Pebble read-only, since opening it for writes takes space.
+
+const (
+	// roomPoll is how often a write that waits for room is tried.
+	roomPoll = 100 * time.Millisecond
+	// openMargin is what opening Pebble writes besides a table for its logs and a new manifest.
+	openMargin = 1 << 20
+)
+
+// awaitRoom is waitingFS.await. The wait ends when the owner stops.
+func (r *Root) awaitRoom(retry func() (full bool)) {
+	r.makeRoom(r.floor())
+	if !retry() {
+		return
+	}
+	r.dropBallast("a write found no space")
+	if !retry() {
+		return
+	}
+	r.waiting.Add(1)
+	defer r.waiting.Add(-1)
+	r.Log.Error("writes to a storage root wait for free space; queries continue", "root", r.Path, "err", r.ErrFull())
+	for {
+		time.Sleep(roomPoll) // also at the end: Pebble repeats a failed flush without a pause
+		if !retry() {
+			return
+		}
+		if r.opts.Stopping() {
+			break
+		}
+	}
+	if !r.opts.Started() {
+		_ = r.Fail("its disk is full") // Pebble would never give up the flush of its start
+	}
+}
+
+// Full reports whether nothing can be written to a root now.
+func (r *Root) Full() bool { return r.ReadOnly || r.waiting.Load() > 0 }
+
+// Exhausted reports whether a root is full or nearly so. Work that frees space begins no write then,
+// since it would wait for itself.
+func (r *Root) Exhausted() bool {
+	if r.Err() != nil {
+		return false // its disk may hang
+	}
+	free, known := r.free()
+	return r.Full() || known && free < openMargin
+}
+
+// WritesWait reports whether a write waits for room.
+func (r *Root) WritesWait() bool { return r.waiting.Load() > 0 }
+
+// ErrFull refuses a write to a root that is full.
+func (r *Root) ErrFull() error {
+	return errNoSpace("disk %s exceed capacity limit, path: %s: it is full; free disk space, then try again", r.UUID, r.Path)
+}
+
+// chooseReadOnly decides whether a root's Pebble is opened read-only. Its logs are then synced, since
+// recovery counts as durable what it finds.
+func (r *Root) chooseReadOnly() error {
+	names, err := r.FS.List(r.MetaDir())
+	if err != nil {
+		return err
+	}
+	var logs []string
+	r.openBytes = openMargin
+	for _, name := range names {
+		if strings.HasSuffix(name, ".log") || strings.HasPrefix(name, "MANIFEST-") {
+			path := r.FS.PathJoin(r.MetaDir(), name)
+			logs, r.openBytes = append(logs, path), r.openBytes+r.treeBytes(path)
+		}
+	}
+	tight := func() bool {
+		free, known := r.free()
+		return known && free < r.openBytes && r.opts.MinFreeBytes >= 0
+	}
+	if tight() {
+		r.freeTrash(func(x trashEntry) bool { return r.mayGoEarly(x) && tight() })
+	}
+	if tight() {
+		r.dropBallast("the start needs space")
+	}
+	r.ReadOnly = tight()
+	if !r.ReadOnly {
+		return nil
+	}
+	r.Log.Error("storage root is opened read-only until its disk has room; queries continue", "root", r.Path, "bytes_needed", r.openBytes)
+	for _, path := range logs {
+		f, err := r.FS.Open(path)
+		if err == nil {
+			err = errors.Join(f.Sync(), f.Close())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// MayReopen reports whether a read-only root could now be opened for writes, with some space to spare.
+func (r *Root) MayReopen() bool {
+	if !r.ReadOnly || r.Err() != nil {
+		return false
+	}
+	free, known := r.free()
+	return known && free >= r.openBytes+r.openBytes/4
+}

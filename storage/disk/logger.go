@@ -1,0 +1,60 @@
+package disk
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// pebbleLogger sends Pebble's log lines to slog: its running commentary as
+// debug, errors as errors, and what it calls fatal to the root.
+type pebbleLogger struct {
+	log  *slog.Logger
+	fail func(msg string)
+}
+
+// Infof implements pebble.Logger.
+func (l pebbleLogger) Infof(format string, args ...any) {
+	if l.log.Enabled(context.Background(), slog.LevelDebug) {
+		l.log.Debug("pebble: " + fmt.Sprintf(format, args...))
+	}
+}
+
+// Errorf implements pebble.Logger.
+func (l pebbleLogger) Errorf(format string, args ...any) {
+	l.log.Error("pebble: " + fmt.Sprintf(format, args...))
+}
+
+// Fatalf implements pebble.Logger. Pebble continues as if nothing had happened
+// when it returns, so the root must be out of service by then.
+func (l pebbleLogger) Fatalf(format string, args ...any) {
+	l.fail("pebble: " + fmt.Sprintf(format, args...))
+}
+
+func pebbleEvents(r *Root) *pebble.EventListener {
+	log := r.Log.With("root", r.Path)
+	return &pebble.EventListener{
+		// Without it, damage is fatal.
+		DataCorruption: func(i pebble.DataCorruptionInfo) {
+			if err := r.checkTable(i.Path, func() bool { return true }); err != nil && r.Err() == nil {
+				log.Error("cannot check a file of the key-value store", "path", i.Path, "err", err)
+			}
+		},
+		BackgroundError: func(err error) {
+			if !pebble.IsCorruptionError(err) { // checkTable has spoken; Pebble tries again without a pause
+				log.Error("pebble: background error", "err", err)
+			}
+		},
+		DiskSlow: func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
+		WriteStallBegin: func(i pebble.WriteStallBeginInfo) {
+			r.stalled.Store(true)
+			log.Warn("pebble: writes stalled", "reason", i.Reason)
+		},
+		WriteStallEnd: func() {
+			r.stalled.Store(false)
+			log.Info("pebble: writes resumed")
+		},
+	}
+}

@@ -1,0 +1,195 @@
+package disk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/google/uuid"
+
+	"dorisgo/doriserr"
+	"dorisgo/internal/fsutil"
+	"dorisgo/storage/mend"
+	"dorisgo/storage/record"
+)
+
+// The entries of a root's directory.
+const (
+	fileLock   = "LOCK"
+	dirWAL     = "wal" // of group commit; nothing here touches it
+	dirMeta    = "meta"
+	dirData    = "data"
+	dirTrash   = "trash"
+	dirDerived = "derived"
+)
+
+// pebbleFormat is the newest on-disk format of Pebble that this build writes.
+const pebbleFormat = pebble.FormatTableFormatV6
+
+// Open locks a root, checks that it is what it was, and opens its Pebble.
+// An empty directory is formatted; nothing else ever is.
+func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
+	r = &Root{Path: path, FS: o.FS, Log: o.Logger, opts: o}
+	r.dur.wake = make(chan struct{}, 1)
+	r.patientFS = waitingFS{r.FS, r.awaitRoom}
+	r.options = r.pebbleOptions()
+	defer func() {
+		if err != nil {
+			if failure := r.Err(); errors.Is(failure, ErrDamaged) {
+				err = failure
+			}
+			err = fmt.Errorf("cannot open storage root %s: %w", path, err)
+			if cerr := r.Close(); cerr != nil {
+				r.Log.Warn("cannot close storage root", "root", path, "err", cerr)
+			}
+		}
+	}()
+	if err := r.FS.MkdirAll(path, 0o755); err != nil {
+		return r, err
+	}
+	if err := fsutil.SyncDir(r.FS, r.FS.PathDir(path)); err != nil {
+		return r, err
+	}
+	if r.lock, err = r.FS.Lock(r.FS.PathJoin(path, fileLock)); err != nil {
+		return r, fmt.Errorf("another process uses it: %w", err)
+	}
+	r.id, err = readIdentity(r.FS, path)
+	if isNotExist(err) {
+		err = r.begin()
+	}
+	if err == nil {
+		r.UUID = r.id.uuid
+		r.clearDerived()
+		err = r.openBallast()
+	}
+	if err == nil && !r.id.ready {
+		err = r.format()
+	} else if err == nil {
+		err = r.openStored()
+	}
+	if err == nil {
+		err = r.checkTables(ctx, startCheckBytes)
+	}
+	if err == nil {
+		err = o.Repair(ctx, r)
+	}
+	if err != nil {
+		return r, err
+	}
+	if err := r.checkPebble(); err != nil {
+		return r, err
+	}
+	r.repaired.Store(r.Damage().Kept != "")
+	r.KeepBallast()
+	return r, nil
+}
+
+// begin gives an empty directory its identity. A WAL directory may be there first.
+func (r *Root) begin() error {
+	names, err := r.FS.List(r.Path)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if !slices.Contains([]string{fileLock, identityTmp, dirWAL, "lost+found"}, name) {
+			return fmt.Errorf("it has no %s file and is not empty (it contains %q): give an empty directory, "+
+				"or mount the disk that belongs here", identityFile, name)
+		}
+	}
+	id, err := uuid.NewRandomFromReader(r.opts.Rand)
+	if err != nil {
+		return err
+	}
+	r.id = identity{uuid: id}
+	return writeIdentity(r.FS, r.Path, r.id)
+}
+
+// format fills a root whose identity says that nothing was stored in it yet: a
+// formatting that was cut off starts again.
+func (r *Root) format() error {
+	for _, dir := range []string{dirMeta, dirData, dirTrash} {
+		p := r.FS.PathJoin(r.Path, dir)
+		if err := r.FS.RemoveAll(p); err != nil && !isNotExist(err) {
+			return err
+		}
+		if err := r.FS.MkdirAll(p, 0o755); err != nil {
+			return err
+		}
+	}
+	if err := fsutil.SyncDir(r.FS, r.Path); err != nil {
+		return err
+	}
+	if err := r.openPebble(true); err != nil {
+		return err
+	}
+	if err := r.SetSync(record.Key(record.KeyIdentity), record.Root{Format: FormatVersion, UUID: r.UUID}.Encode()); err != nil {
+		return err
+	}
+	r.id.ready = true
+	r.Log.Info("storage root is formatted", "root", r.Path, "uuid", r.UUID.String())
+	return writeIdentity(r.FS, r.Path, r.id)
+}
+
+func (r *Root) pebbleOptions() *pebble.Options {
+	o := &pebble.Options{
+		FS:                 mend.Strict(bufferedTables{r.patientFS}),
+		Cache:              r.opts.Cache,
+		MemTableSize:       r.opts.MemTableBytes,
+		FormatMajorVersion: pebbleFormat,
+		MaxOpenFiles:       256,
+		Logger:             pebbleLogger{r.Log.With("root", r.Path), func(msg string) { _ = r.Fail(msg) }},
+		EventListener:      pebbleEvents(r),
+	}
+	// A lookup by key then reads one level, not each. The other levels inherit it.
+	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
+	return o
+}
+
+func (r *Root) openPebble(create bool) error {
+	o := r.options.Clone()
+	o.ErrorIfNotExists, o.ErrorIfExists, o.ReadOnly = !create, create, r.ReadOnly
+	db, err := pebble.Open(r.MetaDir(), o)
+	if err != nil {
+		return fmt.Errorf("cannot open its Pebble: %w", err)
+	}
+	r.DB = db
+	return nil
+}
+
+// checkPebble compares Pebble's identity with the directory's: with an empty or foreign Pebble
+// every file would look unknown.
+func (r *Root) checkPebble() error {
+	v, err := r.Get(record.Key(record.KeyIdentity))
+	if err != nil {
+		return err
+	}
+	if v == nil {
+		return corrupt("its Pebble is new although the root has an identity: files may have been lost, nothing is changed")
+	}
+	rec, err := record.DecodeRoot(v)
+	if err != nil {
+		return err
+	}
+	if rec.Format > FormatVersion {
+		return doriserr.New(doriserr.Unsupported, "its Pebble has storage format %d, this build reads formats up to %d",
+			rec.Format, FormatVersion)
+	}
+	if rec.UUID != r.UUID {
+		return corrupt("its Pebble belongs to root %s, the directory to root %s", rec.UUID, r.UUID)
+	}
+	return nil
+}
+
+// clearDerived removes what an earlier process left.
+func (r *Root) clearDerived() {
+	dir := r.DerivedDir()
+	if _, err := r.FS.Stat(dir); isNotExist(err) {
+		return
+	}
+	if err := r.FS.RemoveAll(dir); err != nil {
+		r.Log.Warn("cannot remove derived files", "path", dir, "err", err)
+	}
+}

@@ -1,0 +1,94 @@
+package export
+
+import (
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"dorisgo/block/parquet"
+	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
+	"dorisgo/storage/disk"
+)
+
+// Handle keeps a file readable until Release: through flushes, compactions and clones, and after
+// its tablet was dropped or removed. It does not outlast the engine or the file's root.
+type Handle struct {
+	// Name stands for the same bytes forever. It has only letters, digits, "-" and ".".
+	Name        string
+	Rows, Bytes int64
+
+	root   *disk.Root
+	path   string
+	source *filesum.Source
+	sums   filesum.Sums
+	// patches are part of what Name stands for: a release that makes others must make other names.
+	patches  []parquet.Patch
+	retired  func() bool
+	release  func()
+	released atomic.Bool
+}
+
+// OpenFile is a file that Handle.Open opened. It stays readable after Release.
+type OpenFile = filesum.File
+
+// Open opens the file, whose reads fail where it is damaged. After Release the error is doriserr.VersionGone.
+func (h *Handle) Open() (OpenFile, error) {
+	if err := h.root.Err(); err != nil {
+		return nil, err
+	}
+	if h.released.Load() {
+		return nil, doriserr.New(doriserr.VersionGone, "file %s is no longer held", h.Name)
+	}
+	f, err := filesum.OpenWith(h.path, h.source, h.sums)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.ReaderAt
+		io.Closer
+	}{parquet.Patched{File: f, Patches: h.patches}, f}, nil
+}
+
+// Release gives the file up. Further calls do nothing.
+func (h *Handle) Release() {
+	if !h.released.Swap(true) {
+		h.release()
+	}
+}
+
+// Retired reports whether only handles keep the file, which later calls then do not return. It does
+// no I/O.
+func (h *Handle) Retired() bool { return h.root.Err() != nil || h.retired() }
+
+// rowsetHandle is for a piece that is a rowset's file. It keeps a hard link, since a reference to
+// the rowset would also keep all that is merged with it, and all that comes of that.
+func (j *job) rowsetHandle(p *piece) *Handle {
+	t, rs := j.Tablet, p.sources[0]
+	file := t.File(rs)
+	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
+	h := &Handle{
+		Name: fmt.Sprintf("%d-%s-%08x.parquet", j.TabletID, rs.ID, rs.FileChecksum), Rows: rs.Rows, Bytes: rs.FileBytes,
+		root: t.Root(), path: file.Path, source: file.Source, sums: t.VerifiedSums(rs), retired: func() bool { return t.Retired(rs) },
+	}
+	damaged := file.Source.Damaged
+	h.source.Damaged = func(how string) error { return t.NoteDamage(damaged(how)) }
+	if p.link == nil || !p.link.tryRef() {
+		p.link = j.link(h.path)
+	}
+	if p.link != nil {
+		h.path, h.release = p.link.path, p.link.unref
+	} else {
+		h.release = t.Hold(rs)
+	}
+	return h
+}
+
+// link returns nil if the file system refuses it.
+func (j *job) link(path string) *derivedFile {
+	f, err := j.newDerived()
+	if err != nil || j.Root().FS.Link(path, f.path) != nil {
+		return nil
+	}
+	return f
+}

@@ -1,0 +1,117 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/storage/record"
+)
+
+// verify compares a repeated publish with what a root has for the version, but
+// for tablets that are not here or of which the entries of that time say
+// nothing.
+func (e *Engine) verify(h *home, p *Publish) error {
+	want := e.comparable(h.root, p.Version, e.byRoot(p)[h.root.index])
+	if p.Version <= h.Base {
+		if len(want) > 0 {
+			return conflict("version %d of partition %d has no rows in root %s, but names rowset %s",
+				p.Version, p.PartitionID, h.root.Path, want[0].RowsetID)
+		}
+		return nil
+	}
+	if p.Version <= h.Floor {
+		// Nothing asks for it again but an order that is long out of date, or
+		// metadata that went back: neither may be told that it is done.
+		return doriserr.New(doriserr.StaleEpoch, "version %d of partition %d was published too long ago to compare it",
+			p.Version, p.PartitionID)
+	}
+	have, err := h.entry(p.PartitionID, p.Version)
+	if err != nil {
+		return err
+	}
+	known := e.comparable(h.root, p.Version, have.Rowsets)
+	added := added(known, want, p)
+	want = slices.DeleteFunc(want, func(t PublishTablet) bool { return slices.Contains(added, t) })
+	if have.TxnID != p.TxnID || !slices.Equal(known, want) {
+		return conflict("version %d of partition %d is transaction %d here, not transaction %d with the same rowsets",
+			p.Version, p.PartitionID, have.TxnID, p.TxnID)
+	}
+	if len(added) == 0 {
+		return nil
+	}
+	return e.amend(h, p, have, added)
+}
+
+// entry reads what a version brought to the root.
+func (h *home) entry(partitionID, version int64) (record.Entry, error) {
+	v, err := h.root.Get(record.Key(record.KeyEntry, partitionID, version))
+	if err != nil {
+		return record.Entry{}, err
+	}
+	if v == nil {
+		return record.Entry{}, corrupt("the entry of version %d of partition %d is missing in root %s", version, partitionID, h.root.Path)
+	}
+	return record.DecodeEntry(v)
+}
+
+// comparable are the rowsets of tablets of a root that the entry of a version
+// must name, in a fixed order.
+func (e *Engine) comparable(r *root, version int64, list []PublishTablet) []PublishTablet {
+	list = slices.DeleteFunc(slices.Clone(list), func(t PublishTablet) bool {
+		state := e.tablet(t.TabletID)
+		if state == nil || state.root != r {
+			return true
+		}
+		state.mu.Lock()
+		defer state.mu.Unlock()
+		return state.DroppedMs != 0 || version <= state.Base || version <= state.Cloned
+	})
+	slices.SortFunc(list, func(x, y PublishTablet) int {
+		return cmp.Or(cmp.Compare(x.TabletID, y.TabletID), slices.Compare(x.RowsetID[:], y.RowsetID[:]))
+	})
+	return list
+}
+
+// added are the rowsets of replicas that were added while the first order for
+// the version was under way, so that it did not name them.
+func added(known, want []PublishTablet, p *Publish) []PublishTablet {
+	var out []PublishTablet
+	for _, t := range want {
+		of := func(o PublishTablet) bool { return o.TabletID == t.TabletID }
+		if i := slices.IndexFunc(p.Tablets, of); p.Tablets[i].FromClone && !slices.ContainsFunc(known, of) {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// amend makes a version's entry name rowsets of replicas that were added: they
+// lack it. part.mu is held.
+func (e *Engine) amend(h *home, p *Publish, entry record.Entry, added []PublishTablet) error {
+	e.dropMu.RLock()
+	defer e.dropMu.RUnlock()
+	entry.Rowsets = append(entry.Rowsets, added...)
+	b := h.root.DB.NewBatch()
+	defer b.Close()
+	errs := []error{b.Set(record.Key(record.KeyEntry, p.PartitionID, p.Version), entry.Encode(), nil)}
+	var holed []*tabletState
+	for _, a := range added {
+		t := e.tablet(a.TabletID)
+		if hole := t.holeNow(); (hole == 0 || hole > p.Version) && !slices.Contains(holed, t) {
+			errs = append(errs, t.record(b, func(r *record.Tablet) { r.Hole = p.Version }))
+			holed = append(holed, t)
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	if err := h.root.ApplySync(b); err != nil {
+		return err
+	}
+	for _, t := range holed {
+		t.setHole(p.Version)
+	}
+	return nil
+}
