@@ -102,6 +102,7 @@ var driverVars = []*Variable{
 	ranged("max_heap_table_size", 16777216, 16384, 1<<50),
 	ranged("tmp_table_size", 16777216, 1024, 1<<50),
 	ranged("innodb_lock_wait_timeout", 50, 1, 1073741824),
+	onOff("innodb_stats_auto_recalc", true),
 	ranged("default_week_format", 0, 0, 7),
 	readOnly(text("hostname", "localhost")),
 	readOnly(integer("port", 9030)),

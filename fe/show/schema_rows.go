@@ -64,7 +64,10 @@ func (s *request) visible() *schemaCatalog {
 		d := &c.databases[i]
 		d.tables = slices.DeleteFunc(d.tables, func(t *meta.Table) bool { return !mine.See(meta.Scope{DB: d.name, Table: t.Name}) })
 	}
-	c.databases = append(c.databases, shownDatabase{meta.InformationSchema, schemaList()}, shownDatabase{name: "mysql"})
+	c.databases = append(c.databases, shownDatabase{meta.InformationSchema, schemaList()})
+	if s.lacksMySQL() {
+		c.databases = append(c.databases, shownDatabase{name: "mysql"})
+	}
 	return c
 }
 

@@ -35,8 +35,17 @@ func showDatabases(_ context.Context, s *request, _ *ddl.Show) (*Result, error) 
 			}
 		}
 	})
-	r.Rows = append(r.Rows, []string{meta.InformationSchema}, []string{"mysql"})
+	r.Rows = append(r.Rows, []string{meta.InformationSchema})
+	if s.lacksMySQL() {
+		r.Rows = append(r.Rows, []string{"mysql"})
+	}
 	return r, nil
+}
+
+// lacksMySQL reports whether the database mysql, which clients expect, is only virtual. A dump of all databases creates it.
+func (s *request) lacksMySQL() bool {
+	db, _ := s.Catalog.Database("mysql") // a virtual one is never unknown
+	return db == nil
 }
 
 // tablesOf are the tables and views that the user sees in the database that a SHOW names or the
@@ -258,7 +267,7 @@ func showCreateDatabase(_ context.Context, s *request, st *ddl.Show) (*Result, e
 	if _, err := s.Catalog.Database(st.Name); err != nil {
 		return nil, err
 	}
-	return &Result{Columns: []string{"Database", "Create Database"}, Rows: [][]string{{st.Name, ddl.CreateDatabaseText(st.Name)}}}, nil
+	return &Result{Columns: []string{"Database", "Create Database"}, Rows: [][]string{{st.Name, ddl.CreateDatabaseText(st.Name, st.IfNotExists)}}}, nil
 }
 
 // cellText is a cell of information_schema as SHOW has it.

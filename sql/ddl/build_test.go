@@ -190,7 +190,7 @@ func TestShowCreate(t *testing.T) {
 			t.Errorf("%s reads back as %+v, want %+v", name, again, tab)
 		}
 	}
-	if got := CreateDatabaseText("a`b"); got != "CREATE DATABASE `a``b`" {
+	if got := CreateDatabaseText("a`b", false); got != "CREATE DATABASE `a``b`" {
 		t.Error(got)
 	}
 }

@@ -23,6 +23,8 @@ type Show struct {
 	// Name is the object of forms such as SHOW CREATE DATABASE; the path of
 	// SHOW PROC; the id of SHOW TABLET.
 	Name string
+	// IfNotExists asks SHOW CREATE DATABASE for a statement with those words.
+	IfNotExists bool
 	// Backends are those of SHOW TRASH ON.
 	Backends []string
 	// User is that of SHOW GRANTS FOR; nil for the session's own.
@@ -120,7 +122,7 @@ func (p *parser) showObject(o showObject, s *Show) {
 	case namedTable:
 		s.Table = p.table()
 	case namedDatabase:
-		p.accept("IF", "NOT", "EXISTS")
+		s.IfNotExists = p.accept("IF", "NOT", "EXISTS")
 		s.Name = p.database()
 	case namedRepo:
 		s.Name = p.name()

@@ -221,6 +221,10 @@ func appendQuoted(b []byte, s string, q byte) []byte {
 }
 
 // CreateDatabaseText is the statement that SHOW CREATE DATABASE shows.
-func CreateDatabaseText(name string) string {
-	return "CREATE DATABASE " + string(token.AppendName(nil, name))
+func CreateDatabaseText(name string, ifNotExists bool) string {
+	b := []byte("CREATE DATABASE ")
+	if ifNotExists {
+		b = append(b, "IF NOT EXISTS "...)
+	}
+	return string(token.AppendName(b, name))
 }

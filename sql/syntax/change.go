@@ -28,7 +28,8 @@ func (p *parser) change() *Change {
 	}
 	c.Where, c.OrderBy = p.exprAfter("WHERE"), p.orderBy()
 	if p.accept("LIMIT") {
-		if p.tok.Kind != token.Integer {
+		// Drivers bind the count as a DOUBLE or a string too. The translator checks that it is whole.
+		if k := p.tok.Kind; k != token.Integer && k != token.Number && k != token.String {
 			p.wrong("integer")
 		}
 		c.Limit = p.literal()
