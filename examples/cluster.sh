@@ -1,23 +1,52 @@
-# Starts one frontend and some backends as processes on this machine; sourced by
-# clients/run.sh, whose functions start and port it uses.
+# Starts one frontend and some backends as processes on this machine. The script that sources
+# it sets bin to the binary, and dir to a directory for logs.
 
-# free_ports N: N ports that nothing listens on now.
-free_ports() {
-  python3 - "$1" 2>/dev/null <<'PY' || perl -MIO::Socket::INET -e 'my @s; for (1..$ARGV[0]) { push @s, IO::Socket::INET->new(Listen=>1, LocalAddr=>"127.0.0.1"); print $s[-1]->sockport, "\n" }' "$1"
-import socket, sys
-held = [socket.socket() for _ in range(int(sys.argv[1]))]
-for s in held:
-    s.bind(("127.0.0.1", 0))
-    print(s.getsockname()[1])
-PY
+pids=()
+stop() {
+  local p
+  for p in "${pids[@]}"; do kill "$p" 2>/dev/null || true; done
+  for p in "${pids[@]}"; do wait "$p" 2>/dev/null || true; done
+  pids=()
 }
 
-# cluster_start DIR N: one FE and N BEs. Sets CLUSTER_MYSQL_PORT,
-# CLUSTER_HTTP_PORT and the arrays be_pids and be_hosts.
+# start NAME COMMAND…: run in the background until it prints a line `ready`.
+start() {
+  local name=$1
+  shift
+  "$@" >"$dir/$name.out" 2>"$dir/$name.err" &
+  pids+=($!)
+  for _ in $(seq 300); do
+    grep -q '^ready' "$dir/$name.out" && return 0
+    kill -0 "${pids[-1]}" 2>/dev/null || break
+    sleep 0.1
+  done
+  echo "$name did not get ready" >&2
+  cat "$dir/$name.out" "$dir/$name.err" >&2
+  for p in "${pids[@]}"; do
+    kill -0 "$p" 2>/dev/null || { tail -n 20 "$dir"/*.err >&2; exit 1; }
+  done
+  exit 75 # all nodes still run, so it is only late
+}
+
+# free_ports N: N ports that nothing listens on now. They lie below those that the kernel hands
+# out, which a connection or another listener could take before the node does.
+free_ports() {
+  perl -MIO::Socket::INET -MList::Util=shuffle -e '
+    my $n = shift;
+    for my $port (shuffle 12000 .. 31999) {
+      next unless IO::Socket::INET->new(Listen => 1, LocalAddr => "127.0.0.1", LocalPort => $port);
+      print "$port\n";
+      exit unless --$n;
+    }
+    die "too few free ports\n"' "$1"
+}
+
+# cluster_start DIR N: one FE and N BEs, of which the first gets any further arguments. Sets
+# CLUSTER_MYSQL_PORT, CLUSTER_HTTP_PORT, CLUSTER_FLIGHT_PORT and the array be_pids.
 cluster_start() {
   local dir=$1 n=$2 i p
-  mapfile -t p < <(free_ports $((5 + 4 * n)))
-  CLUSTER_MYSQL_PORT=${p[0]} CLUSTER_HTTP_PORT=${p[1]}
+  mapfile -t p < <(free_ports $((6 + 5 * n)))
+  CLUSTER_MYSQL_PORT=${p[0]} CLUSTER_HTTP_PORT=${p[1]} CLUSTER_FLIGHT_PORT=${p[-1]}
   mkdir -p "$dir/fe"
   cat >"$dir/fe/fe.conf" <<CONF
 listen_host = 127.0.0.1
@@ -27,6 +56,7 @@ http_port = ${p[1]}
 rpc_port = ${p[2]}
 edit_log_port = ${p[3]}
 fe_gossip_port = ${p[4]}
+arrow_flight_sql_port = ${p[-1]}
 meta_dir = $dir/fe/meta
 cluster_token = an-example-token
 CONF
@@ -41,13 +71,15 @@ webserver_port = ${p[5 + 4 * i]}
 be_port = ${p[6 + 4 * i]}
 be_gossip_port = ${p[7 + 4 * i]}
 heartbeat_service_port = ${p[8 + 4 * i]}
+arrow_flight_sql_port = ${p[5 + 4 * n + i]}
 # The frontend is found by gossip.
 gossip_seeds = 127.0.0.1:${p[4]}
 storage_root_path = $dir/be$i/storage
 cluster_token = an-example-token
 CONF
-    start "be$i" "$bin" be start --conf "$dir/be$i/be.conf"
+    start "be$i" "$bin" be start --conf "$dir/be$i/be.conf" "${@:3}"
     be_pids+=("${pids[-1]}")
+    set --
   done
 }
 

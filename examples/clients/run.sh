@@ -14,33 +14,9 @@ jar=/usr/share/java/mariadb-java-client.jar
 export PYTHON=/usr/bin/python3 NODE=/usr/bin/node NODE_PATH=/usr/share/nodejs
 
 dir=$(mktemp -d)
-pids=()
-stop() {
-  local p
-  for p in "${pids[@]}"; do kill "$p" 2>/dev/null || true; done
-  for p in "${pids[@]}"; do wait "$p" 2>/dev/null || true; done
-  pids=()
-}
+. examples/cluster.sh
 trap 'stop; rm -rf "$dir"' EXIT
 
-# start NAME COMMAND…: run in the background until it prints a line `ready`.
-start() {
-  local name=$1
-  shift
-  "$@" >"$dir/$name.out" 2>"$dir/$name.err" &
-  pids+=($!)
-  for _ in $(seq 300); do
-    grep -q '^ready' "$dir/$name.out" && return 0
-    kill -0 "${pids[-1]}" 2>/dev/null || break
-    sleep 0.1
-  done
-  echo "$name did not get ready" >&2
-  cat "$dir/$name.out" "$dir/$name.err" >&2
-  for p in "${pids[@]}"; do
-    kill -0 "$p" 2>/dev/null || { tail -n 20 "$dir"/*.err >&2; exit 1; }
-  done
-  exit 75 # all nodes still run, so it is only late
-}
 port() { sed -n "s/.*\"$2\": *\([0-9]*\).*/\1/p" "$1"; }
 
 mkdir -p "$dir/classes"
@@ -85,7 +61,6 @@ stop
 MYSQL_PORT='' examples/logs/run.sh # with a standalone of its own
 
 echo "#### one FE, three BEs"
-. examples/cluster.sh
 cluster_start "$dir" 3
 examples "$CLUSTER_MYSQL_PORT" "$CLUSTER_HTTP_PORT" 6
 MYSQL_PORT=$CLUSTER_MYSQL_PORT HTTP_PORT=$CLUSTER_HTTP_PORT examples/logs/run.sh

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"dorisgo/internal/iceberg"
 	"dorisgo/internal/s3serve"
 )
 
@@ -53,8 +54,12 @@ func (c *Catalog) loadTable(q *call) (reply, error) {
 		return reply{status: http.StatusNotModified, etag: etag}, nil
 	}
 	offerRefresh(q, a, t.ID, held.moment)
+	metadata := s.metadata
+	if s3serve.ReadsVectorized(q.Request) {
+		metadata = iceberg.Vectorized(metadata)
+	}
 	return reply{http.StatusOK, etag, object{
-		"metadata-location": s.location, "metadata": json.RawMessage(s.metadata), "config": a.Config, "storage-credentials": a.Credentials,
+		"metadata-location": s.location, "metadata": json.RawMessage(metadata), "config": a.Config, "storage-credentials": a.Credentials,
 	}}, nil
 }
 

@@ -317,3 +317,16 @@ func BenchmarkLoad(b *testing.B) {
 		read(w.a, w.load(w.a, ordersT).list())
 	}
 }
+
+func TestOnlyNewSparkReadsVectorized(t *testing.T) {
+	w := newWorld(t)
+	for client, want := range map[string]string{
+		"Apache Iceberg 1.12.0 (commit 1a2b3c)": "true", "Apache Iceberg 2.0.0": "true",
+		"Apache Iceberg 1.11.0 (commit 1a2b3c)": "false", "Apache Iceberg 1.9.2": "false", "Apache Iceberg unspecified": "false", "": "false",
+	} {
+		got := ask(w.a, "root", "GET", ordersT, "", "X-Client-Version", client).Body.String()
+		if !strings.Contains(got, `"read.parquet.vectorization.enabled":"`+want+`"`) {
+			t.Errorf("%q, want %s: %s", client, want, got)
+		}
+	}
+}

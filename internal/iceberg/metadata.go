@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -74,11 +75,19 @@ func (t *Table) Metadata() ([]byte, error) {
 	})
 }
 
+const vectorization = "read.parquet.vectorization.enabled"
+
+// Vectorized returns a copy of metadata that lets Spark read the files in batches.
+func Vectorized(metadata []byte) []byte {
+	// Quotes in names and comments are escaped, so only the property matches.
+	return bytes.Replace(metadata, []byte(`"`+vectorization+`":"false"`), []byte(`"`+vectorization+`":"true"`), 1)
+}
+
 func (t *Table) properties(s *Schema) map[string]string {
 	p := map[string]string{
 		"write.format.default": "parquet",
-		// Iceberg's vectorized reader for Spark has only recently gained the encodings of Parquet 2.
-		"read.parquet.vectorization.enabled": "false",
+		// Before Iceberg 1.12, the vectorized reader for Spark fails on the encodings of Parquet 2.
+		vectorization: "false",
 		// Procedures that delete files refuse to start.
 		"gc.enabled": "false",
 	}

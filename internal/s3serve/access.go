@@ -1,6 +1,7 @@
 package s3serve
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -69,6 +70,14 @@ func TakesOneCredential(r *http.Request) bool { return isJava(r, "1.9.") || isJa
 // CannotRefresh recognizes Iceberg Java 1.7 and 1.8. If they are told where to refresh a key, they
 // ask there without their login, most of them before the first file, and fail.
 func CannotRefresh(r *http.Request) bool { return isJava(r, "1.7.") || isJava(r, "1.8.") }
+
+// ReadsVectorized recognizes Iceberg Java from 1.12 on, whose vectorized reader takes all pages of our
+// files. 1.11 has their encodings, but fails on a page of NULLs.
+func ReadsVectorized(r *http.Request) bool {
+	var major, minor int
+	_, err := fmt.Sscanf(r.Header.Get("X-Client-Version"), "Apache Iceberg %d.%d", &major, &minor)
+	return err == nil && (major > 1 || major == 1 && minor >= 12)
+}
 
 func isJava(r *http.Request, version string) bool {
 	return strings.HasPrefix(r.Header.Get("X-Client-Version"), "Apache Iceberg "+version)

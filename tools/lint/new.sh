@@ -40,7 +40,7 @@ lint_go() {
 lint_shell() {
   added $release_0_2 sh '(ba)?sh'
   echo "shellcheck ${files[*]}"
-  shellcheck "${files[@]}"
+  shellcheck --external-sources "${files[@]}"
 }
 
 lint_python() {
