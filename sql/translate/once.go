@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -37,8 +39,47 @@ func (t *translator) costly(e string, first int) bool {
 	})
 }
 
-// mayFail reports whether SQL fails for some values on purpose.
-func mayFail(sql string) bool { return strings.Contains(sql, "error(") }
+// brackets matches the parentheses of SQL, and the marks, literals and names within which none counts.
+var brackets = regexp.MustCompile(`\x00.|'[^']*'|"[^"]*"|\berror\(|[()]`)
+
+// catchable is SQL whose calls of error, which the engine does not allow within TRY, fail in a way that it does.
+func catchable(sql string) string {
+	var sb strings.Builder
+	from, depth := 0, 0
+	for _, at := range brackets.FindAllStringIndex(sql, -1) {
+		switch token := sql[at[0]:at[1]]; {
+		case token == "error(" && depth == 0:
+			sb.WriteString(sql[from:at[0]] + "CASE WHEN CAST('failed' AS BOOLEAN) THEN NULL END")
+			depth++
+		case token == "error(", token == "(" && depth > 0:
+			depth++
+		case token == ")" && depth > 0:
+			from, depth = at[1], depth-1
+		}
+	}
+	return sb.String() + sql[from:]
+}
+
+// early is what stands for an expression that name computes before the elements, or "" if name
+// cannot. A branch or a WHERE may spare the row later, so a failure has to wait: the expression
+// is then computed again, where it was written.
+func (t *translator) early(e string, name func(sql string, typ value.Type) string) string {
+	tried := e
+	if strings.Contains(e, "error(") {
+		tried = catchable(e)
+	}
+	if tried == e {
+		return name(e, t.types[e])
+	}
+	// Without the lambda, the optimizer would take what both have in common out of TRY.
+	try := func(sql string) string { return mark(let("__t", "0", "TRY("+sql+")")) }
+	result := name(try(tried), t.types[e])
+	if result == "" {
+		return ""
+	}
+	isNull := name(try(tried+" IS NULL"), boolType)
+	return mark("(CASE WHEN " + isNull + " IS NULL THEN " + e + " ELSE " + result + " END)")
+}
 
 // rewrite replaces expressions from the outside in. Where with returns "", it goes on within.
 func (t *translator) rewrite(sql string, with func(e string) string) string {
@@ -63,16 +104,22 @@ func (t *translator) rewrite(sql string, with func(e string) string) string {
 
 // hoist takes what is costly out of a lambda's body, and notes it in o. It is computed only if there is an element.
 func (t *translator) hoist(body string, l *syntax.Lambda, o *operands) string {
-	lazy := syntax.Contains(l, branches)
-	return t.rewrite(body, func(e string) string {
-		if !t.costly(e, len(t.bindings)) || lazy && mayFail(e) {
-			return ""
-		}
+	name := func(e string, _ value.Type) string {
 		e = "CASE WHEN len(" + o.columns[0].tokens + ") > 0 THEN " + e + " END"
 		if !slices.Contains(o.hoisted, e) {
 			o.hoisted = append(o.hoisted, e)
 		}
 		return o.name + "_once[" + itoa(slices.Index(o.hoisted, e)+1) + "]"
+	}
+	lazy := syntax.Contains(l, branches)
+	return t.rewrite(body, func(e string) string {
+		switch {
+		case !t.costly(e, len(t.bindings)):
+			return ""
+		case lazy:
+			return t.early(e, name)
+		}
+		return name(e, t.types[e])
 	})
 }
 
@@ -93,19 +140,29 @@ type lateral struct {
 // beforeViews returns a rule for rewrite that has the views of a SELECT, or those of its derived tables,
 // compute what is costly and does not depend on them. It is nil if there are none.
 func (t *translator) beforeViews(sc *scope) func(e string) string {
-	if sc.views == nil && !slices.ContainsFunc(sc.joined, func(s *source) bool { return s.query() != nil && s.query().views != nil }) {
+	if !sc.exploded() {
 		return nil
 	}
 	columns := columnsOf(sc.joined)
 	return func(e string) string {
-		if !t.costly(e, 0) || mayFail(e) { // WHERE may drop the row later
+		if !t.costly(e, 0) {
 			return ""
 		}
-		if name := t.beforeInnerView(e, columns); name != "" {
-			return name
-		}
-		return t.beforeView(viewAfter(e, sc.views, columns), e, t.types[e])
+		return t.early(e, func(e string, typ value.Type) string { return t.before(e, typ, sc.views, columns) })
 	}
+}
+
+// exploded reports whether a SELECT or one of its derived tables has a view.
+func (s *scope) exploded() bool {
+	return s.views != nil || slices.ContainsFunc(s.joined, func(s *source) bool { return s.query() != nil && s.query().exploded })
+}
+
+// before is the text of a column that has an expression before the first view that it does not depend on, "" if there is none.
+func (t *translator) before(e string, typ value.Type, views []*lateral, columns map[string]*sourceColumn) string {
+	if name := t.beforeInnerView(e, typ, columns); name != "" {
+		return name
+	}
+	return t.beforeView(viewAfter(e, views, columns), e, typ)
 }
 
 func columnsOf(sources []*source) map[string]*sourceColumn {
@@ -156,34 +213,75 @@ func (t *translator) beforeView(v *lateral, e string, typ value.Type) string {
 }
 
 // beforeInnerView is beforeView for an expression of the columns that one derived table passes on.
-func (t *translator) beforeInnerView(e string, columns map[string]*sourceColumn) string {
+func (t *translator) beforeInnerView(e string, typ value.Type, columns map[string]*sourceColumn) string {
 	used := usedColumns(e, columns)
 	if used == nil {
 		return ""
 	}
 	src, q := used[0].src, used[0].of
-	if q == nil || q.views == nil || q.grouped || q.distinct || src.padded {
+	if q == nil || !q.exploded || src.padded || slices.ContainsFunc(used, func(c *sourceColumn) bool { return c.src != src }) {
 		return ""
 	}
-	var pairs []string
-	for _, c := range used {
-		if c.src != src || t.columns[q.items[c.index].sql] == nil {
-			return ""
-		}
-		pairs = append(pairs, c.text(), q.items[c.index].sql)
+	// All readers of a subquery of WITH share the column, or their number would multiply with each level.
+	key := withColumns(e, used, func(c *sourceColumn) string { return "#" + itoa(c.index) })
+	n, known := q.early[key]
+	if !known {
+		n = t.showEarly(q, e, typ, used)
+		q.early[key] = n
 	}
-	inner := strings.NewReplacer(pairs...).Replace(e)
-	name := t.beforeView(viewAfter(inner, q.views, t.columns), inner, t.types[e])
-	if name == "" {
-		return ""
-	}
-	n := slices.IndexFunc(q.items, func(it item) bool { return it.sql == name })
 	if n < 0 {
-		n, q.items = len(q.items), append(q.items, item{expr: expr{sql: name, typ: t.types[e]}})
+		return ""
 	}
-	c := &sourceColumn{src: src, sql: quoteName("c" + itoa(n)), typ: t.types[e], of: q, index: n}
+	c := &sourceColumn{src: src, sql: quoteName("c" + itoa(n)), typ: typ, of: q, index: n}
 	t.columns[c.text()] = c
 	return c.text()
+}
+
+func withColumns(e string, used []*sourceColumn, with func(*sourceColumn) string) string {
+	var pairs []string
+	for _, c := range used {
+		pairs = append(pairs, c.text(), with(c))
+	}
+	return strings.NewReplacer(pairs...).Replace(e)
+}
+
+// showEarly adds a column to a query, for an expression of those it has, and returns its index. It
+// returns -1 unless a SELECT in it can compute that before a view.
+func (t *translator) showEarly(q *query, e string, typ value.Type, used []*sourceColumn) int {
+	selects := q.selects()
+	inner := map[*query]string{}
+	for _, s := range selects {
+		inner[s] = withColumns(e, used, func(c *sourceColumn) string { return s.spelledOut(s.items[c.index].sql) })
+		differs := func(c *sourceColumn) bool {
+			it := &s.items[c.index]
+			return it.null || it.typ != c.typ || it.as.Kind != value.Invalid || t.volatiles[it.sql]
+		}
+		if s.arms != nil || s.grouped || s.distinct || slices.ContainsFunc(used, differs) || !fitsLambda(inner[s]) || catchable(inner[s]) != inner[s] {
+			return -1
+		}
+	}
+	found := false
+	for _, s := range selects {
+		name := t.before(inner[s], typ, s.views, t.columns)
+		inner[s], found = cmp.Or(name, inner[s]), found || name != ""
+	}
+	if !found {
+		return -1
+	}
+	q.show(typ, func(s *query) string { return inner[s] })
+	return len(q.items) - 1
+}
+
+// spelledOut is the expression that a column before one of the views has, or else sql itself.
+func (q *query) spelledOut(sql string) string {
+	for _, v := range q.views {
+		for e, name := range v.names {
+			if name == sql {
+				return e
+			}
+		}
+	}
+	return sql
 }
 
 // hoistIn applies beforeViews to a part of FROM.

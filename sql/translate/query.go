@@ -175,7 +175,7 @@ func (t *translator) outputs(q *query, names []string) ([]*sourceColumn, error) 
 		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i, computed: !it.declared, generated: names == nil && (!it.named || it.generated)}
 	}
 	t.fence(q, cols)
-	q.derived, q.wanted = true, map[int]bool{}
+	q.derived, q.wanted, q.early = true, map[int]bool{}, map[string]int{}
 	return cols, nil
 }
 

@@ -147,17 +147,6 @@ func (t *translator) showAnalyzer(q *query, i int) {
 	if w := t.itemWording(q, i); len(w.analyzers) > 1 {
 		q.items = append(q.items, item{expr: expr{sql: w.sql, typ: stringType, column: w.column}})
 	} else {
-		q.showText(quote(w.analyzers[0].String()))
+		q.show(stringType, func(*query) string { return quote(w.analyzers[0].String()) })
 	}
-}
-
-// showText adds a constant column to a query.
-func (q *query) showText(sql string) {
-	for _, arm := range q.arms {
-		arm.showText(sql)
-	}
-	if q.arms != nil {
-		sql = itoa(len(q.items) + 1)
-	}
-	q.items = append(q.items, item{expr: expr{sql: sql, typ: stringType}})
 }

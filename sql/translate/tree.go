@@ -13,6 +13,10 @@ type node struct {
 	sources    []*source
 	conditions []condition
 	views      []*lateral
+	// exploded says that it has views, or an arm or a derived table has. early has the indexes of the
+	// columns that were added for what its readers compute before those, by expression (once.go).
+	exploded bool
+	early    map[string]int
 	// keys are the expressions of GROUP BY; sets says that they make several grouping sets.
 	keys          []expr
 	grouped, sets bool
@@ -59,7 +63,7 @@ func unpadded(sources []*source) []*source {
 // finish keeps what the rules need of a SELECT's scope.
 func (t *translator) finish(q *query, sc *scope) {
 	q.sources, q.conditions, q.windows, q.planning = sc.sources, sc.conditions, sc.windows, sc.planning
-	q.views = sc.views
+	q.views, q.exploded = sc.views, sc.exploded()
 	for _, c := range append([]condition{{sql: q.having}, {sql: q.qualify}}, q.conditions...) {
 		if c.sql != "" {
 			q.conjuncts += len(t.conjuncts(c.sql))

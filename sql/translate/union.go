@@ -31,7 +31,7 @@ func (t *translator) union(u *syntax.SetOp, parent *scope) (*query, error) {
 	if u.All {
 		q.op += " ALL"
 	}
-	q.arms = []*query{left, right}
+	q.arms, q.exploded = []*query{left, right}, left.exploded || right.exploded
 	q.items = make([]item, len(left.items))
 	for i := range q.items {
 		l, r := &left.items[i], &right.items[i]
@@ -49,6 +49,26 @@ func (t *translator) union(u *syntax.SetOp, parent *scope) (*query, error) {
 		return nil, err
 	}
 	return q, nil
+}
+
+// selects are the arms of a chain of UNION ALL, or else the query itself.
+func (q *query) selects() []*query {
+	if q.op != "UNION ALL" {
+		return []*query{q}
+	}
+	return append(q.arms[0].selects(), q.arms[1].selects()...)
+}
+
+// show adds a column to a query, with the SQL that of gives for each SELECT in it.
+func (q *query) show(typ value.Type, of func(*query) string) {
+	for _, arm := range q.arms {
+		arm.show(typ, of)
+	}
+	sql := itoa(len(q.items) + 1)
+	if q.arms == nil {
+		sql = of(q)
+	}
+	q.items = append(q.items, item{expr: expr{sql: sql, typ: typ}})
 }
 
 // mayWiden reports whether column i of an arm may be a scan's integer, cast to the wider type typ.

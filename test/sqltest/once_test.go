@@ -10,7 +10,7 @@ import (
 var computedOnce = regexp.MustCompile(`_once\[|__DORIS_ONCE_`)
 
 // TestComputedOnce: what does not depend on an element is computed before the elements, unless
-// that could fail or is random.
+// it is random. It fails only where it would have failed for an element.
 func TestComputedOnce(t *testing.T) {
 	r := newRunner(t)
 	const view = " FROM posts p LATERAL VIEW explode(nums) e AS x "
@@ -28,7 +28,9 @@ func TestComputedOnce(t *testing.T) {
 		{"SELECT map_filter((k, v) -> v < size(attrs), attrs) FROM posts WHERE id = 1", true, `{"k":1.50}`},
 		{"SELECT (SELECT max(array_map(x -> size(p.nums) + array_sum(array_map(y -> x + y + u.id, [1])), [1])[1]) FROM users u) FROM posts p WHERE p.id = 1", true, "11"},
 		{"SELECT array_map(x -> json_parse(concat('{', id)), tags) FROM posts WHERE id = 2", true, "[]"},
-		{"SELECT array_map(x -> if(x > 99, json_valid(json_parse(name)), x), [1]) FROM users WHERE id = 1", false, "[1]"},
+		{"SELECT array_map(x -> if(x > 99, json_valid(json_parse(name)), x), [1]) FROM users WHERE id = 1", true, "[1]"},
+		{"SELECT array_map(x -> if(x > 1, json_length(json_parse(concat(nums))), x), [1, 2]) FROM posts WHERE id IN (1, 3)", true, "[1, 4] / [1, null]"},
+		{"SELECT array_map(x -> if(x > 1, json_valid(json_parse(name)), x), [1, 2]) FROM users WHERE id = 1", true, "json_parse cannot read Ann"},
 		{"SELECT size(array_distinct(array_map(x -> concat(name, uuid()), [1, 2]))) FROM users WHERE id = 1", false, "2"},
 
 		{"SELECT max(x + size(nums))" + view, true, "14"},
@@ -44,12 +46,22 @@ func TestComputedOnce(t *testing.T) {
 		{"SELECT count(*), count(u.id)" + view + "LEFT JOIN users u ON u.id = x - size(tags) + 3", true, "9 | 5"},
 		{"WITH w AS (SELECT nums a, x" + view + ") SELECT max(x + size(a)), (SELECT min(x - size(a)) FROM w) FROM w", true, "14 | -2"},
 		{"SELECT id, (SELECT sum(x + size(nums) + length(u.name))" + view + "WHERE p.id = u.id) FROM users u WHERE id < 3 ORDER BY 1", true, "1 | 46 / 2 | NULL"},
+		{"SELECT max(x + json_length(json_parse(concat(nums))))" + view, true, "14"},
+		{"SELECT json_length(json_parse(replace(concat(nums), 'error(', ''))), count(*)" + view + "GROUP BY 1 ORDER BY 1", true, "1 | 1 / 4 | 8"},
+		{"SELECT count(json_parse(author.name))" + view + "WHERE x + size(tags) > 99", true, "0"},
+		{"SELECT count(json_parse(author.name))" + view + "WHERE id = 1", true, "json_parse cannot read Ann"},
+		{"SELECT max(x + size(array_map((a, b) -> a + b, nums, nums))) FROM (SELECT nums, x" + view + ") d", true, "14"},
+		{"SELECT max(x + size(a)) FROM (SELECT * FROM (SELECT array_sort(nums) a, x" + view + ") c) d", true, "14"},
+		{"SELECT sum(x + size(nums)) FROM (SELECT nums, x" + view + "UNION ALL SELECT nums, id FROM posts UNION ALL SELECT nums, x" + view + ") d", true, "152"},
+		{"SELECT count(x + size(nums)) FROM (SELECT nums, x" + view + "UNION SELECT nums, x" + view + ") d", false, "3"},
 		{"SELECT ifnull(size(nums), -1)" + view + "RIGHT JOIN users u ON u.id = p.id WHERE u.id = 5", false, "-1"},
 		{"SELECT count(*)" + view + "WHERE size(tags) = 1", false, "4"},
 	} {
 		got, tr, err := r.run(tt.sql, hot)
 		if err != nil {
-			t.Errorf("%s: %v", tt.sql, err)
+			if err.Error() != tt.want {
+				t.Errorf("%s: %v", tt.sql, err)
+			}
 			continue
 		}
 		if rows := strings.Join(got[1:], " / "); rows != tt.want || computedOnce.MatchString(tr.SQL) != tt.once {
