@@ -103,7 +103,7 @@ func percentileArray(t *translator, a []expr) (expr, error) {
 		return expr{}, err
 	}
 	at := expr{sql: t.atLevel(a[0], doubleArg(t, levels.member())), typ: doubleType}
-	return column{levels.each(memberOf(at, doubleType)), doubleType}.array()
+	return column{"(CASE WHEN " + t.agg("count", "", doubleArg(t, a[0])) + " = 0 THEN [] ELSE " + levels.each(memberOf(at, doubleType)) + " END)", doubleType}.array()
 }
 
 // spread is a variance or a standard deviation.

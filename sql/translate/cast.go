@@ -46,7 +46,7 @@ func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 	case target == date:
 		return t.castMoment(x, typ)
 	case target == boolean:
-		return expr{sql: t.truthOf(x), typ: boolType}, nil
+		return expr{sql: t.booleanOf(x), typ: boolType}, nil
 	case x.class() == text && (x.lit == nil || !x.lit.hex), x.overlong():
 		return fromText(x, typ), nil
 	}

@@ -20,8 +20,19 @@ func (t *translator) condition(e syntax.Expr, sc *scope) (string, error) {
 	return sql, t.refusal
 }
 
-// truthOf: a number is true unless it is 0, a string if a BOOLEAN column would take it so.
+// truthOf is x as a condition. That fails for an array or an object in a document, which would never be true.
 func (t *translator) truthOf(x expr) string {
+	sql := t.booleanOf(x)
+	if !x.typ.IsJSON() || x.null {
+		return sql
+	}
+	message := quote("a condition must be true or false, not the array or object ") + " || left(" + x.sql + ", 64) || " +
+		quote(": test one of its members, or use IS NOT NULL or array_match_any")
+	return expand("(CASE WHEN left($1, 1) IN ('[', '{') THEN $2 ELSE $3 END)", x.sql, t.failure(message), sql)
+}
+
+// booleanOf: a number is true unless it is 0, a string if a BOOLEAN column would take it so.
+func (t *translator) booleanOf(x expr) string {
 	switch c := x.class(); {
 	case c == null:
 		return nullOf(boolType).sql
@@ -183,6 +194,8 @@ func (t *translator) coerce(l, r expr) (expr, expr, error) {
 		return t.coerceNested(l, r)
 	case cl == text && cr == text && l.typ.IsJSON() != r.typ.IsJSON():
 		return besideString(l, r), besideString(r, l), nil
+	case l.typ.IsJSON() && r.typ.IsJSON() && cl == cr:
+		return expr{sql: sortKey(l), typ: stringType}, expr{sql: sortKey(r), typ: stringType}, nil
 	case cl == clock && cr == text:
 		r, err := comparedTime(r)
 		return l, r, err
@@ -197,7 +210,7 @@ func (t *translator) coerce(l, r expr) (expr, expr, error) {
 	case cl == cr, cl == null, cr == null, cl == unknown, cr == unknown:
 		return l, r, nil
 	case cl == boolean && cr == text, cl == text && cr == boolean:
-		return expr{sql: t.truthOf(l), typ: boolType}, expr{sql: t.truthOf(r), typ: boolType}, nil
+		return expr{sql: t.booleanOf(l), typ: boolType}, expr{sql: t.booleanOf(r), typ: boolType}, nil
 	case (cl == date || cr == date) && cl != boolean && cr != boolean:
 		var err error
 		if l, err = t.comparedMoment(l); err != nil {

@@ -25,7 +25,7 @@ func (t *translator) expr(e syntax.Expr, sc *scope) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
-	out = t.bindRepeated(e, out, args, sc)
+	out = t.bindRepeated(e, t.guarded(e, out), args, sc)
 	// A nested type counts too, since each use parses it.
 	if t.room -= len(out.sql) + len(out.typ.Of); t.room < 0 {
 		return expr{}, tooComplex("functions are nested too deeply in " + nodeName(e))

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	resyntax "regexp/syntax"
 	"slices"
 	"strings"
 
@@ -114,6 +115,10 @@ func withoutSharpS(t *translator, x expr) string { return "replace(" + t.text(x)
 // regexpArg is a regular expression in which a point matches a line feed too, as in Doris.
 func regexpArg(t *translator, x expr) string {
 	if x.lit != nil && x.lit.string {
+		// The engine's errors do not say that they are about a pattern. Only it knows \C.
+		if _, err := resyntax.Parse(x.lit.text, resyntax.Perl); err != nil && !strings.Contains(x.lit.text, `\C`) {
+			t.refuse(doriserr.New(doriserr.Analysis, "%v. Patterns are RE2's, without lookarounds and back references", err))
+		}
 		return quote("(?s)" + x.lit.text)
 	}
 	return "('(?s)' || " + t.text(x) + ")"

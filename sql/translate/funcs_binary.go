@@ -44,7 +44,7 @@ var binaryFuncs = map[string]function{
 		return result(boolType, "regexp_full_match(", hexDigits(t, a[0]), ", '", mappedAddress, "[0-9A-F]{8}')")
 	}},
 	"is_ipv4_compat": {1, 1, func(t *translator, a []expr) (expr, error) {
-		return result(boolType, "regexp_full_match(", hexDigits(t, a[0]), ", '0{24}[0-9A-F]{8}')")
+		return result(boolType, expand("(regexp_full_match($1, '0{24}[0-9A-F]{8}') AND $1 <> repeat('0', 32))", hexDigits(t, a[0])))
 	}},
 }
 

@@ -31,7 +31,7 @@ var dateFuncs = map[string]function{
 	"monthname":   {1, 1, momentFunc(func(m expr) (expr, error) { return result(stringType, "monthname(", m.sql, ")") })},
 	"date":        {1, 1, momentFunc(func(m expr) (expr, error) { return dateOf(m), nil })},
 	"to_date":     {1, 1, momentFunc(func(m expr) (expr, error) { return dateOf(m), nil })},
-	"timestamp":   {1, 1, momentFunc(func(m expr) (expr, error) { return stampOf(m), nil })},
+	"timestamp":   {1, 2, timestamp},
 	"last_day":    {1, 1, momentFunc(func(m expr) (expr, error) { return result(dateType, "last_day(", m.sql, ")") })},
 	"to_days": {1, 1, momentFunc(func(m expr) (expr, error) {
 		return result(bigType, "date_diff('day', DATE '0000-01-01', ", dateOf(m).sql, ")")
@@ -119,6 +119,15 @@ var dateFuncs = map[string]function{
 	"milliseconds_diff": formula(bigType, "date_sub('millisecond', $2, $1)", aStamp, aStamp),
 	"makedate": formula(dateType, "CASE WHEN $1 BETWEEN 0 AND 9999 THEN CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date($1, 1, 1) "+
 		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", aCount, aCount),
+}
+
+// timestamp is a moment, and adds a time to it if there is one.
+func timestamp(t *translator, a []expr) (expr, error) {
+	m, err := t.moment(a[0])
+	if err != nil || len(a) == 1 {
+		return stampOf(m), err
+	}
+	return t.apply("addtime", []expr{stampOf(m), a[1]})
 }
 
 func addMillis(sign string) function {

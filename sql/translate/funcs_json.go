@@ -97,24 +97,24 @@ func aPath(_ *translator, p expr) (string, error) {
 	if p.null {
 		return asText(p), nil
 	}
-	if p.lit == nil || !p.lit.string || !strings.HasPrefix(p.lit.text, "$") || strings.Contains(p.lit.text, "*") {
+	if p.lit == nil || !p.lit.string || !strings.HasPrefix(p.lit.text, "$") || strings.Contains(p.lit.text, "*") || strings.HasPrefix(p.lit.text, "$..") {
 		return "", unsupported("a JSON path that is computed, has wildcards or does not start with $")
 	}
 	path := p.lit.text
 	if rest, ok := strings.CutPrefix(path, "$.["); ok { // Doris' other spelling
 		path = "$[" + rest
 	}
-	return quote(fromLast.ReplaceAllStringFunc(path, func(step string) string {
-		if step[0] == '"' {
-			return step
+	return quote(respelled.ReplaceAllStringFunc(path, func(step string) string {
+		if step[0] != '[' {
+			return strings.TrimRight(step, " ")
 		}
 		n, _ := strconv.ParseUint(strings.Trim(step, "[]last- "), 10, 31) // 0 for none
 		return "[#-" + itoa(int(n)+1) + "]"
 	})), nil
 }
 
-// fromLast matches the steps [last] and [last-1] of a path, and the quoted keys within which none counts.
-var fromLast = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\[ *last *(?:- *[0-9]+ *)?\]`)
+// respelled matches the steps [last] and [last-1] of a path, blanks after a dot, and the quoted keys within which none counts.
+var respelled = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\. +|\[ *last *(?:- *[0-9]+ *)?\]`)
 
 func jsonPath(t *translator, a []expr, fn string, typ value.Type) (expr, error) {
 	if !a[0].typ.IsJSON() && !strings.ContainsAny(unmark.Replace(a[0].sql), "(\x00") {

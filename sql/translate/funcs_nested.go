@@ -49,9 +49,13 @@ var nestedFuncs = map[string]function{
 	"array_concat":    {1, many, arrayConcat},
 	"array_distinct":  over(part{value.Array, 0, "distinct"}, 1, 1, asArray),
 	"split_by_string": {2, 2, func(t *translator, a []expr) (expr, error) {
-		parts := column{tokens: expand("(CASE WHEN $2 IS NULL THEN NULL WHEN $1 = '' THEN [] ELSE string_split($1, $2) END)", t.text(a[0]), t.text(a[1]))}
-		return column{parts.each(tokenOf(expr{sql: "__e", typ: stringType}, stringType)), stringType}.array()
+		return splitText(expand("(CASE WHEN $2 IS NULL THEN NULL WHEN $1 = '' THEN [] ELSE string_split($1, $2) END)", t.text(a[0]), t.text(a[1]))).array()
 	}},
+}
+
+// splitText is the column of a list of the engine's texts.
+func splitText(list string) column {
+	return column{column{tokens: list}.each(tokenOf(expr{sql: "__e", typ: stringType}, stringType)), stringType}
 }
 
 // over is a function of a part of its first argument, and of the others.
@@ -349,12 +353,20 @@ func arrayConcat(_ *translator, a []expr) (expr, error) {
 	return column{chained(lists), typ.Members()[0].Type}.array()
 }
 
-// collect is an aggregate function that makes an ARRAY of the tokens of its argument.
+// collect is an aggregate function that makes an ARRAY of the tokens of its argument. A second
+// one says how many at most.
 func collect(token func(expr, value.Type) string, distinct string) function {
-	return function{1, 1, func(t *translator, a []expr) (expr, error) {
-		typ := elementsType(a)
+	return function{1, 2, func(t *translator, a []expr) (expr, error) {
+		typ := elementsType(a[:1])
 		call := aggregate{name: "string_agg", distinct: distinct != "", arg: token(a[0], typ), further: ", ', '"}
 		call.call = "string_agg(" + distinct + call.arg + call.further + ")"
-		return arrayOf(typ, "COALESCE("+t.aggregated(call)+", '')")
+		all, err := arrayOf(typ, "COALESCE("+t.aggregated(call)+", '')")
+		if err != nil || len(a) == 1 {
+			return all, err
+		}
+		if a[1].lit == nil || a[1].class() != integer || a[1].lit.text[0] == '-' {
+			return expr{}, doriserr.New(doriserr.Analysis, "the limit of collected values must be a constant integer, and not negative")
+		}
+		return t.apply("array_slice", []expr{all, integerLiteral("1"), a[1]})
 	}}
 }

@@ -45,6 +45,11 @@ func mayBeTime(x expr) bool {
 	return found && len(hours) <= 3 && x.class() == text
 }
 
+// spellsTime reports whether x is a text that is known to hold a time.
+func spellsTime(x expr) bool {
+	return x.lit != nil && mayBeTime(x) || x.times
+}
+
 // parsedTime is the microseconds of a TIME or of a text that holds one, else NULL.
 func parsedTime(x expr) string {
 	if x.class() == clock {
@@ -128,7 +133,7 @@ func addTime(sign string) function {
 		if err != nil {
 			return expr{}, err
 		}
-		if a[0].class() == clock || a[0].lit != nil && mayBeTime(a[0]) {
+		if a[0].class() == clock || spellsTime(a[0]) {
 			return timeOf("("+parsedTime(a[0])+sign+span+")", t.timeScale(a)), nil
 		}
 		stamp, err := aStamp(t, a[0])

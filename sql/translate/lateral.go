@@ -92,9 +92,8 @@ func (t *translator) exploded(name string, args []expr) (cols []column, err erro
 	parts := []part{elements}
 	switch {
 	case name == "explode_split" && len(args) == 2:
-		if args[0], err = t.apply("split_by_string", args); err != nil {
-			return nil, err
-		}
+		// Unlike split_by_string, it finds one part in an empty text.
+		return []column{splitText(expand("(CASE WHEN $2 IS NOT NULL THEN string_split($1, $2) END)", t.text(args[0]), t.text(args[1])))}, nil
 	case name == "explode_numbers" && len(args) == 1:
 		return []column{{"CAST(range(" + t.count(args[0]) + ") AS VARCHAR[])", intType}}, nil
 	case name == "explode_map" && len(args) == 1:

@@ -125,7 +125,11 @@ func (op *operation) conversion() (is, fallible bool) {
 			return true, true
 		}
 	}
-	return slices.Contains(readers, name) || slices.ContainsFunc(readerGroups, func(g map[string]function) bool { return g[name].build != nil }), true
+	return isReader(name), true
+}
+
+func isReader(name string) bool {
+	return slices.Contains(readers, name) || slices.ContainsFunc(readerGroups, func(g map[string]function) bool { return g[name].build != nil })
 }
 
 // alike reports whether values compare without being converted.

@@ -87,6 +87,7 @@ func (t *translator) compare(l expr, op syntax.Op, r expr) (_ expr, err error) {
 		if err := scalars(word, l, r); err != nil {
 			return expr{}, err
 		}
+		t.doubtQuotes(l, r)
 	}
 	hasLiteral := r.lit != nil
 	left, lit := l, r.lit
@@ -322,6 +323,7 @@ func (t *translator) between(e *syntax.Between, sc *scope) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
+	t.doubtQuotes(x, from, to)
 	l1, from, err := t.coerce(x, from)
 	if err != nil {
 		return expr{}, err

@@ -110,7 +110,7 @@ func (t *translator) orderExpr(oe syntax.Expr, sc *scope, q *query) (string, err
 // orderByItem is the key that sorts by an output column.
 func (q *query) orderByItem(i int) (string, error) {
 	x := q.items[i].expr
-	if !x.isVariant() {
+	if sortKey(x) == x.sql {
 		return strconv.Itoa(i + 1), scalars("ORDER BY", x)
 	}
 	if q.arms != nil {

@@ -173,6 +173,7 @@ func (t *translator) outputs(q *query, names []string) ([]*sourceColumn, error) 
 		}
 		seen[strings.ToLower(name)] = true
 		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i, computed: !it.declared, generated: names == nil && (!it.named || it.generated)}
+		cols[i].times = spellsTime(it.expr)
 	}
 	t.fence(q, cols)
 	q.derived, q.wanted, q.early = true, map[int]bool{}, map[string]int{}
@@ -252,15 +253,15 @@ func (t *translator) selectQuery(s *syntax.Select, parent *scope) (*query, error
 }
 
 func (t *translator) item(se *syntax.Item, sc *scope) (item, error) {
+	if se.Assigns != "" {
+		t.assign(se.Expr, se.Assigns)
+	}
 	before := len(sc.windows)
 	e, err := t.expr(se.Expr, sc)
 	if err != nil {
 		return item{}, err
 	}
 	e = t.groupedConstant(e, se, sc)
-	if se.Assigns != "" {
-		e = t.assigned(e, se)
-	}
 	e.window = len(sc.windows) != before
 	it := item{expr: e, name: se.Alias, named: se.Alias != ""}
 	if n, ok := se.Expr.(*syntax.Column); ok {

@@ -65,7 +65,7 @@ func (t *translator) recursive(c *syntax.CTE, parent *scope) (*query, error) {
 	}
 	q.from = "(" + t.iterate(r, first, strings.Join(next, " UNION ALL "), !u.All) + ") AS " + r.sql
 	for _, col := range r.cols {
-		q.items = append(q.items, item{expr: expr{sql: r.sql + "." + col.sql, typ: col.typ, declared: true}, name: col.name, named: !col.generated})
+		q.items = append(q.items, item{expr: expr{sql: r.sql + "." + col.sql, typ: col.typ, declared: true, times: col.times}, name: col.name, named: !col.generated})
 	}
 	return q, nil
 }
@@ -208,7 +208,15 @@ func (t *translator) stored(x expr, c *sourceColumn) (string, error) {
 	switch {
 	case x.null:
 		return y.sql, nil
+	case x.class() == date && to.class().numeric():
+		fits = "FALSE"
+	case x.class() == text && to.class() == integer: // a path such as 1.2 is not the number 1
+		fits = y.sql + " = " + t.number(x).sql
 	case x.class().numeric() && to.class().numeric(): // it is rounded
+		if x.class() == float && to.class() == integer {
+			// The engine would round half to even. MySQL does not for a quotient, which is a DECIMAL there.
+			x.sql = "round(" + x.sql + ")"
+		}
 		y.sql = "TRY_" + convert(x, c.typ)
 		fits = y.sql + " IS NOT NULL"
 	case x.class().numeric() && to.class() == boolean:

@@ -98,6 +98,8 @@ type sourceColumn struct {
 	mentions int
 	// generated says that name is the text of an expression.
 	generated bool
+	// times is expr.times.
+	times bool
 	// hidden keeps the column out of * and NATURAL JOIN.
 	hidden bool
 	// members are the columns that were made of a VARIANT's, by key. One of a table has a path, and
@@ -126,7 +128,7 @@ func (c *sourceColumn) expr() expr {
 	if c.ref != nil {
 		c.ref.use(c.index)
 	}
-	return expr{sql: c.text(), typ: c.typ, declared: !c.computed, column: c}
+	return expr{sql: c.text(), typ: c.typ, declared: !c.computed, times: c.times, column: c}
 }
 
 func (c *sourceColumn) text() string {

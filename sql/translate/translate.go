@@ -277,7 +277,7 @@ func newTranslator(env *Env, root syntax.Node) *translator {
 	return &translator{
 		env: env, room: roomFor(root), sqls: map[syntax.Expr]string{}, aliased: map[*syntax.Column]bool{}, types: map[string]value.Type{},
 		columns: map[string]*sourceColumn{}, shapes: map[string]shape{}, volatiles: map[string]bool{}, linked: map[*query]bool{},
-		free: map[string]uint64{},
+		free: map[string]uint64{}, assigned: map[syntax.Expr]string{},
 	}
 }
 
@@ -324,6 +324,8 @@ type translator struct {
 	over string
 	// refusal is the first error of a conversion, which the node that asked for it returns.
 	refusal error
+	// assigned has the column for each node whose NULL an UPDATE may store in it.
+	assigned map[syntax.Expr]string
 	// warnings become Translated.Warnings.
 	warnings []string
 	// outerJoins says that the statement has had an outer join so far.

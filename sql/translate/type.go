@@ -56,6 +56,8 @@ type expr struct {
 	// declared says that the type is that of a table's column or of a CAST. That of a sum, say,
 	// has room for far more digits than its values need.
 	declared bool
+	// times says that a column of texts comes from a literal such as '09:00:00', as a series by WITH RECURSIVE may.
+	times bool
 	// equal are the sides of a comparison with a literal by =.
 	equal *[2]expr
 	// digits is SQL for the hexadecimal digits of a text that may be no UTF-8. The text

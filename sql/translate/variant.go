@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"unicode/utf8"
 
 	"dorisgo/sql/syntax"
@@ -128,6 +129,15 @@ func (t *translator) coerceVariant(l, r expr) (_, _ expr, err error) {
 	return t.coerce(unquoted(l), r)
 }
 
+// doubtQuotes warns where the order of texts decides, although a part of a document is compared with a number.
+func (t *translator) doubtQuotes(vals ...expr) {
+	for _, x := range vals {
+		if s, ok := constantString(x); ok && numberOf(x.lit).lit != nil && slices.ContainsFunc(vals, func(v expr) bool { return v.typ.IsJSON() }) {
+			t.warn("a VARIANT or JSON value is compared with '" + s + "' as a text, in which order 9 comes after 10: write the number without quotes")
+		}
+	}
+}
+
 // asStored restates the sides of an equality between a VARIANT and a literal that only a string
 // can equal. The engine then compares the stored texts, and skips row groups by their filters.
 func asStored(l, r expr) (_, _ expr) {
@@ -141,9 +151,9 @@ func asStored(l, r expr) (_, _ expr) {
 	return l, r
 }
 
-// sortKey is SQL that the engine sorts as x is to be sorted.
+// sortKey is SQL that the engine sorts as x is to be sorted. JSON has the order of a VARIANT: as texts, 100 would come before 9.
 func sortKey(x expr) string {
-	if x.isVariant() {
+	if x.typ.IsJSON() && !x.null {
 		return "variant_key(" + x.sql + ")"
 	}
 	return x.sql
@@ -151,7 +161,7 @@ func sortKey(x expr) string {
 
 // chosen is the one of some values of a type that choose picks from the list of their sort keys.
 func chosen(typ value.Type, vals []expr, choose func(keys string) string) string {
-	if typ != variantType {
+	if !typ.IsJSON() {
 		return choose(list(vals))
 	}
 	keys := make([]expr, len(vals))

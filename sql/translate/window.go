@@ -91,9 +91,9 @@ func edge(name string) func(*translator, []expr) (expr, error) {
 		skip := ""
 		if len(a) == 2 {
 			switch unmark.Replace(a[1].sql) {
-			case "TRUE":
+			case "TRUE", "1":
 				skip = " IGNORE NULLS"
-			case "FALSE":
+			case "FALSE", "0":
 			default:
 				return expr{}, doriserr.New(doriserr.Analysis, "The second parameter of %s must be a constant or a constant expression, and the result of the calculated constant or constant expression must be true or false.", name)
 			}

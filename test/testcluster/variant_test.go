@@ -113,8 +113,13 @@ const variantsKeepTheirTypes = `
 	UPDATE back SET s = if(k = 1, '7', if(k = 2, ' ', 'x')), n = TRY_CAST(v AS INT)
 	UPDATE back SET n = s + 1 !! from 'x'
 	UPDATE back SET s = date(s) WHERE k = 3 !! from 'x'
+	UPDATE back SET n = CASE WHEN k = 3 THEN abs(CAST(s AS INT)) ELSE n END !! from 'x'
+	UPDATE back SET n = if(k = 3, s / 2, n) WHERE k = 3 !! from 'x'
+	UPDATE back SET n = round(s) !! from 'x'
+	UPDATE back SET s = date_format(s, '%Y') WHERE k = 3 !! from 'x'
+	UPDATE back SET n = if(CAST(s AS INT) IS NULL, ifnull(CAST(s AS INT), 0), s / 0)
 	UPDATE back SET n = CAST(s AS INT) * 2 WHERE k < 3
-	SELECT n FROM back ORDER BY k => 14 NULL NULL NULL`
+	SELECT n FROM back ORDER BY k => 14 NULL 0 0`
 
 func TestVariant(t *testing.T) {
 	t.Parallel()
