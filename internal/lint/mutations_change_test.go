@@ -2,7 +2,7 @@ package lint
 
 // changeMutations break the rules of statements that read before they write (docs/changes.md).
 var changeMutations = []mutation{
-	{"files: a row group fits into memory", "query/duck/parquet.go", `out, cols, d.GroupBytes())`, `out, cols, 1<<40)`, "query/duck", "TestWideRows"},
+	{"files: a row group fits into memory", "storage/rowfile/write.go", `spec.Columns, c.GroupBytes)`, `spec.Columns, 1<<40)`, "query/duck", "TestWideRows"},
 	{"change: a statement sees those before it in its batch", "fe/change/batch.go", `v.put(s.table, outcomes[i].wrote)`, ``, "fe/change", "TestHistories"},
 	{"change: nothing is built on a failed request", "fe/change/batch.go", `v.finish(err == nil)`, `v.finish(true)`, "fe/change", "TestHistories"},
 	{"change: members share the fate of their batch", "fe/change/batch.go", `if m.batch.err != nil {`, `if m.batch.err != nil && m.err == nil {`, "fe/change", "TestHistories"},

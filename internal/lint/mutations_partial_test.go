@@ -17,5 +17,5 @@ var partialMutations = []mutation{
 	{"partial-updates: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
 	{"partial-updates: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
 	{"partial-updates: a step ends with its key", "storage/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
-	{"partial-updates: pending files outlast the publish", "storage/publish.go", `r.dur.after(func() { r.unlink(r.file(rs.TabletID, rs.ID)) })`, `r.unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestPartialFiles"},
+	{"partial-updates: pending files outlast the publish", "storage/publish.go", `r.AfterDurable(func() { r.Unlink(r.file(rs.TabletID, rs.ID)) })`, `r.Unlink(r.file(rs.TabletID, rs.ID))`, "storage", "TestPartialFiles"},
 }

@@ -13,7 +13,7 @@ func init() {
 
 // Lookup`},
 		{"the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``},
-		{"no group record is left", "groupcommit/replay.go", "p.t.m.release(p.group)\n\treturn errGone", "p.t.forget(p.group)\n\treturn errGone"},
+		{"no group record is left", "groupcommit/claim.go", "p.t.m.release(p.group)\n\tp.on(walGone)", "p.t.forget(p.group)\n\tp.on(walGone)"},
 		{"replicas are equal", "storage/publish.go", `s.holed = append(s.holed, state)`, ``},
 		{"metadata are equal", "raftfsm/fsm.go", `f.state, f.grown = s, 0`, `_, _ = s.Apply(s.Index(), &meta.CreateDatabase{Name: "stray"})
 	f.state, f.grown = s, 0`},

@@ -60,10 +60,10 @@ func (r *Root) Short() bool {
 // ErrRefused is a write that was not begun for lack of space.
 var ErrRefused = fmt.Errorf("refused: %w", syscall.ENOSPC)
 
-// spaceError is errRefused with a text for the client.
+// spaceError is ErrRefused with a text for the client.
 type spaceError struct{ error }
 
-// Unwrap gives both the kind and errRefused.
+// Unwrap gives both the kind and ErrRefused.
 func (e spaceError) Unwrap() []error { return []error{e.error, ErrRefused} }
 
 func errNoSpace(format string, args ...any) error {
