@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -26,7 +28,10 @@ type SlowLog struct {
 // Add keeps q with the text of its statement, which must have no password any more, and its error, if it has one.
 func (l *SlowLog) Add(q *fepb.SlowQuery, sql []byte, err error) {
 	q.Statement = strings.ToValidUTF8(string(token.WithoutKeys(value.TruncateUTF8(sql, slowTextBytes))), "?")
-	if err != nil {
+	switch {
+	case errors.Is(err, context.Canceled):
+		q.Error = "the statement was killed, or its client left"
+	case err != nil:
 		q.Error = strings.ToValidUTF8(string(value.TruncateUTF8([]byte(err.Error()), slowTextBytes)), "?")
 	}
 	l.mu.Lock()
