@@ -12,7 +12,7 @@ packages=(
 [ "${1:-}" != syslog ] || packages=()
 # These two exclude each other, and either would become the machine's log daemon. So they are
 # only unpacked, in bin/syslog, and their libraries are installed.
-daemons=(rsyslog rsyslog-mysql syslog-ng-core syslog-ng-mod-http)
+daemons=(rsyslog rsyslog-mysql rsyslog-elasticsearch syslog-ng-core syslog-ng-mod-http)
 
 export DEBIAN_FRONTEND=noninteractive
 apt() {
@@ -40,7 +40,7 @@ if [ ${#missing[@]} -gt 0 ]; then
   apt install "${missing[@]}"
 fi
 
-if ! { bin/syslog/rsyslogd -v && bin/syslog/syslog-ng --version; } >/dev/null 2>&1; then
+if ! { bin/syslog/rsyslogd -v && ls bin/syslog/usr/lib/*/rsyslog/omelasticsearch.so && bin/syslog/syslog-ng --version; } >/dev/null 2>&1; then
   prepare "${daemons[*]}"
   rm -rf bin/syslog
   mkdir -p bin/syslog

@@ -51,7 +51,7 @@ examples() { # mysql_port http_port buckets
   "$dir/prepared" 127.0.0.1 "$1"
   DORISGO=$bin MYSQL_PORT=$1 HTTP_PORT=$2 BUCKETS=$3 examples/streamload/run.sh
   "$dir/otel" -addr "127.0.0.1:$1" -url "http://localhost:$2"
-  MYSQL_PORT=$1 $here/rsyslog.sh
+  MYSQL_PORT=$1 HTTP_PORT=$2 $here/rsyslog.sh
 }
 
 echo "#### standalone"

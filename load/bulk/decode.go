@@ -131,7 +131,7 @@ func (d *decoder) document(doc []byte) {
 		case key == "@timestamp" && !value.IsNullToken(e.Value):
 			stamp = value.Unquote(e.Value)
 		case e.Value[0] != '"':
-		case key == "timestamp" || key == "time": // these may mean anything, so only one form counts
+		case key == "timestamp" || key == "time" || key == "timereported": // these may mean anything, so only one form counts
 			if t, err := time.Parse(time.RFC3339, string(value.Unquote(e.Value))); err == nil && t.Year() > 1970 {
 				micros = t.UnixMicro()
 			}

@@ -34,7 +34,7 @@ var examples = []struct{ body, want string }{
 
 	{index + `{"@timestamp":"2025-01-02T03:04:05.678+01:00"}`, `logs time=2025-01-02 02:04:05.678000Z doc={"@timestamp":"2025-01-02T03:04:05.678+01:00"}`},
 	{index + `{"@timestamp":1700000000123,"time":"2025-01-02T03:04:05Z"}`, `logs time=2023-11-14 22:13:20.123000Z doc={"@timestamp":1700000000123,"time":"2025-01-02T03:04:05Z"}`},
-	{index + `{"@timestamp":null,"timestamp":"2025-01-02T03:04:05Z"}`, `logs time=2025-01-02 03:04:05.000000Z doc={"@timestamp":null,"timestamp":"2025-01-02T03:04:05Z"}`},
+	{index + `{"@timestamp":null,"timereported":"2025-01-02T03:04:05Z"}`, `logs time=2025-01-02 03:04:05.000000Z doc={"@timestamp":null,"timereported":"2025-01-02T03:04:05Z"}`},
 	{index + `{"time":"3 ms","timestamp":17}`, "logs" + arrived + ` doc={"time":"3 ms","timestamp":17}`},
 	{index + `{"@timestamp":"NaN"}`, `logs bad: column_name[time], the @timestamp "NaN" is neither a time in ISO 8601 nor milliseconds since 1970`},
 

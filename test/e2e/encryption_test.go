@@ -82,8 +82,18 @@ func TestEncryptedClients(t *testing.T) {
 			t.Errorf("%s: %v, %s", c, err, out)
 		}
 	}
+	// A direct write without TLS is only sent on to the other port.
+	for url, want := range map[string]string{
+		fmt.Sprint("https://localhost:", https): "204", fmt.Sprint("https://localhost:", a.beHTTP): "204", fmt.Sprint("http://localhost:", a.feHTTP): "307",
+	} {
+		out, err := exec.CommandContext(t.Context(), "curl", "-sS", "--cacert", ca, "-u", "root:", "-H", "group_commit: off_mode", "-d", "t id=3i",
+			"-o", os.DevNull, "-w", "%{http_code}", url+"/write?db=db").CombinedOutput()
+		if err != nil || string(out) != want {
+			t.Errorf("a direct write to %s: %v, %s", url, err, out)
+		}
+	}
 	out, err := exec.CommandContext(t.Context(), binary, "sql", "-P", fmt.Sprint(a.mysql), "--ssl-ca", ca, "-o", "csv", "-e", "SELECT count(*) AS n FROM db.t").CombinedOutput()
-	if err != nil || string(out) != "n\n6\n" {
+	if err != nil || string(out) != "n\n8\n" {
 		t.Errorf("%v, %s", err, out)
 	}
 }

@@ -1,6 +1,6 @@
 // Otel runs the OpenTelemetry Collector's exporter for Doris with its default settings, as the
 // Collector does: the exporter creates its tables, and loads logs, traces and all kinds of metrics.
-// Then the rows are read back.
+// Then the rows are read back. The exporter otlphttp, for which dorisgo makes the tables, must give the same.
 package main
 
 import (
@@ -28,7 +28,7 @@ func main() {
 	if err := run(*addr, *url); err != nil {
 		log.Fatal("FAILED: otel: ", err)
 	}
-	fmt.Println("otel: logs, traces and five kinds of metrics arrived")
+	fmt.Println("otel: logs, traces and five kinds of metrics arrived, by Stream Load and by OTLP")
 }
 
 // database is not the exporter's default, which may hold somebody's data.
@@ -43,16 +43,34 @@ func run(addr, url string) error {
 	}
 	defer db.Close()
 	db.SetMaxOpenConns(1) // for USE
-	if _, err := db.ExecContext(ctx, "DROP DATABASE IF EXISTS "+database); err != nil {
+	drop := []check{{"DROP DATABASE IF EXISTS " + database, ""}, {"DROP DATABASE IF EXISTS " + direct, ""}}
+	if err := verify(ctx, db, "information_schema", drop); err != nil {
 		return err
 	}
+	factory := dorisexporter.NewFactory()
 	// The second Collector finds the tables there.
 	for range 2 {
-		if err := export(ctx, addr, url); err != nil {
+		cfg := factory.CreateDefaultConfig().(*dorisexporter.Config)
+		cfg.Endpoint, cfg.MySQLEndpoint, cfg.Username, cfg.Database = url, addr, "root", database
+		if err := cfg.Validate(); err != nil {
+			return err
+		}
+		if err := export(ctx, factory, cfg); err != nil {
 			return err
 		}
 	}
-	for _, c := range checks {
+	if err := verify(ctx, db, database, checks); err != nil {
+		return err
+	}
+	if err := runDirect(ctx, db, url); err != nil {
+		return fmt.Errorf("otlphttp: %w", err)
+	}
+	return verify(ctx, db, "information_schema", drop)
+}
+
+// verify runs checks in a database.
+func verify(ctx context.Context, db *sql.DB, name string, checks []check) error {
+	for _, c := range append([]check{{"USE " + name, ""}}, checks...) {
 		if got, err := query(ctx, db, c.sql); err != nil {
 			return fmt.Errorf("%s: %w", c.sql, err)
 		} else if got != c.want {
@@ -63,14 +81,8 @@ func run(addr, url string) error {
 }
 
 // export starts the three exporters, hands each its data, and stops them, which empties their queues.
-func export(ctx context.Context, addr, url string) error {
-	factory := dorisexporter.NewFactory()
-	cfg := factory.CreateDefaultConfig().(*dorisexporter.Config)
-	cfg.Endpoint, cfg.MySQLEndpoint, cfg.Username, cfg.Database = url, addr, "root", database
-	if err := cfg.Validate(); err != nil {
-		return err
-	}
-	// Its warnings are about the materialized views and the job, which dorisgo refuses.
+func export(ctx context.Context, factory exporter.Factory, cfg component.Config) error {
+	// The Doris exporter's warnings are about the materialized views and the job, which dorisgo refuses.
 	logger, err := zap.NewProduction(zap.IncreaseLevel(zap.ErrorLevel))
 	if err != nil {
 		return err

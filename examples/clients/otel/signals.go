@@ -58,10 +58,11 @@ func signals(now time.Time) (plog.Logs, ptrace.Traces, pmetric.Metrics, error) {
 	return logs, traces, metrics, errors.Join(logsErr, tracesErr, metricsErr)
 }
 
-// checks run after the signals were exported twice.
-var checks = []struct{ sql, want string }{
-	{"USE " + database, ""},
+// check is a statement with its rows.
+type check struct{ sql, want string }
 
+// checks run after the signals were exported twice.
+var checks = []check{
 	{"SELECT severity_text, count(*) FROM otel_logs WHERE resource_attributes['service.name'] = 'shop' GROUP BY 1 ORDER BY 1", "DEBUG | 2\nERROR | 2\nINFO | 2"},
 	{"SELECT DISTINCT body, CAST(log_attributes['user']['name'] AS STRING) FROM otel_logs WHERE body MATCH_PHRASE 'payment declined'",
 		"Payment declined: \"card\" expired\n\tin Zürich | Zoë"},
@@ -82,6 +83,4 @@ var checks = []struct{ sql, want string }{
 	{"SELECT bucket_counts, explicit_bounds, sum(count), sum(sum) FROM otel_metrics_histogram GROUP BY 1, 2", "[1, 2, 3] | [0.5, 2] | 12 | 19"},
 	{"SELECT scale, positive_offset, positive_bucket_counts, sum(count) FROM otel_metrics_exponential_histogram GROUP BY 1, 2, 3", "1 | 2 | [1, 2] | 6"},
 	{"SELECT array_first(q -> q.quantile > 0.9, quantile_values).value, count(*) FROM otel_metrics_summary GROUP BY 1", "8 | 2"},
-
-	{"DROP DATABASE " + database, ""},
 }

@@ -1,0 +1,51 @@
+# shellcheck shell=bash
+# The rows of test/engines/run for the clients of InfluxDB, OpenTelemetry and Elasticsearch.
+
+direct_sql() { "$DORISGO_BIN" sql --host 127.0.0.1 --port "$(port mysql)" --output csv -e "$1"; }
+
+# sender DATABASE lets the user sender make that database, and sets url.
+sender() {
+  direct_sql "CREATE USER IF NOT EXISTS sender IDENTIFIED BY 'secret'; GRANT LOAD_PRIV, CREATE_PRIV, ALTER_PRIV ON *.* TO sender"
+  url=http://127.0.0.1:$(port fe_http)
+  export OTEL_EXPORTER_OTLP_ENDPOINT=$url/otlp/$1 OTEL_EXPORTER_OTLP_HEADERS=Authorization=Bearer%20sender:secret OTEL_SERVICE_NAME=shop
+}
+
+# arrives DATABASE QUERY ROW waits until a query gives one row, as CSV.
+arrives() {
+  local got
+  for _ in $(seq 300); do
+    got=$(direct_sql "USE $1; $2" 2>&1 | tail -n +2) || true
+    [ "$got" != "$3" ] || return 0
+    sleep 0.1
+  done
+  echo "$2 gives '$got', and not '$3'" && return 1
+}
+
+point_arrives() { arrives "$1" 'SELECT room, celsius, people, open, note FROM climate' 'big hall,21.5,2,1,"a ""b"", c"'; }
+lines_arrive() { arrives "$1" "SELECT count(*), count(DISTINCT message) FROM app WHERE message MATCH_ALL 'line zürich'" 2000,2000; }
+signals_arrive() {
+  arrives "$1" "SELECT l.service_name, body, span_name, span_attributes['items'], s.value, h.sum
+    FROM otel_logs l JOIN otel_traces USING (trace_id, span_id), otel_metrics_sum s, otel_metrics_histogram h" 'shop,card declined,checkout,3,7,1.5'
+}
+
+# python_sender CLIENT CHECK DATABASE DIRECTORY
+python_sender() {
+  sender "$3"
+  if [ "$1" = otel ]; then "$4/bin/python" test/engines/send.py otel; else "$4/bin/python" test/engines/send.py "$1" "$url" "$3"; fi
+  "$2" "$3"
+}
+influx1_python() { python_sender influx1 point_arrives "$@"; }
+influx2_python() { python_sender influx2 point_arrives "$@"; }
+otel_python() { python_sender otel signals_arrive "$@"; }
+bulk_python() { python_sender bulk lines_arrive "$@"; }
+senders='pip influxdb-client==1.50.0 influxdb==5.3.2 elasticsearch==9.5.1 opentelemetry-sdk==1.45.2 opentelemetry-exporter-otlp-proto-http==1.45.2'
+long influxdb-python 5.3.2 influx1_python "$senders"
+long influxdb-client-python 1.50.0 influx2_python "$senders"
+long opentelemetry-python 1.45.2 otel_python "$senders"
+long elasticsearch-python 9.5.1 bulk_python "$senders"
+
+go_sender() { go -C test/engines/senders run . "$@"; }
+influx_go() { sender "$1"; go_sender influx "$url" "$1"; point_arrives "$1"; }
+otel_go() { sender "$1"; go_sender otel; signals_arrive "$1"; }
+long influxdb-client-go 2.14.0 influx_go
+long opentelemetry-go 1.47.0 otel_go
