@@ -8,7 +8,7 @@
 set -euo pipefail
 host=${HOST:-127.0.0.1} mysql_port=${MYSQL_PORT:-9030} http_port=${HTTP_PORT:-8030} buckets=${BUCKETS:-1}
 here=$(cd "$(dirname "$0")" && pwd)
-client=$(command -v mariadb || command -v mysql) || { echo "needs the mariadb or mysql client (Debian: apt-get install mariadb-client)" >&2; exit 1; }
+client=${CLIENT:-$(command -v mariadb || command -v mysql)} || { echo "needs the mariadb or mysql client (Debian: apt-get install mariadb-client)" >&2; exit 1; }
 command -v curl >/dev/null || { echo "needs curl (Debian: apt-get install curl)" >&2; exit 1; }
 
 sql() { "$client" -h "$host" -P "$mysql_port" -u root "$@"; }

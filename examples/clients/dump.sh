@@ -5,8 +5,8 @@
 #   MYSQL_PORT=… HOST=… examples/clients/dump.sh
 set -euo pipefail
 host=${HOST:-127.0.0.1} mysql_port=${MYSQL_PORT:-9030} buckets=${BUCKETS:-1}
-client=$(command -v mariadb || command -v mysql)
-dump=$(command -v mariadb-dump || command -v mysqldump) || { echo "needs mariadb-dump (Debian: apt-get install mariadb-client)" >&2; exit 1; }
+client=${CLIENT:-$(command -v mariadb || command -v mysql)}
+dump=${DUMP:-$(command -v mariadb-dump || command -v mysqldump)} || { echo "needs mariadb-dump (Debian: apt-get install mariadb-client)" >&2; exit 1; }
 at=(-h "$host" -P "$mysql_port" -u root)
 file=$(mktemp)
 trap 'rm -f "$file"' EXIT

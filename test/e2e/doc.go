@@ -15,5 +15,5 @@
 // tests.
 //
 // `make faults`, not `make test`, runs those in which a cluster loses nodes under
-// load; the Makefile names them.
+// load; the Makefile names them. `make engines` runs those with the tag engines.
 package e2e

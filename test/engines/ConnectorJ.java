@@ -9,6 +9,10 @@ import java.util.List;
 
 /** MySQL's Connector/J with the options that change what it sends. The arguments are a port and a new database's name. */
 public final class ConnectorJ {
+    /** The options in the URL of Doris' manual. */
+    static final String MANUAL = "useServerPrepStmts=true&useLocalSessionState=true&rewriteBatchedStatements=true&cachePrepStmts=true"
+        + "&prepStmtCacheSqlLimit=99999&prepStmtCacheSize=500&sessionVariables=group_commit=async_mode,enable_nereids_planner=false";
+
     private static String server;
     private static String db;
 
@@ -127,11 +131,8 @@ public final class ConnectorJ {
         }
     }
 
-    /** The URL is that of Doris' manual. */
     private static void groupCommit() throws SQLException {
-        String options = "useServerPrepStmts=true&useLocalSessionState=true&rewriteBatchedStatements=true&cachePrepStmts=true"
-            + "&prepStmtCacheSqlLimit=99999&prepStmtCacheSize=500&sessionVariables=group_commit=async_mode,read_own_writes=strict";
-        try (Connection c = connect(options); PreparedStatement s = c.prepareStatement("INSERT INTO log VALUES (?, ?)")) {
+        try (Connection c = connect(MANUAL + ",read_own_writes=strict"); PreparedStatement s = c.prepareStatement("INSERT INTO log VALUES (?, ?)")) {
             Checks.expect("a batch in async_mode", "[1000]", () -> {
                 for (int id = 0; id < 1000; id++) {
                     s.setInt(1, id);

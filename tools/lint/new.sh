@@ -58,17 +58,18 @@ lint_python() {
   done
 }
 
-# The libraries that a file imports must be on CLASSPATH.
+# A file that needs a library gets the same check from test/engines, which installs the library.
 lint_java() {
   local file root package classes=bin/lint-java
   added $release_0_3 java
   echo "javac -Xlint: ${files[*]:-no new Java}"
   for file in "${files[@]}"; do
+    ! grep -qE '^import (org|com)\.' "$file" || continue
     root=$(dirname "$file") package=$(sed -n 's/^package \(.*\);.*/\1/p' "$file")
     rm -rf $classes
     # The first pass compiles the files that this one uses, which may be older.
     javac -nowarn -encoding UTF-8 -sourcepath "${root%/"${package//.//}"}" -d $classes "$file"
-    javac -Xlint:all -Werror -encoding UTF-8 -cp "$classes${CLASSPATH:+:$CLASSPATH}" -d $classes "$file"
+    javac -Xlint:all -Werror -encoding UTF-8 -cp $classes -d $classes "$file"
   done
 }
 

@@ -1,0 +1,1 @@
+select * from {{ ref('orders') }} where day <= {{ var('day', 1) }}
