@@ -132,7 +132,7 @@ public final class FlinkConnector {
         long rows = (failedAt.get() + 2) * 10;
         // Each subtask has one of the last two batches, and commits its batches in order.
         await(() -> Checks.ask(c, "SELECT count(DISTINCT id) FROM t WHERE id IN (?, ?)", rows - 11, rows - 1).toString().equals("[2]"));
-        job.cancel().get();
+        job.cancel();
         Checks.expect("rows and ids after a restore", "[" + rows + " " + rows + "]",
             () -> Checks.ask(c, "SELECT concat(count(*), ' ', count(DISTINCT id)) FROM t WHERE id < ?", rows));
     }
