@@ -12,7 +12,7 @@ type Path []jsonscan.Step
 
 // ParsePath compiles a path. Wildcards and filters are refused by name.
 func ParsePath(text string) (Path, error) {
-	steps, ok := jsonscan.ParsePath(text)
+	steps, ok := jsonscan.ParseLoadPath(text)
 	if !ok {
 		return nil, doriserr.New(doriserr.Unsupported, "JSON path %q is not supported: only $, .key, [\"key\"] and [index] are", text)
 	}

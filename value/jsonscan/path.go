@@ -13,7 +13,13 @@ type Step struct {
 }
 
 // ParsePath reads $ and steps such as .key, ."key", ["key"] and [0]. It refuses wildcards and filters.
-func ParsePath(text string) (steps []Step, ok bool) {
+// As in MySQL, ."key" is a JSON string, and a key with blanks must be quoted.
+func ParsePath(text string) (steps []Step, ok bool) { return parsePath(text, sqlKey) }
+
+// ParseLoadPath is ParsePath for the paths of loads. Their keys may have blanks, and have no escapes.
+func ParseLoadPath(text string) (steps []Step, ok bool) { return parsePath(text, loadKey) }
+
+func parsePath(text string, dotKey func(string) (key, rest string, ok bool)) (steps []Step, ok bool) {
 	rest, ok := strings.CutPrefix(strings.TrimSpace(text), "$")
 	if rest == "." { // how Doris writes the whole value
 		return nil, ok
@@ -26,7 +32,8 @@ func ParsePath(text string) (steps []Step, ok bool) {
 		case rest[0] == '[':
 			step, rest, ok = bracketStep(rest[1:])
 		case rest[0] == '.':
-			step, rest, ok = dotStep(rest[1:])
+			step.Member = true
+			step.Key, rest, ok = dotKey(rest[1:])
 		default:
 			ok = false
 		}
@@ -35,26 +42,34 @@ func ParsePath(text string) (steps []Step, ok bool) {
 	return steps, ok
 }
 
-func dotStep(s string) (_ Step, rest string, ok bool) {
-	if strings.HasPrefix(s, `"`) {
-		end, _ := String([]byte(s), 0)
-		if end < 0 {
-			return Step{}, "", false
-		}
-		key, ok := Unescape(nil, []byte(s[:end]))
-		return Step{Member: true, Key: string(key)}, s[end:], ok
+func sqlKey(s string) (key, rest string, ok bool) {
+	if !strings.HasPrefix(s, `"`) {
+		return bareKey(s, "*\" \t\n\f\r")
 	}
-	end := strings.IndexAny(s, ".[")
+	end, _ := String([]byte(s), 0)
 	if end < 0 {
-		end = len(s)
+		return "", "", false
 	}
-	return Step{Member: true, Key: s[:end]}, s[end:], end > 0 && !strings.ContainsAny(s[:end], "*")
+	text, ok := Unescape(nil, []byte(s[:end]))
+	return string(text), s[end:], ok
+}
+
+func loadKey(s string) (key, rest string, ok bool) {
+	if !strings.HasPrefix(s, `"`) {
+		return bareKey(s, "*?")
+	}
+	return strings.Cut(s[1:], `"`)
+}
+
+func bareKey(s, refused string) (key, rest string, ok bool) {
+	end := strings.IndexAny(s+".", ".[")
+	return s[:end], s[end:], end > 0 && !strings.ContainsAny(s[:end], refused)
 }
 
 func bracketStep(s string) (_ Step, rest string, ok bool) {
 	if strings.HasPrefix(s, `"`) || strings.HasPrefix(s, "'") {
 		key, rest, ok := strings.Cut(s[1:], s[:1]+"]")
-		return Step{Member: true, Key: key}, rest, ok
+		return Step{Member: true, Key: key}, rest, ok && !strings.Contains(key, s[:1])
 	}
 	number, rest, ok := strings.Cut(s, "]")
 	n, err := strconv.Atoi(strings.TrimSpace(number))

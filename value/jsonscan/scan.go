@@ -38,9 +38,9 @@ func Value(b []byte, i, depth int) (end int, escaped bool) {
 	case c == '"':
 		return String(b, i)
 	case c == '{' && depth > 0:
-		return object(b, i, depth), false
+		return container(b, i, depth, '}'), false
 	case c == '[' && depth > 0:
-		return array(b, i, depth), false
+		return container(b, i, depth, ']'), false
 	case c == 't':
 		return word(b, i, "true"), false
 	case c == 'f':
@@ -59,15 +59,6 @@ func word(b []byte, i int, w string) int {
 	}
 	return i + len(w)
 }
-
-// special marks the bytes that end the plain part of a string.
-var special = func() (t [256]bool) {
-	for c := range 0x20 {
-		t[c] = true
-	}
-	t['"'], t['\\'] = true, true
-	return t
-}()
 
 // String measures the string at i, and reports whether it has backslashes. Half of a surrogate pair
 // passes here, and not in Unescape.
@@ -149,49 +140,27 @@ func Key(b []byte, i int) (keyEnd, next int, escaped bool) {
 	return keyEnd, SkipSpace(b, i+1), escaped
 }
 
-func member(b []byte, i, depth int) (end int) {
-	if _, i, _ = Key(b, i); i < 0 {
-		return -1
+// container measures the object or the array that ends with closer.
+func container(b []byte, i, depth int, closer byte) int {
+	i = SkipSpace(b, i+1)
+	if i < len(b) && b[i] == closer {
+		return i + 1
 	}
-	end, _ = Value(b, i, depth)
-	return end
-}
-
-func object(b []byte, i, depth int) int {
-	for first, end := SkipSpace(b, i+1), 0; ; first = SkipSpace(b, end+1) {
-		if end == 0 && first < len(b) && b[first] == '}' {
-			return first + 1
+	for ; ; i = SkipSpace(b, i+1) {
+		if closer == '}' {
+			_, i, _ = Key(b, i)
 		}
-		if end = member(b, first, depth-1); end < 0 {
+		if i >= 0 {
+			i, _ = Value(b, i, depth-1)
+		}
+		if i < 0 {
 			return -1
 		}
-		end = SkipSpace(b, end)
+		i = SkipSpace(b, i)
 		switch {
-		case end >= len(b):
-			return -1
-		case b[end] == '}':
-			return end + 1
-		case b[end] != ',':
-			return -1
-		}
-	}
-}
-
-func array(b []byte, i, depth int) int {
-	for first, end := SkipSpace(b, i+1), 0; ; first = SkipSpace(b, end+1) {
-		if end == 0 && first < len(b) && b[first] == ']' {
-			return first + 1
-		}
-		if end, _ = Value(b, first, depth-1); end < 0 {
-			return -1
-		}
-		end = SkipSpace(b, end)
-		switch {
-		case end >= len(b):
-			return -1
-		case b[end] == ']':
-			return end + 1
-		case b[end] != ',':
+		case i < len(b) && b[i] == closer:
+			return i + 1
+		case i == len(b) || b[i] != ',':
 			return -1
 		}
 	}
@@ -217,7 +186,7 @@ func plainEnd(b []byte, i int) int {
 			return i + bits.TrailingZeros64(m)>>3
 		}
 	}
-	for i < len(b) && !special[b[i]] {
+	for i < len(b) && b[i] >= ' ' && b[i] != '"' && b[i] != '\\' {
 		i++
 	}
 	return i

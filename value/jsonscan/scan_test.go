@@ -33,14 +33,14 @@ func FuzzValue(f *testing.F) {
 func TestParsePath(t *testing.T) {
 	key := func(k string) Step { return Step{Member: true, Key: k} }
 	for text, want := range map[string][]Step{
-		`$`: nil, ` $. `: nil, `$.a.b c`: {key("a"), key("b c")}, `$[ 2 ].[0]`: {{Index: 2}, {}},
+		`$`: nil, ` $. `: nil, `$.a.b?`: {key("a"), key("b?")}, `$[ 2 ].[0]`: {{Index: 2}, {}},
 		`$."a.\"b"[1]`: {key(`a."b`), {Index: 1}}, `$["a.b"]['c']`: {key("a.b"), key("c")}, `$.""`: {key("")},
 	} {
 		if got, ok := ParsePath(text); !ok || !slices.Equal(got, want) {
 			t.Errorf("%s: %+v, %t", text, got, ok)
 		}
 	}
-	for _, text := range []string{``, `a`, `$a`, `$..a`, `$.*`, `$[*]`, `$[-1]`, `$[1`, `$["a]`, `$."a`, `$[?(@.a)]`, `$.a.`} {
+	for _, text := range []string{``, `a`, `$a`, `$..a`, `$.*`, `$[*]`, `$[-1]`, `$[1`, `$["a]`, `$."a`, `$[?(@.a)]`, `$.a.`, `$.a [0]`, `$.a"b`} {
 		if got, ok := ParsePath(text); ok {
 			t.Errorf("%s: %+v", text, got)
 		}
