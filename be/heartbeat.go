@@ -114,8 +114,8 @@ func (n *Node) status() *fepb.HeartbeatRequest {
 	return r
 }
 
-// beatWhileStalled keeps a backend alive whose storage holds back writes under a heavy load, and beat
-// with them. A backend whose disk hangs is not stalled in this sense, and falls silent.
+// beatWhileStalled keeps a backend alive while its storage holds back writes under a heavy load, which
+// blocks beat too. A stall counts only for a limited time, so a backend whose disk hangs falls silent.
 func (n *Node) beatWhileStalled(ctx context.Context) error {
 	if !n.Engine.Stalled() {
 		return nil

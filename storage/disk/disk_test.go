@@ -89,3 +89,23 @@ func TestCheckSpace(t *testing.T) {
 		must(t, r.Close())
 	}
 }
+
+// A disk that hangs stalls Pebble too, and must not pass for a busy one.
+func TestAnEndlessStallDoesNotCount(t *testing.T) {
+	now := time.Now()
+	o := testOptions(vfs.NewMem())
+	o.Now = func() time.Time { return now }
+	r := &Root{Log: o.Logger, opts: o}
+	events := pebbleEvents(r)
+	for range 2 {
+		events.WriteStallBegin(pebble.WriteStallBeginInfo{})
+		if !r.Stalled() {
+			t.Error("a new stall does not count")
+		}
+		now = now.Add(time.Hour)
+		if r.Stalled() {
+			t.Error("a stall of an hour counts")
+		}
+		events.WriteStallEnd()
+	}
+}

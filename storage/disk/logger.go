@@ -49,11 +49,11 @@ func pebbleEvents(r *Root) *pebble.EventListener {
 		},
 		DiskSlow: func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
 		WriteStallBegin: func(i pebble.WriteStallBeginInfo) {
-			r.stalled.Store(true)
+			r.stalledSince.Store(new(r.opts.Now()))
 			log.Warn("pebble: writes stalled", "reason", i.Reason)
 		},
 		WriteStallEnd: func() {
-			r.stalled.Store(false)
+			r.stalledSince.Store(nil)
 			log.Info("pebble: writes resumed")
 		},
 	}

@@ -79,7 +79,8 @@ type Root struct {
 	trash   trashDirectory
 	// waiting counts the writes that wait for room.
 	waiting atomic.Int64
-	stalled atomic.Bool
+	// stalledSince is when Pebble began to hold back writes, nil while it does not.
+	stalledSince atomic.Pointer[time.Time]
 	// refusal is the last write of new rows that was refused for lack of space, nil before.
 	refusal atomic.Pointer[refusal]
 }
@@ -192,8 +193,14 @@ func (r *Root) Scan(ctx context.Context, letter byte, f func(k, v []byte) error)
 	return errors.Join(err, it.Close())
 }
 
+// longestStall is far more than compactions need to catch up. A longer stall means that the disk hangs.
+const longestStall = 2 * time.Minute
+
 // Stalled reports whether Pebble holds back writes until its compactions have caught up.
-func (r *Root) Stalled() bool { return r.stalled.Load() }
+func (r *Root) Stalled() bool {
+	since := r.stalledSince.Load()
+	return since != nil && r.opts.Now().Sub(*since) < longestStall
+}
 
 // DataDir has a directory for each tablet.
 func (r *Root) DataDir() string { return r.FS.PathJoin(r.Path, dirData) }
