@@ -84,7 +84,7 @@ type tabletState struct {
 	root *root
 
 	mu sync.Mutex // guards what follows
-	// tabletRecord changes only while the partition's lock and dropMu are held
+	// The record changes only while the partition's lock and dropMu are held
 	// as well, or dropMu alone; its partition never does.
 	record.Tablet
 	graph tablet.Graph

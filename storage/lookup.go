@@ -78,7 +78,7 @@ func (e *Engine) noteLookupDamage(l Lookup, err error) error {
 func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *answer) error) (*block.Block, error) {
 	rows, err := e.lookupOnce(ctx, l, search)
 	if err != nil && pebble.IsCorruptionError(err) {
-		return e.lookupOnce(ctx, l, search) // see checkTable
+		return e.lookupOnce(ctx, l, search) // see disk.Root.checkTable
 	}
 	return rows, err
 }

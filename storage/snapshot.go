@@ -212,7 +212,7 @@ func inlineData(ctx context.Context, db pebble.Reader, rowsets []*tablet.Rowset,
 			return err
 		}
 		k := record.DataKey(rs.TabletID, rs.TxnID, rs.ID)
-		// The second seek finds the block mended, if it can be: see checkTable.
+		// The second seek finds the block mended, if it can be: see disk.Root.checkTable.
 		found := it.SeekGE(k) || pebble.IsCorruptionError(it.Error()) && it.SeekGE(k)
 		if !found || string(it.Key()) != string(k) {
 			if err := it.Error(); err != nil {

@@ -35,7 +35,7 @@ func (d *trashDirectory) add(name string, bytes int64) {
 	}
 }
 
-// trashEntry is a file or directory that toTrash has moved.
+// trashEntry is a file or directory that ToTrash has moved.
 type trashEntry struct {
 	name    string
 	sinceMs int64

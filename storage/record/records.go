@@ -87,7 +87,7 @@ func DecodePartition(b []byte) (r Partition, err error) {
 type Rowset struct {
 	TabletID int64
 	RowsetID rowset.ID
-	// ReplicaID and FromClone are those of TabletReplica.
+	// ReplicaID and FromClone are those of storage.TabletReplica.
 	ReplicaID int64
 	FromClone bool
 }
@@ -106,7 +106,7 @@ func (r Entry) Names(tabletID int64) bool {
 	return slices.ContainsFunc(r.Rowsets, func(rs Rowset) bool { return rs.TabletID == tabletID })
 }
 
-// rankedEntryVersion starts an entry that has countsAs and forget.
+// rankedEntryVersion starts an entry that has CountsAs and Forget.
 const rankedEntryVersion = 2
 
 // Encode returns the stored form.
