@@ -38,11 +38,13 @@ influx1_python() { python_sender influx1 point_arrives "$@"; }
 influx2_python() { python_sender influx2 point_arrives "$@"; }
 otel_python() { python_sender otel signals_arrive "$@"; }
 bulk_python() { python_sender bulk lines_arrive "$@"; }
+python_senders_kills() { kills "$2/bin/python" test/engines/send_batches.py; }
 senders='pip influxdb-client==1.50.0 influxdb==5.3.2 elasticsearch==9.5.1 opentelemetry-sdk==1.45.2 opentelemetry-exporter-otlp-proto-http==1.45.2'
 long influxdb-python 5.3.2 influx1_python "$senders"
 long influxdb-client-python 1.50.0 influx2_python "$senders"
 long opentelemetry-python 1.45.2 otel_python "$senders"
 long elasticsearch-python 9.5.1 bulk_python "$senders"
+long 'influxdb, opentelemetry and elasticsearch in python, kills' 'as above' python_senders_kills "$senders"
 
 go_sender() { go -C test/engines/senders run . "$@"; }
 influx_go() { sender "$1"; go_sender influx "$url" "$1"; point_arrives "$1"; }
