@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -106,14 +107,14 @@ func read(ctx context.Context, v *storage.View, rs *tablet.Rowset) (io.ReadClose
 		return nil, v.NoteDamage(file.Source.Blame(err))
 	}
 	damaged := func() error { return v.NoteDamage(file.Source.Damaged("damaged")) }
-	return &checkedReader{ctx: ctx, ReadCloser: f, left: rs.FileBytes, want: rs.FileChecksum, hash: rowset.NewHash(), note: damaged}, nil
+	return &checkedReader{Reader: rowfile.Until(ctx, f), Closer: f, left: rs.FileBytes, want: rs.FileChecksum, hash: rowset.NewHash(), note: damaged}, nil
 }
 
 // checkedReader fails at the end of a file, or before, if the file is not as
 // long as it should be or has another checksum.
 type checkedReader struct {
-	io.ReadCloser
-	ctx  context.Context
+	io.Reader
+	io.Closer
 	left int64
 	want uint32 // 0 = not known
 	hash hash.Hash32
@@ -122,10 +123,7 @@ type checkedReader struct {
 
 // Read implements io.Reader.
 func (r *checkedReader) Read(p []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
-		return 0, err
-	}
-	n, err := r.ReadCloser.Read(p)
+	n, err := r.Reader.Read(p)
 	r.hash.Write(p[:n])
 	r.left -= int64(n)
 	if r.left < 0 || errors.Is(err, io.EOF) && (r.left != 0 || r.want != 0 && r.hash.Sum32() != r.want) {

@@ -92,38 +92,29 @@ func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, yie
 // rankedRows yields all rows with the Ranked columns.
 func (c Codec) rankedRows(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
-		all := make([]Blocks, 0, len(runs)+1)
 		if earlier != nil {
-			all = append(all, earlier)
+			for b, err := range earlier {
+				if !yield(b, err) {
+					return
+				}
+			}
 		}
 		ranked := Ranked(cols)
 		for _, r := range runs {
-			all = append(all, c.rankedRun(ctx, r, cols, ranked))
-		}
-		for _, blocks := range all {
+			blocks := c.Read(ctx, r.File, ranked)
+			if r.Rows != nil {
+				blocks = One(r.Rows.Project(r.Columns, ranked)) // a copy, since the run has no ranks
+			}
 			for b, err := range blocks {
+				if err == nil {
+					fillRanks(b, len(cols), r.Rank)
+				}
 				if !yield(b, err) {
 					return
 				}
 			}
 		}
 	}
-}
-
-func (c Codec) rankedRun(ctx context.Context, r Run, cols, ranked []value.Column) Blocks {
-	if r.Rows == nil {
-		return Filtered(c.Read(ctx, r.File, ranked), func(b *block.Block, _ int) (*block.Block, error) {
-			fillRanks(b, len(cols), r.Rank)
-			return b, nil
-		})
-	}
-	return Filtered(One(r.Rows, nil), func(b *block.Block, _ int) (*block.Block, error) {
-		b, err := b.Project(r.Columns, ranked) // a copy, since the run has no ranks
-		if err == nil {
-			fillRanks(b, len(cols), r.Rank)
-		}
-		return b, err
-	})
 }
 
 // fillRanks replaces the NULLs in the columns of ranks, of which the first is the row's. The rows
