@@ -44,6 +44,7 @@ var binaryKinds = []struct {
 	{0, "\xff\xd8\xff", "a picture" + chooseOne},
 	{0, "GIF87a", "a picture" + chooseOne},
 	{0, "GIF89a", "a picture" + chooseOne},
+	{0, "-----BEGIN ", "a certificate or a key" + chooseOne},
 	{0, "\x7fELF", "a program" + chooseOne},
 }
 
@@ -91,6 +92,15 @@ func isArrow(b []byte) bool {
 	return len(b) > 8 && string(b[:4]) == "\xff\xff\xff\xff" && b[4]%8 == 0 && b[7] == 0
 }
 
+const sqlScript = "an SQL script or dump: run it with a MySQL client, or with dorisgo sql --show-warnings -f FILE"
+
+var (
+	influxLine = regexp.MustCompile(`^[\w.-]+(,[\w.-]+=[^ ,]+)* [\w.-]+=\S.* \d{10,19}$`)
+	setting    = regexp.MustCompile(`^(export )?[A-Za-z_][\w.-]* ?=[^=\t]*$`)
+	// sourceName matches the names of programs, whose texts have too many forms to be told by them.
+	sourceName = regexp.MustCompile(`\.(py|js|ts|go|java|c|cpp|h|rs|rb|php|sh|ps1|css)$`)
+)
+
 // textKinds are texts that are not tables. Each has a first line that is not a comment, a sign of
 // its own somewhere, and perhaps a form that nearly all of its lines have.
 var textKinds = []struct {
@@ -101,8 +111,13 @@ var textKinds = []struct {
 		first: regexp.MustCompile(`(?i)^(/\*|(create|drop|alter)\s+(or|temporary|unique|table|database|schema|view|index|user|extension)\s|(insert|replace)\s+(ignore\s+)?into\s|` +
 			`delete\s+from\s|update\s+\S+\s+set\s|lock\s+tables\s|select\s.*\sfrom\s|(set|use|select|pragma|begin|start|truncate)\b[^,;]*;\s*$|\\(restrict|connect)\s)`),
 		sign: regexp.MustCompile(`(?im)^\s*(create|drop|alter|insert|replace|delete|update|select|set|use)\s[^;]*;\s*$`),
-		what: "an SQL script or dump: run it with a MySQL client, or with dorisgo sql --show-warnings -f FILE",
+		what: sqlScript,
 	},
+	{first: regexp.MustCompile(`(?i)^(select\s|select$|with\s+(recursive\s+)?\w+\s+as\b)`), sign: regexp.MustCompile(`(?im)^\s*(select\s.*)?\bfrom\s+[\w.]+\b[^,\n]*$`), what: sqlScript},
+	{first: regexp.MustCompile(`^version https://git-lfs\.`), what: "a pointer of Git LFS, and not the file itself: fetch that with git lfs pull"},
+	{first: regexp.MustCompile(`^(diff -|Index: )`), sign: regexp.MustCompile(`(?m)^@@ -\d`), what: "a patch" + chooseOne},
+	{first: regexp.MustCompile(`^(From|Received|Return-Path|Delivered-To|MIME-Version):? `), sign: regexp.MustCompile(`(?m)^Subject: `), what: "an email: save its attachment"},
+	{first: influxLine, lines: influxLine, what: "InfluxDB's line protocol: send it as a direct write"},
 	{first: regexp.MustCompile(`(?i)^<(!doctype html|html|head|body|table|div|meta)\b`), what: "an HTML page: save its table as CSV"},
 	{first: regexp.MustCompile(`^<(\?xml|!DOCTYPE|!--|[A-Za-z][\w:.-]*(\s|/?>|$))`), sign: regexp.MustCompile(`</[\w:.-]+>|/>`), what: "an XML document" + convertIt},
 	{first: regexp.MustCompile(`^BEGIN:V(CARD|CALENDAR)`), what: "a vCard or iCalendar file: export it as CSV"},
@@ -110,6 +125,7 @@ var textKinds = []struct {
 		first: regexp.MustCompile(`^\[\[?[\w ."-]+\]\]?\s*$|^[\w.-]+\s*=`), sign: regexp.MustCompile(`(?m)^\[\[?[\w ."-]+\]\]?\s*$`),
 		lines: regexp.MustCompile(`^(\s|[\[\];]|[\w. -]+[=:])`), what: "an INI or TOML file" + convertIt,
 	},
+	{first: setting, lines: setting, what: "a file of settings (.env, .properties)" + convertIt},
 	{
 		first: regexp.MustCompile(`^(%YAML|(- )?[\w.-]+:( [^,;|\t]*$|\s*$))`), sign: regexp.MustCompile(`(?m)^(---\s*$|\s*- |[\w.-]+:\s*$|[a-z][\w.-]*: )`),
 		lines: regexp.MustCompile(`^(\s|- |---|%YAML|[\w.-]+:( |$))`), what: "a YAML document" + convertIt,
@@ -120,6 +136,9 @@ var textKinds = []struct {
 func (f *File) textKind() string {
 	if bytes.HasPrefix(f.sample, []byte("#!/")) {
 		return "a script" + chooseOne
+	}
+	if sourceName.MatchString(f.source.Name) {
+		return "source code" + chooseOne
 	}
 	lines := slices.DeleteFunc(f.firstLines(), func(line string) bool { return line[0] == '#' || line[0] == ';' || strings.HasPrefix(line, "--") })
 	for _, k := range textKinds {
