@@ -284,7 +284,8 @@ sim: compiler
 
 .PHONY: random
 ## random: half an hour of random queries over several backends against DuckDB and MariaDB.
-## RANDTEST_FOR and RANDTEST_SEED change the time and the seed; RANDTEST_MARIADB= leaves MariaDB out.
+## RANDTEST_FOR and RANDTEST_SEED change the time and the seed; RANDTEST_MARIADB= leaves MariaDB out,
+## and RANDTEST_MYSQL=mysqld asks MySQL too.
 random: compiler
 	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -run TestRandomQueries ./test/randtest
 

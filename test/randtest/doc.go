@@ -5,12 +5,13 @@
 // statements. Each statement is a typed tree that prints as MySQL text, which the
 // backends run, and as DuckDB text, which a stock engine runs on plain tables. The rows
 // must be the same. Some statements also run with a condition p, NOT p and p IS NULL,
-// which together must return all rows. The long run, make random, also asks MariaDB
-// wherever Doris and MySQL agree.
+// which together must return all rows. The long run, make random, also asks MariaDB,
+// and MySQL if it is named, wherever Doris agrees with them.
 //
 // A statement that fails is shrunk, and printed with its plan, its tables and the seed.
 //
 //	RANDTEST_SEED     the first seed: 1, or the time if RANDTEST_FOR is set
 //	RANDTEST_FOR      how long to continue with further seeds, such as 30m
 //	RANDTEST_MARIADB  the mariadbd binary, of which a private instance is started
+//	RANDTEST_MYSQL    the same for mysqld, of version 8 or later
 package randtest

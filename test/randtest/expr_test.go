@@ -142,6 +142,7 @@ var functions = map[kind][]function{
 		{"year($1)", "", []kind{date}},
 		{"month($1)", "", []kind{moment}},
 		{"datediff($1, $2)", "($1 - $2)", []kind{date, date}},
+		{"CAST(json_extract(json_object('a', json_array(coalesce($1, 7))), '$.a[0]') AS SIGNED)", "CAST(coalesce($1, 7) AS BIGINT)", []kind{integer}},
 	},
 	wide: {{"($1 % 4)", "", []kind{wide}}},
 	decimal: {
@@ -218,7 +219,9 @@ func (g *generator) expr(s *scope, k kind, depth int) *node {
 	a, b := g.expr(s, k, depth-1), pick(g.dice, g.literal(k), g.operand(s, k))
 	switch g.IntN(5) {
 	case 0:
-		return form(k, "nullif($1, $2)", a, b)
+		n := form(k, "nullif($1, $2)", a, b)
+		n.doris = k == date || k == moment // MySQL makes a text of it
+		return n
 	case 1:
 		return form(k, "CASE WHEN $2 THEN $1 END", a, g.condition(s, depth-1))
 	case 2:

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,13 @@ type oracle struct {
 	name    string
 	db      *sql.DB
 	dialect dialect
+	// avoids are parts of statements that it often gets wrong.
+	avoids []string
+}
+
+// judges reports whether a server of the MySQL family can be asked.
+func (o *oracle) judges(st *statement) bool {
+	return st.portable() && !slices.ContainsFunc(o.avoids, func(part string) bool { return strings.Contains(st.print(mySQL), part) })
 }
 
 // newDuckDB opens a stock engine. Its optimizer is off, or it would repeat the mistakes
@@ -27,7 +35,7 @@ type oracle struct {
 func newDuckDB(t *testing.T) *oracle {
 	c, err := duckdb.NewConnector("?threads=1&memory_limit=1GB", nil)
 	must(t, err)
-	o := &oracle{"DuckDB", sql.OpenDB(c), duckDB}
+	o := &oracle{name: "DuckDB", db: sql.OpenDB(c), dialect: duckDB}
 	t.Cleanup(func() { o.db.Close() })
 	o.db.SetMaxOpenConns(1)
 	o.exec(t, "SET temp_directory = ''", "PRAGMA disable_optimizer")
@@ -36,30 +44,53 @@ func newDuckDB(t *testing.T) *oracle {
 
 // newMariaDB starts a private server that compares texts by their bytes, as Doris does.
 func newMariaDB(t *testing.T, binary string) *oracle {
-	dir := t.TempDir()
-	socket, log := filepath.Join(dir, "socket"), filepath.Join(dir, "log.err")
-	must(t, os.Mkdir(filepath.Join(dir, database), 0o700))
 	// Its rewrites have wrong answers of their own.
 	off := []string{"semijoin", "exists_to_in", "materialization", "subquery_cache", "derived_merge", "derived_with_keys", "split_materialized",
 		"table_elimination", "condition_pushdown_for_derived", "condition_pushdown_for_subquery", "condition_pushdown_from_having"}
-	cmd := exec.CommandContext(t.Context(), binary, "--no-defaults", "--user=root", "--datadir="+dir, "--tmpdir="+dir, "--socket="+socket, "--log-error="+log,
-		"--skip-networking", "--skip-grant-tables", "--skip-innodb", "--default-storage-engine=MEMORY", "--max-statement-time=2",
-		"--character-set-server=utf8mb4", "--collation-server=utf8mb4_nopad_bin", "--div-precision-increment=20",
-		"--optimizer-switch="+strings.Join(off, "=off,")+"=off")
+	return newServer(t, "MariaDB", binary, t.TempDir(), "utf8mb4_nopad_bin",
+		"--skip-innodb", "--max-statement-time=2", "--optimizer-switch="+strings.Join(off, "=off,")+"=off")
+}
+
+// newMySQL is newMariaDB for MySQL 8 or later.
+func newMySQL(t *testing.T, binary string) *oracle {
+	dir := t.TempDir()
+	out, err := exec.CommandContext(t.Context(), binary, "--no-defaults", "--user=root", "--datadir="+dir, "--initialize-insecure").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: install MySQL, or set RANDTEST_MYSQL to nothing\n%s", err, out)
+	}
+	o := newServer(t, "MySQL", binary, dir, "utf8mb4_0900_bin", "--mysqlx=OFF", "--skip-log-bin", "--max-execution-time=2000", "--sql-mode=STRICT_ALL_TABLES")
+	// With these, MySQL 9.6 finds rows that DuckDB and MariaDB do not.
+	o.avoids = []string{" INTERSECT ", " IN (("}
+	return o
+}
+
+func newServer(t *testing.T, name, binary, dir, collation string, flags ...string) *oracle {
+	socket, log := filepath.Join(dir, "socket"), filepath.Join(dir, "log.err")
+	cmd := exec.CommandContext(t.Context(), binary, append([]string{
+		"--no-defaults", "--user=root", "--datadir=" + dir, "--tmpdir=" + dir, "--socket=" + socket, "--log-error=" + log,
+		"--skip-networking", "--skip-grant-tables", "--default-storage-engine=MEMORY",
+		"--character-set-server=utf8mb4", "--collation-server=" + collation, "--div-precision-increment=20",
+	}, flags...)...)
 	if err := cmd.Start(); err != nil {
-		t.Fatalf("%v: install mariadb-server, or set RANDTEST_MARIADB to nothing", err)
+		t.Fatalf("%v: install %s, or set RANDTEST_%s to nothing", err, name, strings.ToUpper(name))
 	}
 	t.Cleanup(func() { cmd.Wait() })
-	db, err := sql.Open("mysql", "root@unix("+socket+")/"+database+"?collation_connection=utf8mb4_nopad_bin")
-	must(t, err)
-	t.Cleanup(func() { db.Close() })
-	for start := time.Now(); db.Ping() != nil; time.Sleep(50 * time.Millisecond) {
+	open := func(database string) *sql.DB {
+		db, err := sql.Open("mysql", "root@unix("+socket+")/"+database+"?collation_connection="+collation)
+		must(t, err)
+		t.Cleanup(func() { db.Close() })
+		return db
+	}
+	o := &oracle{name: name, db: open(""), dialect: mySQL}
+	for start := time.Now(); o.db.Ping() != nil; time.Sleep(50 * time.Millisecond) {
 		if time.Since(start) > time.Minute {
 			out, _ := os.ReadFile(log)
-			t.Fatalf("MariaDB does not answer: %v\n%s", db.Ping(), out)
+			t.Fatalf("%s does not answer: %v\n%s", name, o.db.Ping(), out)
 		}
 	}
-	return &oracle{"MariaDB", db, mySQL}
+	o.exec(t, "CREATE DATABASE "+database)
+	o.db = open(database)
+	return o
 }
 
 func (o *oracle) exec(t *testing.T, statements ...string) {
@@ -72,6 +103,7 @@ func (o *oracle) exec(t *testing.T, statements ...string) {
 
 func (o *oracle) load(t *testing.T, w *world) {
 	for _, tb := range w.tables {
+		o.exec(t, "DROP TABLE IF EXISTS "+tb.name)
 		o.exec(t, tb.script(func(c int) string { return [...]string{mySQL: tb.types[c].maria, duckDB: tb.types[c].duck}[o.dialect] })...)
 	}
 }

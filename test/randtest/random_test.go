@@ -53,7 +53,10 @@ func TestRandomQueries(t *testing.T) {
 	}
 	c := &checker{running: filepath.Join(t.TempDir(), "running.sql")}
 	if binary := os.Getenv("RANDTEST_MARIADB"); binary != "" {
-		c.maria = newMariaDB(t, binary)
+		c.servers = append(c.servers, newMariaDB(t, binary))
+	}
+	if binary := os.Getenv("RANDTEST_MYSQL"); binary != "" {
+		c.servers = append(c.servers, newMySQL(t, binary))
 	}
 	t.Logf("RANDTEST_SEED=%d; if the engine crashes, its statement is in %s", first, c.running)
 	seen, end := tally{}, time.Now().Add(length)
@@ -77,17 +80,20 @@ func TestRandomQueries(t *testing.T) {
 	if all, compared := seen["statements"], seen["compared with DuckDB"]; compared < all*95/100 {
 		t.Errorf("DuckDB answered only %d of %d statements", compared, all)
 	}
-	if compared := seen["compared with MariaDB"]; seen[outvoted] > 3+compared/500 {
-		t.Errorf("%s in %d of %d statements", outvoted, seen[outvoted], compared)
+	for _, s := range c.servers {
+		if compared, alone := seen["compared with "+s.name], seen[s.name+outvoted]; alone > 3+compared/500 {
+			t.Errorf("%s in %d of %d statements", s.name+outvoted, alone, compared)
+		}
 	}
 }
 
 // checker runs statements in one world after another.
 type checker struct {
-	t           *testing.T
-	cluster     *cluster
-	duck, maria *oracle
-	askMaria    bool
+	t       *testing.T
+	cluster *cluster
+	duck    *oracle
+	// servers are MariaDB and MySQL, if they were asked for. loaded are those that have this world: none can store NaN.
+	servers, loaded []*oracle
 	// running is a file with the statement that is being checked.
 	running string
 }
@@ -96,8 +102,12 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 	w := newWorld(seed)
 	c.t, c.cluster, c.duck = t, newCluster(t, w, newDice(seed, 1)), newDuckDB(t)
 	c.duck.load(t, w)
-	if c.askMaria = c.maria != nil && !w.nan; c.askMaria {
-		c.maria.load(t, w)
+	c.loaded = c.servers
+	if w.nan {
+		c.loaded = nil
+	}
+	for _, o := range c.loaded {
+		o.load(t, w)
 	}
 	for i := range uint64(statementsPerWorld) {
 		st := c.draw(w, newDice(seed, 2+i))
@@ -106,8 +116,8 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 			f = c.shrink(st, f)
 			p, _ := c.cluster.plan(st)
 			report := t.Fatalf
-			if f.check == outvoted {
-				seen.add(outvoted, true)
+			if strings.HasSuffix(f.check, outvoted) {
+				seen.add(f.check, true)
 				report = t.Logf
 			}
 			report("RANDTEST_SEED=%d, statement %d: %s: %s\nMySQL:  %s\nDuckDB: %s\n%s%v",
@@ -136,9 +146,9 @@ func (c *checker) expected(st *statement) ([]row, error) {
 	return c.duck.query(c.t.Context(), st)
 }
 
-// outvoted is a statement on which MariaDB stands alone. It has wrong answers of its own,
+// outvoted follows the name of a server that stands alone. Each has wrong answers of its own,
 // so each case is logged for a person to judge, and only many of them fail the run.
-const outvoted = "MariaDB differs from both"
+const outvoted = " differs from both"
 
 // failure is a check that a statement did not pass.
 type failure struct{ check, detail string }
@@ -164,12 +174,16 @@ func (c *checker) check(st *statement, seen tally) *failure {
 	if d := difference(got, want, st.ordered()); d != "" {
 		return &failure{"against DuckDB", d}
 	}
-	if c.askMaria && st.portable() {
-		want, err := c.maria.query(c.t.Context(), st)
-		if seen.add("compared with MariaDB", err == nil); err != nil {
-			seen.add("refused by MariaDB: "+gist(err), true)
+	for _, o := range c.loaded {
+		if !o.judges(st) {
+			continue
+		}
+		want, err := o.query(c.t.Context(), st)
+		seen.add("compared with "+o.name, err == nil)
+		if err != nil {
+			seen.add("refused by "+o.name+": "+gist(err), true)
 		} else if d := difference(got, want, st.ordered()); d != "" {
-			return &failure{outvoted, d}
+			return &failure{o.name + outvoted, d}
 		}
 	}
 	if seen.add("split by a condition", st.split != nil); st.split != nil {

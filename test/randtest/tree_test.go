@@ -94,6 +94,11 @@ func (n *node) print(d dialect) string {
 		if !found {
 			return sb.String()
 		}
+		if after[0] == '.' { // of a JSON path
+			sb.WriteByte('$')
+			rest = after
+			continue
+		}
 		if rest = after[1:]; after[0] != '*' {
 			sb.WriteString(n.args[after[0]-'1'].print(d))
 			continue

@@ -190,7 +190,7 @@ func (t *table) script(typeOf func(column int) string) []string {
 			cells[i] = append(cells[i], quoted(r[c]))
 		}
 	}
-	out := []string{fmt.Sprintf("CREATE OR REPLACE TABLE %s (%s)", t.name, strings.Join(columns, ", "))}
+	out := []string{fmt.Sprintf("CREATE TABLE %s (%s)", t.name, strings.Join(columns, ", "))}
 	var rows []string
 	for _, r := range cells {
 		rows = append(rows, "("+strings.Join(r, ",")+")")
