@@ -15,7 +15,7 @@ const (
 	lostRange   = "stored as a wider, signed type: the declared range is not checked"
 	lostLength  = "the declared length is not checked exactly: longer texts may be accepted"
 	lostSize    = "stored as STRING, which holds up to 10 MB"
-	lostBinary  = "stored as text: values that are not valid UTF-8 are refused"
+	lostBinary  = "stored as text: values that are not valid UTF-8 are refused, except in a dump"
 	lostZone    = "TIMESTAMP is stored as DATETIME and not converted between time zones"
 	lostMembers = "ENUM and SET are stored and sorted as text: values are not checked against the list"
 	lostDigits  = "floating-point values are not rounded to the declared digits"
