@@ -41,11 +41,18 @@ func (p *parser) convert(start int) Expr {
 var dorisTypes = setOf(`BOOLEAN BOOL TINYINT SMALLINT INT INTEGER BIGINT LARGEINT FLOAT DOUBLE DECIMAL DECIMALV3
 	STRING TEXT VARCHAR DATE DATEV2 DATETIME DATETIMEV2 TIME TIMEV2 JSON JSONB VARIANT`)
 
+// documentArrays are types that only a CAST has, and no column. The elements of all are VARIANTs.
+var documentArrays = setOf(`ARRAY<VARIANT> ARRAY<JSON> ARRAY<JSONB>`)
+
 // castType reads the type of a CAST, or of MySQL's CONVERT.
 func (p *parser) castType(convert bool) value.Type {
 	switch {
 	case p.isAny("ARRAY", "MAP", "STRUCT") && p.peek().Is(p.lex.Src, '<'):
-		return p.checked(value.ParseNestedType(p.nestedType()))
+		text := p.nestedType()
+		if lookup(documentArrays, strings.ReplaceAll(text, " ", "")) {
+			return value.Type{Kind: value.Array, Of: value.Type{Kind: value.Variant}.String()}
+		}
+		return p.checked(value.ParseNestedType(text))
 	case p.accept("SIGNED"):
 		p.accept("INTEGER")
 		return value.Type{Kind: value.BigInt}
