@@ -27,6 +27,7 @@ func TestLogsView(t *testing.T) {
 	c, b := enter(t)
 	b.view("logs")
 	b.see("No tables yet")
+	b.view("tables") // or the view might choose the first table before the second is there
 	c.exec("CREATE DATABASE archive; CREATE TABLE archive.plain (id INT) DISTRIBUTED BY HASH(id) BUCKETS 1; SET GLOBAL time_zone = '-07:00'")
 	ago := func(d time.Duration) int64 { return time.Now().Add(-d).UnixMilli() }
 	documents := []string{fmt.Sprintf(`{"@timestamp":%d,"message":"the first start"}`, ago(50*time.Hour))}
@@ -35,7 +36,6 @@ func TestLogsView(t *testing.T) {
 		documents = append(documents, fmt.Sprintf(`{"@timestamp":%d,"message":%q,"host":{"name":"web-%d"}}`, ago(time.Duration(i*i)*7*time.Millisecond), message, i%3))
 	}
 	c.ship(documents...)
-	b.view("tables")
 	b.view("logs")
 	b.see("600 lines .* These are the newest 200")
 	searchWords(b)
