@@ -3,7 +3,7 @@
 # It needs Java 17, Maven and Python, and installs Spark below bin/pinned. ROWS is the size of each table.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-bin=${DORISGO_BIN:-$PWD/bin/dorisgo} rows=${ROWS:-10000000}
+bin=${DORISGO_BIN:-$PWD/bin/dorisgo} rows=${ROWS:-3000000}
 [ -x "$bin" ] || make build
 # shellcheck source=examples/cluster.sh
 . examples/cluster.sh
