@@ -1,6 +1,7 @@
 """An engine must answer TPC-H's 22 queries as SELECT does. Spark is timed on plain Parquet files too.
 
-The arguments are the engine and a new database's name. SCALE is TPC-H's, and readers.sh sets the other variables.
+The arguments are the engine and a new database's name. SCALE is TPC-H's, and QUERIES='1 17' runs only those.
+readers.sh sets the other variables.
 """
 
 import os
@@ -30,12 +31,13 @@ def generate(directory):
 
 
 def same(got, want):
-    """Engines give quotients different numbers of digits. They must agree in those that both have."""
+    """Engines round or cut quotients, to different lengths. So the last digit of the shorter may be off by one."""
     if got is None or want is None or str(got) == want:
         return (got is None) == (want is None)
     a, b = Decimal(str(got)), Decimal(want)
     digits = max(a.as_tuple().exponent, b.as_tuple().exponent)
-    return digits < 0 and a.as_tuple().exponent != b.as_tuple().exponent and abs(a - b) < Decimal(10) ** digits
+    quotient = b.as_tuple().exponent < -2
+    return quotient and abs(a - b) <= Decimal(10) ** digits
 
 
 def cost():
@@ -71,7 +73,8 @@ def main(name, db):
             run(queries[2])
 
     totals = {source: [0, 0, 0] for source in sources}
-    for number, sql in enumerate(queries, 1):
+    for number in map(int, os.environ.get("QUERIES", "").split() or range(1, 23)):
+        sql = queries[number - 1]
         cursor.execute(sql)
         want = cursor.fetchall()
         for source in sorted(sources, reverse=number % 2 == 0):
