@@ -159,3 +159,18 @@ func TestBothReadersAgree(t *testing.T) {
 		}
 	}
 }
+
+// A load that counts as an earlier version must not replace the values of a merged file.
+func TestOldFoldedFilesKeepTheirRanks(t *testing.T) {
+	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
+	cols[0].Aggregation, cols[1].Aggregation = value.Group, value.ReplaceIfNotNull
+	newer := wideRows(cols, 3, 0, 1)
+	old := tf.write(&rowfile.Spec{Columns: cols, Runs: []storage.Run{{Rows: newer, Columns: cols, Rank: 9}}})
+	tf.disown(old)
+	late := wideRows(cols, 3, 0, 1)
+	clear(late.Col(1).Data())
+	runs := []storage.Run{{File: old, Columns: cols}, {Rows: late, Columns: cols, Rank: 5}}
+	if diff := blocktest.Diff(tf.all(cols, tf.codec.Fold(t.Context(), runs, cols)), newer); diff != "" {
+		t.Error(diff)
+	}
+}
