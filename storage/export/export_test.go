@@ -680,7 +680,8 @@ func TestFilesOfReleases(t *testing.T) {
 				release(r.compare(req))
 			}
 		}
-		if r.must(errors.Join(r.close(), r.db.Close())); asIs == 0 {
+		r.must(errors.Join(r.close(), r.db.Close()))
+		if asIs == 0 {
 			t.Errorf("no file of %s was offered as it is", name)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"dorisgo/storage/record"
 )
 
-// Loss is what repairs took from the roots, as far as holes do not tell it.
+// Loss describes lost data that no tablet reports as a missing version.
 type Loss struct {
 	// Behind says that a root went back to an earlier state.
 	Behind bool

@@ -16,7 +16,7 @@ import (
 	"dorisgo/value"
 )
 
-// ReadFile reads all of a file without its checksums, so that the storage hears of no damage.
+// ReadFile reads all of a file without its checksums, so that damage does not take its replica out of service.
 func ReadFile(fs vfs.FS, f rowfile.File) (*block.Block, error) {
 	f.Source = &filesum.Source{
 		Open:    func(path string) (filesum.File, error) { return fs.Open(path) },

@@ -39,7 +39,7 @@ func TestDeleteWhere(t *testing.T) {
 	s.want("SELECT k FROM t ORDER BY k", "2", "3", "6", "7")
 }
 
-// The table is never altered: a backend that hears of that late commits its open groups.
+// The table is never altered: a backend commits its open groups when it learns of an ALTER, which may be late.
 func TestDeleteWaitsForAcknowledgedRows(t *testing.T) {
 	c := start(t, 1, 3)
 	s := connect(t, c, 0)
