@@ -170,9 +170,9 @@ func contentMD5(p []byte) string {
 
 func (u *upload) flush(ctx context.Context) error {
 	if u.id == "" {
-		begin, cancel := detached(ctx)
-		defer cancel()
 		err := u.b.try(ctx, func() (err error) {
+			begin, cancel := detached(ctx)
+			defer cancel()
 			u.id, err = u.b.core.NewMultipartUpload(begin, u.b.name, u.key, minio.PutObjectOptions{})
 			return err
 		})
@@ -199,11 +199,11 @@ func (u *upload) Finish(ctx context.Context) error {
 }
 
 func (u *upload) Publish(ctx context.Context) error {
-	request, cancel := detached(ctx)
-	defer cancel()
 	u.mayExist = true
 	// Only the request under way outlives ctx: a backup must not publish after its lease.
 	err := u.b.try(ctx, func() (err error) {
+		request, cancel := detached(ctx)
+		defer cancel()
 		if u.id == "" {
 			_, err = u.b.core.PutObject(request, u.b.name, u.key, bytes.NewReader(nil), 0, contentMD5(nil), "", minio.PutObjectOptions{DisableContentSha256: true})
 		} else {
@@ -212,7 +212,7 @@ func (u *upload) Publish(ctx context.Context) error {
 		return err
 	})
 	u.published = err == nil
-	return u.b.failed(request, "write", u.key, err)
+	return u.b.failed(ctx, "write", u.key, err)
 }
 
 func (u *upload) Discard(ctx context.Context) (err error) {

@@ -19,9 +19,9 @@ import (
 
 const (
 	// retryTime is how long after its first failure a request is still repeated. The library
-	// counts attempts instead: too few for a service that is busy for seconds, or too many for
+	// counts attempts instead: too few for a service that restarts, or too many for
 	// one that is silent in each.
-	retryTime = 20 * time.Second
+	retryTime = time.Minute
 	// libraryAttempts leaves the library room to turn to a bucket's true region.
 	libraryAttempts = 3
 	maxPause        = 2 * time.Second

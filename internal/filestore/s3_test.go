@@ -79,11 +79,11 @@ func TestReadsResume(t *testing.T) {
 	}{
 		{"cut", 1, 1000, "", "", time.Second},
 		{"cut", always, 1000, "", "", time.Second},
-		{"cut", always, 0, "", "again and again", 25 * time.Second},
+		{"cut", always, 0, "", "again and again", 65 * time.Second},
 		{"stall", 2, 1000, "", "", 25 * time.Second},
-		{"stall", always, 1000, "", "sent nothing for 10s", 35 * time.Second},
+		{"stall", always, 1000, "", "sent nothing for 10s", 80 * time.Second},
 		{"busy", 20, 0, "", "", 25 * time.Second},
-		{"busy", always, 0, "", "HTTP 503", 25 * time.Second},
+		{"busy", always, 0, "", "HTTP 503", 65 * time.Second},
 		{"mute", always, 0, "", "timeout", 100 * time.Second},
 		{"cut", 1, 1000, "replaced", "changed", time.Second},
 		{"cut", 1, 1000, "no ranges", "range of bytes", time.Second},
@@ -168,6 +168,30 @@ func TestUploads(t *testing.T) {
 		if err := d.Write(t.Context(), make([]byte, minPart)); err == nil {
 			t.Error("an upload that nobody reads succeeds")
 		}
+	})
+}
+
+// TestUploadsOutliveRestarts: the service is away for 50 seconds before each step.
+func TestUploadsOutliveRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var back atomic.Int64
+		away := func() { back.Store(time.Now().Unix() + 50) }
+		s := served(t, func(w http.ResponseWriter, r *http.Request) {
+			io.Copy(io.Discard, r.Body)
+			switch {
+			case time.Now().Unix() < back.Load():
+				w.WriteHeader(http.StatusServiceUnavailable)
+			case r.URL.Query().Has("uploads"):
+				io.WriteString(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
+				away()
+			case r.Method == http.MethodPut:
+				away()
+			default:
+				io.WriteString(w, "<CompleteMultipartUploadResult><Bucket>lake</Bucket></CompleteMultipartUploadResult>")
+			}
+		})
+		away()
+		check(t, draft(t, s, "f", []byte("row")).Publish(t.Context()))
 	})
 }
 
