@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/router"
 )
 
@@ -204,5 +205,8 @@ func (c *Catalog) LoadState(ctx context.Context, db, label string) (state string
 // IsVirtual reports whether a database is one of those that exist without a catalog entry.
 // Clients write them in any case.
 func IsVirtual(name string) bool {
-	return strings.EqualFold(name, meta.InformationSchema) || strings.EqualFold(name, "mysql")
+	return IsSchema(name) || strings.EqualFold(name, priv.MySQLDatabase)
 }
+
+// IsSchema reports whether a database is information_schema, whose tables no backend stores.
+func IsSchema(name string) bool { return strings.EqualFold(name, meta.InformationSchema) }

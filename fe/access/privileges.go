@@ -32,8 +32,8 @@ func (u *User) CheckStatement(stmt ddl.Statement) error {
 
 // Check refuses what the user may not do by a rule of package priv.
 func (u *User) Check(rule string, on meta.Scope) error {
-	if IsVirtual(on.DB) {
-		on.DB = strings.ToLower(on.DB)
+	if IsSchema(on.DB) {
+		on.DB = meta.InformationSchema
 	}
 	return priv.For(rule).Check(u.Catalog.Snapshot(), priv.Who{User: u.Vars.User, Host: u.Vars.RemoteHost}, on)
 }

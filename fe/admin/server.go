@@ -102,6 +102,9 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	switch st := stmt.(type) {
 	case *ddl.CreateDatabase:
+		if access.IsSchema(st.Name) { // every user could read its tables
+			return nil, access.ErrSchemaTable
+		}
 		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists}, ddl.CheckDatabaseName(st.Name)
 	case *ddl.DropDatabase:
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, nil

@@ -38,7 +38,7 @@ func (s *Session) awaitWrites(ctx context.Context, tables ...*meta.Table) error 
 func (s *Session) awaitWritesFor(ctx context.Context, tr *translate.Translated) error {
 	tables := make([]*meta.Table, 0, 8)
 	for _, ref := range tr.Tables {
-		if ref.Files == nil && !access.IsVirtual(ref.DB) {
+		if ref.Files == nil && !access.IsSchema(ref.DB) {
 			tables = append(tables, ref.Table)
 		}
 	}

@@ -123,7 +123,7 @@ func (s *Session) readLocking(ctx context.Context, r *dispatch.Query, out dispat
 
 func (s *Session) lockedTables(ctx context.Context, tr *translate.Translated) (tables []*meta.Table, err error) {
 	for _, ref := range tr.Tables {
-		if ref.Files != nil || access.IsVirtual(ref.DB) {
+		if ref.Files != nil || access.IsSchema(ref.DB) {
 			return nil, doriserr.New(doriserr.Unsupported, "FOR UPDATE is not supported on files and %s", meta.InformationSchema)
 		}
 		if err := s.mayLock(ctx, ref.DB, ref.Table); err != nil {

@@ -33,7 +33,12 @@ func showGrants(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 			if st.Kind != ddl.ShowAllGrants && u.Name != name {
 				continue
 			}
-			cluster, databases, tables := shownGrants(priv.Of(state, u.Name))
+			rights := priv.Of(state, u.Name)
+			// Doris shows this grant for all. It is true only while there is no table to read.
+			if state.DatabaseByName(priv.MySQLDatabase) == nil {
+				rights = slices.Insert(rights, 1, meta.Grant{Scope: meta.Scope{DB: priv.MySQLDatabase}, Privileges: []string{string(priv.Select)}})
+			}
+			cluster, databases, tables := shownGrants(rights)
 			r.Rows = append(r.Rows, []string{"'" + u.Name + "'@'%'", "", yesNo(len(u.NativeHash) > 0), strings.Join(u.Roles, ","), cluster, "", databases, tables, "", ""})
 		}
 	})

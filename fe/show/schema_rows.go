@@ -66,7 +66,7 @@ func (s *request) visible() *schemaCatalog {
 	}
 	c.databases = append(c.databases, shownDatabase{meta.InformationSchema, schemaList()})
 	if s.lacksMySQL() {
-		c.databases = append(c.databases, shownDatabase{name: "mysql"})
+		c.databases = append(c.databases, shownDatabase{name: priv.MySQLDatabase})
 	}
 	return c
 }
@@ -415,7 +415,7 @@ func (r *schemaReader) grants(object func(meta.Scope) (cells []cell, ok bool)) e
 		// Every user may log in.
 		for _, g := range append(priv.Of(accounts, user), meta.Grant{}).ByScope() {
 			cells, ok := object(g.Scope)
-			if !ok || access.IsVirtual(g.DB) {
+			if !ok || access.IsSchema(g.DB) {
 				continue
 			}
 			names, grantable := priv.Rights{g}.MySQL(g.Scope)

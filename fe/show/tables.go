@@ -10,6 +10,7 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/eval"
@@ -37,14 +38,14 @@ func showDatabases(_ context.Context, s *request, _ *ddl.Show) (*Result, error) 
 	})
 	r.Rows = append(r.Rows, []string{meta.InformationSchema})
 	if s.lacksMySQL() {
-		r.Rows = append(r.Rows, []string{"mysql"})
+		r.Rows = append(r.Rows, []string{priv.MySQLDatabase})
 	}
 	return r, nil
 }
 
 // lacksMySQL reports whether the database mysql, which clients expect, is only virtual. A dump of all databases creates it.
 func (s *request) lacksMySQL() bool {
-	db, _ := s.Catalog.Database("mysql") // a virtual one is never unknown
+	db, _ := s.Catalog.Database(priv.MySQLDatabase) // a virtual one is never unknown
 	return db == nil
 }
 

@@ -2,6 +2,7 @@ package priv
 
 import (
 	"slices"
+	"strings"
 
 	"dorisgo/meta"
 )
@@ -10,11 +11,12 @@ import (
 // lock the operator out.
 const root = "root"
 
-// everybody are the rights that each user has.
-var everybody = []meta.Grant{
-	{Scope: meta.Scope{DB: meta.InformationSchema}, Privileges: []string{string(Select)}},
-	{Scope: meta.Scope{DB: "mysql"}, Privileges: []string{string(Select)}},
-}
+// everybody is the right that each user has.
+var everybody = meta.Grant{Scope: meta.Scope{DB: meta.InformationSchema}, Privileges: []string{string(Select)}}
+
+// MySQLDatabase is a database that clients expect, so each user may enter it. Its tables need a
+// grant like any others: a dump brings mysql.user, with the hashes of passwords.
+const MySQLDatabase = "mysql"
 
 // Accounts are users and roles by name, nil if there is none: a *meta.State, or a
 // node's copy of its accounts.
@@ -32,7 +34,7 @@ func Of(a Accounts, user string) Rights {
 	if u == nil {
 		return nil
 	}
-	rights, roles := slices.Concat(everybody, u.Grants), u.Roles
+	rights, roles := append(Rights{everybody}, u.Grants...), u.Roles
 	if user == root {
 		roles = append([]string{meta.OperatorRole}, roles...)
 	}
@@ -67,8 +69,12 @@ func (r Rights) allowAny(privileges []Privilege, on meta.Scope) bool {
 	return slices.ContainsFunc(privileges, func(p Privilege) bool { return r.Allow(p, on) })
 }
 
-// within reports whether there is one of the privileges on some table of a database.
+// within reports whether there is one of the privileges on some table of a database. For MySQLDatabase
+// each user counts as having SELECT.
 func (r Rights) within(privileges []Privilege, db string) bool {
+	if len(r) > 0 && strings.EqualFold(db, MySQLDatabase) && slices.Contains(privileges, Select) {
+		return true
+	}
 	return slices.ContainsFunc(r, func(g meta.Grant) bool {
 		return g.DB == db && slices.ContainsFunc(privileges, func(p Privilege) bool { return slices.Contains(g.Privileges, string(p)) })
 	})
