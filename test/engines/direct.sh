@@ -51,3 +51,14 @@ influx_go() { sender "$1"; go_sender influx "$url" "$1"; point_arrives "$1"; }
 otel_go() { sender "$1"; go_sender otel; signals_arrive "$1"; }
 long influxdb-client-go 2.14.0 influx_go
 long opentelemetry-go 1.47.0 otel_go
+
+# Both outputs get a point and one whose type conflicts. Telegraf must drop that one, and not send the batch again.
+telegraf() {
+  sender "$1"
+  printf '%s\n' 'climate,room=big\ hall celsius=21.5,people=2i,open=true,note="a \"b\", c"' 'climate celsius="warm"' >"$scratch/points"
+  URL=$url DATABASE=$1 POINTS=$scratch/points timeout 2m "$2/bin/telegraf" --once --config test/engines/telegraf.conf
+  point_arrives "$1_v1"
+  point_arrives "$1_v2"
+}
+long telegraf 1.37.2 telegraf \
+  'go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=custom,inputs.file,parsers.influx,outputs.influxdb,outputs.influxdb_v2'
