@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # run sets scratch
 # The rows of test/engines/run for the clients of InfluxDB, OpenTelemetry and Elasticsearch.
 
 direct_sql() { "$DORISGO_BIN" sql --host 127.0.0.1 --port "$(port mysql)" --output csv -e "$1"; }
