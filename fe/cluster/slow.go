@@ -23,6 +23,8 @@ type SlowLog struct {
 	mu sync.Mutex
 	// queries are in the order in which they ended, and never change.
 	queries []*fepb.SlowQuery
+	// byUser counts them.
+	byUser map[string]int
 }
 
 // Add keeps q with the text of its statement, which must have no password any more, and its error, if it has one.
@@ -36,7 +38,30 @@ func (l *SlowLog) Add(q *fepb.SlowQuery, sql []byte, err error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.queries = append(l.queries[max(0, len(l.queries)+1-MaxSlowQueries):], q)
+	if l.byUser == nil {
+		l.byUser = map[string]int{}
+	}
+	l.queries = append(l.queries, q)
+	l.byUser[q.User]++
+	if len(l.queries) > MaxSlowQueries {
+		l.dropOne()
+	}
+}
+
+// dropOne forgets the oldest statement of the users who have the most: anybody may set long_query_time
+// to 0, and must not push out what others ran.
+func (l *SlowLog) dropOne() {
+	most := 0
+	for _, n := range l.byUser {
+		most = max(most, n)
+	}
+	i := slices.IndexFunc(l.queries, func(q *fepb.SlowQuery) bool { return l.byUser[q.User] == most })
+	user := l.queries[i].User
+	l.queries = slices.Delete(l.queries, i, i+1)
+	l.byUser[user]--
+	if most == 1 {
+		delete(l.byUser, user)
+	}
 }
 
 // Latest are those that a request asks for, the last to end first.
