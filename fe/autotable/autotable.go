@@ -44,6 +44,9 @@ func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.E
 	defer m.turn.Release(1)
 	var p plan
 	m.view(func(st *meta.State) { p = planFor(st, r, m.limits()) })
+	if p.busy {
+		return nil, doriserr.New(doriserr.NotAdmitted, "cannot add a column to %s.%s while a schema change rewrites it: try again later", r.Db, r.Table)
+	}
 	err := m.run(ctx, r, p.statements)
 	denied := doriserr.Is(err, doriserr.NoPrivilege) || doriserr.Is(err, doriserr.NoDatabasePrivilege)
 	switch {
@@ -65,6 +68,8 @@ type plan struct {
 	statements []string
 	alters     bool
 	refusal    string
+	// busy says that the request has to wait for the end of a schema change.
+	busy bool
 }
 
 func refuse(format string, args ...any) plan { return plan{refusal: fmt.Sprintf(format, args...)} }
@@ -110,6 +115,8 @@ func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l admin.Limits) plan
 		return refuse("adding a column would rewrite table %s: add it with ALTER TABLE", t.Name)
 	case total > l.MaxAutoColumns:
 		return refuse("table %s would have %d columns, and max_auto_column_num is %d", t.Name, total, l.MaxAutoColumns)
+	case t.Rewrite != nil:
+		return plan{busy: true}
 	}
 	return plan{statements: []string{addColumns(r, missing)}, alters: true}
 }

@@ -149,6 +149,8 @@ func influxPrivileges(s *session, w sender) {
 	w.want("/write?db=grants", "m v=6,w=1\nnew v=1", 204, "")
 	w.want("/write?db=other", "m v=1", 403, "denied")
 	s.want("SELECT v FROM grants.m ORDER BY v", "1", "4", "6")
+	w.user = "root"
+	w.want("/write?db=information_schema", "m v=1", 403, "")
 	w.user = "stranger"
 	w.want("/write?db=grants", "m v=7", 401, "Access denied")
 }
