@@ -15,12 +15,17 @@ import (
 
 // direct is what the node does for the direct writes that come to its own port.
 func (n *Node) direct() *direct.Node {
-	return &direct.Node{Host: n.cfg.Host, Write: n.writeDirect, LogIn: func(ctx context.Context, user, password string) error {
+	return &direct.Node{Host: n.cfg.Host, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
 		return n.Resolver.Authenticate(ctx, user, password, "", priv.Purpose{})
 	}}
 }
 
-func (n *Node) writeDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
+// WriteDirect runs a direct write of a user who has logged in, on the caller's goroutine.
+func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
+	if !n.inflight.Enter() {
+		return nil, doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", n.ID)
+	}
+	defer n.inflight.Leave()
 	p := direct.ProtocolOf(h)
 	if p == nil {
 		return nil, doriserr.New(doriserr.NotAdmitted, "backend %d does not know the protocol %s: finish the upgrade", n.ID, h.GetProtocol())
@@ -39,15 +44,11 @@ func (n *Node) writeDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 
 // serveDirect runs a direct write that a frontend passes on.
 func (n *Node) serveDirect(stream bepb.Backend_DirectWriteServer) error {
-	if !n.inflight.Enter() {
-		return doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", n.ID)
-	}
-	defer n.inflight.Leave()
 	first, err := stream.Recv()
 	if err != nil {
 		return doriserr.FromStatus(err)
 	}
-	reply, err := n.writeDirect(stream.Context(), first.Head, &passedBody{stream, first})
+	reply, err := n.WriteDirect(stream.Context(), first.Head, &passedBody{stream, first})
 	if err != nil {
 		return err
 	}

@@ -37,12 +37,15 @@ const directPiece = 256 << 10
 
 // passDirect has the backends take turns: only the body says which tables a request is for.
 func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	be, err := n.dispatch.Redirect(ctx, nil, false)
 	if err != nil {
 		return nil, doriserr.New(doriserr.NoBackend, "%s", err)
 	}
+	if local := n.Backends.Local(be); local != nil {
+		return local.WriteDirect(ctx, h, body)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	stream, err := n.Backends.DirectWrite(ctx, be)
 	if err == nil {
 		err = sendDirect(stream, h, body)

@@ -60,6 +60,7 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 		return err
 	}
 	b := record.NewBatch(body.buffer.B, body.reserveBeside)
+	defer b.Release()
 	if err := w.Decode(b); err != nil {
 		return err
 	}

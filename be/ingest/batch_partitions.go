@@ -52,7 +52,7 @@ func (g *partitionGuard) refuses(micros int64) (reason string) {
 	}
 	quarter := time.UnixMicro(micros).Truncate(15 * time.Minute).UnixMicro()
 	if g.probe == nil {
-		g.probe, g.added = block.New(g.m.Types()), map[string]bool{}
+		g.probe, g.added = block.New(g.m.Types()[:g.m.Table().Partitioning.Columns[0]+1]), map[string]bool{}
 	} else if quarter == g.quarter {
 		return g.verdict
 	}
@@ -68,12 +68,14 @@ func (g *partitionGuard) judge(micros int64) (reason string) {
 	}
 	g.probe.EndRow()
 	needed, err := partition.Needed(t, t.Epoch, g.probe)
+	if err != nil {
+		return err.Error()
+	}
+	if len(needed) == 0 || g.added[needed[0].Lower.Key] {
+		return ""
+	}
 	day := time.UnixMicro(micros).In(g.m.Location()).Format(time.DateOnly)
 	switch {
-	case err != nil:
-		return err.Error()
-	case len(needed) == 0 || g.added[needed[0].Lower.Key]:
-		return ""
 	case micros > g.now:
 		return fmt.Sprintf("no partition is made for %s, which is more than %d days ahead: check the sender's clock and precision", day, presentDays)
 	case len(t.Partitions)+len(g.added) >= mostPastPartitions:

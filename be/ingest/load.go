@@ -171,7 +171,7 @@ func (l *Load) run(ctx context.Context) (err error) {
 
 // resolve finds the table, and checks the user and the headers against it.
 func (l *Load) resolve(ctx context.Context, start time.Time) (err error) {
-	if !l.user.Cluster {
+	if !l.user.Cluster && l.d.part == nil { // Batches.prepare has checked the user of a part
 		host, _, _ := net.SplitHostPort(l.d.ClientAddr)
 		who, on := priv.Who{User: l.user.Name, Host: host}, meta.Scope{DB: l.d.DB, Table: l.d.Table}
 		if err := l.p.o.Tables.Authorize(ctx, who, loadRules[l.d.Kind], on); err != nil {

@@ -31,11 +31,12 @@ type Backends struct {
 	bootEpochs sync.Map
 }
 
-// Loader takes loads, scans and reads by key in this process; be.Node implements it.
+// Loader takes loads, direct writes, scans and reads by key in this process; be.Node implements it.
 type Loader interface {
 	Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error
 	Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, error)
+	WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error)
 }
 
 type localBackend struct {
@@ -48,6 +49,14 @@ func New(pool *peer.Pool) *Backends { return &Backends{pool: pool} }
 
 // SetLocal makes loads for a BE go to l, which is in this process.
 func (b *Backends) SetLocal(id int64, l Loader) { b.local.Store(&localBackend{id, l}) }
+
+// Local is a BE if it is in this process, and otherwise nil.
+func (b *Backends) Local(be *meta.Backend) Loader {
+	if l := b.local.Load(); l != nil && l.id == be.ID {
+		return l.Loader
+	}
+	return nil
+}
 
 // node is a BE as the pool dials it: no other one gets what is meant for it,
 // wherever its address leads.
@@ -81,7 +90,7 @@ func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method f
 // Load gives a load to a BE and waits for its answer. NotAdmitted means that the BE
 // never got it.
 func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadItem) (*bepb.LoadReply, error) {
-	if l := b.local.Load(); l != nil && l.id == be.ID {
+	if l := b.Local(be); l != nil {
 		return l.Load(ctx, item)
 	}
 	reply := &bepb.LoadReply{}
@@ -101,7 +110,7 @@ func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadIt
 
 // Lookup reads rows by key, over a connection that no load or order shares.
 func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
-	if l := b.local.Load(); l != nil && l.id == be.ID {
+	if l := b.Local(be); l != nil {
 		return l.Lookup(ctx, r)
 	}
 	reply := &bepb.LookupReply{}
@@ -114,7 +123,7 @@ func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupR
 // ScanLocally gives the rows of a plain scan to take if the BE is in this process, and otherwise
 // does nothing.
 func (b *Backends) ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error) {
-	if l := b.local.Load(); l != nil && l.id == be.ID {
+	if l := b.Local(be); l != nil {
 		return true, l.Scan(ctx, r, take)
 	}
 	return false, nil
@@ -123,7 +132,7 @@ func (b *Backends) ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.Qu
 // Reach returns an error if a BE takes no connection for loads. It costs nothing while
 // there is one.
 func (b *Backends) Reach(ctx context.Context, be *meta.Backend) error {
-	if l := b.local.Load(); l != nil && l.id == be.ID {
+	if b.Local(be) != nil {
 		return nil
 	}
 	return b.pool.Calls(node(be), peer.LoadService).Open(ctx)

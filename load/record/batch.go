@@ -1,10 +1,12 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"dorisgo/block"
 	"dorisgo/sql/ddl"
@@ -69,15 +71,33 @@ type Batch struct {
 	// last is the last table that a row named, as lastName.
 	last     *Table
 	lastName string
+	// spare is the first table of the batch whose memory this one has, until a row needs a table.
+	spare *Table
 }
+
+// released has small batches. Setting one up would take a tenth of the time of a request with one row.
+var released = sync.Pool{New: func() any { return &Batch{texts: block.Cells{Extra: []byte{}}, byName: map[string]*Table{}} }}
+
+// smallBatch is the most memory of a batch that is used again.
+const smallBatch = 64 << 10
 
 // NewBatch returns an empty batch for a body of less than 1 GiB. reserve is told how many bytes
 // the batch takes in all, and its error ends the decoding.
 func NewBatch(body []byte, reserve func(bytes int) error) *Batch {
-	return &Batch{
-		texts: block.Cells{Text: body, Extra: make([]byte, 0, 64)}, values: make([]Value, 0, usualColumns),
-		byName: map[string]*Table{}, reserve: reserve,
+	b := released.Get().(*Batch)
+	b.texts.Text, b.reserve = body, reserve
+	return b
+}
+
+// Release gives up the batch and its tables.
+func (b *Batch) Release() {
+	if b.reserved+len(b.Body()) > smallBatch || len(b.Tables) != 1 {
+		return
 	}
+	clear(b.Rows)
+	clear(b.byName)
+	*b = Batch{Rows: b.Rows[:0], Tables: b.Tables[:0], texts: block.Cells{Extra: b.texts.Extra[:0]}, values: b.values[:0], byName: b.byName, spare: b.Tables[0]}
+	released.Put(b)
 }
 
 // Body is what is decoded.
@@ -155,7 +175,9 @@ func (b *Batch) table(name string, l *Layout) *Table {
 	case len(b.Tables) == MaxTables:
 		b.Reject("a request may write to at most %d tables", MaxTables)
 	default:
-		t := newTable(name, l)
+		t := cmp.Or(b.spare, &Table{})
+		b.spare = nil
+		t.reset(name, l)
 		b.byName[name], b.Tables = t, append(b.Tables, t)
 		b.other += usualColumns * columnBytes
 		return t
@@ -180,7 +202,7 @@ func (b *Batch) Put(name []byte, k Kind, text Text) {
 		at = 0
 	}
 	if t.Columns[at].Name != string(name) {
-		if at = b.column(string(name), k); at < 0 {
+		if at = b.column(name, k); at < 0 {
 			return
 		}
 	}
@@ -195,18 +217,20 @@ func (b *Batch) Put(name []byte, k Kind, text Text) {
 }
 
 // column finds or adds a column of the open row's table. It rejects the row if it returns -1.
-func (b *Batch) column(name string, k Kind) int {
+func (b *Batch) column(sent []byte, k Kind) int {
 	t := b.row.Table
-	if at, ok := t.byName[strings.ToLower(name)]; ok {
+	name, checked := t.formerName(sent)
+	key := folded(name)
+	if at, ok := t.byName[key]; ok {
 		return at
 	}
 	switch {
-	case ddl.CheckNewColumnName(name) != nil:
+	case !checked && ddl.CheckNewColumnName(name) != nil:
 		b.Reject("%.80q cannot name a column: it is reserved, has more than 256 bytes, or has a back quote or a character that cannot be printed", name)
 	case len(t.Columns) == MaxColumns:
 		b.Reject("a request may write to at most %d columns of a table", MaxColumns)
 	default:
-		t.add(Column{name, kinds[k].column})
+		t.add(key, Column{name, kinds[k].column})
 		b.other += columnBytes + 2*len(name)
 		return len(t.Columns) - 1
 	}

@@ -47,6 +47,32 @@ func TestOnlyGoodRowsBringColumns(t *testing.T) {
 	}
 }
 
+// A request with both of two names that SQL takes for one could never create its table.
+func TestNamesFoldAsInSQL(t *testing.T) {
+	for _, names := range [][]string{{"s", "ſ"}, {"Σ", "ς"}, {"K", "\u212a"}, {"é", "É"}, {"i", "İ"}, {"é", "e"}} {
+		b := recordtest.New("")
+		add(b, "t", record.Float, names...)
+		if bad, _ := b.Bad(); (bad == 1) != strings.EqualFold(names[0], names[1]) {
+			t.Errorf("%q: %d bad rows", names, bad)
+		}
+	}
+}
+
+func TestReleasedBatchLeavesNothing(t *testing.T) {
+	for _, columns := range [][]string{{"x", "y", "z"}, {"x", "z"}, {"y", "Y"}, {"y", ""}, {"z"}} {
+		used := recordtest.New("")
+		add(used, "old", record.Boolean, "x", "y")
+		want := recordtest.New("")
+		used.Release()
+		got := recordtest.New("")
+		add(want, "t", record.Float, columns...)
+		add(got, "t", record.Float, columns...)
+		if !slices.Equal(recordtest.Rows(t, got), recordtest.Rows(t, want)) || !slices.Equal(got.Tables[0].Columns, want.Tables[0].Columns) {
+			t.Errorf("%q: got %+v, want %+v", columns, got.Tables[0], want.Tables[0])
+		}
+	}
+}
+
 func TestLimitsMakeBadRows(t *testing.T) {
 	b := recordtest.New("")
 	for i := range record.MaxTables + 1 {

@@ -3,6 +3,7 @@ package record
 import (
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"dorisgo/sql/ddl"
 )
@@ -38,7 +39,7 @@ type Table struct {
 	// Err is why the table's load failed. Its rows may have been stored nevertheless.
 	Err error
 
-	// byName has the columns by their names in lower case, as SQL compares them.
+	// byName has the columns by their folded names.
 	byName map[string]int
 	// lastRow is, for each column, the last row that had a value for it, counted from 1.
 	lastRow []int32
@@ -47,28 +48,54 @@ type Table struct {
 // usualColumns is how many columns a table has room for at first. Many requests have only one row.
 const usualColumns = 24
 
-func newTable(name string, l *Layout) *Table {
-	t := &Table{
-		Name: name, Layout: l, Columns: make([]Column, 0, usualColumns),
-		byName: make(map[string]int, usualColumns), lastRow: make([]int32, 0, usualColumns),
+// reset makes t an empty table, in the memory that it has.
+func (t *Table) reset(name string, l *Layout) {
+	if t.byName == nil {
+		t.Columns, t.byName, t.lastRow = make([]Column, 0, usualColumns), make(map[string]int, usualColumns), make([]int32, 0, usualColumns)
 	}
+	clear(t.byName)
+	*t = Table{Name: name, Layout: l, Columns: t.Columns[:0], Rows: t.Rows[:0], byName: t.byName, lastRow: t.lastRow[:0]}
 	for _, c := range l.Columns {
-		t.add(c)
+		t.add(folded(c.Name), c)
 	}
-	return t
 }
 
-func (t *Table) add(c Column) {
-	t.byName[strings.ToLower(c.Name)] = len(t.Columns)
+func (t *Table) add(key string, c Column) {
+	t.byName[key] = len(t.Columns)
 	t.Columns, t.lastRow = append(t.Columns, c), append(t.lastRow, 0)
+}
+
+// formerName is sent as a string. If the next column had that name before a reset, it needs no copy and no check.
+func (t *Table) formerName(sent []byte) (name string, same bool) {
+	if former := t.Columns[len(t.Columns):cap(t.Columns)]; len(sent) > 0 && len(former) > 0 && former[0].Name == string(sent) {
+		return former[0].Name, true
+	}
+	return string(sent), false
 }
 
 // truncate forgets all but the first n columns.
 func (t *Table) truncate(n int) {
 	for _, c := range t.Columns[n:] {
-		delete(t.byName, strings.ToLower(c.Name))
+		delete(t.byName, folded(c.Name))
 	}
 	t.Columns, t.lastRow = t.Columns[:n], t.lastRow[:n]
+}
+
+// folded is equal for two names exactly if strings.EqualFold holds, by which SQL compares columns.
+func folded(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r >= utf8.RuneSelf {
+			least := r
+			for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+				least = min(least, other)
+			}
+			r = least
+		}
+		if 'A' <= r && r <= 'Z' {
+			r += 'a' - 'A'
+		}
+		return r
+	}, name)
 }
 
 // PlainName is a sender's name for a database or table as SQL can have it: _ replaces each
