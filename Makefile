@@ -175,7 +175,7 @@ bench: build
 
 .PHONY: bench-peers bench-figures bench-small
 ## bench-peers: ours beside pinned peers, as Markdown. DURATION=10s is that of each measurement, and ONLY='^inserts|MySQL'
-## chooses some of those that ARGS=-list names. Needs micromamba, Maven, Java, and Debian's mariadb-server and rocksdb-tools.
+## chooses some of those that ARGS=-list names. Needs micromamba, Maven, Java, and Debian's mariadb-server, rocksdb-tools and influxdb.
 bench-peers: build
 	@go run ./bench/peers -duration $(or $(DURATION),30s) -only '$(ONLY)' $(ARGS)
 

@@ -38,7 +38,9 @@ func (f Format) append(b []byte, t *Table, r Row) []byte {
 		}
 		return b
 	case Fields:
-		return appendFields(b, t, r)
+		return appendFields(b, t.columns, r)
+	case influxLines:
+		return appendLine(b, t, r)
 	case CSV:
 		return appendCSV(b, t, r)
 	default:
@@ -78,9 +80,9 @@ func appendJSON(b []byte, t *Table, r Row) []byte {
 	return append(b, "}\n"...)
 }
 
-func appendFields(b []byte, t *Table, r Row) []byte {
+func appendFields(b []byte, columns []column, r Row) []byte {
 	const microsPerDay = 86400e6
-	for i, c := range t.columns {
+	for i, c := range columns {
 		switch b = append(append(b, c.name...), '='); c.kind {
 		case kindInt:
 			b = append(strconv.AppendInt(b, r[i].num, 10), 'i')

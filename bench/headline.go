@@ -24,6 +24,7 @@ const (
 	manyTables
 	loads
 	reads
+	lineWrites
 )
 
 // Headlines are all of them, with rising keys. Async groups last a second, sync ones have the interval auto.
@@ -33,6 +34,9 @@ func Headlines() []Headline {
 	}
 	load := func(bytes, connections int) Ingest {
 		return Ingest{Table: Tables[2], Format: JSON, Mode: Async, Interval: time.Second, Rows: 1, Bytes: bytes, Connections: connections}
+	}
+	lines := func(rows, connections int) Ingest {
+		return Ingest{Table: cpuOnly, Format: influxLines, Mode: Async, Rows: rows, Connections: connections}
 	}
 	visible := func(mode string, rows, connections int) Ingest { return insert(Tables[1], rows, connections).In(mode) }
 	unique, many := insert(Tables[1], 100, 32), visible(Sync, 1, 300)
@@ -52,6 +56,9 @@ func Headlines() []Headline {
 		{"off-1-alone", "INSERT without group commit, 1 row", inserts, visible(Off, 1, 1)},
 		{"off-1", "INSERT without group commit, 1 row", inserts, visible(Off, 1, 32)},
 		{"tables-300", "sync INSERT, a row a second into each of 300 tables", manyTables, many},
+		{"lines-1", "Influx lines, 1 line", lineWrites, lines(1, 500)},
+		{"lines-1-fewer", "Influx lines, 1 line", lineWrites, lines(1, 250)},
+		{"lines-10000", "Influx lines, 10,000 lines", lineWrites, lines(10_000, 4)},
 	}
 }
 
@@ -63,12 +70,16 @@ func (c Ingest) In(mode string) Ingest {
 	return c
 }
 
-// WithKeys returns the case for each wanted order of keys. A read has only one.
+// WithKeys returns the case for each wanted order of keys. Reads and Influx lines have only one.
 func (c Headline) WithKeys(rising, random bool) (cases []Headline) {
-	if rising || c.work == reads {
+	if c.work&(reads|lineWrites) != 0 {
+		return []Headline{c}
+	}
+	if rising {
 		cases = append(cases, c)
 	}
-	if c.Ingest.RandomKeys = true; random && c.work != reads {
+	if random {
+		c.Ingest.RandomKeys = true
 		cases = append(cases, c)
 	}
 	return cases

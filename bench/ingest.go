@@ -96,6 +96,10 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 	w.limit = requests * int64(w.batch)
 	names := make([]string, max(1, c.Tables))
 	for i := range names {
+		if c.Format == influxLines {
+			names[i] = c.Table.Name
+			continue
+		}
 		names[i] = fmt.Sprint(scratchName(), i)
 		if err := s.driver.create(ctx, names[i], c.Table, model{unique: c.Unique, interval: c.Interval, walReplicas: c.WALReplicas}); err != nil {
 			return nil, err

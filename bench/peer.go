@@ -37,7 +37,7 @@ type Peer struct {
 }
 
 // Peers are all that are known.
-var Peers = []*Peer{MariaDB, postgreSQL, rocksDB, clickHouse, victoriaLogs, Floor}
+var Peers = []*Peer{MariaDB, postgreSQL, rocksDB, clickHouse, victoriaLogs, influxDB, Floor}
 
 // Find returns the path of the peer's program. given, unless it is empty, is where the user says it is.
 func (p *Peer) Find(given string) (string, error) {

@@ -41,6 +41,9 @@ func (d protocolDriver) count(ctx context.Context, name string) (int64, error) {
 }
 
 func (d protocolDriver) writers(ctx context.Context, w *writer, l *loop, n int) error {
+	if w.format == influxLines {
+		return w.postLines(ctx, d.addr, "bench", l, n)
+	}
 	w.format = d.format
 	row := func(b []byte) []byte { return w.source.appendRow(b, d.format) }
 	return dial(ctx, d.addr, l, n, d.p.Reply, func(net.Conn) (script, error) {

@@ -47,6 +47,9 @@ type writer struct {
 
 // connect adds n connections to a loop. A server without Stream Load gets each load as one INSERT.
 func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error {
+	if w.format == influxLines {
+		return w.postLines(ctx, s.frontend, s.Database, l, n)
+	}
 	if w.format == CSV || w.format == JSON {
 		if s.Doris {
 			return w.connectHTTP(ctx, s, l, n)
@@ -128,16 +131,17 @@ func (w *writer) loadHead(host, path, login string) string {
 
 // post adds n connections that send the rows as bodies. head has the first line and some headers.
 func (w *writer) post(ctx context.Context, host, head string, l *loop, n int, reply replyReader) error {
-	const gap = "            \r\n\r\n" // for the length, once it is known
+	const zeros, end = "000000000000", "\r\n\r\n" // for the length, once it is known
 	const tokenGap = "                    \r\n"
 	if w.tokens {
 		head += "group_commit_token: " + tokenGap
 	}
 	token := len(head) - len(tokenGap)
-	head += "Content-Length: " + gap
+	head += "Content-Length: " + zeros + end
 	load := func(buf []byte, rows int) []byte {
 		b := w.appendRows(append(buf[:0], head...), rows)
-		copy(b[len(head)-len(gap):], strconv.Itoa(len(b)-len(head)))
+		length := strconv.Itoa(len(b) - len(head))
+		copy(b[len(head)-len(end)-len(length):], length)
 		if w.tokens {
 			copy(b[token:], strconv.FormatInt(w.sent, 10))
 		}

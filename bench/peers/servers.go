@@ -60,6 +60,7 @@ var (
 	questDBSync  = &server{name: "QuestDB %s, sync", class: durable, warmup: jit, install: added(startQuestDB("sync"), "maven", questDBJar)}
 	questDBPlain = &server{name: "QuestDB %s", class: neither, warmup: jit, install: added(startQuestDB("nosync"), "maven", questDBJar)}
 	victoriaLogs = &server{name: "VictoriaLogs 1.52", class: neither, install: known("victorialogs", "victoria-logs", "go", victoriaLogsPackage)}
+	influxDB     = &server{name: "InfluxDB %s", class: visible, install: system("influxdb", "influxdb")}
 	rocksDB      = &server{name: "RocksDB %s", class: visible, install: system("rocksdb", "rocksdb-tools")}
 	floor        = &server{name: "floor", class: durable, install: func(context.Context) (bench.Contender, error) {
 		program, err := bench.Floor.Find(*binaryPath)

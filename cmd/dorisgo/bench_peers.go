@@ -48,7 +48,7 @@ func benchPeersCommand() *cobra.Command {
 Each measurement starts a new server in a temporary directory, on 127.0.0.1, sends it the
 same rows from the same client, counts them and removes the server. The floor is a Go
 server that only appends each request to a shared log and syncs it. A peer whose program
-is not found (mariadbd, postgres, db_bench, clickhouse-server, victoria-logs) is skipped.`,
+is not found (mariadbd, postgres, db_bench, clickhouse-server, victoria-logs, influxd) is skipped.`,
 		Example: `  dorisgo bench peers
   dorisgo bench peers --case load-1mb --peer victorialogs --program victorialogs=./victoria-logs
   dorisgo bench peers --case insert-100 --peer none --keys random --duration 30m --watch 1m
