@@ -148,7 +148,7 @@ func (c *Column) dates(dst []byte, cs *Cells, at []Cell, n int, o *ConvertOption
 			return i
 		}
 		v, err := value.ParseDateIn(cs.Field(cell), o.Loc)
-		if err != nil || mayBeginWithDay(cs.Field(cell)) {
+		if err != nil || MayBeginWithDay(cs.Field(cell)) {
 			return i
 		}
 		binary.LittleEndian.PutUint32(dst[i*4:], uint32(v))
@@ -169,7 +169,7 @@ func (c *Column) dateTimes(dst []byte, cs *Cells, at []Cell, n int, o *ConvertOp
 			return i
 		}
 		v, err := value.ParseDateTime(cs.Field(cell), c.typ.Scale, o.Loc)
-		if err != nil || mayBeginWithDay(cs.Field(cell)) {
+		if err != nil || MayBeginWithDay(cs.Field(cell)) {
 			return i
 		}
 		binary.LittleEndian.PutUint64(dst[i*8:], uint64(v))

@@ -14,7 +14,7 @@ func (c *Column) Doubtful(text []byte) bool {
 	case k >= value.TinyInt && k <= value.LargeInt:
 		return hasFraction(text)
 	case k == value.Date, k == value.DateTime:
-		return mayBeginWithDay(text)
+		return MayBeginWithDay(text)
 	}
 	return false
 }
@@ -27,7 +27,8 @@ func hasFraction(number []byte) bool {
 	return v != math.Trunc(v)
 }
 
-func mayBeginWithDay(date []byte) bool {
+// MayBeginWithDay reports whether the first number of a date could be its day or its month.
+func MayBeginWithDay(date []byte) bool {
 	for len(date) > 0 && date[0] == ' ' {
 		date = date[1:]
 	}

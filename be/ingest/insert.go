@@ -112,7 +112,7 @@ func (in *Inserter) serveUnderLease(stream bepb.Backend_InsertServer, job *bepb.
 func insertReply(res insert.Result) *bepb.InsertReply {
 	return &bepb.InsertReply{
 		Loaded: int64(res.Loaded), Filtered: int64(res.Filtered), FirstError: []byte(res.FirstError), FirstId: res.FirstID,
-		Unconverted: int64(res.Unconverted), FirstUnconverted: []byte(res.FirstUnconverted),
+		Unconverted: int64(res.Unconverted), FirstUnconverted: []byte(res.FirstUnconverted), ShortYear: res.ShortYear,
 	}
 }
 
@@ -200,6 +200,7 @@ func (in *Inserter) blocks(ctx context.Context, t *meta.Table, q *bepb.QueryRequ
 			if result == nil && len(c.Columns) > 0 {
 				result = block.New(value.Types(schema.FromPB(c.Columns)))
 			}
+			conv.Doubted(c.ShortYear)
 			if len(c.Block) == 0 {
 				return nil
 			}

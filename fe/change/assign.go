@@ -12,7 +12,6 @@ import (
 	"dorisgo/sql/insert"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
-	"dorisgo/value"
 )
 
 // Env is what a statement depends on besides its text.
@@ -61,7 +60,6 @@ func newTarget(env Env, db, alias string, t *meta.Table, set []syntax.Assignment
 				return nil, nil, err
 			}
 		}
-		g.doubtDate(t.Columns[at].Type, a.Value)
 	}
 	for i := range t.Columns {
 		if t.Columns[i].OnUpdate && assigned(list, i) < 0 {
@@ -69,14 +67,6 @@ func newTarget(env Env, db, alias string, t *meta.Table, set []syntax.Assignment
 		}
 	}
 	return g, list, nil
-}
-
-// doubtDate warns of a string that is assigned to a date, if its writer may have meant another.
-func (g *target) doubtDate(typ value.Type, e syntax.Expr) {
-	date, ok := e.(*syntax.Literal)
-	if ok && date.Kind == syntax.String && (typ.Kind == value.Date || typ.Kind == value.DateTime) && newCell(typ).col.Doubtful([]byte(date.Value)) {
-		g.warn(translate.ShortYearWarning(date.Value))
-	}
 }
 
 func (g *target) warn(text string) {

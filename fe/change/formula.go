@@ -134,6 +134,7 @@ func (f *formula) evaluate(ctx context.Context, input *block.Block) (*block.Bloc
 	for result := block.New(value.Types(rows.Columns())); result.Bytes() <= MaxBytes; {
 		b, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
+			f.conv.Doubted(rows.ShortYear())
 			return result, nil
 		}
 		if err != nil {

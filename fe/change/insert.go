@@ -51,7 +51,7 @@ func NewInsert(env Env, db string, t *meta.Table, rows *block.Block, on OnDuplic
 		return nil, ErrTooLarge
 	}
 	in := &insertion{target: g, on: on}
-	s := &Step{table: g.table, keys: g.newKeys(), compute: in.compute, size: rows.Bytes()}
+	s := &Step{table: g.table, conv: g.conv, keys: g.newKeys(), compute: in.compute, size: rows.Bytes()}
 	for len(list) > 0 {
 		n := 1
 		for n < len(list) && !g.depends(list[n], list[:n]) {

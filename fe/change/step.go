@@ -7,6 +7,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/insert"
 )
 
 // Counts are what a client is told of a statement.
@@ -30,6 +31,8 @@ func (c *Counts) add(o Counts) {
 // which may continue while a batch still runs the step.
 type Step struct {
 	table *table
+	// conv converts the values that it assigns.
+	conv *insert.Converter
 	// keys are those whose rows it reads; nil if it only writes.
 	keys *keySet
 	// compute fills in an outcome from what that saw. Without it the step needs the rows
@@ -40,6 +43,9 @@ type Step struct {
 	// size estimates the memory that compute holds.
 	size int
 }
+
+// ShortYear is the first date such as 03/09/24 that the step has read. The step must have run.
+func (s *Step) ShortYear() string { return s.conv.Result().ShortYear }
 
 // outcome is one run of a step.
 type outcome struct {

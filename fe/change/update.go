@@ -67,7 +67,7 @@ func (u *Update) ByKey() *Step {
 }
 
 func (u *Update) step(keys *keySet) *Step {
-	s := &Step{table: u.table, keys: keys}
+	s := &Step{table: u.table, conv: u.conv, keys: keys}
 	// A transaction keeps the step, which must not keep the statement's tree alive.
 	if f, deletes := u.formula, u.stmt.Delete; f != nil {
 		s.size = f.size

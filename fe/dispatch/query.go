@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,8 @@ import (
 // Query is a query that backends run.
 type Query struct {
 	plan.Query
+	// ShortYear is set by Read if the query has read a date such as 03/09/24.
+	ShortYear string
 	// ran is the latest plan, profiles what its fragments reported.
 	ran      *plan.Plan
 	profiles []*bepb.FragmentProfile
@@ -64,6 +67,7 @@ func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan
 			return f.noPlan(err)
 		}
 		p := r.ran
+		p.Request.TellShortYear = true
 		at, err := run(p)
 		if err == nil {
 			return nil
@@ -135,7 +139,8 @@ func (d *Dispatcher) runPlan(ctx context.Context, p *plan.Plan, r *Query, out Si
 		if chunk.Profiles != nil {
 			r.profiles = chunk.Profiles
 		}
-		if chunk.Profiles != nil || out.Block == nil {
+		r.ShortYear = cmp.Or(r.ShortYear, chunk.ShortYear)
+		if chunk.Profiles != nil || chunk.ShortYear != "" || out.Block == nil {
 			continue
 		}
 		b.Reset()

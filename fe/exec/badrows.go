@@ -55,12 +55,17 @@ func (s *Session) keepOnlyRow(ctx context.Context, c *cachedTarget, st *statemen
 	return refusal
 }
 
+// warnShortYear tells how a date such as 03/09/24 was read, unless it is empty.
+func (s *Session) warnShortYear(date string) {
+	if date != "" {
+		s.user.WarnOnce(translate.ShortYearWarning(date))
+	}
+}
+
 // warnOfLosses tells of the values and rows that an INSERT which is not strict does not store.
 func (s *Session) warnOfLosses(res *insert.Result) {
 	const cure = "With enable_insert_strict the statement would fail instead"
-	if res.ShortYear != "" {
-		s.user.WarnOnce(translate.ShortYearWarning(res.ShortYear))
-	}
+	s.warnShortYear(res.ShortYear)
 	for _, m := range res.Mended {
 		s.user.WarnOnce(m.String())
 	}
@@ -79,7 +84,7 @@ func (s *Session) keepBadRows(ctx context.Context, c *cachedTarget, st *statemen
 		return nil
 	}
 	from := badrows.Origin{At: time.Now(), User: s.vars.User, Client: s.info.RemoteAddr.String(), Label: c.header.Label}
-	if _, looks := onDuplicate(c, st); looks || !standsAlone(c.header) && s.joinTransaction() {
+	if _, looks := s.onDuplicate(c, st); looks || !standsAlone(c.header) && s.joinTransaction() {
 		mode = meta.OffMode
 	} else if mode == meta.OffMode {
 		from.Label = cmp.Or(from.Label, txn.InsertLabel(st.id))

@@ -191,7 +191,7 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 		return 0, err
 	}
 	h := c.header
-	if on, looks := onDuplicate(c, st); looks {
+	if on, looks := s.onDuplicate(c, st); looks {
 		return s.upsert(ctx, c, st, on, rows, &res, w)
 	}
 	if !standsAlone(h) && s.joinTransaction() {

@@ -48,7 +48,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	if err := s.awaitOverwritten(ctx, c, tr); err != nil {
 		return 0, err
 	}
-	if _, looks := onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || standsAlone(c.header)) {
+	if _, looks := s.onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || standsAlone(c.header)) {
 		stored, err := s.checkToken(c, st, meta.OffMode)
 		if err != nil {
 			return 0, err
@@ -199,7 +199,7 @@ func (in *backendInsert) attempt(ctx context.Context, query *bepb.QueryRequest) 
 	in.outcome = reply.Outcome
 	in.result = insert.Result{
 		Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError), FirstID: reply.FirstId,
-		Unconverted: int(reply.Unconverted), FirstUnconverted: string(reply.FirstUnconverted),
+		Unconverted: int(reply.Unconverted), FirstUnconverted: string(reply.FirstUnconverted), ShortYear: reply.ShortYear,
 	}
 	return nil
 }

@@ -122,7 +122,9 @@ func (s *Session) withQueryNow(ctx context.Context, id [16]byte, tr *translate.T
 	if err := s.addUncommitted(ctx, r, &size); err != nil {
 		return err
 	}
-	return use(r)
+	err = use(r)
+	s.warnShortYear(r.ShortYear)
+	return err
 }
 
 // longQuery is the size from which queries wait for a slot to be translated, which

@@ -26,7 +26,7 @@ func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMod
 	if st.token.Key == 0 {
 		return nil, nil
 	}
-	if _, looks := onDuplicate(c, st); looks {
+	if _, looks := s.onDuplicate(c, st); looks {
 		return nil, noToken("an INSERT that looks for existing keys")
 	}
 	if s.txn != nil || !s.vars.Autocommit() && !standsAlone(c.header) {

@@ -158,6 +158,11 @@ func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n
 
 // runStep adds a step to the open transaction, or commits it.
 func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (n change.Counts, err error) {
+	defer func() {
+		if err == nil { // or else a batch may still be running the step
+			s.warnShortYear(step.ShortYear())
+		}
+	}()
 	if !s.joinTransaction() {
 		n, reply, err := s.srv.changes.Commit(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: s.visibleWait()})
 		s.warnInvisible(reply)
@@ -204,7 +209,11 @@ func (s *Session) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr 
 	if err := s.withQuery(ctx, id, tr, func(r *dispatch.Query) error { return s.srv.Dispatch.Read(ctx, r, out.sink()) }); err != nil {
 		return nil, err
 	}
-	return u.Found(out.rows)
+	step, err := u.Found(out.rows)
+	if err == nil {
+		s.warnShortYear(step.ShortYear())
+	}
+	return step, err
 }
 
 // updateInBulk writes every row that matches, and so counts all as changed.
@@ -222,6 +231,7 @@ func (s *Session) updateInBulk(ctx context.Context, t *dispatch.Lease, u *boundU
 		return n, err
 	}
 	res, err := s.insertInLease(ctx, t, c, s.newID(), u.env.Now, tr)
+	s.warnShortYear(res.ShortYear)
 	return change.Counts{Matched: res.Loaded, Changed: res.Loaded, Affected: res.Loaded}, err
 }
 

@@ -24,14 +24,15 @@ func (s *Session) parseUpsert(c *cachedTarget, st *statement, pos int) (err erro
 }
 
 // onDuplicate is what an INSERT does with keys that exist, if it has to look for them.
-func onDuplicate(c *cachedTarget, st *statement) (_ change.OnDuplicate, looks bool) {
+func (s *Session) onDuplicate(c *cachedTarget, st *statement) (_ change.OnDuplicate, looks bool) {
 	switch {
 	case standsAlone(c.header):
 		return change.Refuse, false
 	case st.assign != nil:
 		return change.Assign, true
 	case c.header.Replace:
-		return change.Replace, true
+		// mysqldump --replace writes it for tables without a key too, where it is an INSERT.
+		return change.Replace, c.table.Keys != meta.DuplicateKeys || !s.vars.LoadsDump()
 	case c.header.Ignore:
 		return change.Ignore, c.table.Keys == meta.UniqueKeys
 	}

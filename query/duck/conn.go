@@ -25,7 +25,9 @@ type conn struct {
 }
 
 func (c *conn) close() {
+	key := c.key()
 	mapping.Disconnect(&c.raw)
+	shortYears.Delete(key)
 	for _, path := range c.hotFiles {
 		os.Remove(path)
 	}

@@ -39,6 +39,7 @@ func (f *function) register(c *conn) error {
 	mapping.ScalarFunctionSetReturnType(s, f.result)
 	mapping.DestroyLogicalType(&f.result)
 	mapping.ScalarFunctionSetFunction(s, f.call)
+	mapping.ScalarFunctionSetExtraInfo(s, c.in.db.Ptr, nil) // for callerOf
 	for _, change := range f.options {
 		change(s)
 	}

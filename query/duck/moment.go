@@ -12,6 +12,7 @@ import (
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
+	"dorisgo/block"
 	"dorisgo/value"
 )
 
@@ -23,7 +24,7 @@ func momentFunctions() (out []function) {
 			args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
 			result: mapping.CreateLogicalType(mapping.TypeTimestamp),
 			// NULL comes of texts as well.
-			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
+			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling, bindConnection},
 		})
 	}
 	return out
@@ -44,8 +45,13 @@ func dorisgo_moment(info, input, output unsafe.Pointer) {
 		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, err.Error())
 		return
 	}
+	doubted := false
 	eachWord(input, output, func(text []byte) (int64, bool) {
 		v, err := value.ParseDateTime(text, value.MaxDateTimeScale, loc)
+		if err == nil && !doubted && block.MayBeginWithDay(text) {
+			doubted = true
+			shortYears.LoadOrStore(callerOf(mapping.FunctionInfo{Ptr: info}), string(text))
+		}
 		return v, err == nil
 	})
 }

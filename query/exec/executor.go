@@ -79,15 +79,16 @@ func (e *Executor) query(ctx context.Context, r *bepb.QueryRequest, send sender)
 func (e *Executor) spooled(ctx context.Context, send sender, produce func(context.Context, sender) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	rows, done := e.Spool.result(), make(chan struct{})
-	var head, tail *bepb.QueryChunk // set before the first block, and before the end
+	var head *bepb.QueryChunk   // set before the first block
+	var tail []*bepb.QueryChunk // set before the end
 	go func() {
 		defer close(done)
 		rows.end(produce(ctx, func(c *bepb.QueryChunk) error {
 			switch {
 			case head == nil:
 				head = c
-			case c.Profiles != nil:
-				tail = c
+			case c.Profiles != nil, c.ShortYear != "":
+				tail = append(tail, c)
 			default:
 				return rows.add(ctx, c.Block)
 			}
@@ -109,16 +110,22 @@ func (e *Executor) spooled(ctx context.Context, send sender, produce func(contex
 				return err
 			}
 		}
-		if err != nil && tail != nil {
-			return send(tail)
-		}
 		if err != nil {
-			return nil
+			return sendAll(tail, send)
 		}
 		if err := send(&bepb.QueryChunk{Block: p}); err != nil {
 			return err
 		}
 	}
+}
+
+func sendAll(chunks []*bepb.QueryChunk, send sender) error {
+	for _, c := range chunks {
+		if err := send(c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // role is what a request is to the statement.
@@ -137,6 +144,7 @@ type fragment struct {
 	*Executor
 	request *bepb.QueryRequest
 	profile profile
+	doubt   shortYear
 	// pins and results are released by close.
 	pins    pins
 	results []*result
@@ -169,7 +177,10 @@ func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send 
 		defer leave()
 		f.profile.own.QueuedUs = time.Since(start).Microseconds()
 	}
-	if err := f.rows(ctx, as, f.profile.returning(send)); err != nil || !r.Profile {
+	if err := f.rows(ctx, as, f.doubt.telling(r, f.profile.returning(send))); err != nil {
+		return err
+	}
+	if err := f.doubt.tell(r, send); err != nil || !r.Profile {
 		return err
 	}
 	f.profile.own.Fragment, f.profile.own.BackendId, f.profile.own.ElapsedUs = r.Fragment, e.Self, time.Since(start).Microseconds()
@@ -222,6 +233,11 @@ func (e *Executor) compute(ctx context.Context, q *duck.Query, pins pins, send s
 	}
 	for {
 		b, err := rows.Next(ctx)
+		if date := rows.ShortYear(); date != "" {
+			if err := send(&bepb.QueryChunk{ShortYear: date}); err != nil {
+				return err
+			}
+		}
 		if errors.Is(err, io.EOF) {
 			return nil
 		}

@@ -74,7 +74,8 @@ func (f *fragment) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[
 
 // part runs a query on its backend.
 func (f *fragment) part(ctx context.Context, p *bepb.QueryPart, take sender) error {
-	take = f.profile.receiving(p.Query, p.BackendId != f.Self, take)
+	p.Query.TellShortYear = f.request.TellShortYear // not by the planner: a backend of an older release would pass it on
+	take = f.doubt.keeping(f.profile.receiving(p.Query, p.BackendId != f.Self, take))
 	if p.BackendId == f.Self {
 		return f.run(ctx, p.Query, asPart, take)
 	}
@@ -168,8 +169,9 @@ func (f *fragment) share(ctx context.Context) error {
 	results, size := map[string]*bepb.QueryTable{}, 0
 	for _, s := range f.request.Shared {
 		fillShared(s.Query, results)
+		s.Query.TellShortYear = f.request.TellShortYear
 		t := &bepb.QueryTable{}
-		err := f.run(ctx, s.Query, asShared, f.profile.receiving(s.Query, false, func(c *bepb.QueryChunk) error {
+		err := f.run(ctx, s.Query, asShared, f.doubt.keeping(f.profile.receiving(s.Query, false, func(c *bepb.QueryChunk) error {
 			if size += len(c.Block); size > maxSharedBytes {
 				return doriserr.New(doriserr.ExceededLimit, "the subqueries return more than %d MB, which every backend would need: select fewer rows or columns in them", maxSharedBytes>>20)
 			}
@@ -179,7 +181,7 @@ func (f *fragment) share(ctx context.Context) error {
 				t.Blocks = append(t.Blocks, c.Block)
 			}
 			return nil
-		}))
+		})))
 		if err != nil {
 			return err
 		}

@@ -76,6 +76,11 @@ func (s *Service) Export(ctx context.Context, r *bepb.QueryRequest, query func(c
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(summary)}); err != nil {
 		return err
 	}
+	if e.shortYear != nil {
+		if err := send(e.shortYear); err != nil {
+			return err
+		}
+	}
 	return send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, row)})
 }
 
@@ -89,6 +94,8 @@ type export struct {
 	// drafts are the files so far; the last one is being written.
 	drafts      []filestore.Draft
 	rows, bytes int64
+	// shortYear is the query's chunk with that field, if it had one.
+	shortYear *bepb.QueryChunk
 
 	next func() (*bepb.QueryChunk, error, bool)
 	// block has the result's next row at the index at.
@@ -105,6 +112,8 @@ func (e *export) more() (bool, error) {
 			return false, err
 		case e.block == nil:
 			e.block = block.New(value.Types(schema.FromPB(c.Columns)))
+		case c.ShortYear != "":
+			e.shortYear = c
 		case len(c.Block) > 0:
 			e.block.Reset()
 			if _, err := block.DecodeAppend(e.block, c.Block); err != nil {

@@ -840,8 +840,10 @@ type InsertReply struct {
 	// The values that became NULL or were cut, and a description of the first.
 	Unconverted      int64  `protobuf:"varint,31,opt,name=unconverted,proto3" json:"unconverted,omitempty"`
 	FirstUnconverted []byte `protobuf:"bytes,32,opt,name=first_unconverted,json=firstUnconverted,proto3" json:"first_unconverted,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The first date such as 03/09/24.
+	ShortYear     string `protobuf:"bytes,33,opt,name=short_year,json=shortYear,proto3" json:"short_year,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InsertReply) Reset() {
@@ -921,6 +923,13 @@ func (x *InsertReply) GetFirstUnconverted() []byte {
 		return x.FirstUnconverted
 	}
 	return nil
+}
+
+func (x *InsertReply) GetShortYear() string {
+	if x != nil {
+		return x.ShortYear
+	}
+	return ""
 }
 
 type DirectWriteRequest struct {
@@ -4804,7 +4813,9 @@ type QueryRequest struct {
 	Outfile *Outfile `protobuf:"bytes,7,opt,name=outfile,proto3" json:"outfile,omitempty"`
 	// picks says that sql gives all rows of the only table, with the columns at these places, so
 	// that a backend may read them without its engine.
-	Picks         []int32 `protobuf:"varint,16,rep,packed,name=picks,proto3" json:"picks,omitempty"`
+	Picks []int32 `protobuf:"varint,16,rep,packed,name=picks,proto3" json:"picks,omitempty"`
+	// tell_short_year allows a chunk with short_year.
+	TellShortYear bool `protobuf:"varint,17,opt,name=tell_short_year,json=tellShortYear,proto3" json:"tell_short_year,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4928,6 +4939,13 @@ func (x *QueryRequest) GetPicks() []int32 {
 		return x.Picks
 	}
 	return nil
+}
+
+func (x *QueryRequest) GetTellShortYear() bool {
+	if x != nil {
+		return x.TellShortYear
+	}
+	return false
 }
 
 // FileScan is a call of local() or s3().
@@ -5101,9 +5119,12 @@ func (x *Outfile) GetRepositories() []string {
 type QueryChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first chunk has the columns, the following ones rows in the block codec.
-	Columns       []*ColumnDesc      `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
-	Block         []byte             `protobuf:"bytes,2,opt,name=block,proto3" json:"block,omitempty"`
-	Profiles      []*FragmentProfile `protobuf:"bytes,15,rep,name=profiles,proto3" json:"profiles,omitempty"`
+	Columns  []*ColumnDesc      `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
+	Block    []byte             `protobuf:"bytes,2,opt,name=block,proto3" json:"block,omitempty"`
+	Profiles []*FragmentProfile `protobuf:"bytes,15,rep,name=profiles,proto3" json:"profiles,omitempty"`
+	// short_year is a date such as 03/09/24 that the query has read. Its chunk has nothing else,
+	// and may come anywhere after the first.
+	ShortYear     string `protobuf:"bytes,16,opt,name=short_year,json=shortYear,proto3" json:"short_year,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5157,6 +5178,13 @@ func (x *QueryChunk) GetProfiles() []*FragmentProfile {
 		return x.Profiles
 	}
 	return nil
+}
+
+func (x *QueryChunk) GetShortYear() string {
+	if x != nil {
+		return x.ShortYear
+	}
+	return ""
 }
 
 // FragmentProfile is what one request of a query did on its backend.
@@ -6303,7 +6331,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x15\n" +
 	"\x06now_us\x18\x04 \x01(\x03R\x05nowUs\x12\x12\n" +
 	"\x04zone\x18\x05 \x01(\tR\x04zone\x12\x16\n" +
-	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xff\x01\n" +
+	"\x06strict\x18\x06 \x01(\bR\x06strict\"\x9e\x02\n" +
 	"\vInsertReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1f\n" +
@@ -6312,7 +6340,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aoutcome\x18\x04 \x01(\v2\x17.dorisgo.bepb.LoadReplyR\aoutcome\x12\x19\n" +
 	"\bfirst_id\x18\x1e \x01(\x03R\afirstId\x12 \n" +
 	"\vunconverted\x18\x1f \x01(\x03R\vunconverted\x12+\n" +
-	"\x11first_unconverted\x18  \x01(\fR\x10firstUnconverted\"h\n" +
+	"\x11first_unconverted\x18  \x01(\fR\x10firstUnconverted\x12\x1d\n" +
+	"\n" +
+	"short_year\x18! \x01(\tR\tshortYear\"h\n" +
 	"\x12DirectWriteRequest\x12,\n" +
 	"\x04head\x18\x01 \x01(\v2\x18.dorisgo.bepb.DirectHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
@@ -6646,7 +6676,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xc6\x03\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xee\x03\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -6660,7 +6690,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04part\x18\x05 \x01(\bR\x04part\x12,\n" +
 	"\x05files\x18\x06 \x01(\v2\x16.dorisgo.bepb.FileScanR\x05files\x12/\n" +
 	"\aoutfile\x18\a \x01(\v2\x15.dorisgo.bepb.OutfileR\aoutfile\x12\x14\n" +
-	"\x05picks\x18\x10 \x03(\x05R\x05picks\"\xa8\x02\n" +
+	"\x05picks\x18\x10 \x03(\x05R\x05picks\x12&\n" +
+	"\x0ftell_short_year\x18\x11 \x01(\bR\rtellShortYear\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +
@@ -6683,12 +6714,14 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\frepositories\x18\x05 \x03(\tR\frepositories\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb0\x01\n" +
 	"\n" +
 	"QueryChunk\x122\n" +
 	"\acolumns\x18\x01 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12\x14\n" +
 	"\x05block\x18\x02 \x01(\fR\x05block\x129\n" +
-	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\"\xa4\x02\n" +
+	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\x12\x1d\n" +
+	"\n" +
+	"short_year\x18\x10 \x01(\tR\tshortYear\"\xa4\x02\n" +
 	"\x0fFragmentProfile\x12\x1a\n" +
 	"\bfragment\x18\x01 \x01(\x05R\bfragment\x12\x1d\n" +
 	"\n" +

@@ -54,6 +54,9 @@ func (c *Converter) Result() Result { return c.d.res }
 // Numbered notes the first automatic id of a block for the Result.
 func (c *Converter) Numbered(id int64) { c.d.res.FirstID = cmp.Or(c.d.res.FirstID, id) }
 
+// Doubted notes a ShortYear of the query for the Result.
+func (c *Converter) Doubted(date string) { c.d.res.ShortYear = cmp.Or(c.d.res.ShortYear, date) }
+
 // Append converts the rows of src and appends them to dst, which has the columns of
 // the target's table. After an error dst is as before and the statement has failed.
 func (c *Converter) Append(dst, src *block.Block) error {

@@ -82,7 +82,7 @@ var shortYears = regexp.MustCompile(`[\["',] *([0-9]{2}[/-][0-9]+[/-][0-9]+)`)
 
 // doubtDate warns of a literal that was read as a date, if its writer may have meant another.
 func (t *translator) doubtDate(text string) {
-	if len(t.warnings) < maxWarnings && block.New([]value.Type{dateType}).Col(0).Doubtful([]byte(text)) {
+	if len(t.warnings) < maxWarnings && block.MayBeginWithDay([]byte(text)) {
 		t.warn(ShortYearWarning(text))
 	}
 }

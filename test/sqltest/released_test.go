@@ -36,6 +36,8 @@ var optional = map[string]string{
 	"dorisgo.bepb.Backend.DirectWrite":    "the frontend asks the client to retry",
 	"dorisgo.bepb.Backend.Salvage":        "an operator's command, which fails on a backend without it",
 	"dorisgo.bepb.HasKeysRequest.measure": "a reply without sizes counts the stored values as empty",
+
+	"dorisgo.bepb.QueryRequest.tell_short_year": "a backend without it gives the same rows, and no warning",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space

@@ -69,6 +69,28 @@ func TestShortYearWarns(t *testing.T) {
 	}
 }
 
+// The dates are in the tablets of several backends.
+func TestShortYearOfColumnWarns(t *testing.T) {
+	t.Parallel()
+	s := connect(t, start(t, 1, 3), 0)
+	created(s, "d", "id INT, s STRING, seen DATE", `UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES ("replication_num" = "1")`)
+	for date, want := range map[string]int{"03/09/24": 1, "2003/09/24": 0} {
+		s.exec("INSERT INTO t SELECT number, ?, NULL FROM numbers('number' = '12')", date)
+		for _, sql := range []string{
+			"SELECT date(s) FROM t", "SELECT cast(s AS DATE) FROM t LIMIT 1", "SELECT year(s) FROM t WHERE id = 1",
+			"SELECT id FROM t WHERE s = DATE '2024-03-09'", "SELECT id FROM t WHERE id > (SELECT max(year(s)) FROM t)",
+			"UPDATE t SET seen = s", "UPDATE t SET seen = date(s)", "UPDATE t SET seen = s WHERE id = 1", "UPDATE t SET seen = date(s) WHERE id = 1",
+			"DELETE FROM t WHERE year(s) = 2024", "INSERT INTO t SELECT id, s, s FROM t", "INSERT INTO t SELECT id, s, date(s) FROM t",
+			"INSERT INTO t VALUES (1, '', NULL) ON DUPLICATE KEY UPDATE seen = date(s)",
+		} {
+			s.exec(sql)
+			if got := s.text("SHOW WARNINGS"); strings.Count(got, "'"+date+"' are read as the year") != want {
+				t.Errorf("%s of %s warns: %q", sql, date, got)
+			}
+		}
+	}
+}
+
 // first is the first value of a statement, or its error.
 func (s *session) first(query string, args ...any) string {
 	var v []byte
