@@ -76,8 +76,12 @@ var errTooManyColumns = analysis("Too many columns: a table may have %d at most"
 // clauses refuses what a table of ours cannot have.
 func (b *builder) clauses() error {
 	c := b.c
+	foreign := c.Engine != "" && c.Engine != "OLAP" && !slices.Contains(mysqlEngines, c.Engine)
+	if foreign && c.Dump {
+		b.warn("ENGINE=" + c.Engine + " is ignored: the table has the rows that are in the dump, and no others")
+	}
 	switch {
-	case c.Engine != "" && c.Engine != "OLAP" && !slices.Contains(mysqlEngines, c.Engine):
+	case foreign && !c.Dump:
 		return doriserr.New(doriserr.Unsupported, "ENGINE=%s is not supported: leave it out, every table is ENGINE=OLAP", c.Engine)
 	case c.Rollup:
 		return unsupported("ROLLUP")

@@ -45,9 +45,12 @@ func (p *parser) createTable() Statement {
 func (p *parser) tableElements(s *CreateTable) {
 	p.expectSign('(')
 	for {
-		if p.atIndex() {
+		switch {
+		case p.accept("PERIOD", "FOR"):
+			p.period(s)
+		case p.atIndex():
 			s.Indexes = append(s.Indexes, p.index())
-		} else {
+		default:
 			c := p.columnDef()
 			s.Columns, s.Indexes = append(s.Columns, c), append(s.Indexes, c.Indexes...)
 		}
@@ -89,8 +92,10 @@ func (p *parser) tableClause(s *CreateTable) {
 	case p.accept("BROKER"):
 		p.unsupported("CREATE TABLE with BROKER")
 	case p.accept("AUTO_INCREMENT"):
+		p.autoStart(s)
+	case s.Engine == "MRG_MYISAM" && p.accept("UNION"):
 		p.acceptSign('=')
-		s.AutoStart = p.integer()
+		p.skipParens()
 	case p.acceptSign(','), p.ignoredOption(&s.Lost):
 	default:
 		p.wrong(p.peek(), "{<EOF>, 'COMMENT', 'DISTRIBUTED', 'DUPLICATE', 'ENGINE', 'PARTITION', 'PROPERTIES', 'UNIQUE'}")

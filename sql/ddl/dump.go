@@ -2,7 +2,9 @@ package ddl
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -113,10 +115,35 @@ func (p *parser) generated(c *ColumnDef) {
 	}
 	p.accept("GENERATED", "ALWAYS")
 	p.expect("AS")
+	if p.accept("ROW", "START") || p.accept("ROW", "END") { // of a table with SYSTEM VERSIONING
+		c.Generated = true
+		return
+	}
 	text := p.expression()
 	p.acceptOne("VIRTUAL", "STORED", "PERSISTENT")
 	c.Generated = true
 	c.Lost = append(c.Lost, "a generated column becomes an ordinary one, which is NULL unless the dump has its values: UPDATE can set it to "+text)
+}
+
+// period reads what follows PERIOD FOR.
+func (p *parser) period(s *CreateTable) {
+	p.lack(&s.Lost, "PERIOD FOR "+p.name(), "its columns are ordinary ones")
+	p.skipParens()
+}
+
+// autoStart reads the table option AUTO_INCREMENT. A dump's BIGINT UNSIGNED may have counted beyond BIGINT.
+func (p *parser) autoStart(s *CreateTable) {
+	p.acceptSign('=')
+	if n, err := strconv.ParseUint(string(p.text(p.peek())), 10, 64); !p.dump || err != nil || n <= math.MaxInt64 {
+		s.AutoStart = p.integer()
+		return
+	}
+	p.next()
+	for i := range s.Columns {
+		if c := &s.Columns[i]; c.AutoIncrement {
+			c.AutoIncrement, c.Lost = false, append(c.Lost, "AUTO_INCREMENT"+lostDefault)
+		}
+	}
 }
 
 // expression passes over one in parentheses, a call or a single token.
@@ -157,12 +184,12 @@ func (b *builder) mysqlDefault(c *meta.Column) {
 	if d == nil || !b.t.MySQL {
 		return
 	}
-	if date, ok := value.WithoutZeros([]byte(d.Text), c.Type, c.Nullable); ok {
+	if date, ok := value.ExistingDate([]byte(d.Text), c.Type, c.Nullable); ok {
 		c.Default = &meta.Default{Kind: meta.DefaultNull}
 		if date != nil {
 			c.Default = literal(string(date))
 		}
-		b.lose(c.Name, "DEFAULT '"+d.Text+"' becomes "+cmp.Or(c.Default.Text, "NULL")+": there are no dates with zeros")
+		b.lose(c.Name, "DEFAULT '"+d.Text+"' becomes "+cmp.Or(c.Default.Text, "NULL")+": there is no such date")
 	}
 	switch {
 	case b.c == nil || !b.c.Dump || checkDefault(c) == nil:
@@ -212,12 +239,20 @@ func (b *builder) dropUnfitKey() error {
 	if !b.c.Dump || key == nil {
 		return nil
 	}
+	drop := func() {
+		b.c.Indexes = slices.DeleteFunc(b.c.Indexes, func(d IndexDef) bool { return d.Kind == meta.PrimaryKey })
+	}
+	if key.Lost != nil {
+		b.warn("PRIMARY KEY: " + key.Lost[0])
+		drop()
+		return nil
+	}
 	for _, name := range key.Columns {
 		switch i := b.index(name); {
 		case i < 0:
 		case !canBeKey(&b.t.Columns[i]) || b.c.Columns[i].Generated:
 			b.lose(name, "it cannot be a key, so the PRIMARY KEY is left out")
-			b.c.Indexes = slices.DeleteFunc(b.c.Indexes, func(d IndexDef) bool { return d.Kind == meta.PrimaryKey })
+			drop()
 			return nil
 		case b.t.Columns[i].OnUpdate:
 			b.t.Columns[i].OnUpdate = false
@@ -229,13 +264,22 @@ func (b *builder) dropUnfitKey() error {
 
 func canBeKey(c *meta.Column) bool { return keyTypeError(c) == nil }
 
-// checkName is CheckTableName, or for a dump MySQL's rule for names that need few quotes.
+// dumpSigns are those that a dump's table may have anywhere in its name. None is a quote, or divides a path.
+const dumpSigns = " $#.@+&()"
+
+// checkName is CheckTableName, or for a dump a rule that is closer to MySQL's.
 func checkName(name string, dump bool) error {
-	if dump && len(name) > maxTableName {
-		return analysis("Incorrect table name '%s': it has more than %d bytes", name, maxTableName)
+	if !dump {
+		return CheckTableName(name)
 	}
-	if plain := "_" + strings.NewReplacer(" ", "_", "$", "_").Replace(name); dump && name != "" && name == strings.TrimSpace(name) && plainName(plain, maxTableName+1) {
-		return nil
+	plain := strings.Map(func(r rune) rune {
+		if strings.ContainsRune(dumpSigns, r) {
+			return -1
+		}
+		return r
+	}, name)
+	if len(name) > maxTableName || plain == "" || name != strings.TrimSpace(name) || !plainName("_"+plain, maxTableName+1) {
+		return analysis("Incorrect table name '%s': it may have %d bytes of letters, digits and the signs -_%s. Rename the table in the dump", name, maxTableName, dumpSigns)
 	}
-	return CheckTableName(name)
+	return nil
 }

@@ -145,6 +145,9 @@ func (p *parser) indexBody(d *IndexDef) {
 			}
 			p.skipParens()
 		}
+		if p.accept("WITHOUT", "OVERLAPS") {
+			p.lack(&d.Lost, "a key WITHOUT OVERLAPS", "it is left out")
+		}
 		p.acceptOne("ASC", "DESC")
 	}
 	p.expectSign(')')
@@ -257,6 +260,10 @@ func (b *builder) addIndexes(defs ...IndexDef) error {
 		if d.Lost != nil {
 			b.warn("index '" + d.Name + "': " + d.Lost[0])
 			continue
+		}
+		if b.c != nil && b.c.Dump && len(d.Name) > maxTableName { // MySQL counts characters
+			b.warn("index '" + d.Name + "' gets a shorter name")
+			d.Name = ""
 		}
 		d.Name = b.indexName(&d)
 		exists := b.findIndex(d.Name, d.Kind.IsConstraint()) >= 0

@@ -13,7 +13,7 @@ var mysqlEngines = []string{"INNODB", "MYISAM", "ARIA", "MEMORY", "CSV", "ARCHIV
 var tuningOptions = []string{
 	"ROW_FORMAT", "KEY_BLOCK_SIZE", "PACK_KEYS", "MAX_ROWS", "MIN_ROWS", "AVG_ROW_LENGTH", "CHECKSUM", "DELAY_KEY_WRITE",
 	"STATS_PERSISTENT", "STATS_AUTO_RECALC", "STATS_SAMPLE_PAGES", "PAGE_CHECKSUM", "TRANSACTIONAL", "COMPRESSION", "TABLESPACE",
-	"PAGE_COMPRESSED", "PAGE_COMPRESSION_LEVEL", "ENCRYPTED", "ENCRYPTION", "ENCRYPTION_KEY_ID", "AUTOEXTEND_SIZE",
+	"PAGE_COMPRESSED", "PAGE_COMPRESSION_LEVEL", "ENCRYPTED", "ENCRYPTION", "ENCRYPTION_KEY_ID", "AUTOEXTEND_SIZE", "INSERT_METHOD",
 }
 
 // textOption reads CHARACTER SET or COLLATE, and adds to lost what is not kept of it.
@@ -53,8 +53,9 @@ func (c *CreateTable) primaryKey() *IndexDef {
 	return nil
 }
 
+// isMySQL reports whether the table is in MySQL's spelling. A dump may name any engine, or none.
 func (c *CreateTable) isMySQL() bool {
-	return c.primaryKey() != nil || slices.Contains(mysqlEngines, c.Engine)
+	return c.primaryKey() != nil || slices.Contains(mysqlEngines, c.Engine) || c.Dump && c.Engine != "OLAP" && c.Keys == 0 && c.Distribution == nil
 }
 
 // AllProperties are the properties as written, and those that MySQL's spelling implies.

@@ -69,7 +69,7 @@ func (d *Decoder) mend(c *block.Column, b []byte, err error) error {
 	if conv.Kind == value.BadUTF8 && bytesKindOf(def) != asText {
 		return d.inHex(c, b)
 	}
-	date, ok := value.WithoutZeros(b, c.Type(), def.Nullable)
+	date, ok := value.ExistingDate(b, c.Type(), def.Nullable)
 	switch {
 	case !ok:
 		return err
@@ -79,7 +79,7 @@ func (d *Decoder) mend(c *block.Column, b []byte, err error) error {
 	case c.AppendText(date, &d.target.opts) != nil:
 		return err
 	}
-	d.mended("a month or day 00 became 01, as in 0000-01-01")
+	d.mended("a month or day 00 became 01, as in 0000-01-01, and a day beyond its month the last")
 	return nil
 }
 
@@ -92,16 +92,24 @@ func (d *Decoder) inHex(c *block.Column, b []byte) error {
 
 // mended notes in the Result what became of a value, once for each column.
 func (d *Decoder) mended(what string) {
-	m := Mended{d.target.table.Name, d.target.table.Columns[d.at].Name, what}
+	t := d.target.table
+	m := Mended{t.Name, t.Columns[d.at].Name, what, t.Keys == meta.UniqueKeys && t.Columns[d.at].Key}
 	if !slices.Contains(d.res.Mended, m) {
 		d.res.Mended = append(d.res.Mended, m)
 	}
 }
 
 // Mended says that some values of a column could not be stored as they were.
-type Mended struct{ table, column, what string }
+type Mended struct {
+	table, column, what string
+	key                 bool
+}
 
 // String is the warning.
 func (m Mended) String() string {
-	return fmt.Sprintf("table '%s': column '%s': %s", m.table, m.column, m.what)
+	text := fmt.Sprintf("table '%s': column '%s': %s", m.table, m.column, m.what)
+	if m.key {
+		text += ". Rows whose keys become equal replace each other: compare the number of rows with the source's"
+	}
+	return text
 }

@@ -45,7 +45,12 @@ func TestRealDumps(t *testing.T) {
 		s.refused("INSERT INTO zeros (id, d) VALUES (3, '0000-00-00')", "out of range")
 		s.refused("INSERT INTO blobs (id, pic) VALUES (3, 0xFF)", "not valid UTF-8")
 		s.exec("SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'")
-		s.refused("INSERT INTO zeros (id, d) VALUES (3, '2024-02-30')", "table 'zeros': column_name[d]")
+		s.refused("INSERT INTO zeros (id, d) VALUES (3, '2024-13-30')", "table 'zeros': column_name[d]")
+		s.exec("INSERT INTO zeros (id, d) VALUES (3, '2024-02-30')")
+		s.want("SELECT d FROM zeros WHERE id = 3", "2024-02-29")
+		s.exec("CREATE TABLE `#__no.key` (a INT) ENGINE=InnoDB")
+		s.exec("REPLACE INTO `#__no.key` VALUES (1), (1)")
+		s.want("SELECT a FROM `#__no.key`", "1", "1")
 		s.refused("CREATE TABLE odd (a INT, b WHATEVER) ENGINE=InnoDB", "table 'odd': column b")
 	}
 }
