@@ -40,11 +40,8 @@ func (a Analyzer) unmatchable(re *syntax.Regexp, whole bool) (parts []string) {
 		return nil
 	}
 	if re.Op == syntax.OpLiteral {
-		text, all := strings.ToLower(string(re.Rune)), a
-		all.KeepStopWords = true
-		// A sign may need letters or digits around it to be within a word.
-		within := func(pad string) bool { return slices.Contains(all.Words(pad+text+pad), pad+text+pad) }
-		if !slices.ContainsFunc([]string{"", "x", "1"}, within) || whole && a.Words(text) == nil && all.Words(text) != nil {
+		text := strings.ToLower(string(re.Rune))
+		if !a.mayHave(text) || whole && a.Words(text) == nil && a.For(Phrase).Words(text) != nil {
 			return []string{text}
 		}
 	}
@@ -55,11 +52,33 @@ func (a Analyzer) unmatchable(re *syntax.Regexp, whole bool) (parts []string) {
 		return nil
 	case re.Op == syntax.OpCharClass && len(re.Rune) > 0 && re.Rune[len(re.Rune)-1] <= ' ':
 		return []string{" "}
+	case re.Op == syntax.OpCharClass && !a.mayHaveOneOf(re.Rune):
+		return []string{re.String()}
 	}
 	for _, sub := range literals {
 		parts = append(parts, a.unmatchable(sub, whole)...)
 	}
 	return parts
+}
+
+// mayHave reports whether a text can be a part of a word. A sign may need letters or digits around it.
+func (a Analyzer) mayHave(text string) bool {
+	return slices.ContainsFunc([]string{"", "x", "1"}, func(pad string) bool { return slices.Contains(a.For(Phrase).Words(pad+text+pad), pad+text+pad) })
+}
+
+// mayHaveOneOf is mayHave for the ranges of a character class.
+func (a Analyzer) mayHaveOneOf(ranges []rune) bool {
+	for pair := range slices.Chunk(ranges, 2) {
+		if a.Parser == Unicode && pair[1] >= utf8.RuneSelf {
+			return true
+		}
+		for r := pair[0]; r <= min(pair[1], utf8.RuneSelf-1); r++ {
+			if a.mayHave(string(unicode.ToLower(r))) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Loss says what the analyzer makes of the query that its writer will not expect, "" if nothing.

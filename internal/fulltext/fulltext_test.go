@@ -206,6 +206,8 @@ func TestDropped(t *testing.T) {
 		{Analyzer{Parser: None}, Any, "the C++ ✅", ""},
 		{english, Regexp, `^a b|c\.d|é|x\sy|(z z)?q`, "a b c.d é  "},
 		{unicodes, Regexp, `^not$|qq\.com|1,0|the.`, "not"},
+		{english, Regexp, `[α-ε]+|a[./]b|[A-F]|[^a]`, "[Α-Εα-εϐϵ] [\\./]"},
+		{unicodes, Regexp, `[α-ε]+|a[./]b`, ""},
 		{Analyzer{Parser: None}, Regexp, "a b", ""},
 	} {
 		q, err := NewQuery(tc.a, tc.mode, tc.query)
@@ -257,6 +259,15 @@ func TestRandomPatterns(t *testing.T) {
 		check(text(7, "a", "b", "é", ".", "[^a]", "*", "+?", "{2}", "|", "^", "$", `\b`, `\B`, "(a|b)", "(?i)", "(?m)", "(?-s)", `\z`), 20, 7)
 	}
 	check("a.{14}$", 500, 100) // with more states than are kept
+}
+
+// The texts that a pattern needs are looked for first, which must not lose a word of another case.
+func TestPatternsIgnoreCase(t *testing.T) {
+	for pattern, text := range map[string]string{`^W1[0-9]+9X`: "a w129x", `(?i)TOKEN$`: "dvToken", `^ΟΔΟΣ$`: "οδος", `(ab)+c?D`: "AbaBd", `x*(y|z)`: "Z"} {
+		if q, err := NewQuery(unicodes, Regexp, pattern); err != nil || !q.Matches([]byte(text)) {
+			t.Errorf("%s is not found in %q: %v", pattern, text, err)
+		}
+	}
 }
 
 func BenchmarkPattern(b *testing.B) {

@@ -1,9 +1,11 @@
 package fulltext
 
 import (
+	"bytes"
 	"encoding/binary"
 	"regexp/syntax"
 	"slices"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -37,7 +39,7 @@ type state struct {
 // The states after which nothing matters.
 var found, failed = &state{}, &state{}
 
-// maxPatternBytes bounds the states of a pattern, which begin anew beyond it.
+// maxPatternBytes bounds the states of a pattern, which are forgotten beyond it.
 const maxPatternBytes = 4 << 20
 
 func newPattern(re *syntax.Regexp) (*pattern, error) {
@@ -48,6 +50,36 @@ func newPattern(re *syntax.Regexp) (*pattern, error) {
 	p := &pattern{prog: prog, anchored: prog.StartCond()&syntax.EmptyBeginText != 0, visited: make([]bool, len(prog.Inst))}
 	p.reset()
 	return p, nil
+}
+
+// literalsOf are texts that each match of an expression has. lowered says that its case is
+// ignored, and that it is looked for in words of lower case.
+func literalsOf(re *syntax.Regexp, lowered bool) (out [][]byte) {
+	switch re.Op {
+	case syntax.OpLiteral:
+		text := []byte(string(re.Rune))
+		if lowered {
+			return bytes.FieldsFunc(bytes.ToLower(text), hasTwin)
+		}
+		if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) {
+			return [][]byte{text}
+		}
+	case syntax.OpConcat, syntax.OpCapture, syntax.OpPlus:
+		for _, sub := range re.Sub {
+			out = append(out, literalsOf(sub, lowered)...)
+		}
+	}
+	return out
+}
+
+// hasTwin reports whether a letter in lower case matches another such letter, as σ does ς.
+func hasTwin(r rune) bool {
+	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+		if unicode.ToLower(other) != r {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *pattern) reset() { p.states, p.start, p.size = map[string]*state{}, &state{before: -1}, 0 }

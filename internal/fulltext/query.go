@@ -43,6 +43,8 @@ type Query struct {
 	slop     int
 	anyOrder bool
 	pattern  *pattern
+	// literals are in every word that the pattern is found in.
+	literals [][]byte
 	// indexed is the analyzer of the filters, and dropped what Loss tells of.
 	indexed Analyzer
 	dropped []string
@@ -98,18 +100,19 @@ func (q *Query) readPattern(text string) error {
 	if text == "" {
 		return nil
 	}
-	exact, err := regexp.Compile("(?s)" + text)
+	a, flags := q.splitter.Analyzer, syntax.Perl|syntax.DotNL
+	re, err := syntax.Parse(text, flags)
 	if err != nil {
 		return fmt.Errorf("%s: %w", q.mode, err)
 	}
-	start, _ := exact.LiteralPrefix()
-	a, flags := q.splitter.Analyzer, syntax.Perl|syntax.DotNL
-	if a.Parser != None && !a.KeepCase {
-		start, flags = strings.ToLower(start), flags|syntax.FoldCase
+	lowered := a.Parser != None && !a.KeepCase
+	q.literals = literalsOf(re, lowered)
+	slices.SortStableFunc(q.literals, func(a, b []byte) int { return len(b) - len(a) })
+	if lowered {
+		re, err = syntax.Parse(text, flags|syntax.FoldCase)
 	}
-	re, err := syntax.Parse(text, flags)
 	if err == nil {
-		q.prefix, q.dropped = []byte(start), a.unmatchable(re, true)
+		q.dropped = a.unmatchable(re, true)
 		q.pattern, err = newPattern(re)
 	}
 	return err
@@ -151,7 +154,11 @@ func (q *Query) mayMatch(text []byte) bool {
 	if q.mode == Any {
 		return len(q.words) > fewWords || slices.ContainsFunc(q.words, func(w []byte) bool { return bytes.Contains(text, w) })
 	}
-	for _, w := range q.words[:min(len(q.words), fewWords)] {
+	all := q.words
+	if q.mode == Regexp {
+		all = q.literals
+	}
+	for _, w := range all[:min(len(all), fewWords)] {
 		if !bytes.Contains(text, w) {
 			return false
 		}
