@@ -23,9 +23,9 @@ func (s *sheet) findNames(sample []byte, candidates []dialect, t *table) (header
 			for k, c := range columns {
 				written = written || c != nil && !r.cells[k].empty()
 			}
-			// A title or a value may be one name by chance, but not among numbers.
+			// A title or a value may be one name by chance, but not among numbers, or below nothing but labels.
 			lone := found == 1 && (i > 0 || len(r.cells) == 1 && len(t.sources) > 1) &&
-				(len(t.sources) != 1 || t.sources[0].kind == anyText)
+				(len(t.sources) != 1 || t.sources[0].kind == anyText && slices.ContainsFunc(records[:i], func(r record) bool { return !r.isLabel() }))
 			if written && found > best && 2*found > min(r.filled(), len(t.sources)) && !lone {
 				best, header, s.dialect = found, r, d
 			}

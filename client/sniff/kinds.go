@@ -97,9 +97,18 @@ const sqlScript = "an SQL script or dump: run it with a MySQL client, or with do
 var (
 	influxLine = regexp.MustCompile(`^[\w.-]+(,[\w.-]+=[^ ,]+)* [\w.-]+=\S.* \d{10,19}$`)
 	setting    = regexp.MustCompile(`^(export )?[A-Za-z_][\w.-]* ?=[^=\t]*$`)
-	// sourceName matches the names of programs, whose texts have too many forms to be told by them.
-	sourceName = regexp.MustCompile(`\.(py|js|ts|go|java|c|cpp|h|rs|rb|php|sh|ps1|css)$`)
 )
+
+// namedKinds are texts that have too many forms to be told by anything but their names.
+var namedKinds = []struct {
+	name *regexp.Regexp
+	what string
+}{
+	{regexp.MustCompile(`\.(py|js|ts|go|java|c|cpp|h|rs|rb|php|sh|ps1|css)$|(^|/)(Dockerfile|Makefile)$`), "source code" + chooseOne},
+	{regexp.MustCompile(`(?i)\.sql(\.gz)?$`), sqlScript},
+	{regexp.MustCompile(`\.(md|rst|tex|bib|srt)$`), "a document" + chooseOne},
+	{regexp.MustCompile(`\.(conf|cfg)$`), "a file of settings" + convertIt},
+}
 
 // textKinds are texts that are not tables. Each has a first line that is not a comment, a sign of
 // its own somewhere, and perhaps a form that nearly all of its lines have.
@@ -114,6 +123,7 @@ var textKinds = []struct {
 		what: sqlScript,
 	},
 	{first: regexp.MustCompile(`(?i)^(select\s|select$|with\s+(recursive\s+)?\w+\s+as\b)`), sign: regexp.MustCompile(`(?im)^\s*(select\s.*)?\bfrom\s+[\w.]+\b[^,\n]*$`), what: sqlScript},
+	{first: regexp.MustCompile(`(?i)^((insert|replace)\s+into\s+\S+\s*(\(.*\)\s*)?values\s*\(|create\s+table\s+\S+\s*\(|(grant|revoke)\s.*\son\s.*;$)`), what: sqlScript},
 	{first: regexp.MustCompile(`^version https://git-lfs\.`), what: "a pointer of Git LFS, and not the file itself: fetch that with git lfs pull"},
 	{first: regexp.MustCompile(`^(diff -|Index: )`), sign: regexp.MustCompile(`(?m)^@@ -\d`), what: "a patch" + chooseOne},
 	{first: regexp.MustCompile(`^(From|Received|Return-Path|Delivered-To|MIME-Version):? `), sign: regexp.MustCompile(`(?m)^Subject: `), what: "an email: save its attachment"},
@@ -137,8 +147,10 @@ func (f *File) textKind() string {
 	if bytes.HasPrefix(f.sample, []byte("#!/")) {
 		return "a script" + chooseOne
 	}
-	if sourceName.MatchString(f.source.Name) {
-		return "source code" + chooseOne
+	for _, k := range namedKinds {
+		if k.name.MatchString(f.source.Name) {
+			return k.what
+		}
 	}
 	lines := slices.DeleteFunc(f.firstLines(), func(line string) bool { return line[0] == '#' || line[0] == ';' || strings.HasPrefix(line, "--") })
 	for _, k := range textKinds {

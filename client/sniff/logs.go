@@ -35,9 +35,10 @@ var (
 		`\d\d?:\d\d:\d\d(\.\d+|,\d{3}\b)?( ?[AP]M)?( \d{4})?( ?(Z|UTC|[A-Z]{2,3}T|[+-]\d\d:?\d\d)\b)?)`)
 	// afterStamp is text, where a table would have a separator.
 	afterStamp = regexp.MustCompile(`^(\]|:? +[^,;\t]*\pL)`)
-	// unstamped are the lines of web servers, those that begin with a level, and logfmt's.
-	unstamped = regexp.MustCompile(`^[^,;\t"]* \[\d\d/\w{3}/\d{4}:\d\d:|^\[?` + levels + `[]: ]|^(?i:` + levels + `): |^[\w.]+=("[^"]*"|[^\s,;]*) [\w.]+=`)
-	level     = regexp.MustCompile(`\b` + levels + `\b`)
+	// unstamped are the lines of web servers, those that begin with a level, logfmt's, and the heads of stack traces.
+	unstamped = regexp.MustCompile(`^[^,;\t"]* \[\d\d/\w{3}/\d{4}:\d\d:|^\[?` + levels + `[]: ]|^(?i:` + levels + `): |^[\w.]+=("[^"]*"|[^\s,;]*) [\w.]+=|` +
+		`^(Exception in thread "|Caused by: |panic: |([a-z]\w*\.)+\w*(Exception|Error)(: |$))`)
+	level = regexp.MustCompile(`\b` + levels + `\b`)
 )
 
 func isLogLine(line string) bool {

@@ -119,8 +119,19 @@ func (p *Page) newUpload(r *http.Request, user string) (_ *upload, err error) {
 	return u, u.options.Check()
 }
 
-// ending is the part of a file's name that tells its kind, if that is harmless in a path.
-var ending = regexp.MustCompile(`(\.[A-Za-z0-9]{1,8}){1,2}$`)
+// unsafeInPath matches what a temporary file's name leaves out of the user's.
+var unsafeInPath = regexp.MustCompile(`[^\w.-]+`)
+
+// localName is a file's name in a form that is harmless in a path. It still tells the kind of the
+// file, as syslog and app.log.1.gz do.
+func localName(name string) string {
+	name = unsafeInPath.ReplaceAllString(name, "~")
+	name = name[max(0, len(name)-100):]
+	if strings.Trim(name, ".") == "" {
+		return "file"
+	}
+	return name
+}
 
 // run keeps the body in a temporary file while use works.
 func (u *upload) run(ctx context.Context, body io.Reader, use func(*upload, context.Context) (any, error)) (_ any, err error) {
@@ -130,7 +141,7 @@ func (u *upload) run(ctx context.Context, body io.Reader, use func(*upload, cont
 		return nil, fmt.Errorf("the frontend cannot keep the file (TMPDIR names its directory for that): %w", err)
 	}
 	defer os.RemoveAll(dir)
-	u.path = filepath.Join(dir, "file"+ending.FindString(u.query.Get("file")))
+	u.path = filepath.Join(dir, localName(u.query.Get("file")))
 	if err := save(u.path, body); err != nil {
 		return nil, err
 	}

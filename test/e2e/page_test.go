@@ -75,6 +75,8 @@ func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 		"packed.csv.gz":     gzipped("a,b\n1,x\n2,y\n", 1),
 		"twins.jsonl":       `{"e": "trade", "E": 17}`,
 		"app.log":           "level:error java.lang.NullPointerException, again\n\tat a.b(C.java)\n支付失败; not paid\n",
+		"syslog":            "up\ndown\n",
+		"web.log.1.gz":      gzipped("up\ndown\n", 1),
 		"columns.parquet":   string(parquet),
 	} {
 		path := filepath.Join(dir, name)
