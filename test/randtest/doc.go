@@ -6,7 +6,8 @@
 // backends run, and as DuckDB text, which a stock engine runs on plain tables. The rows
 // must be the same. Some statements also run with a condition p, NOT p and p IS NULL,
 // which together must return all rows. The long run, make random, also asks MariaDB,
-// and MySQL if it is named, wherever Doris agrees with them.
+// and MySQL if it is named, wherever Doris agrees with them. Some values are read from a
+// stored VARIANT here, and from plain columns there (document_test.go).
 //
 // A statement that fails is shrunk, and printed with its plan, its tables and the seed.
 //

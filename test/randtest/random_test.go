@@ -112,6 +112,7 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 	for i := range uint64(statementsPerWorld) {
 		st := c.draw(w, newDice(seed, 2+i))
 		seen.add("statements", true)
+		seen.add("statements with a stored VARIANT", strings.Contains(st.print(mySQL), ".v["))
 		if f := c.check(st, seen); f != nil {
 			f = c.shrink(st, f)
 			p, _ := c.cluster.plan(st)

@@ -16,6 +16,8 @@ type generator struct {
 	ctes  []*relation
 	// aligned keeps to the co-located tables and mostly joins them by their distribution columns.
 	aligned bool
+	// documents decide what is read from a VARIANT.
+	documents dice
 }
 
 // relation is a query or a part of FROM.
@@ -58,6 +60,7 @@ type request struct {
 func newStatement(w *world, d dice) *statement {
 	g := &generator{dice: d, world: w, room: pick(d, 1, 2, 2, 2, 3, 3, 4, 5), aligned: d.chance(25)}
 	st := &statement{seed: d.Uint64()}
+	g.documents = newDice(st.seed, 0)
 	with := list("WITH RECURSIVE $* ", ", ")
 	for g.room > 1 && g.chance(15) {
 		q, name := g.part(), g.name("w")
@@ -321,6 +324,7 @@ func (g *generator) from(outer []column) (*relation, *scope, *node) {
 	for range pick(g.dice, 0, 0, 0, 1, 1, 1, 2) {
 		where.args = append(where.args, optional(g.condition(s, 2)))
 	}
+	where.args = append(where.args, g.pathTest(s.columns))
 	if g.nests(s) && g.chance(30) {
 		where.args = append(where.args, optional(g.subcondition(s)))
 	}
@@ -331,6 +335,7 @@ func (g *generator) from(outer []column) (*relation, *scope, *node) {
 func (g *generator) source() *relation {
 	alias := g.name("r")
 	var of *relation
+	var t *table
 	switch {
 	case len(g.ctes) > 0 && g.chance(65):
 		of = pick(g.dice, g.ctes...)
@@ -339,7 +344,7 @@ func (g *generator) source() *relation {
 		of = g.part()
 		of.node = form(clause, "($1)", of.node)
 	default:
-		t := pick(g.dice, g.world.tables[:pick(g.dice, 3, len(g.world.tables))]...)
+		t = pick(g.dice, g.world.tables[:pick(g.dice, 3, len(g.world.tables))]...)
 		if g.aligned {
 			t = g.world.tables[g.IntN(2)]
 		}
@@ -350,7 +355,10 @@ func (g *generator) source() *relation {
 	}
 	out := &relation{node: form(clause, "$1 "+alias, of.node), rows: of.rows, unique: of.unique}
 	for _, c := range of.columns {
-		out.columns = append(out.columns, column{form(c.kind, alias+"."+c.name), c.name, alias, c.hash})
+		out.columns = append(out.columns, column{node: form(c.kind, alias+"."+c.name), name: c.name, source: alias, hash: c.hash})
+	}
+	if t != nil {
+		g.fromDocument(t, alias, out.columns)
 	}
 	return out
 }

@@ -29,7 +29,7 @@ type store struct {
 }
 
 // inlineBytes makes a file of about four rows or more.
-const inlineBytes = 300
+const inlineBytes = 750
 
 func newStore(t *testing.T, w *world, d dice, dir string) *store {
 	engine, err := storage.Open(t.Context(), storage.Options{
@@ -73,6 +73,7 @@ func (s *store) create(t *table) *meta.Table {
 	for i, f := range fields {
 		def.Columns = append(def.Columns, meta.Column{Name: f.name, Type: t.types[i].ours, Key: i < 2, Nullable: i > 0})
 	}
+	def.Columns = append(def.Columns, documentColumn)
 	for i, on := range t.buckets {
 		tablet := &meta.Tablet{Bucket: i}
 		for _, n := range on {
@@ -121,6 +122,7 @@ func (s *store) load(t *meta.Table, rows [][]string, d dice) {
 				must(s.t, b.Col(i).AppendText([]byte(v), &block.ConvertOptions{}))
 			}
 		}
+		must(s.t, b.Col(len(r)).AppendText(documentOf(r, d), &block.ConvertOptions{}))
 		b.EndRow()
 	}
 	l := partition.NewLocator(t, t.Epoch)
