@@ -129,7 +129,7 @@ func (p *parser) arguments(c *Call, name string) {
 		if c.Args = []Expr{first, p.expr()}; name == "timestampadd" {
 			c.Args[0], c.Args[1] = c.Args[1], first
 		}
-	case "date_add", "date_sub", "adddate", "subdate", "date_floor", "date_ceil":
+	case "date_add", "date_sub", "adddate", "subdate", "days_add", "days_sub", "date_floor", "date_ceil":
 		p.dateArguments(c)
 	case "array_range", "sequence":
 		p.rangeArguments(c)
@@ -190,7 +190,8 @@ func (p *parser) dateArguments(c *Call) {
 		return
 	}
 	n, unit := p.interval()
-	if c.Args = append(c.Args, n); c.Name == "date_add" || c.Name == "date_sub" {
+	c.Args, c.Name = append(c.Args, n), strings.Replace(c.Name, "days_", "date_", 1)
+	if c.Name == "date_add" || c.Name == "date_sub" {
 		c.Unit = unit
 	} else {
 		c.Name = unit + strings.TrimPrefix(c.Name, "date")

@@ -235,6 +235,15 @@ func besideString(x, other expr) expr {
 	return expr{sql: "variant_text(" + x.sql + ")", typ: stringType}
 }
 
+// besidePattern is the text that LIKE or REGEXP looks at. A JSON string has its quotes only for
+// a literal that has one too.
+func besidePattern(x, pattern expr) string {
+	if s, _ := constantString(pattern); x.typ == jsonType && !x.null && !strings.Contains(s, `"`) {
+		return "variant_text(" + x.sql + ")"
+	}
+	return asText(x)
+}
+
 // coerceAgain is coerce for an l that is written once for each of many r.
 func (t *translator) coerceAgain(l, r expr) (expr, expr, error) {
 	if err := t.take(len(l.sql), "a compared expression"); err != nil {

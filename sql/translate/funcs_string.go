@@ -100,7 +100,7 @@ var stringFuncs = map[string]function{
 	"ltrim":  {1, 2, trimChars("ltrim")},
 	"rtrim":  {1, 2, trimChars("rtrim")},
 	"regexp": {2, 2, func(t *translator, a []expr) (expr, error) {
-		return result(boolType, "regexp_matches(", t.text(a[0]), ", ", regexpArg(t, a[1]), ")")
+		return result(boolType, "regexp_matches(", besidePattern(a[0], a[1]), ", ", regexpArg(t, a[1]), ")")
 	}},
 	"regexp_replace": {3, 3, func(t *translator, a []expr) (expr, error) {
 		return result(stringType, "regexp_replace(", t.text(a[0]), ", ", regexpArg(t, a[1]), ", ", t.text(a[2]), ", 'g')")

@@ -232,6 +232,11 @@ func (t *translator) coerceNested(l, r expr) (_, _ expr, err error) {
 	case !typ.IsNested():
 		return l, r, doriserr.New(doriserr.Analysis, "cannot compare %s with %s", l.typ, r.typ)
 	}
+	for _, x := range []expr{l, r} {
+		if s, ok := constantString(x); ok && !value.BeginsDocument([]byte(s)) {
+			return l, r, doriserr.New(doriserr.Analysis, "cannot compare %s with '%.40s': compare one of its members, or use array_contains", typ, s)
+		}
+	}
 	if l, err = t.castNested(l, typ); err == nil {
 		r, err = t.castNested(r, typ)
 	}

@@ -43,7 +43,7 @@ func (t *translator) binary(e *syntax.Binary, sc *scope) (expr, error) {
 		return t.search(e, sc)
 	case syntax.Regexp, syntax.NotRegexp:
 		l, r, err := t.pair(e.Left, e.Right, sc)
-		s := "regexp_matches(" + t.text(l) + ", " + regexpArg(t, r) + ")"
+		s := "regexp_matches(" + besidePattern(l, r) + ", " + regexpArg(t, r) + ")"
 		if e.Op == syntax.NotRegexp {
 			s = "(NOT " + s + ")"
 		}
@@ -385,7 +385,7 @@ func (t *translator) like(e *syntax.Binary, sc *scope) (expr, error) {
 	if e.Op == syntax.NotLike {
 		word = " NOT LIKE "
 	}
-	s := "(" + t.text(l) + word + pattern
+	s := "(" + besidePattern(l, r) + word + pattern
 	if escape != "" {
 		s += " ESCAPE " + quote(escape)
 	}

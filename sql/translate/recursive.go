@@ -213,6 +213,9 @@ func (t *translator) stored(x expr, c *sourceColumn) (string, error) {
 	case x.class() == text && to.class() == integer: // a path such as 1.2 is not the number 1
 		fits = y.sql + " = " + t.number(x).sql
 	case x.class().numeric() && to.class().numeric(): // it is rounded
+		if to.class() != float && (x.class() == float || x.typ.Scale > c.typ.Scale) {
+			t.warn("the recursion rounds the values of column '" + c.name + "' to its type " + c.typ.String() + ": to keep fractions, cast it in the first SELECT")
+		}
 		if x.class() == float && to.class() == integer {
 			// The engine would round half to even. MySQL does not for a quotient, which is a DECIMAL there.
 			x.sql = "round(" + x.sql + ")"

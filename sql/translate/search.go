@@ -103,6 +103,7 @@ func (t *translator) searchQuery(e *syntax.Binary, r expr, a fulltext.Analyzer) 
 		return q, nil
 	}
 	if t.env.Changes {
+		t.views.sound = true
 		return nil, doriserr.New(doriserr.Analysis, "no row is changed, since '%s%s", nodeName(e), loss)
 	}
 	t.warn("'" + nodeName(e) + loss)

@@ -24,6 +24,8 @@ type expansion struct {
 	// open are the views being translated, outermost first.
 	open        []string
 	uses, bytes int
+	// sound says that the statement is refused for what it does, and not for a fault of a view.
+	sound bool
 }
 
 func (e *expansion) enter(name, query string) error {
@@ -55,7 +57,7 @@ func (t *translator) view(db string, v *meta.Table) (*query, []*sourceColumn, er
 	if err == nil {
 		cols, err = t.viewColumns(v, q)
 	}
-	if err != nil && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {
+	if err != nil && !t.views.sound && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {
 		err = doriserr.Wrap(doriserr.InvalidView, err, "View '%s' is invalid; restore what it reads or change it with ALTER VIEW", name)
 	}
 	return q, cols, err

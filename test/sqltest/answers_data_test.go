@@ -32,7 +32,10 @@ type argument struct {
 }
 
 // call is a line of calls.txt with arguments: as constants, as columns, and as MariaDB is asked.
-type call struct{ constants, columns, mariadb string }
+type call struct {
+	constants, columns, mariadb string
+	arguments                   []*argument
+}
 
 // form is a line of calls.txt.
 type form struct {
@@ -46,7 +49,9 @@ type form struct {
 type difference struct {
 	line         string
 	call, answer *regexp.Regexp
-	used         bool
+	// argument takes the place of call.
+	argument *argument
+	used     bool
 }
 
 // suite is the files in answers.
@@ -70,20 +75,27 @@ func readSuite(t *testing.T) *suite {
 	glob := func(text string) *regexp.Regexp {
 		return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(text), "…", ".*") + "$")
 	}
+	find := func(kind, sql string) *argument {
+		i := slices.IndexFunc(kinds[kind], func(a *argument) bool { return a.sql == sql })
+		if i < 0 {
+			t.Fatalf("differences.txt: no %s is %s", kind, sql)
+		}
+		return kinds[kind][i]
+	}
 	for _, line := range linesOf(t, "differences.txt") {
 		if reason, ok := strings.CutPrefix(line, "> "); ok {
 			s.reasons = append(s.reasons, reason)
 		} else if call, answer, ok := strings.Cut(line, arrow); ok {
-			s.differences = append(s.differences, &difference{line: line, call: glob(call), answer: glob(answer)})
+			d := &difference{line: line, call: glob(call), answer: glob(answer)}
+			if kind, sql, _ := strings.Cut(call, ": "); kinds[kind] != nil {
+				d.argument = find(kind, sql)
+			}
+			s.differences = append(s.differences, d)
 		} else {
 			names, rest, _ := strings.Cut(line, ": ")
 			sql, other, _ := strings.Cut(rest, " means ")
 			for kind := range strings.FieldsSeq(names) {
-				i := slices.IndexFunc(kinds[kind], func(a *argument) bool { return a.sql == sql })
-				if i < 0 {
-					t.Fatalf("differences.txt: %s: no such %s", line, kind)
-				}
-				kinds[kind][i].mariadb = other
+				find(kind, sql).mariadb = other
 			}
 		}
 	}
@@ -124,6 +136,7 @@ func newForm(t *testing.T, line string, kinds map[string][]*argument) form {
 			return parameter.ReplaceAllStringFunc(text, func(p string) string { i++; return with(list[i], p[0] == '#') })
 		}
 		c := call{
+			arguments: list,
 			constants: fill(func(a *argument, _ bool) string { return a.sql }),
 			mariadb:   fill(func(a *argument, _ bool) string { return a.mariadb }),
 			columns: fill(func(a *argument, constant bool) string {
@@ -142,8 +155,10 @@ func newForm(t *testing.T, line string, kinds map[string][]*argument) form {
 }
 
 // excused reports whether a call may have an answer that is not the expected one.
-func (s *suite) excused(call, answer string) bool {
-	i := slices.IndexFunc(s.differences, func(d *difference) bool { return d.call.MatchString(call) && d.answer.MatchString(answer) })
+func (s *suite) excused(c call, constants bool, answer string) bool {
+	i := slices.IndexFunc(s.differences, func(d *difference) bool {
+		return (d.call.MatchString(c.constants) || constants && slices.Contains(c.arguments, d.argument)) && d.answer.MatchString(answer)
+	})
 	if i >= 0 {
 		s.differences[i].used = true
 	}

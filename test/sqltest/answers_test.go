@@ -201,7 +201,7 @@ func TestAnswers(t *testing.T) {
 				t.Fatalf("MariaDB was not asked for %s: run this test with -record", sql)
 			}
 			for as, got := range map[string]answer{"constants": ofConstants[i], "columns": ofColumns[i]} {
-				if !got.equals(want) && !s.excused(sql, got.text) {
+				if !got.equals(want) && !s.excused(f.calls[i], as == "constants", got.text) {
 					t.Errorf("%s of %s is %s, want %s", sql, as, got.text, want)
 				}
 			}
