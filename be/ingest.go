@@ -9,6 +9,7 @@ import (
 
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
+	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/load/errlog"
 )
@@ -43,12 +44,17 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(port(cfg.HTTP))), cfg.HTTPS)
 	o.Finished = func(r *ingest.Result) {
 		n.loads.Count(r)
-		if cfg.RecordLoads == nil || cfg.RecordLoads() {
+		// SHOW LOAD WARNINGS finds a batch's error log by its record.
+		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.Routine || r.ErrorURL != "") {
 			n.History.Add(r)
 		}
 	}
 	n.Pipeline, err = ingest.NewPipeline(o)
 	n.batches = ingest.NewBatches(n.Pipeline, n.Sink.EnsureTable)
+	n.kafka = &kafka.Service{
+		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping, Dial: cfg.DialKafka,
+		Memory: cmp.Or(o.MemoryBytes, 512<<20), MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
+	}
 	return err
 }
 

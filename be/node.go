@@ -25,6 +25,7 @@ import (
 	behttp "dorisgo/be/http"
 	"dorisgo/be/inflight"
 	"dorisgo/be/ingest"
+	"dorisgo/be/kafka"
 	bemetrics "dorisgo/be/metrics"
 	"dorisgo/be/pins"
 	berpc "dorisgo/be/rpc"
@@ -34,6 +35,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
+	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
@@ -99,6 +101,8 @@ type Config struct {
 	FlightTLS       *tls.Config
 	PublicHost      string
 	FlightProxyPort int
+	// DialKafka reaches the brokers of Routine Load; nil is the network.
+	DialKafka kafka.DialFunc
 	// NewHTTP makes what answers on Place.HTTP, by Node.Handler.
 	NewHTTP func(n *Node) http.Handler
 }
@@ -136,6 +140,7 @@ type Node struct {
 	rpc      *peer.Server
 	http     *http.Server
 	batches  *ingest.Batches
+	kafka    *kafka.Service
 	s3       http.Handler
 	flight   *flight.Server
 	front    *health.Front
@@ -153,9 +158,12 @@ type Node struct {
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests inflight.Counter
-	catchUp            catchUp
-	leaving            leaving
-	orphans            orphans
+	// stopping is closed when Stop begins.
+	stopping chan struct{}
+	stopOnce sync.Once
+	catchUp  catchUp
+	leaving  leaving
+	orphans  orphans
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -194,7 +202,10 @@ func newNode(cfg Config) *Node {
 	if cfg.WaitGroups == nil {
 		cfg.WaitGroups = func() bool { return false }
 	}
-	n := &Node{cfg: cfg, log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
+	if cfg.DialKafka == nil {
+		cfg.DialKafka = egress.Dialer(0).DialContext
+	}
+	n := &Node{cfg: cfg, stopping: make(chan struct{}), log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
 	n.orphans.n = n
 	n.Expressions = exec.NewExpressions(n.openLoadEngine)
@@ -435,7 +446,7 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, Activity: n.loads.Activity, StreamLoadRecords: n.History.Find, Fetch: peers.Fetch, Files: n.files,
 		SealThrough: n.Groups.SealThrough, Want: n.Groups.Want, Progress: n.Groups.Progress, CatalogReached: n.Catalog.Wait, RemoveGone: n.removeGone,
-		Index: n.buildIndex, Pins: n.Pins,
+		Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},

@@ -106,6 +106,9 @@ type FE struct {
 	OutfileToLocal Bool `key:"enable_outfile_to_local" default:"false" doc:"let every user write query results into user_files_secure_path of the backends with INTO OUTFILE"`
 	S3Endpoints    Text `key:"s3_load_endpoint_white_list" default:"" doc:"the only endpoints that s3() and INTO OUTFILE may use, as host or host:port, separated by commas; empty allows administrators any endpoint and other users none"`
 
+	MaxRoutineLoads Int  `key:"max_routine_load_job_num" default:"100" range:"0..10000" mutable:"true" doc:"Routine Load jobs that may be running or paused"`
+	KafkaBrokers    Text `key:"kafka_broker_white_list" default:"" doc:"the only brokers that Routine Load may connect to, as host or host:port, separated by commas; empty allows administrators any broker and other users none"`
+
 	_ struct{} `section:"Replicas"`
 
 	RepairDelay      Int  `key:"tablet_repair_delay_factor_second" default:"60" range:"1..86400" mutable:"true" doc:"how long a backend may be away before its replicas are rebuilt on others, in seconds"`

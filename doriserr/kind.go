@@ -90,6 +90,8 @@ const (
 	UnsafeUpdate
 	// TokenUsed: another load has the group_commit_token, and this one is not its repeat.
 	TokenUsed
+	// SourceUnavailable: Kafka's brokers cannot be reached, refuse the login, or lack the topic.
+	SourceUnavailable
 )
 
 type row struct {
@@ -166,6 +168,7 @@ var table = map[Kind]row{
 	ReadOnlyTxn:         {"read_only_txn", 1792, "25006", "ANALYSIS_ERROR", false},
 	UnsafeUpdate:        {"unsafe_update", 1175, "HY000", "ANALYSIS_ERROR", false},
 	TokenUsed:           {"token_used", 1062, "23000", "ALREADY_EXIST", true},
+	SourceUnavailable:   {"source_unavailable", 1105, "HY000", "INTERNAL_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

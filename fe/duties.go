@@ -34,6 +34,7 @@ func (n *Node) duties() []duty {
 		{"partition recovery", reconciler.Lead},
 		{"raft membership", n.members.Load().Lead},
 		{"backups", n.Admin.Backups.Lead},
+		{"routine loads", n.Admin.Routines.Lead},
 		{"metadata comparison", n.comparer().Lead},
 		{"feature level", levels.Lead},
 	}

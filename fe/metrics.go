@@ -40,8 +40,11 @@ var (
 	committed    = MetricList.Gauge("dorisgo_fe_committed_txns", "transactions", "Transactions that are committed and not visible yet. If it stays above 0, backends do not publish.")
 	lostGroups   = MetricList.Gauge("dorisgo_fe_lost_groups", "groups", "Groups of which acknowledged rows are lost, until CLEAN LABEL acknowledges the loss.")
 	takeOvers    = MetricList.Counter("dorisgo_fe_group_takeovers_total", "groups", "Groups that their witness took over, because the backend that had taken their loads was away or had lost its WAL. The leader counts them.")
-	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `disk_full` (loads are refused), `wal_set_aside`, `damaged_tablet` (no sound replica), `unsettled`, `erased` and `orphans` (after `fe recover`). Only the leader has it.", "kind")
+	problems     = MetricList.Gauge("dorisgo_fe_problems", "problems", "What `SHOW PROC '/cluster_health/problems'` lists, by kind: `invisible` (commits that are not visible after a minute), `publish`, `flush`, `compaction` and `replay` (work that fails on a backend), `disk_full` (loads are refused), `wal_set_aside`, `damaged_tablet` (no sound replica), `routine_load` (jobs that no user has paused), `unsettled`, `erased` and `orphans` (after `fe recover`). Only the leader has it.", "kind")
 	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Time of the steps of a commit, on the leader: log (agree with the other frontends), publish (an order to one backend), report (note what backends published), visible (all after log).", "step")
+
+	routineLag  = MetricList.Gauge("dorisgo_fe_routine_load_lag", "messages", "Messages of its topic that a Routine Load has not loaded. Only the leader has it, and only once the brokers have answered.", "db", "name")
+	routineRows = MetricList.Counter("dorisgo_fe_routine_load_rows_total", "rows", "Rows that a Routine Load has read, by outcome: loaded, error or unselected. Only the leader has it.", "db", "name", "outcome")
 
 	unhealthy  = MetricList.Gauge("dorisgo_fe_unhealthy_tablets", "tablets", "Tablets that have fewer complete replicas than they should. Only the leader has it.")
 	cloning    = MetricList.Gauge("dorisgo_fe_running_clones", "replicas", "Replicas that are being copied from others.")
@@ -100,6 +103,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		for _, kind := range show.ProblemKinds {
 			problems.Send(ch, count[kind], kind)
 		}
+		c.collectRoutineLoads(ch)
 	}
 	cloning.Send(ch, float64(s.Running))
 	for id, sent := range c.n.Raft.Snapshots() {
@@ -139,6 +143,23 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		committed.Send(ch, float64(len(st.CommittedTxns())))
 		undecided.Send(ch, float64(len(st.UndecidedTxns())))
 	})
+}
+
+func (c collector) collectRoutineLoads(ch chan<- prometheus.Metric) {
+	dbs := map[*meta.RoutineLoad]string{}
+	c.n.Raft.View(func(st *meta.State) {
+		for _, j := range st.RoutineLoadsOf(0) {
+			dbs[j] = st.RoutineScope(j).DB
+		}
+	})
+	for j, db := range dbs {
+		if status := c.n.Admin.Routines.Status(j); len(status.Lag) > 0 {
+			routineLag.Send(ch, float64(status.TotalLag()), db, j.Name)
+		}
+		routineRows.Send(ch, float64(j.Counts.Loaded), db, j.Name, "loaded")
+		routineRows.Send(ch, float64(j.Counts.Errors), db, j.Name, "error")
+		routineRows.Send(ch, float64(j.Counts.Unselected), db, j.Name, "unselected")
+	}
 }
 
 // Metrics serves /metrics.

@@ -97,7 +97,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 		CheckHours:   func() (start, end int) { return c.CheckStart.Int(), c.CheckEnd.Int() },
 		CompareEvery: c.Compare.Seconds(), LevelAfter: c.LevelAfter.Seconds(),
 		Heartbeat: c.Heartbeat.Seconds(), DeadAfter: time.Duration(c.Heartbeat.Get()*c.HeartbeatTry.Get())*time.Second + 2*time.Second,
-		NewHTTP: newHTTP(c, at.Logger), RedirectPolicy: c.RedirectPolicy.Get,
+		NewHTTP: newHTTP(c, at.Logger), RedirectPolicy: c.RedirectPolicy.Get, KafkaBrokers: c.KafkaBrokers.Get(),
 	}, nil
 }
 
@@ -117,7 +117,7 @@ func limits(c *conf.FE) func() admin.Limits {
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
 			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
 			MaxAutoDatabases: c.MaxAutoDatabases.Int(), MaxAutoTables: c.MaxAutoTables.Int(), MaxAutoColumns: c.MaxAutoColumns.Int(),
-			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(),
+			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(), MaxRoutineLoads: c.MaxRoutineLoads.Int(),
 		}
 	}
 }

@@ -28,6 +28,7 @@ import (
 	feiceberg "dorisgo/fe/iceberg"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
+	"dorisgo/fe/routineload"
 	ferpc "dorisgo/fe/rpc"
 	"dorisgo/fe/show"
 	"dorisgo/fe/tabletsched"
@@ -80,6 +81,8 @@ type Config struct {
 	Heartbeat, DeadAfter time.Duration
 	// RedirectPolicy is streamload_redirect_policy, by which scans are routed too; nil is none.
 	RedirectPolicy func() string
+	// KafkaBrokers is kafka_broker_white_list.
+	KafkaBrokers string
 	// NewHTTP makes the HTTP handler over the node.
 	NewHTTP func(n *Node) (http.Handler, error)
 }
@@ -272,6 +275,7 @@ func (n *Node) wire(members *member.Members) {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
 	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
+	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
@@ -281,9 +285,9 @@ func (n *Node) wire(members *member.Members) {
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(),
 	}
-	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Settings: cfg.Settings}
+	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings}
 	n.Admin = &admin.Server{
-		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Settings: cfg.Settings,
+		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
 		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, Logger: n.log,
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)

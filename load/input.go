@@ -57,6 +57,11 @@ func NewInput(r io.Reader, hint int64, maxRow int) *Input {
 	return in
 }
 
+// InputOf is a body that is in memory already. Its first line has the number line.
+func InputOf(body []byte, line int64) *Input {
+	return &Input{buf: body, end: len(body), eof: true, maxRow: maxWindow, lineEnd: '\n', lines: line - 1}
+}
+
 // Close gives the window back. Slices of Bytes are invalid from then on.
 func (in *Input) Close() {
 	if in.pooled != nil {

@@ -37,7 +37,7 @@ func (r *Rows) Partial(keys NewKeys) *Partial {
 	}
 	return &Partial{Omitted: r.m.omitted, Flexible: r.m.flexible, NewKeys: keys, Filter: func(reason string, line []byte) {
 		r.counts.Loaded--
-		r.filter(0, reason, line)
+		r.filter(place{}, reason, line)
 	}}
 }
 

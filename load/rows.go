@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"dorisgo/block"
@@ -39,6 +40,8 @@ type RowOptions struct {
 	Partitions partition.Filter
 	// Setting replaces Rows.Setting for clients that do not send headers.
 	Setting func(header, value string) string
+	// Locate, unless it is nil, finds the message that has a line. It is asked before the next Flush returns.
+	Locate func(line int64) (source string, offset int64)
 }
 
 // Rows converts source rows into a block and counts them. It is used by one
@@ -121,7 +124,7 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 	if reason != "" {
 		r.b.Truncate(at)
 		r.flaws = r.flaws[:0]
-		r.reject(reason, line)
+		r.reject(reason, line, r.lineToLocate(line))
 		return
 	}
 	r.b.EndRow()
@@ -187,19 +190,40 @@ func (r *Rows) Reject(reason string, line []byte) {
 		r.stageBad(reason, line)
 		return
 	}
-	r.reject(reason, line)
+	r.reject(reason, line, r.lineToLocate(line))
 }
 
-func (r *Rows) reject(reason string, line []byte) {
+// RejectBody is Reject for all of a body that no decoder has begun.
+func (r *Rows) RejectBody(in *Input, reason string) {
+	r.in = in
+	r.Reject(reason, in.Bytes())
+}
+
+// lineToLocate spares the search for a line whose number nobody needs.
+func (r *Rows) lineToLocate(text []byte) int64 {
+	if r.o.Locate == nil {
+		return 0
+	}
+	return r.lineOf(text)
+}
+
+func (r *Rows) reject(reason string, text []byte, line int64) {
 	r.counts.Total++
-	r.filter(r.counts.Total, reason, line)
+	r.filter(place{line, r.counts.Total}, reason, text)
 }
 
-// filter notes a row that Total counts already. number is 0 if its place is not known.
-func (r *Rows) filter(number int64, reason string, line []byte) {
+// filter notes a row that Total counts already.
+func (r *Rows) filter(at place, reason string, line []byte) {
 	r.counts.Filtered++
+	source, number := "", at.row
+	if r.o.Locate != nil && at.line > 0 {
+		source, number = r.o.Locate(at.line)
+	}
 	if r.o.Keep != nil {
-		r.o.Keep.Add(number, reason, line)
+		r.o.Keep.AddFrom(source, number, reason, line)
+	}
+	if source != "" {
+		reason = fmt.Sprintf("%s, at offset %d of %s", strings.TrimSuffix(reason, "."), number, source)
 	}
 	if len(line) > maxErrorLine {
 		line = value.TruncateUTF8(line, maxErrorLine)

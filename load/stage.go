@@ -278,7 +278,7 @@ func (r *Rows) emitStaged() {
 			r.counts.Total++
 			r.counts.Unselected++
 		default:
-			r.reject(row.reason, line)
+			r.reject(row.reason, line, row.line)
 		}
 	}
 	r.flaws = slices.DeleteFunc(r.flaws, func(f flaw) bool { return !r.matters(f) })

@@ -18,6 +18,8 @@ var (
 	roleToPB, roleFromPB                         = converters[*Role, *metapb.Role]()
 	repositoryToPB, repositoryFromPB             = converters[*Repository, *metapb.Repository]()
 	backupJobToPB, backupJobFromPB               = converters[*BackupJob, *metapb.BackupJob]()
+	routineLoadToPB, routineLoadFromPB           = converters[*RoutineLoad, *metapb.RoutineLoad]()
+	progressToPB, progressFromPB                 = converters[*Progress, *metapb.Progress]()
 )
 
 // EncodeTable is a table in its wire form, for copies of the catalog.
@@ -61,6 +63,22 @@ func EncodeRole(r *Role) ([]byte, error) { return marshal(roleToPB(r)) }
 func DecodeRole(b []byte) (*Role, error) { return decode(b, &metapb.Role{}, roleFromPB) }
 
 // marshal is deterministic: maps are sorted.
+// EncodeRoutineLoad is a job in its wire form, with its secrets.
+func EncodeRoutineLoad(j *RoutineLoad) ([]byte, error) { return marshal(routineLoadToPB(j)) }
+
+// DecodeRoutineLoad reads EncodeRoutineLoad's form.
+func DecodeRoutineLoad(b []byte) (*RoutineLoad, error) {
+	return decode(b, &metapb.RoutineLoad{}, routineLoadFromPB)
+}
+
+// EncodeProgress is a batch's progress in its wire form.
+func EncodeProgress(p *Progress) ([]byte, error) { return marshal(progressToPB(p)) }
+
+// DecodeProgress reads EncodeProgress's form.
+func DecodeProgress(b []byte) (*Progress, error) {
+	return decode(b, &metapb.Progress{}, progressFromPB)
+}
+
 func marshal(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
 }

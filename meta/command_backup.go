@@ -228,6 +228,8 @@ type CommitRestore struct {
 	Versions, Forgotten map[int64]int64
 	// BootEpochs are those that the backends had before they filled the replicas.
 	BootEpochs map[int64]uint64
+	// RoutineLoads are the saved jobs, with the new ids of their tables.
+	RoutineLoads []*RoutineLoad
 }
 
 func (c *CommitRestore) apply(s *State) (Result, error) {
@@ -264,6 +266,9 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 		}
 		s.putTable(&t)
 		s.names[tableName{db.ID, t.Name}] = t.ID
+	}
+	for _, saved := range c.RoutineLoads {
+		s.restoreRoutineLoad(saved, j.DB, c.WallMs)
 	}
 	return (&EndBackupJob{JobID: j.ID, WallMs: c.WallMs}).apply(s)
 }

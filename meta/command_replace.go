@@ -55,12 +55,18 @@ func (c *ReplaceTable) apply(s *State) (Result, error) {
 		both[i].Epoch++
 	}
 	old, with := both[0], both[1]
-	switch {
-	case old.ID == with.ID:
+	if old.ID == with.ID {
 		return Result{}, doriserr.New(doriserr.Analysis, "table %s cannot be replaced with itself", c.Name)
-	case c.Swap:
+	}
+	othersJobs := s.RoutineLoadsOf(with.ID)
+	if !c.Swap { // their name is gone
+		s.cancelRoutineLoads(with.ID, c.WallMs)
+	}
+	s.moveRoutineLoads(s.RoutineLoadsOf(old.ID), with.ID)
+	if c.Swap {
+		s.moveRoutineLoads(othersJobs, old.ID)
 		s.putAs(old, c.With)
-	default:
+	} else {
 		s.recycleWithRejected(old, d.Name, c.Force, c.WallMs)
 	}
 	s.putAs(with, c.Name)

@@ -191,6 +191,7 @@ func (s *State) recycle(t *Table, dbName string, force bool, wallMs int64) {
 		t = new(*t)
 		s.endRewrite(t, "the table was dropped", wallMs)
 	}
+	s.cancelRoutineLoads(t.ID, wallMs)
 	delete(s.tables, t.ID)
 	delete(s.names, tableName{t.DBID, t.Name})
 	r := &RecycledTable{Table: t, DatabaseName: dbName, DroppedMs: wallMs, DroppedFSM: s.book.Clock()}

@@ -37,7 +37,7 @@ var txnCommands = []*commandType{
 		}),
 	defineBy("commit_txn", sharesEntry,
 		func(c *CommitTxn) *metapb.CommitTxn {
-			return &metapb.CommitTxn{
+			p := &metapb.CommitTxn{
 				TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB),
 				LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase,
 				PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
@@ -45,9 +45,13 @@ var txnCommands = []*commandType{
 				Tokens: c.Claim.Tokens, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
 				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next),
 			}
+			if c.Progress != nil {
+				p.Progress = progressToPB(c.Progress)
+			}
+			return p
 		},
 		func(p *metapb.CommitTxn) *CommitTxn {
-			return &CommitTxn{
+			c := &CommitTxn{
 				TxnID: p.TxnId, Owner: ownerFromPB(p.Owner), Partitions: each(p.Partitions, partCommitFromPB),
 				LoadedRows: p.LoadedRows, FilteredRows: p.FilteredRows, TwoPhase: p.TwoPhase,
 				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
@@ -55,6 +59,10 @@ var txnCommands = []*commandType{
 				Claim:  txn.Claim{Tokens: p.Tokens, Repeats: p.Repeats, Holders: p.Holders},
 				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next),
 			}
+			if p.Progress != nil {
+				c.Progress = progressFromPB(p.Progress)
+			}
+			return c
 		}),
 	defineBy("publish_done", sharesEntry,
 		func(c *PublishDone) *metapb.PublishDone {
@@ -195,6 +203,8 @@ type CommitTxn struct {
 	// Next, unless it is zero, is the request under which the commit begins the table's next
 	// transaction. It may begin none.
 	Next [16]byte
+	// Progress is nil unless the load is a batch of a Routine Load.
+	Progress *Progress
 }
 
 func (c *CommitTxn) apply(s *State) (Result, error) {
@@ -207,6 +217,9 @@ func (c *CommitTxn) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	before := s.book.Get(c.TxnID)
+	if c.Progress != nil && before != nil && before.State == txn.Prepare {
+		return s.commitBatch(before, c)
+	}
 	res, err := c.decide(s)
 	if err != nil || c.Next == [16]byte{} {
 		return res, err

@@ -27,6 +27,7 @@ func (s *State) StartEpoch(frontend string) {
 	s.nextID = l.nextID
 	s.book.StartEpoch(l.nextTxn)
 	s.leapTables()
+	s.distrustRoutineLoads()
 	for id, f := range s.frontends {
 		switch {
 		case id == frontend || f.Dropped:

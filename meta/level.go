@@ -43,7 +43,8 @@ import (
 //   - an account records when it got its password;
 //   - a small commit is VISIBLE at once, and a commit may begin the next transaction;
 //   - commands of transactions share entries of the log;
-//   - a table may bound its size.
+//   - a table may bound its size;
+//   - Routine Load.
 var FeatureLevel = 3 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
@@ -100,6 +101,11 @@ func (s *State) MayPropose(c Command) error {
 		if !s.SmallCommits() && (c.Small || c.Name != nil || c.Next != [16]byte{}) {
 			return doriserr.New(doriserr.Unsupported, "a commit in one step needs feature level %d, and this cluster is at %d", smallCommitLevel, s.featureLevel)
 		}
+		if c.Progress != nil {
+			return s.CheckRoutineLoads()
+		}
+	case *PutRoutineLoad, *SetRoutineState:
+		return s.CheckRoutineLoads()
 	case *CreateTable:
 		t = c.Table
 	case *AlterTable:

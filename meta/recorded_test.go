@@ -130,7 +130,7 @@ func recordLogs(t *testing.T) {
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })
 	witnessed := rapid.Custom(func(t *rapid.T) [][]byte { return runWitnesses(t).log })
-	for seed := range 224 {
+	for seed := range 234 {
 		var log [][]byte
 		switch {
 		case seed < 100:
@@ -145,8 +145,10 @@ func recordLogs(t *testing.T) {
 			log = walkMove(t)
 		case seed == 222:
 			log = walkAhead(t, nil)
-		default:
+		case seed == 223:
 			log = walkAhead(t, &txn.GroupRecord{LifeMs: 5000})
+		default:
+			log = routineLogs(t).Example(seed)
 		}
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

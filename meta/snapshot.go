@@ -44,6 +44,7 @@ type Snapshot struct {
 	recycledDBs  []*RecycledDatabase
 	repositories []*Repository
 	backupJobs   []*BackupJob
+	routineLoads []*RoutineLoad
 }
 
 type frontendRequests struct {
@@ -76,7 +77,7 @@ func (s *State) Snapshot() *Snapshot {
 		frontends: slices.Collect(maps.Values(s.frontends)), users: slices.Collect(maps.Values(s.users)),
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
 		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
-		repositories: s.Repositories(), backupJobs: s.BackupJobs(),
+		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(),
 	}
 }
 
@@ -141,6 +142,9 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	for _, j := range s.backupJobs {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_BackupJob{BackupJob: backupJobToPB(j)}})
+	}
+	for _, j := range s.routineLoads {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_RoutineLoad{RoutineLoad: routineLoadToPB(j)}})
 	}
 	for _, a := range s.answers {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Answer{Answer: a.toPB()}})

@@ -49,6 +49,7 @@ type State struct {
 
 	repositories map[string]*Repository
 	backupJobs   map[int64]*BackupJob
+	routineLoads map[int64]*RoutineLoad
 }
 
 type tableName struct {
@@ -81,6 +82,7 @@ func New() *State {
 		recycled: map[int64]*RecycledTable{}, places: map[int64]*partitionPlace{}, backends: map[int64]*Backend{},
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
 		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
+		routineLoads: map[int64]*RoutineLoad{},
 	}
 	s.limits = limitsOf(s.config)
 	return s

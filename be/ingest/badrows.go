@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -30,6 +31,8 @@ type badRows struct {
 	keptAlone bool
 	// lastReason is that of the row that was filtered last.
 	lastReason string
+	// token stands in for that of a load which has none.
+	token txn.Token
 }
 
 func (b *badRows) open(l *Load) {
@@ -111,7 +114,7 @@ func (b *badRows) keep(ctx context.Context, async bool) error {
 	if !l.out.GroupCommit {
 		from.Label = l.label()
 	}
-	err := b.list.Keep(from, l.source.token.Final(), func(rows *block.Block, t txn.Token) error {
+	err := b.list.Keep(from, cmp.Or(l.source.token.Final(), b.token), func(rows *block.Block, t txn.Token) error {
 		token := Token{t.Key, func() uint32 { return t.Sum }}
 		_, err := l.p.o.Store.GroupCommit(ctx, &GroupLoad{Plan: &Plan{Table: b.list.Into()}, RequestID: l.id, Token: token, Async: async, Block: rows})
 		return err

@@ -19,6 +19,8 @@
 // A direct write names its tables and columns in its body. Batches reads and decodes all of it, has
 // the leader add what is missing, and gives the Pipeline one load for each table (batch.go).
 //
+// A batch of a Routine Load has messages in place of a body (messages.go).
+//
 // The rows of an INSERT arrive decoded, so the Service passes them to the Writer directly
 // (service.go). So it does with the rows of INSERT … SELECT (insert.go) and of a schema change
 // (copy.go).

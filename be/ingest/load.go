@@ -47,6 +47,8 @@ type Description struct {
 	// Cache is that of the client's connection, or nil.
 	Cache *Cache
 
+	// Messages is nil unless the load is a batch of a Routine Load.
+	Messages *Messages
 	// part takes the place of the body in a direct write.
 	part *tablePart
 }
@@ -212,6 +214,7 @@ func (l *Load) Finish(err error) *Result {
 	if err != nil {
 		o.fail(err)
 	}
+	o.Routine = l.d.Messages != nil
 	o.DB, o.Table, o.User, o.ClientAddr, o.LoadTime = l.d.DB, l.d.Table, l.user.Name, l.d.ClientAddr, time.Since(o.Start)
 	p.m.count(o)
 	if p.o.Finished != nil && l.user != (User{}) {

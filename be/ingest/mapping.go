@@ -33,6 +33,9 @@ func (l *Load) newMapping(ctx context.Context, now time.Time) (_ *load.Mapping, 
 		Lossless: l.plan.Rejected != nil && (h.strict || !h.strictSet), JSONStrings: h.json,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.p.o.Compile(ctx, s) },
 	}
+	if batch := l.d.Messages; batch != nil {
+		o.Filter, o.Origin = batch.Filter, "COLUMNS or PRECEDING FILTER"
+	}
 	if h.statement != nil {
 		return l.statementMapping(ctx, o)
 	}

@@ -30,6 +30,8 @@ type Result struct {
 	TxnID                 int64
 	Label, Comment        string
 	GroupCommit, TwoPhase bool
+	// Routine says that it is a batch of a Routine Load.
+	Routine bool
 	// Duplicate says that the load repeats the one of TxnID and Label.
 	Duplicate bool
 

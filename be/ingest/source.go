@@ -56,6 +56,10 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 	if l.d.Kind == LoadData {
 		o.Setting = clauseOf
 	}
+	if l.d.Messages != nil {
+		l.openMessages(ctx, m, o)
+		return s, nil
+	}
 	s.rows = load.NewRows(m, o)
 	if l.d.part != nil {
 		s.dec = l.partDecoder(m)

@@ -118,6 +118,8 @@ type NormalLoad struct {
 	// have all rows. It returns the number of filtered rows for the transaction's record. Its
 	// error aborts the load.
 	Written func() (filtered int64, err error)
+	// Progress is nil unless the load is a batch of a Routine Load. It is called after Written.
+	Progress func() (encoded []byte, err error)
 }
 
 // NormalResult is the outcome of a NormalLoad.

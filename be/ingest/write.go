@@ -38,11 +38,15 @@ func (l *Load) writeNormal(ctx context.Context, src *source) error {
 	o.GroupCommit, o.Label = false, l.label()
 	src.rows.StopEarly(l.bad.ratio == 0)
 	start := time.Now()
-	res, err := l.p.o.Store.Normal(ctx, &NormalLoad{
+	n := &NormalLoad{
 		Plan: l.plan, Label: l.label(), RequestID: l.id, Token: src.token, TwoPhase: l.spec.twoPhase, Timeout: l.spec.timeout,
 		Blocks: src, Partial: src.rows.Partial(l.spec.newKeys()),
 		Written: func() (int64, error) { return src.rows.Counts().Filtered, l.bad.keep(ctx, false) },
-	})
+	}
+	if l.d.Messages != nil {
+		n.Progress = l.progress
+	}
+	res, err := l.p.o.Store.Normal(ctx, n)
 	o.TxnID, o.BeginTime, o.CommitTime = res.TxnID, res.BeginTime, res.CommitTime
 	o.WriteTime = max(0, time.Since(start)-l.body.spent-res.BeginTime-res.CommitTime)
 	if err != nil {

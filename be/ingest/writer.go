@@ -54,8 +54,11 @@ func (w *Writer) Run(ctx context.Context) { w.aborter.run(ctx) }
 
 // Normal implements Store.
 func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error) {
-	start := time.Now()
-	tx, err := w.begin(ctx, n.Plan.Table, beginRequest(n.Plan.Table, n.RequestID, n.Label, n.Timeout, txn.BackendStreaming))
+	start, source := time.Now(), txn.BackendStreaming
+	if n.Progress != nil {
+		source = txn.RoutineLoadTask
+	}
+	tx, err := w.begin(ctx, n.Plan.Table, beginRequest(n.Plan.Table, n.RequestID, n.Label, n.Timeout, source))
 	if err != nil {
 		return NormalResult{}, err
 	}
@@ -66,6 +69,9 @@ func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error
 	var filtered int64
 	if err == nil && n.Written != nil {
 		filtered, err = n.Written()
+	}
+	if err == nil && n.Progress != nil {
+		written.Progress, err = n.Progress()
 	}
 	if err != nil {
 		return res, w.abort(ctx, tx, err)

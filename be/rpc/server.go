@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"dorisgo/be/kafka"
 	"dorisgo/be/pins"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -28,6 +29,7 @@ type Server struct {
 	Engine *storage.Engine
 	Exec   *exec.Executor
 	Pins   *pins.Registry
+	Kafka  *kafka.Service
 	// ServeInsert, ServeLoadData and ServeDirect run the loads that FEs stream.
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error

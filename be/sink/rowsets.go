@@ -25,6 +25,8 @@ type Written struct {
 	Copied *fepb.Copied
 	// Bases are set by a DELETE: the partitions that it has considered.
 	Bases []*fepb.Base
+	// Progress is set by a batch of a Routine Load.
+	Progress []byte
 	// streamed says that the rows cannot be written again.
 	streamed bool
 	// name is the load of a transaction that was begun ahead.

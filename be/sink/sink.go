@@ -143,7 +143,7 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 	if c := tx.Claim; c != nil {
 		r.Tokens, r.Repeats, r.Holders = c.Tokens, c.Repeats, c.Holders
 	}
-	r.Name, r.Next = w.name, s.askAhead(tx.Series)
+	r.Name, r.Next, r.Progress = w.name, s.askAhead(tx.Series), w.Progress
 	start := time.Now()
 	defer s.observe("commit", start)
 	reply, err := s.decide(ctx, r, w)

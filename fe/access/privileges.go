@@ -63,3 +63,22 @@ func AccountName(u ddl.UserName) (string, error) {
 	}
 	return u.Name, nil
 }
+
+// RoutineLoad is a job with the name of its table.
+type RoutineLoad struct {
+	*meta.RoutineLoad
+	On meta.Scope
+}
+
+// RoutineLoads are the jobs of a database (empty: of all) into tables that the user may load. ended adds
+// those that have ended.
+func (u *User) RoutineLoads(db string, ended bool) (jobs []RoutineLoad) {
+	u.Catalog.View(func(st *meta.State) {
+		for _, j := range st.RoutineLoads() {
+			jobs = append(jobs, RoutineLoad{j, st.RoutineScope(j)})
+		}
+	})
+	return slices.DeleteFunc(jobs, func(j RoutineLoad) bool {
+		return db != "" && j.On.DB != db || j.State.Ended() && !ended || u.Check("CREATE ROUTINE LOAD", j.On) != nil
+	})
+}

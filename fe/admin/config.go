@@ -27,6 +27,8 @@ type Limits struct {
 	MaxAutoPartitions int
 	// MaxAutoDatabases, MaxAutoTables and MaxAutoColumns bound what direct writes create.
 	MaxAutoDatabases, MaxAutoTables, MaxAutoColumns int
+	// MaxRoutineLoads is max_routine_load_job_num.
+	MaxRoutineLoads int
 	// KeepPartitions is dynamic_partition_enable, KeepPartitionsEvery its interval.
 	KeepPartitions      bool
 	KeepPartitionsEvery time.Duration

@@ -11,6 +11,7 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/routineload"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
@@ -36,6 +37,7 @@ type Server struct {
 	Changer  Changer
 	Backends Backends
 	Backups  *backup.Jobs
+	Routines *routineload.Jobs
 	Settings Settings
 	// Limits reads the configuration, which may change at any time.
 	Limits func() Limits
@@ -83,6 +85,10 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.cleanTrash(ctx, st)
 	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.CancelBackup:
 		return s.backupStatement(ctx, st)
+	case *ddl.PutRoutineLoad:
+		return s.putRoutineLoad(ctx, st)
+	case *ddl.SetRoutineState:
+		return s.setRoutineState(ctx, st)
 	}
 	if run := s.leaderOnly(stmt); run != nil {
 		return s.onLeader(ctx, run, sql)

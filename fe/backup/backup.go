@@ -172,6 +172,9 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 			return nil, nil, err
 		}
 		m.Tables = append(m.Tables, encoded)
+		if err := saveRoutineLoads(st, t, m); err != nil {
+			return nil, nil, err
+		}
 		for _, p := range t.Partitions {
 			v, _ := st.PartitionVersion(p.ID)
 			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.ForgottenDeletes(p.ID)
@@ -191,6 +194,21 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		}
 	}
 	return m, work, nil
+}
+
+// saveRoutineLoads adds the jobs of a table that is saved whole. Their offsets are those of the saved rows.
+func saveRoutineLoads(st *meta.State, t *meta.Table, m *bepb.Manifest) error {
+	if t.View != nil || len(t.Partitions) < len(st.Table(t.ID).Partitions) {
+		return nil
+	}
+	for _, j := range st.RoutineLoadsOf(t.ID) {
+		encoded, err := meta.EncodeRoutineLoad(st.SavedRoutineLoad(j))
+		if err != nil {
+			return err
+		}
+		m.RoutineLoads = append(m.RoutineLoads, encoded)
+	}
+	return nil
 }
 
 // source chooses the first replica that can serve, and gives each a second chance. Replicas keep the

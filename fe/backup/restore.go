@@ -28,6 +28,8 @@ type restoration struct {
 	// tables are placed on backends. Until number, they have the snapshot's ids.
 	tables   []*meta.Table
 	backends map[int64]*meta.Backend
+	// routineLoads are the saved jobs, by the snapshot's id of their table.
+	routineLoads map[int64][]*meta.RoutineLoad
 	// ids is how many new ones they need.
 	ids int64
 }
@@ -55,7 +57,14 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	case job.Timestamp != "" && job.Timestamp != Timestamp(m):
 		return nil, refuse("snapshot %s has the timestamp %s, not %s", job.Snapshot, Timestamp(m), job.Timestamp)
 	}
-	p := &restoration{repo: repo, manifest: m, backends: map[int64]*meta.Backend{}}
+	p := &restoration{repo: repo, manifest: m, backends: map[int64]*meta.Backend{}, routineLoads: map[int64][]*meta.RoutineLoad{}}
+	for _, encoded := range m.RoutineLoads {
+		saved, err := meta.DecodeRoutineLoad(encoded)
+		if err != nil {
+			return nil, final{err}
+		}
+		p.routineLoads[saved.TableID] = append(p.routineLoads[saved.TableID], saved)
+	}
 	if p.tables, err = Tables(m); err == nil {
 		p.tables, err = choose(job, p.tables)
 	}
@@ -135,7 +144,10 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 		return old
 	}
 	for i, t := range p.tables {
-		if renumber(&t.ID); t.IsRejected() {
+		for _, saved := range p.routineLoads[renumber(&t.ID)] {
+			saved.TableID, c.RoutineLoads = t.ID, append(c.RoutineLoads, saved)
+		}
+		if t.IsRejected() {
 			p.tables[i-1].RejectedID = t.ID // choose puts it behind its owner
 		}
 		for _, part := range t.Partitions {

@@ -62,7 +62,14 @@ func (s *Server) begin(ctx context.Context, c *meta.BeginTxn, wait time.Duration
 
 // Commit implements fepb.FrontendServer.
 func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.CommitReply, error) {
-	out, err := s.txns.Commit(ctx, s.commitCommand(r), time.Duration(r.WaitVisibleMs)*time.Millisecond)
+	c := s.commitCommand(r)
+	if r.Progress != nil {
+		var err error
+		if c.Progress, err = meta.DecodeProgress(r.Progress); err != nil {
+			return nil, s.fail(err)
+		}
+	}
+	out, err := s.txns.Commit(ctx, c, time.Duration(r.WaitVisibleMs)*time.Millisecond)
 	if errors.Is(err, txn.ErrTokensTaken) {
 		return s.taken(r)
 	}

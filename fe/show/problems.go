@@ -29,12 +29,13 @@ const (
 	problemErased         = "erased"
 	problemOrphans        = "orphans"
 	problemDiskFull       = "disk_full"
+	problemRoutineLoad    = "routine_load"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans,
-	problemDiskFull,
+	problemDiskFull, problemRoutineLoad,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -54,7 +55,7 @@ const invisibleAfter = time.Minute
 func (s *Server) Problems() (list []Problem) {
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
-		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
+		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats), pausedRoutineLoads(st))
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}

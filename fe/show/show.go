@@ -13,6 +13,7 @@ import (
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
+	"dorisgo/fe/routineload"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -44,6 +45,7 @@ type Server struct {
 	Cluster  *cluster.Facts
 	Backends Backends
 	Backups  *backup.Jobs
+	Routines *routineload.Jobs
 	// Settings lists this frontend's configuration keys with their values.
 	Settings interface{ List() [][2]string }
 

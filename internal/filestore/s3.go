@@ -19,6 +19,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/egress"
 )
 
 // S3 says how to reach a bucket.
@@ -54,7 +55,7 @@ type bucket struct {
 }
 
 // OpenS3 prepares requests to a bucket; it sends none. Redirects are never followed.
-func OpenS3(c *S3) (Store, error) { return openBucket(c, dialer.DialContext) }
+func OpenS3(c *S3) (Store, error) { return openBucket(c, egress.Dialer(replyWait).DialContext) }
 
 func openBucket(c *S3, dial dialFunc) (Store, error) {
 	b := &bucket{name: c.Bucket, transport: newTransport(dial)}
@@ -68,7 +69,7 @@ func openBucket(c *S3, dial dialFunc) (Store, error) {
 		o.BucketLookup = minio.BucketLookupPath
 	}
 	// Behind a proxy the dialer sees only the proxy's address.
-	if err = checkAddress(address); err == nil {
+	if err = egress.Check(address); err == nil {
 		b.core, err = minio.NewCore(c.Endpoint, o)
 	}
 	if err != nil {

@@ -2,24 +2,12 @@ package filestore
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"net/http"
-	"net/netip"
-	"slices"
-	"syscall"
 	"time"
 )
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
-
-var dialer = net.Dialer{Timeout: replyWait, Control: func(_, address string, _ syscall.RawConn) error {
-	a, err := netip.ParseAddrPort(address) // a name is resolved by now
-	if err != nil {
-		return err
-	}
-	return checkAddress(a.Addr())
-}}
 
 func newTransport(dial dialFunc) *http.Transport {
 	return &http.Transport{
@@ -33,24 +21,6 @@ func newTransport(dial dialFunc) *http.Transport {
 		},
 		TLSHandshakeTimeout: replyWait, ResponseHeaderTimeout: replyWait, IdleConnTimeout: replyWait, DisableCompression: true,
 	}
-}
-
-// metadataServices are those that have no link-local address.
-var metadataServices = []netip.Addr{
-	netip.MustParseAddr("fd00:ec2::254"),   // AWS
-	netip.MustParseAddr("fd00:ec2::23"),    // AWS, for pods
-	netip.MustParseAddr("fd20:ce::254"),    // Google
-	netip.MustParseAddr("100.100.100.200"), // Alibaba
-	netip.MustParseAddr("168.63.129.16"),   // Azure
-}
-
-// checkAddress keeps requests away from the metadata services of clouds, which hand out the
-// machine's credentials.
-func checkAddress(a netip.Addr) error {
-	if a = a.WithZone("").Unmap(); a.IsLinkLocalUnicast() || slices.Contains(metadataServices, a) {
-		return fmt.Errorf("%s is not allowed: it is link-local or a cloud's metadata service", a)
-	}
-	return nil
 }
 
 // watchedConn fails when nothing moves for replyWait. TCP finds a dead peer by itself, but not

@@ -20,6 +20,9 @@ const (
 	halfSurrogate = "a string has half of a surrogate pair"
 )
 
+// ErrArray ends a body that is an array, without StripOuterArray. It follows a filtered row that says the same.
+var ErrArray = doriserr.New(doriserr.DataQuality, "%s", wantsStrip)
+
 // Options are a JSON body's form.
 type Options struct {
 	// ByLine is read_json_by_line.
@@ -288,7 +291,7 @@ func (d *Decoder) punctuation(r *load.Rows, w []byte) (used int, start bool, err
 		}
 		if !d.o.StripOuterArray {
 			d.reject(r, wantsStrip, w[:1])
-			return 0, false, doriserr.New(doriserr.DataQuality, "%s", wantsStrip)
+			return 0, false, ErrArray
 		}
 		d.array = afterOpen
 		return 1, false, nil

@@ -98,6 +98,14 @@ var rules = []Rule{
 	{"RESTORE", cluster, []Privilege{Admin}}, // it reads the snapshots of any database
 	{"SHOW RESTORE", database, []Privilege{Load}},
 
+	{"CREATE ROUTINE LOAD", table, []Privilege{Load}},  // also to alter, pause, resume or stop a job, and for each of its batches
+	{"CHANGE ROUTINE LOAD", within, []Privilege{Load}}, // of the tables that the user may load
+	{"SHOW ROUTINE LOAD", login, nil},                  // likewise
+	{"SHOW CREATE ROUTINE LOAD", login, nil},
+	{"SHOW ROUTINE LOAD TASK", login, nil},
+	{"ANY KAFKA BROKER", cluster, []Privilege{Admin}}, // while kafka_broker_white_list is empty
+	{"ALTER ROUTINE LOAD OF OTHERS", cluster, []Privilege{Admin}},
+
 	{"ALTER SYSTEM", cluster, []Privilege{Node}},
 	{"ADMIN SET CONFIG", cluster, []Privilege{Admin}},
 	{"ADMIN CLEAN TRASH", cluster, []Privilege{Admin}},

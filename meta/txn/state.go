@@ -50,6 +50,7 @@ type Source uint8
 const (
 	InsertStreaming  Source = 1
 	BackendStreaming Source = 2
+	RoutineLoadTask  Source = 3
 )
 
 // String is the source as SHOW TRANSACTION prints it.
@@ -59,6 +60,8 @@ func (s Source) String() string {
 		return "INSERT_STREAMING"
 	case BackendStreaming:
 		return "BACKEND_STREAMING"
+	case RoutineLoadTask:
+		return "ROUTINE_LOAD_TASK"
 	default:
 		return "FRONTEND"
 	}

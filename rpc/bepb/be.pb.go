@@ -6266,7 +6266,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x10bepb/files.proto\"\xcc\x04\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xcc\x04\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -6813,7 +6813,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\xfc\x0e\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows2\x82\x10\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -6843,7 +6843,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vDirectWrite\x12 .dorisgo.bepb.DirectWriteRequest\x1a\x19.dorisgo.bepb.DirectReply(\x010\x01\x12H\n" +
 	"\bPinFiles\x12\x1d.dorisgo.bepb.PinFilesRequest\x1a\x1b.dorisgo.bepb.PinFilesReply0\x01\x12L\n" +
 	"\n" +
-	"RenewFiles\x12\x1f.dorisgo.bepb.RenewFilesRequest\x1a\x1d.dorisgo.bepb.RenewFilesReplyB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	"RenewFiles\x12\x1f.dorisgo.bepb.RenewFilesRequest\x1a\x1d.dorisgo.bepb.RenewFilesReply\x12C\n" +
+	"\bCheckJob\x12\x1d.dorisgo.bepb.CheckJobRequest\x1a\x18.dorisgo.bepb.KafkaTopic\x12?\n" +
+	"\aRunTask\x12\x18.dorisgo.bepb.RoutineJob\x1a\x18.dorisgo.bepb.TaskReport0\x01B\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_be_proto_rawDescOnce sync.Once
@@ -6956,11 +6958,15 @@ var file_bepb_be_proto_goTypes = []any{
 	(*SaveTabletsRequest)(nil),     // 93: dorisgo.bepb.SaveTabletsRequest
 	(*RestoreTabletRequest)(nil),   // 94: dorisgo.bepb.RestoreTabletRequest
 	(*RenewFilesRequest)(nil),      // 95: dorisgo.bepb.RenewFilesRequest
-	(*RepositoryReply)(nil),        // 96: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 97: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 98: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 99: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 100: dorisgo.bepb.RenewFilesReply
+	(*CheckJobRequest)(nil),        // 96: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 97: dorisgo.bepb.RoutineJob
+	(*RepositoryReply)(nil),        // 98: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 99: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 100: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 101: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 102: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 103: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 104: dorisgo.bepb.TaskReport
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -7053,33 +7059,37 @@ var file_bepb_be_proto_depIdxs = []int32{
 	11,  // 87: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
 	55,  // 88: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
 	95,  // 89: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	25,  // 90: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	68,  // 91: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	75,  // 92: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 93: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	73,  // 94: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	71,  // 95: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 96: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 97: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 98: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 99: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 100: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 101: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	50,  // 102: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 103: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 104: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	96,  // 105: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	97,  // 106: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	98,  // 107: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	80,  // 108: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	83,  // 109: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 110: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 111: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 112: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	99,  // 113: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	100, // 114: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	90,  // [90:115] is the sub-list for method output_type
-	65,  // [65:90] is the sub-list for method input_type
+	96,  // 90: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	97,  // 91: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	25,  // 92: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	68,  // 93: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	75,  // 94: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 95: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	73,  // 96: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	71,  // 97: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 98: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 99: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 100: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 101: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 102: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 103: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	50,  // 104: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 105: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 106: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	98,  // 107: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	99,  // 108: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	100, // 109: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	80,  // 110: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	83,  // 111: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 112: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 113: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 114: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	101, // 115: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	102, // 116: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	103, // 117: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	104, // 118: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	92,  // [92:119] is the sub-list for method output_type
+	65,  // [65:92] is the sub-list for method input_type
 	65,  // [65:65] is the sub-list for extension type_name
 	65,  // [65:65] is the sub-list for extension extendee
 	0,   // [0:65] is the sub-list for field type_name
@@ -7092,6 +7102,7 @@ func file_bepb_be_proto_init() {
 	}
 	file_bepb_backup_proto_init()
 	file_bepb_files_proto_init()
+	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

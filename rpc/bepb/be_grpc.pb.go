@@ -46,6 +46,8 @@ const (
 	Backend_DirectWrite_FullMethodName     = "/dorisgo.bepb.Backend/DirectWrite"
 	Backend_PinFiles_FullMethodName        = "/dorisgo.bepb.Backend/PinFiles"
 	Backend_RenewFiles_FullMethodName      = "/dorisgo.bepb.Backend/RenewFiles"
+	Backend_CheckJob_FullMethodName        = "/dorisgo.bepb.Backend/CheckJob"
+	Backend_RunTask_FullMethodName         = "/dorisgo.bepb.Backend/RunTask"
 )
 
 // BackendClient is the client API for Backend service.
@@ -107,6 +109,10 @@ type BackendClient interface {
 	PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error)
 	// RenewFiles keeps pinned files for longer.
 	RenewFiles(ctx context.Context, in *RenewFilesRequest, opts ...grpc.CallOption) (*RenewFilesReply, error)
+	// CheckJob looks at a Routine Load without loading anything. This call and the next need feature level 3.
+	CheckJob(ctx context.Context, in *CheckJobRequest, opts ...grpc.CallOption) (*KafkaTopic, error)
+	// RunTask loads some partitions of a job's topic for as long as the stream lasts. It ends at its first error.
+	RunTask(ctx context.Context, in *RoutineJob, opts ...grpc.CallOption) (grpc.ServerStreamingClient[TaskReport], error)
 }
 
 type backendClient struct {
@@ -424,6 +430,35 @@ func (c *backendClient) RenewFiles(ctx context.Context, in *RenewFilesRequest, o
 	return out, nil
 }
 
+func (c *backendClient) CheckJob(ctx context.Context, in *CheckJobRequest, opts ...grpc.CallOption) (*KafkaTopic, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(KafkaTopic)
+	err := c.cc.Invoke(ctx, Backend_CheckJob_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) RunTask(ctx context.Context, in *RoutineJob, opts ...grpc.CallOption) (grpc.ServerStreamingClient[TaskReport], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Backend_ServiceDesc.Streams[9], Backend_RunTask_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[RoutineJob, TaskReport]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_RunTaskClient = grpc.ServerStreamingClient[TaskReport]
+
 // BackendServer is the server API for Backend service.
 // All implementations must embed UnimplementedBackendServer
 // for forward compatibility.
@@ -483,6 +518,10 @@ type BackendServer interface {
 	PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error
 	// RenewFiles keeps pinned files for longer.
 	RenewFiles(context.Context, *RenewFilesRequest) (*RenewFilesReply, error)
+	// CheckJob looks at a Routine Load without loading anything. This call and the next need feature level 3.
+	CheckJob(context.Context, *CheckJobRequest) (*KafkaTopic, error)
+	// RunTask loads some partitions of a job's topic for as long as the stream lasts. It ends at its first error.
+	RunTask(*RoutineJob, grpc.ServerStreamingServer[TaskReport]) error
 	mustEmbedUnimplementedBackendServer()
 }
 
@@ -567,6 +606,12 @@ func (UnimplementedBackendServer) PinFiles(*PinFilesRequest, grpc.ServerStreamin
 }
 func (UnimplementedBackendServer) RenewFiles(context.Context, *RenewFilesRequest) (*RenewFilesReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method RenewFiles not implemented")
+}
+func (UnimplementedBackendServer) CheckJob(context.Context, *CheckJobRequest) (*KafkaTopic, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckJob not implemented")
+}
+func (UnimplementedBackendServer) RunTask(*RoutineJob, grpc.ServerStreamingServer[TaskReport]) error {
+	return status.Error(codes.Unimplemented, "method RunTask not implemented")
 }
 func (UnimplementedBackendServer) mustEmbedUnimplementedBackendServer() {}
 func (UnimplementedBackendServer) testEmbeddedByValue()                 {}
@@ -960,6 +1005,35 @@ func _Backend_RenewFiles_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_CheckJob_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckJobRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).CheckJob(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_CheckJob_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).CheckJob(ctx, req.(*CheckJobRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_RunTask_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(RoutineJob)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(BackendServer).RunTask(m, &grpc.GenericServerStream[RoutineJob, TaskReport]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Backend_RunTaskServer = grpc.ServerStreamingServer[TaskReport]
+
 // Backend_ServiceDesc is the grpc.ServiceDesc for Backend service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1031,6 +1105,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "RenewFiles",
 			Handler:    _Backend_RenewFiles_Handler,
 		},
+		{
+			MethodName: "CheckJob",
+			Handler:    _Backend_CheckJob_Handler,
+		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
@@ -1079,6 +1157,11 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "PinFiles",
 			Handler:       _Backend_PinFiles_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "RunTask",
+			Handler:       _Backend_RunTask_Handler,
 			ServerStreams: true,
 		},
 	},

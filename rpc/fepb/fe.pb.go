@@ -2954,7 +2954,9 @@ type CommitRequest struct {
 	// label and timeout_ms count.
 	Name *BeginRequest `protobuf:"bytes,15,opt,name=name,proto3" json:"name,omitempty"`
 	// Asks for the table's next transaction, under this request id.
-	Next          []byte `protobuf:"bytes,16,opt,name=next,proto3" json:"next,omitempty"`
+	Next []byte `protobuf:"bytes,16,opt,name=next,proto3" json:"next,omitempty"`
+	// An encoded metapb.Progress, if the load is a batch of a Routine Load.
+	Progress      []byte `protobuf:"bytes,17,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3104,6 +3106,13 @@ func (x *CommitRequest) GetName() *BeginRequest {
 func (x *CommitRequest) GetNext() []byte {
 	if x != nil {
 		return x.Next
+	}
+	return nil
+}
+
+func (x *CommitRequest) GetProgress() []byte {
+	if x != nil {
+		return x.Progress
 	}
 	return nil
 }
@@ -6231,7 +6240,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x123\n" +
 	"\atablets\x18\x03 \x03(\v2\x19.dorisgo.fepb.TabletWriteR\atablets\x12\x18\n" +
 	"\amirrors\x18x \x01(\x03R\amirrors\x12\x14\n" +
-	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xcb\x04\n" +
+	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xe7\x04\n" +
 	"\rCommitRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x15\n" +
@@ -6254,7 +6263,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\arepeats\x18\r \x01(\x03R\arepeats\x12\x18\n" +
 	"\aholders\x18\x0e \x03(\x03R\aholders\x12.\n" +
 	"\x04name\x18\x0f \x01(\v2\x1a.dorisgo.fepb.BeginRequestR\x04name\x12\x12\n" +
-	"\x04next\x18\x10 \x01(\fR\x04next\"\x98\x01\n" +
+	"\x04next\x18\x10 \x01(\fR\x04next\x12\x1a\n" +
+	"\bprogress\x18\x11 \x01(\fR\bprogress\"\x98\x01\n" +
 	"\vCommitReply\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\x05R\x05state\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12/\n" +

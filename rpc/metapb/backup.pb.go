@@ -505,7 +505,9 @@ type CommitRestore struct {
 	Versions  map[int64]int64 `protobuf:"bytes,4,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Forgotten map[int64]int64 `protobuf:"bytes,5,rep,name=forgotten,proto3" json:"forgotten,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// By backend.
-	BootEpochs    map[int64]uint64 `protobuf:"bytes,6,rep,name=boot_epochs,json=bootEpochs,proto3" json:"boot_epochs,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	BootEpochs map[int64]uint64 `protobuf:"bytes,6,rep,name=boot_epochs,json=bootEpochs,proto3" json:"boot_epochs,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// From feature level 3 on.
+	RoutineLoads  []*RoutineLoad `protobuf:"bytes,7,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -582,11 +584,18 @@ func (x *CommitRestore) GetBootEpochs() map[int64]uint64 {
 	return nil
 }
 
+func (x *CommitRestore) GetRoutineLoads() []*RoutineLoad {
+	if x != nil {
+		return x.RoutineLoads
+	}
+	return nil
+}
+
 var File_metapb_backup_proto protoreflect.FileDescriptor
 
 const file_metapb_backup_proto_rawDesc = "" +
 	"\n" +
-	"\x13metapb/backup.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\"\x93\x02\n" +
+	"\x13metapb/backup.proto\x12\x0edorisgo.metapb\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\"\x93\x02\n" +
 	"\n" +
 	"Repository\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
@@ -637,7 +646,7 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\tR\x05error\"7\n" +
 	"\fStageRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x10\n" +
-	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\x8f\x04\n" +
+	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\xd1\x04\n" +
 	"\rCommitRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x19\n" +
 	"\bfirst_id\x18\x02 \x01(\x03R\afirstId\x12-\n" +
@@ -645,7 +654,8 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\bversions\x18\x04 \x03(\v2+.dorisgo.metapb.CommitRestore.VersionsEntryR\bversions\x12J\n" +
 	"\tforgotten\x18\x05 \x03(\v2,.dorisgo.metapb.CommitRestore.ForgottenEntryR\tforgotten\x12N\n" +
 	"\vboot_epochs\x18\x06 \x03(\v2-.dorisgo.metapb.CommitRestore.BootEpochsEntryR\n" +
-	"bootEpochs\x1a;\n" +
+	"bootEpochs\x12@\n" +
+	"\rroutine_loads\x18\a \x03(\v2\x1b.dorisgo.metapb.RoutineLoadR\froutineLoads\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +
@@ -682,6 +692,7 @@ var file_metapb_backup_proto_goTypes = []any{
 	nil,                    // 9: dorisgo.metapb.CommitRestore.ForgottenEntry
 	nil,                    // 10: dorisgo.metapb.CommitRestore.BootEpochsEntry
 	(*Table)(nil),          // 11: dorisgo.metapb.Table
+	(*RoutineLoad)(nil),    // 12: dorisgo.metapb.RoutineLoad
 }
 var file_metapb_backup_proto_depIdxs = []int32{
 	7,  // 0: dorisgo.metapb.Repository.properties:type_name -> dorisgo.metapb.Repository.PropertiesEntry
@@ -690,11 +701,12 @@ var file_metapb_backup_proto_depIdxs = []int32{
 	8,  // 3: dorisgo.metapb.CommitRestore.versions:type_name -> dorisgo.metapb.CommitRestore.VersionsEntry
 	9,  // 4: dorisgo.metapb.CommitRestore.forgotten:type_name -> dorisgo.metapb.CommitRestore.ForgottenEntry
 	10, // 5: dorisgo.metapb.CommitRestore.boot_epochs:type_name -> dorisgo.metapb.CommitRestore.BootEpochsEntry
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	12, // 6: dorisgo.metapb.CommitRestore.routine_loads:type_name -> dorisgo.metapb.RoutineLoad
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_metapb_backup_proto_init() }
@@ -703,6 +715,7 @@ func file_metapb_backup_proto_init() {
 		return
 	}
 	file_metapb_catalog_proto_init()
+	file_metapb_routine_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

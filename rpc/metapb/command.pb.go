@@ -106,6 +106,8 @@ type Command struct {
 	//	*Command_EndBackupJob
 	//	*Command_StageRestore
 	//	*Command_CommitRestore
+	//	*Command_PutRoutineLoad
+	//	*Command_SetRoutineState
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -804,6 +806,24 @@ func (x *Command) GetCommitRestore() *CommitRestore {
 	return nil
 }
 
+func (x *Command) GetPutRoutineLoad() *PutRoutineLoad {
+	if x != nil {
+		if x, ok := x.Body.(*Command_PutRoutineLoad); ok {
+			return x.PutRoutineLoad
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetSetRoutineState() *SetRoutineState {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetRoutineState); ok {
+			return x.SetRoutineState
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1084,6 +1104,14 @@ type Command_CommitRestore struct {
 	CommitRestore *CommitRestore `protobuf:"bytes,115,opt,name=commit_restore,json=commitRestore,proto3,oneof"`
 }
 
+type Command_PutRoutineLoad struct {
+	PutRoutineLoad *PutRoutineLoad `protobuf:"bytes,190,opt,name=put_routine_load,json=putRoutineLoad,proto3,oneof"`
+}
+
+type Command_SetRoutineState struct {
+	SetRoutineState *SetRoutineState `protobuf:"bytes,191,opt,name=set_routine_state,json=setRoutineState,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1221,6 +1249,10 @@ func (*Command_EndBackupJob) isCommand_Body() {}
 func (*Command_StageRestore) isCommand_Body() {}
 
 func (*Command_CommitRestore) isCommand_Body() {}
+
+func (*Command_PutRoutineLoad) isCommand_Body() {}
+
+func (*Command_SetRoutineState) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -4549,9 +4581,10 @@ type CommitTxn struct {
 	Repeats int64   `protobuf:"varint,10,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	Holders []int64 `protobuf:"varint,11,rep,packed,name=holders,proto3" json:"holders,omitempty"`
 	// From feature level 3 on.
-	Small         bool    `protobuf:"varint,12,opt,name=small,proto3" json:"small,omitempty"`
-	Name          *Naming `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
-	Next          []byte  `protobuf:"bytes,14,opt,name=next,proto3" json:"next,omitempty"`
+	Small         bool      `protobuf:"varint,12,opt,name=small,proto3" json:"small,omitempty"`
+	Name          *Naming   `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
+	Next          []byte    `protobuf:"bytes,14,opt,name=next,proto3" json:"next,omitempty"`
+	Progress      *Progress `protobuf:"bytes,15,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4708,6 +4741,13 @@ func (x *CommitTxn) GetName() *Naming {
 func (x *CommitTxn) GetNext() []byte {
 	if x != nil {
 		return x.Next
+	}
+	return nil
+}
+
+func (x *CommitTxn) GetProgress() *Progress {
+	if x != nil {
+		return x.Progress
 	}
 	return nil
 }
@@ -5742,7 +5782,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x10metapb/txn.proto\"\xba&\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xd7'\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -5831,7 +5871,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x10begin_backup_job\x18p \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\x0ebeginBackupJob\x12D\n" +
 	"\x0eend_backup_job\x18q \x01(\v2\x1c.dorisgo.metapb.EndBackupJobH\x00R\fendBackupJob\x12C\n" +
 	"\rstage_restore\x18r \x01(\v2\x1c.dorisgo.metapb.StageRestoreH\x00R\fstageRestore\x12F\n" +
-	"\x0ecommit_restore\x18s \x01(\v2\x1d.dorisgo.metapb.CommitRestoreH\x00R\rcommitRestoreB\x06\n" +
+	"\x0ecommit_restore\x18s \x01(\v2\x1d.dorisgo.metapb.CommitRestoreH\x00R\rcommitRestore\x12K\n" +
+	"\x10put_routine_load\x18\xbe\x01 \x01(\v2\x1e.dorisgo.metapb.PutRoutineLoadH\x00R\x0eputRoutineLoad\x12N\n" +
+	"\x11set_routine_state\x18\xbf\x01 \x01(\v2\x1f.dorisgo.metapb.SetRoutineStateH\x00R\x0fsetRoutineStateB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -6090,7 +6132,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
 	"\abarrier\x18) \x01(\x03R\abarrier\x12-\n" +
-	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xf2\x04\n" +
+	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xa8\x05\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -6114,7 +6156,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\aholders\x18\v \x03(\x03R\aholders\x12\x14\n" +
 	"\x05small\x18\f \x01(\bR\x05small\x12*\n" +
 	"\x04name\x18\r \x01(\v2\x16.dorisgo.metapb.NamingR\x04name\x12\x12\n" +
-	"\x04next\x18\x0e \x01(\fR\x04next\"\\\n" +
+	"\x04next\x18\x0e \x01(\fR\x04next\x124\n" +
+	"\bprogress\x18\x0f \x01(\v2\x18.dorisgo.metapb.ProgressR\bprogress\"\\\n" +
 	"\x06Naming\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x14\n" +
@@ -6298,20 +6341,23 @@ var file_metapb_command_proto_goTypes = []any{
 	(*EndBackupJob)(nil),        // 74: dorisgo.metapb.EndBackupJob
 	(*StageRestore)(nil),        // 75: dorisgo.metapb.StageRestore
 	(*CommitRestore)(nil),       // 76: dorisgo.metapb.CommitRestore
-	(*Table)(nil),               // 77: dorisgo.metapb.Table
-	(*Partition)(nil),           // 78: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 79: dorisgo.metapb.Properties
-	(*Index)(nil),               // 80: dorisgo.metapb.Index
-	(*User)(nil),                // 81: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 82: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 83: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 84: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 85: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 86: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 87: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 88: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 89: dorisgo.metapb.Base
-	(*Txn)(nil),                 // 90: dorisgo.metapb.Txn
+	(*PutRoutineLoad)(nil),      // 77: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 78: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 79: dorisgo.metapb.Table
+	(*Partition)(nil),           // 80: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 81: dorisgo.metapb.Properties
+	(*Index)(nil),               // 82: dorisgo.metapb.Index
+	(*User)(nil),                // 83: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 84: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 85: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 86: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 87: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 88: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 89: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 90: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 91: dorisgo.metapb.Base
+	(*Progress)(nil),            // 92: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 93: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -6384,37 +6430,40 @@ var file_metapb_command_proto_depIdxs = []int32{
 	74, // 67: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
 	75, // 68: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
 	76, // 69: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	70, // 70: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	77, // 71: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	77, // 72: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	78, // 73: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	79, // 74: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	77, // 75: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	78, // 76: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	78, // 77: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	80, // 78: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	27, // 79: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	81, // 80: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	82, // 81: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	62, // 82: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	83, // 83: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	84, // 84: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	48, // 85: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	85, // 86: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	86, // 87: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	87, // 88: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	85, // 89: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	88, // 90: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	89, // 91: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	54, // 92: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	85, // 93: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	62, // 94: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	90, // 95: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	96, // [96:96] is the sub-list for method output_type
-	96, // [96:96] is the sub-list for method input_type
-	96, // [96:96] is the sub-list for extension type_name
-	96, // [96:96] is the sub-list for extension extendee
-	0,  // [0:96] is the sub-list for field type_name
+	77, // 70: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	78, // 71: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	70, // 72: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	79, // 73: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	79, // 74: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	80, // 75: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	81, // 76: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	79, // 77: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	80, // 78: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	80, // 79: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	82, // 80: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	27, // 81: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	83, // 82: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	84, // 83: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	62, // 84: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	85, // 85: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	86, // 86: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	48, // 87: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	87, // 88: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	88, // 89: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	89, // 90: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	87, // 91: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	90, // 92: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	91, // 93: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	54, // 94: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	92, // 95: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	87, // 96: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	62, // 97: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	93, // 98: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	99, // [99:99] is the sub-list for method output_type
+	99, // [99:99] is the sub-list for method input_type
+	99, // [99:99] is the sub-list for extension type_name
+	99, // [99:99] is the sub-list for extension extendee
+	0,  // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -6424,6 +6473,7 @@ func file_metapb_command_proto_init() {
 	}
 	file_metapb_backup_proto_init()
 	file_metapb_catalog_proto_init()
+	file_metapb_routine_proto_init()
 	file_metapb_txn_proto_init()
 	file_metapb_command_proto_msgTypes[0].OneofWrappers = []any{
 		(*Command_InitCluster)(nil),
@@ -6495,6 +6545,8 @@ func file_metapb_command_proto_init() {
 		(*Command_EndBackupJob)(nil),
 		(*Command_StageRestore)(nil),
 		(*Command_CommitRestore)(nil),
+		(*Command_PutRoutineLoad)(nil),
+		(*Command_SetRoutineState)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -49,6 +49,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Tokens
 	//	*SnapshotRecord_Repository
 	//	*SnapshotRecord_BackupJob
+	//	*SnapshotRecord_RoutineLoad
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -280,6 +281,15 @@ func (x *SnapshotRecord) GetBackupJob() *BackupJob {
 	return nil
 }
 
+func (x *SnapshotRecord) GetRoutineLoad() *RoutineLoad {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_RoutineLoad); ok {
+			return x.RoutineLoad
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -368,6 +378,10 @@ type SnapshotRecord_BackupJob struct {
 	BackupJob *BackupJob `protobuf:"bytes,111,opt,name=backup_job,json=backupJob,proto3,oneof"`
 }
 
+type SnapshotRecord_RoutineLoad struct {
+	RoutineLoad *RoutineLoad `protobuf:"bytes,190,opt,name=routine_load,json=routineLoad,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -409,6 +423,8 @@ func (*SnapshotRecord_Tokens) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_Repository) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_BackupJob) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_RoutineLoad) isSnapshotRecord_Body() {}
 
 // SnapshotHead is the first record.
 type SnapshotHead struct {
@@ -1319,7 +1335,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x10metapb/txn.proto\"\x8f\t\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xd2\t\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1346,7 +1362,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"repository\x18n \x01(\v2\x1a.dorisgo.metapb.RepositoryH\x00R\n" +
 	"repository\x12:\n" +
 	"\n" +
-	"backup_job\x18o \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\tbackupJobB\x06\n" +
+	"backup_job\x18o \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\tbackupJob\x12A\n" +
+	"\froutine_load\x18\xbe\x01 \x01(\v2\x1b.dorisgo.metapb.RoutineLoadH\x00R\vroutineLoadB\x06\n" +
 	"\x04body\"\x87\x03\n" +
 	"\fSnapshotHead\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
@@ -1467,7 +1484,8 @@ var file_metapb_snapshot_proto_goTypes = []any{
 	(*Role)(nil),             // 21: dorisgo.metapb.Role
 	(*Repository)(nil),       // 22: dorisgo.metapb.Repository
 	(*BackupJob)(nil),        // 23: dorisgo.metapb.BackupJob
-	(*Result)(nil),           // 24: dorisgo.metapb.Result
+	(*RoutineLoad)(nil),      // 24: dorisgo.metapb.RoutineLoad
+	(*Result)(nil),           // 25: dorisgo.metapb.Result
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
@@ -1491,17 +1509,18 @@ var file_metapb_snapshot_proto_depIdxs = []int32{
 	11, // 18: dorisgo.metapb.SnapshotRecord.tokens:type_name -> dorisgo.metapb.HeldTokens
 	22, // 19: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
 	23, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
-	3,  // 21: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	2,  // 22: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	24, // 23: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	5,  // 24: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	9,  // 25: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	10, // 26: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	24, // 21: dorisgo.metapb.SnapshotRecord.routine_load:type_name -> dorisgo.metapb.RoutineLoad
+	3,  // 22: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	2,  // 23: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	25, // 24: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	5,  // 25: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	9,  // 26: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	10, // 27: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1512,6 +1531,7 @@ func file_metapb_snapshot_proto_init() {
 	file_metapb_backup_proto_init()
 	file_metapb_catalog_proto_init()
 	file_metapb_command_proto_init()
+	file_metapb_routine_proto_init()
 	file_metapb_txn_proto_init()
 	file_metapb_snapshot_proto_msgTypes[0].OneofWrappers = []any{
 		(*SnapshotRecord_Head)(nil),
@@ -1535,6 +1555,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_Tokens)(nil),
 		(*SnapshotRecord_Repository)(nil),
 		(*SnapshotRecord_BackupJob)(nil),
+		(*SnapshotRecord_RoutineLoad)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -32,7 +32,7 @@ var kindsByCode = map[codes.Code][]doriserr.Kind{
 	codes.FailedPrecondition: {doriserr.TxnState, doriserr.Blocked, doriserr.ReadOnlyTxn},
 	codes.Aborted:            {doriserr.SchemaChanged, doriserr.Conflict, doriserr.Deadlock, doriserr.VersionGone},
 	codes.Unavailable: {
-		doriserr.NoBackend, doriserr.NotLeader, doriserr.Stopping, doriserr.NotAdmitted, doriserr.NotPublished, doriserr.FewReplicas, doriserr.NotCurrent,
+		doriserr.NoBackend, doriserr.SourceUnavailable, doriserr.NotLeader, doriserr.Stopping, doriserr.NotAdmitted, doriserr.NotPublished, doriserr.FewReplicas, doriserr.NotCurrent,
 	},
 	codes.DeadlineExceeded: {doriserr.Timeout},
 	codes.Canceled:         {doriserr.Canceled},

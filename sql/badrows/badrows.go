@@ -4,6 +4,7 @@
 package badrows
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -34,10 +35,12 @@ type List struct {
 }
 
 type row struct {
-	number       int64
-	reason, line string
-	verbatim     bool
+	number               int64
+	source, reason, line string
+	verbatim             bool
 }
+
+func (r *row) placed() bool { return r.number > 0 || r.source != "" }
 
 // New returns an empty list for a load into t, whose table of bad rows is into.
 func New(t, into *meta.Table) *List { return &List{table: t, into: into} }
@@ -48,20 +51,27 @@ func (l *List) Into() *meta.Table { return l.into }
 // Len is the number of rows to keep.
 func (l *List) Len() int { return len(l.rows) }
 
+// HalfFull tells a load that can end at will to do so, before rows find no room.
+func (l *List) HalfFull() bool { return len(l.rows) >= MaxRows/2 || l.bytes >= MaxBytes/2 }
+
 // Omitted is the number of rows that found no room.
 func (l *List) Omitted() int64 { return l.omitted }
 
 // Add notes a row. number counts the load's rows from 1; it is 0 if the load no longer has
 // the row as it came, and line only describes it. Add copies line.
-func (l *List) Add(number int64, reason string, line []byte) {
+func (l *List) Add(number int64, reason string, line []byte) { l.AddFrom("", number, reason, line) }
+
+// AddFrom is Add for a row of a message, unless source is empty. source takes the place of the load's
+// client, and number is the message's offset.
+func (l *List) AddFrom(source string, number int64, reason string, line []byte) {
 	if l.into.Props.BadRows.Full || len(l.rows) == MaxRows || l.bytes >= MaxBytes {
 		l.omitted++
 		return
 	}
-	r := row{number: number}
+	r := row{number: number, source: source}
 	r.reason, _ = text(reason)
 	r.line, r.verbatim = text(string(line[:min(len(line), MaxLine+utf8.UTFMax)]))
-	r.verbatim = r.verbatim && number > 0
+	r.verbatim = r.verbatim && r.placed()
 	l.rows, l.bytes = append(l.rows, r), l.bytes+len(r.reason)+len(r.line)
 }
 
@@ -150,9 +160,9 @@ func (l *List) Block(from Origin) *block.Block {
 	for i, r := range l.rows {
 		b.Col(0).AppendInt64(from.At.UnixMicro())
 		appendOrNull(b.Col(1), from.User)
-		b.Col(2).AppendBytes([]byte(from.Client))
+		b.Col(2).AppendBytes([]byte(cmp.Or(r.source, from.Client)))
 		appendOrNull(b.Col(3), from.Label)
-		if r.number > 0 {
+		if r.placed() {
 			b.Col(4).AppendInt64(r.number)
 		} else {
 			b.Col(4).AppendNull()
@@ -207,5 +217,11 @@ func (l *List) token(of txn.Token) txn.Token {
 	if of.Key == 0 {
 		return of
 	}
-	return txn.Token{Key: txn.TokenKey(fmt.Sprint(of, l.Numbers()), 1)}
+	text := fmt.Append(nil, of, l.Numbers())
+	for i := range l.rows {
+		if r := &l.rows[i]; r.source != "" {
+			text = fmt.Append(text, r.source, r.line)
+		}
+	}
+	return txn.Token{Key: txn.TokenKey(string(text), 1)}
 }

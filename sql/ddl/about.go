@@ -65,6 +65,13 @@ func About(s Statement) (kind string, on TableName) {
 		return backupKind(s.Job.Restore), TableName{DB: s.Job.DB}
 	case *CancelBackup:
 		return backupKind(s.Restore), TableName{DB: s.DB}
+	case *PutRoutineLoad:
+		if s.Table == "" {
+			return "CHANGE ROUTINE LOAD", TableName{DB: s.DB}
+		}
+		return "CREATE ROUTINE LOAD", TableName{s.DB, s.Table}
+	case *SetRoutineState:
+		return "CHANGE ROUTINE LOAD", TableName{DB: s.DB}
 	case *Use:
 		return "USE", TableName{DB: s.Database}
 	case *DescribeFunction:

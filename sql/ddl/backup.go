@@ -46,8 +46,10 @@ func (p *parser) badProperty(format string, args ...any) {
 }
 
 // distinctProperties reads an optional PROPERTIES clause, with its keys in lower case.
-func (p *parser) distinctProperties() []Property {
-	list, seen := p.optionalProperties(), map[string]bool{}
+func (p *parser) distinctProperties() []Property { return p.distinct(p.optionalProperties()) }
+
+func (p *parser) distinct(list []Property) []Property {
+	seen := map[string]bool{}
 	for i := range list {
 		key := strings.ToLower(list[i].Key)
 		if seen[key] {

@@ -12,8 +12,6 @@ var substitutes = []struct {
 	objects          []string
 	feature, instead string
 }{
-	{[]string{"ROUTINE LOAD", "ALL ROUTINE LOAD", "CREATE ROUTINE LOAD"}, "Routine Load",
-		"send Kafka's records with Doris' Kafka connector or Flink, which use Stream Load"},
 	{[]string{"MATERIALIZED VIEW", "CREATE MATERIALIZED VIEW"}, "a materialized view",
 		"use CREATE VIEW, or fill a table by INSERT ... SELECT"},
 	{[]string{"JOB"}, "a job",

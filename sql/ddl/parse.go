@@ -75,6 +75,9 @@ var firstWords = map[string]func(*parser) Statement{
 	"RELEASE":   (*parser).release,
 	"KILL":      (*parser).kill,
 	"LOAD":      (*parser).loadData,
+	"PAUSE":     func(p *parser) Statement { return p.setRoutineState("PAUSE", meta.RoutinePaused) },
+	"RESUME":    func(p *parser) Statement { return p.setRoutineState("RESUME", meta.RoutineRunning) },
+	"STOP":      func(p *parser) Statement { return p.setRoutineState("STOP", meta.RoutineStopped) },
 	"LOCK":      (*parser).lock,
 	"UNLOCK":    (*parser).unlock,
 	"SWITCH":    func(p *parser) Statement { p.internal(p.name()); return &Switch{} },
@@ -84,8 +87,7 @@ var firstWords = map[string]func(*parser) Statement{
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
 	"ANALYZE", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
-	"OPTIMIZE", "PAUSE", "REFRESH", "REPLACE",
-	"RESUME", "STOP", "UNINSTALL", "UNSET", "WARM",
+	"OPTIMIZE", "REFRESH", "REPLACE", "UNINSTALL", "UNSET", "WARM",
 }
 
 func (p *parser) statement() Statement {
@@ -143,6 +145,8 @@ func (p *parser) create() Statement {
 		return s
 	case p.accept("USER"):
 		return p.createUser()
+	case p.accept("ROUTINE", "LOAD"):
+		return p.createRoutineLoad()
 	case p.isWord("REPOSITORY", "READ"):
 		return p.createRepository()
 	case p.accept("ROLE"):
@@ -230,6 +234,8 @@ func (p *parser) alter() Statement {
 		return p.alterSystem()
 	case p.accept("USER"):
 		return p.alterUser()
+	case p.accept("ROUTINE", "LOAD"):
+		return p.alterRoutineLoad()
 	}
 	p.refuse("ALTER", "a TABLE, VIEW, SYSTEM or USER")
 	return nil

@@ -10,6 +10,8 @@ type Show struct {
 	Kind ShowKind
 	// Full is SHOW FULL.
 	Full bool
+	// All asks for the routine loads that have ended too.
+	All bool
 	// Scope is GlobalScope or SessionScope for VARIABLES and STATUS.
 	Scope SetScope
 	// DB is what FROM or IN names; Table is set for forms on a table, whose
@@ -78,6 +80,8 @@ func (p *parser) acceptForm(f showForm, s *Show) bool {
 	switch f.kind {
 	case ShowPartitions:
 		s.Temporary = f.words[0] == "TEMPORARY"
+	case ShowRoutineLoad, ShowCreateRoutine:
+		s.All = f.words[0] == "ALL"
 	case ShowWarningCount, ShowErrorCount:
 		return p.acceptSign('(') && p.acceptSign('*') && p.acceptSign(')') && p.accept(countWord(f.kind))
 	}
@@ -133,6 +137,13 @@ func (p *parser) showObject(o showObject, s *Show) {
 	case maybePath:
 		if p.peek().Kind == token.String {
 			s.Name = p.str()
+		}
+	case forJob:
+		if p.accept("FOR") {
+			job := p.table()
+			s.DB, s.Name = job.DB, job.Table
+		} else {
+			p.showObject(onDatabase, s)
 		}
 	case forUser:
 		if p.accept("FOR") {

@@ -64,6 +64,9 @@ const (
 	ShowLoad            ShowKind = "LOAD"
 	ShowLoadWarnings    ShowKind = "LOAD WARNINGS"
 	ShowStreamLoad      ShowKind = "STREAM LOAD"
+	ShowRoutineLoad     ShowKind = "ROUTINE LOAD"
+	ShowRoutineTasks    ShowKind = "ROUTINE LOAD TASK"
+	ShowCreateRoutine   ShowKind = "CREATE ROUTINE LOAD"
 	ShowBuildIndex      ShowKind = "BUILD INDEX"
 	ShowAlterColumn     ShowKind = "ALTER TABLE COLUMN"
 	ShowAlterRollup     ShowKind = "ALTER TABLE ROLLUP"
@@ -87,6 +90,7 @@ const (
 	namedPath                // 'path'
 	maybePath                // ['path']
 	forUser                  // [FOR user]
+	forJob                   // [FOR [db.]job | FROM|IN db]
 )
 
 // showForm is one form of SHOW; LIKE, WHERE, ORDER BY and LIMIT may follow any.
@@ -182,6 +186,11 @@ var showForms = []showForm{
 	form(ShowLoadWarnings, namedPath, "LOAD", "WARNINGS", "ON"),
 	form(ShowLoad, onDatabase, "LOAD"),
 	form(ShowStreamLoad, onDatabase, "STREAM", "LOAD"),
+	form(ShowRoutineTasks, onDatabase, "ROUTINE", "LOAD", "TASK"),
+	form(ShowRoutineLoad, forJob, "ROUTINE", "LOAD"),
+	form(ShowRoutineLoad, forJob, "ALL", "ROUTINE", "LOAD"),
+	form(ShowCreateRoutine, forJob, "CREATE", "ROUTINE", "LOAD"),
+	form(ShowCreateRoutine, forJob, "ALL", "CREATE", "ROUTINE", "LOAD"),
 	form(ShowBuildIndex, onDatabase, "BUILD", "INDEX"),
 	form(ShowAlterColumn, onDatabase, "ALTER", "TABLE", "COLUMN"),
 	form(ShowAlterRollup, onDatabase, "ALTER", "TABLE", "ROLLUP"),

@@ -26,11 +26,9 @@ func TestLogGuide(t *testing.T) {
 	s.run("CREATE DATABASE logs")
 	s.run("USE logs")
 	for stmt, instead := range map[string]string{
-		`CREATE RESOURCE "cold" PROPERTIES ("type" = "s3", "s3.bucket" = "b")`:                                 "CREATE REPOSITORY",
-		`CREATE STORAGE POLICY late PROPERTIES ("storage_resource" = "cold", "cooldown_ttl" = "86400")`:        "BACKUP",
-		fmt.Sprintf(create, `, "storage_policy" = "late"`):                                                     "BACKUP",
-		`CREATE ROUTINE LOAD feed ON logs.web PROPERTIES ("format" = "json") FROM KAFKA ("kafka_topic" = "t")`: "Kafka connector",
-		"SHOW ROUTINE LOAD": "Kafka connector",
+		`CREATE RESOURCE "cold" PROPERTIES ("type" = "s3", "s3.bucket" = "b")`:                          "CREATE REPOSITORY",
+		`CREATE STORAGE POLICY late PROPERTIES ("storage_resource" = "cold", "cooldown_ttl" = "86400")`: "BACKUP",
+		fmt.Sprintf(create, `, "storage_policy" = "late"`):                                              "BACKUP",
 	} {
 		s.refused(stmt, 1235, instead)
 	}

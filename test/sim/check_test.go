@@ -28,6 +28,9 @@ func (c *cluster) check() {
 	for _, name := range tableNames {
 		tables[name] = c.rows(name)
 	}
+	if c.topic != nil {
+		c.topic.check()
+	}
 	wrong := c.ledger.check(tables)
 	for _, w := range wrong[:min(len(wrong), reported)] {
 		c.problem("%s", w)

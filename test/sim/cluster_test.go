@@ -73,6 +73,8 @@ type cluster struct {
 	// users is the machine of all clients.
 	users        *incarnation
 	incarnations sync.WaitGroup
+	// topic is nil unless a scenario has called feed.
+	topic *topic
 
 	mu       sync.Mutex
 	triggers []*trigger
@@ -210,10 +212,7 @@ func (c *cluster) found() {
 		c.propose(&meta.SetConfig{Key: meta.ConfigHoldLevel, Value: "false"})
 		c.propose(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel - 1})
 	}
-	props := fmt.Sprintf(`BUCKETS %d PROPERTIES ("replication_num" = "%d", "group_commit_interval_ms" = %q`, c.buckets, cmp.Or(c.replicas, 3), c.interval)
-	if c.oneCopy {
-		props += `, "group_commit_wal_replicas" = "1"`
-	}
+	props := c.tableProperties()
 	byKey := fmt.Sprintf(`UNIQUE KEY(k) DISTRIBUTED BY HASH(k) %s, "store_row_column" = `, props)
 	admin := c.client()
 	for _, statement := range []string{
@@ -226,6 +225,15 @@ func (c *cluster) found() {
 		admin.mustExec(statement)
 	}
 	time.Sleep(time.Second) // for all nodes to hear of them
+}
+
+// tableProperties lacks its closing parenthesis.
+func (c *cluster) tableProperties() string {
+	props := fmt.Sprintf(`BUCKETS %d PROPERTIES ("replication_num" = "%d", "group_commit_interval_ms" = %q`, c.buckets, cmp.Or(c.replicas, 3), c.interval)
+	if c.oneCopy {
+		props += `, "group_commit_wal_replicas" = "1"`
+	}
+	return props
 }
 
 // nodes are the frontends and backends that were not destroyed.
@@ -312,5 +320,8 @@ func (c *cluster) close() {
 		c.net.drop(n.present(), false)
 	}
 	c.incarnations.Wait()
+	if c.topic != nil {
+		c.topic.close()
+	}
 	time.Sleep(time.Minute) // the clock stops with this goroutine, and others may be in a pause
 }

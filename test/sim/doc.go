@@ -19,6 +19,7 @@
 //     or not at all;
 //   - of two writes to a key, the one that was sent after the other's answer has won, and no
 //     read has missed a visible write;
+//   - each message of Kafka that a Routine Load should have loaded is there once;
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
 //   - no WAL file, group record, open transaction or pending rowset is left;
 //   - no node has ended by itself, and every kind of load succeeds.

@@ -211,8 +211,13 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		_ = cl.increment(rng.Int64N(2))
 		retry.Sleep(ctx, upTo(rng, 2*time.Second))
 	}
+	steps := []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long, loop}
+	if !c.upgrading {
+		k := c.feed(4, "")
+		steps = append(steps, func(_ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })
+	}
 	var wg sync.WaitGroup
-	for _, step := range []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long, loop} {
+	for _, step := range steps {
 		cl, rng := c.client(), c.random("client")
 		cl.maxWait = oneOf(rng, time.Second, 3*time.Second, 20*time.Second)
 		wg.Go(func() {

@@ -103,7 +103,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	if o.DefaultLimits == (admin.Limits{}) {
-		o.DefaultLimits = admin.Limits{ReplicationNum: 1, IntervalMs: 100, DataBytes: 64 << 20, MaxBuckets: 768}
+		o.DefaultLimits = admin.Limits{ReplicationNum: 1, IntervalMs: 100, DataBytes: 64 << 20, MaxBuckets: 768, MaxRoutineLoads: 100}
 	}
 	c := &Cluster{opts: o, port: 20000}
 	c.pipes.BufferBytes = 64 << 10 // a cluster has dozens of connections, and most carry little

@@ -1,0 +1,89 @@
+package kafka
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"dorisgo/be/ingest"
+	"dorisgo/meta"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	// The pipeline gets so much at a time. In between, the batch looks at its limits.
+	chunkMessages, chunkBytes = 1024, 256 << 10
+	// fetchWait is how long a batch that is due waits for messages which the brokers are known to have.
+	fetchWait = 500 * time.Millisecond
+	// errorWindow is in how many batches of max_batch_rows the bad rows are counted, as in Doris.
+	errorWindow = 10
+)
+
+// batch decides which messages go into one transaction. It ends at one of the job's limits, or when it is
+// due and has caught up.
+type batch struct {
+	job               *job
+	reader            *reader
+	began, due, ended time.Time
+	bytes             int64
+	chunk             []ingest.Message
+}
+
+func newBatch(j *job, r *reader, due time.Time) *batch {
+	return &batch{job: j, reader: r, began: time.Now(), due: due}
+}
+
+// next is ingest.Messages.Next.
+func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, error) {
+	s := &b.job.settings
+	// A job with a wrong format must not run through its topic before it pauses.
+	if t.Total >= s.Rows || b.bytes >= s.Bytes || b.limit(t).Exceeded(t.Filtered, t.Total) != "" {
+		return nil, io.EOF
+	}
+	latest := b.began.Add(s.Interval)
+	if b.bytes > 0 && !time.Now().Before(latest) {
+		return nil, io.EOF
+	}
+	if len(b.reader.fetched) == 0 {
+		until := b.due
+		if soon := time.Now().Add(fetchWait); b.reader.behind() && until.Before(soon) {
+			until = soon
+		}
+		wait, cancel := context.WithTimeout(ctx, min(time.Until(until), time.Until(latest)))
+		defer cancel()
+		for len(b.reader.fetched) == 0 {
+			if wait.Err() != nil {
+				return nil, io.EOF
+			}
+			if err := b.reader.poll(ctx, wait); err != nil {
+				return nil, err
+			}
+		}
+	}
+	var size int64
+	b.chunk, size = b.reader.take(b.chunk[:0], min(chunkMessages, s.Rows-t.Total), min(chunkBytes, s.Bytes-b.bytes))
+	b.bytes += size
+	return b.chunk, nil
+}
+
+// limit allows no bad row by default, except those that the table keeps.
+func (b *batch) limit(t ingest.Tally) meta.ErrorLimit {
+	s := &b.job.settings
+	l := meta.ErrorLimit{Window: errorWindow * s.Rows, Errors: s.Errors, Ratio: s.Ratio}
+	if l.Errors < 0 && t.Filtered > t.Kept {
+		l.Errors = 0
+	}
+	return l
+}
+
+// progress is ingest.Messages.Progress.
+func (b *batch) progress(t ingest.Tally) ([]byte, error) {
+	b.ended = time.Now()
+	return meta.EncodeProgress(&meta.Progress{
+		JobID: b.job.ID, Epoch: b.job.Epoch, Ranges: b.reader.ranges(), Limit: b.limit(t), FirstError: peer.Clip(t.FirstError), ErrorURL: t.ErrorURL,
+		Counts: meta.RoutineCounts{
+			Batches: 1, Bytes: b.bytes, Ms: b.ended.Sub(b.began).Milliseconds(), Empty: b.reader.empty, Missed: b.reader.missed,
+			Loaded: t.Loaded, Errors: t.Filtered, Unselected: t.Unselected, Unconverted: t.Unconverted,
+		},
+	})
+}

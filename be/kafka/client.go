@@ -1,0 +1,188 @@
+package kafka
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/routine"
+	"dorisgo/rpc/bepb"
+)
+
+// answerWait bounds a dial, and each question to the brokers.
+const answerWait = 10 * time.Second
+
+// client is a connection to the brokers of a job.
+type client struct {
+	*kgo.Client
+	source *routine.Source
+}
+
+// DialFunc is that of a net.Dialer.
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// connect dials nothing yet.
+func connect(source *routine.Source, whiteList string, dial DialFunc, more ...kgo.Opt) (*client, error) {
+	options := append([]kgo.Opt{
+		kgo.SeedBrokers(source.Brokers...), kgo.Dialer(guarded(source, whiteList, dial)), kgo.ClientID(source.ClientID),
+		kgo.DisableClientMetrics(), kgo.RequestRetries(2),
+		// A partition that has got another leader is not read until the next request for metadata.
+		kgo.MetadataMinAge(time.Second),
+	}, more...)
+	switch login := (scram.Auth{User: source.User, Pass: source.Password}); source.Mechanism {
+	case "PLAIN":
+		options = append(options, kgo.SASL(plain.Auth{User: source.User, Pass: source.Password}.AsMechanism()))
+	case "SCRAM-SHA-256":
+		options = append(options, kgo.SASL(login.AsSha256Mechanism()))
+	case "SCRAM-SHA-512":
+		options = append(options, kgo.SASL(login.AsSha512Mechanism()))
+	}
+	c, err := kgo.NewClient(options...)
+	if err != nil {
+		return nil, doriserr.New(doriserr.BadProperty, "cannot make a client of Kafka: %s", err)
+	}
+	return &client{c, source}, nil
+}
+
+// guarded checks each address, since brokers advertise others than those that the job names.
+func guarded(source *routine.Source, whiteList string, dial DialFunc) DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if err := routine.CheckListed(whiteList, address); err != nil {
+			return nil, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, answerWait)
+		defer cancel()
+		conn, err := dial(ctx, network, address)
+		if err != nil || source.TLS == nil {
+			return conn, err
+		}
+		config := source.TLS.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(address)
+		secure := tls.Client(conn, config)
+		if err := secure.HandshakeContext(ctx); err != nil {
+			return nil, errors.Join(err, conn.Close())
+		}
+		return secure, nil
+	}
+}
+
+func (c *client) unavailable(err error) error {
+	return doriserr.New(doriserr.SourceUnavailable, "cannot read topic %s: %s", c.source.Topic, err)
+}
+
+// The times that ListOffsets takes for the ends of a partition.
+const (
+	latest   = -1
+	earliest = -2
+)
+
+// describe fails only if it learns nothing: other partitions are read while one has no leader.
+func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerWait)
+	defer cancel()
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &c.source.Topic}}
+	reply, err := request.RequestWith(ctx, c)
+	switch {
+	case err != nil:
+	case len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) > routine.MostPartitions:
+		err = errors.New("the brokers do not describe it, or it has too many partitions")
+	default:
+		err = kerr.ErrorForCode(reply.Topics[0].ErrorCode)
+	}
+	if err != nil {
+		return nil, c.unavailable(err)
+	}
+	topic := &bepb.KafkaTopic{}
+	if id := reply.Topics[0].TopicID; id != [16]byte{} {
+		topic.Id = id[:]
+	}
+	for range reply.Topics[0].Partitions {
+		topic.Partitions = append(topic.Partitions, &bepb.KafkaPartition{})
+	}
+	for _, at := range append([]int64{earliest, latest}, times...) {
+		offsets, err := c.offsetsAt(ctx, len(topic.Partitions), at)
+		if err != nil && topic.Problem == "" {
+			topic.Problem = c.unavailable(err).Error()
+		}
+		for i, p := range topic.Partitions {
+			switch {
+			case at == earliest:
+				p.Start = offsets[i]
+			case at == latest:
+				p.End = offsets[i]
+			case offsets[i] < 0: // no message is that late
+				p.At = append(p.At, p.End)
+			default:
+				p.At = append(p.At, offsets[i])
+			}
+		}
+	}
+	return topic, nil
+}
+
+// offsetsAt has an offset or -1 for each partition, also after an error.
+func (c *client) offsetsAt(ctx context.Context, partitions int, at int64) (offsets []int64, err error) {
+	asked := kmsg.ListOffsetsRequestTopic{Topic: c.source.Topic}
+	for i := range int32(partitions) {
+		p := kmsg.NewListOffsetsRequestTopicPartition()
+		p.Partition, p.Timestamp = i, at
+		asked.Partitions, offsets = append(asked.Partitions, p), append(offsets, -1)
+	}
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = append(request.Topics, asked)
+	if !c.source.Uncommitted {
+		request.IsolationLevel = 1
+	}
+	reply, err := request.RequestWith(ctx, c)
+	if reply == nil {
+		return offsets, err
+	}
+	for _, t := range reply.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode != 0 {
+				err = kerr.ErrorForCode(p.ErrorCode)
+			} else if p.Partition >= 0 && int(p.Partition) < partitions {
+				offsets[p.Partition] = p.Offset
+			}
+		}
+	}
+	return offsets, err
+}
+
+// commitToGroup copies cursors to the job's consumer group, for programs that watch its lag. Nothing
+// reads them back.
+func (c *client) commitToGroup(ctx context.Context, topicID [16]byte, cursors []meta.Cursor) error {
+	ctx, cancel := context.WithTimeout(ctx, answerWait)
+	defer cancel()
+	topic := kmsg.OffsetCommitRequestTopic{Topic: c.source.Topic, TopicID: topicID}
+	for _, at := range cursors {
+		p := kmsg.NewOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset, p.LeaderEpoch = at.Partition, at.Next, at.LeaderEpoch
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Topics = c.source.GroupID, append(request.Topics, topic)
+	reply, err := request.RequestWith(ctx, c)
+	if err != nil {
+		return err
+	}
+	for _, t := range reply.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode != 0 {
+				return kerr.ErrorForCode(p.ErrorCode)
+			}
+		}
+	}
+	return nil
+}

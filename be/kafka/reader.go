@@ -1,0 +1,277 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dorisgo/be/ingest"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/routine"
+	"dorisgo/rpc/bepb"
+)
+
+// A fetch may inflate to mostInflation times its size. Two such are in memory at a time, and
+// their records may take as much again.
+const (
+	leastFetch, mostFetch = 64 << 10, 2 << 20
+	mostInflation         = 16
+	memoryPerFetch        = 4 * mostInflation
+	// mostBatch bounds a producer's batch, packed or not. Brokers send a whole one however little is asked for.
+	mostBatch = 64 << 20
+)
+
+// reader hands out the messages of a task's partitions in order, and refuses to go on where some may be
+// missing or repeated. One goroutine reads; the client is safe for concurrent use.
+type reader struct {
+	*client
+	topicID [16]byte
+	// memory is the task's share in bytes.
+	memory   func() int64
+	inflater inflater
+
+	partitions map[int32]*position
+	// fetched have not been handed out.
+	fetched []fetched
+	// empty counts the messages without a value, and missed the offsets that a reset has skipped.
+	empty, missed int64
+}
+
+// position is where a reader stands in a partition.
+type position struct {
+	// From is the committed offset, To that after the last record that was handed out.
+	meta.OffsetRange
+	// expected is the offset after the last fetched record, and end that after the last one that the broker had then.
+	expected, end int64
+}
+
+type fetched struct {
+	at      *position
+	records []*kgo.Record
+}
+
+func openReader(j *job, dial DialFunc, memory func() int64) (*reader, error) {
+	source, err := routine.ParseSource(j.Source, j.Secrets)
+	if err != nil {
+		return nil, err
+	}
+	r := &reader{topicID: j.TopicID, memory: memory, partitions: map[int32]*position{}}
+	for _, c := range j.Cursors {
+		r.partitions[c.Partition] = &position{OffsetRange: meta.OffsetRange{Partition: c.Partition, From: c.Next, To: c.Next, LeaderEpoch: c.LeaderEpoch}}
+	}
+	// Only a client can make a decompressor with a limit.
+	limited, err := connect(source, j.whiteList, dial, kgo.MaxDecompressBatchBytes(mostBatch))
+	if err != nil {
+		return nil, err
+	}
+	r.inflater.Decompressor = limited.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
+	limited.Close()
+	isolation := kgo.ReadCommitted()
+	if source.Uncommitted {
+		isolation = kgo.ReadUncommitted()
+	}
+	// Without the markers of transactions, a job would never reach the end of a log that ends in one.
+	r.client, err = connect(source, j.whiteList, dial, kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.WithDecompressor(&r.inflater))
+	return r, err
+}
+
+// start begins to fetch, unless the topic no longer has what the cursors point to.
+func (r *reader) start(topic *bepb.KafkaTopic) error {
+	if err := r.checkID(topic.Id); err != nil {
+		return err
+	}
+	offsets := map[int32]kgo.Offset{}
+	for n, at := range r.partitions {
+		if int(n) >= len(topic.Partitions) {
+			return r.unavailable(kerr.UnknownTopicOrPartition)
+		}
+		if p := topic.Partitions[n]; at.From < p.Start {
+			if r.source.Reset == routine.NoReset {
+				return r.expired(at, p.Start)
+			}
+			at.To, at.LeaderEpoch = p.Start, meta.NoLeaderEpoch
+			if r.source.Reset == routine.ResetToEnd {
+				at.To = max(p.Start, p.End)
+			}
+			r.missed += at.To - at.From
+		}
+		at.expected, offsets[n] = at.To, kgo.NewOffset().At(at.To).WithEpoch(at.LeaderEpoch)
+	}
+	r.resize()
+	r.AddConsumePartitions(map[string]map[int32]kgo.Offset{r.source.Topic: offsets})
+	return nil
+}
+
+// unsafe is the error where messages may be missing or repeated. Its kind pauses the job.
+func (r *reader) unsafe(format string, args ...any) error {
+	return doriserr.New(doriserr.DataQuality, "topic %s: "+format+". Say where to continue with ALTER ROUTINE LOAD, then RESUME", append([]any{r.source.Topic}, args...)...)
+}
+
+func (r *reader) expired(at *position, start int64) error {
+	return r.unsafe("the messages from offset %d to %d of partition %d were deleted before the job could load them", at.From, start-1, at.Partition)
+}
+
+// checkID takes no id for any.
+func (r *reader) checkID(id []byte) error {
+	var none [16]byte
+	if r.topicID == none || len(id) == 0 || bytes.Equal(id, none[:]) || bytes.Equal(id, r.topicID[:]) {
+		return nil
+	}
+	return r.unsafe("it was deleted and created again, or the brokers are those of another cluster, so the job's offsets mean nothing in it")
+}
+
+// resize fits the next fetch into the task's memory.
+func (r *reader) resize() {
+	size := min(max(r.memory()/memoryPerFetch, leastFetch), mostFetch)
+	r.UpdateFetchMaxBytes(int32(size), int32(size))
+	r.inflater.room.Store(mostInflation * size)
+}
+
+// poll waits for a fetch for as long as wait lasts. ctx is the task's.
+func (r *reader) poll(ctx, wait context.Context) error {
+	fetches := r.PollFetches(wait)
+	r.resize()
+	for _, f := range fetches {
+		for _, t := range f.Topics {
+			for i := range t.Partitions {
+				if err := r.accept(ctx, t.TopicID, &t.Partitions[i]); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchPartition) error {
+	if errors.Is(p.Err, context.DeadlineExceeded) || errors.Is(p.Err, context.Canceled) {
+		return nil
+	}
+	if err := r.checkID(topicID[:]); err != nil {
+		return err
+	}
+	at := r.partitions[p.Partition]
+	if p.Err != nil && !errors.Is(p.Err, errNoRoom) {
+		return r.explain(ctx, at, p.Err)
+	}
+	if at == nil || len(p.Records) == 0 {
+		return nil
+	}
+	switch first := p.Records[0].Offset; {
+	case first < at.expected:
+		return r.truncated(at.Partition, first, at.expected)
+	case first > at.expected && p.LogStartOffset > at.expected:
+		return doriserr.New(doriserr.Conflict, "retention has passed the job in partition %d", at.Partition) // see start
+	}
+	at.expected, at.end = p.Records[len(p.Records)-1].Offset+1, p.LastStableOffset
+	if r.source.Uncommitted {
+		at.end = p.HighWatermark
+	}
+	r.fetched = append(r.fetched, fetched{at, p.Records})
+	return nil
+}
+
+func (r *reader) truncated(partition int32, end, read int64) error {
+	return r.unsafe("the log of partition %d was truncated to offset %d, and the job has read up to %d: other messages may have taken the offsets in between", partition, end, read)
+}
+
+// explain words the error of a fetch. at is nil if that is not one partition's.
+func (r *reader) explain(ctx context.Context, at *position, err error) error {
+	if loss, ok := errors.AsType[*kgo.ErrDataLoss](err); ok {
+		return r.truncated(loss.Partition, loss.ResetTo, loss.ConsumedTo)
+	}
+	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](err); ok {
+		return r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked", large.Offset, large.NextOffset-1, large.Partition, mostBatch)
+	}
+	if at == nil || !errors.Is(err, kerr.OffsetOutOfRange) && !errors.Is(err, kerr.UnknownTopicID) {
+		return r.unavailable(err)
+	}
+	topic, failed := r.describe(ctx, nil)
+	if failed == nil {
+		failed = r.checkID(topic.Id)
+	}
+	switch {
+	case failed != nil:
+		return failed
+	case !errors.Is(err, kerr.OffsetOutOfRange) || topic.Problem != "" || int(at.Partition) >= len(topic.Partitions):
+		return r.unavailable(err)
+	case at.expected < topic.Partitions[at.Partition].Start:
+		return doriserr.New(doriserr.Conflict, "retention has passed the job in partition %d", at.Partition) // see start
+	}
+	return r.truncated(at.Partition, topic.Partitions[at.Partition].End, at.expected)
+}
+
+// take appends fetched messages to a list until it has mostMessages or mostBytes. It returns the bytes.
+func (r *reader) take(list []ingest.Message, mostMessages, mostBytes int64) (_ []ingest.Message, size int64) {
+	for len(r.fetched) > 0 && int64(len(list)) < mostMessages && size < mostBytes {
+		f := &r.fetched[0]
+		record := f.records[0]
+		f.at.To, f.at.LeaderEpoch = record.Offset+1, record.LeaderEpoch
+		if f.records = f.records[1:]; len(f.records) == 0 {
+			r.fetched[0], r.fetched = fetched{}, r.fetched[1:]
+		}
+		switch {
+		case record.Attrs.IsControl():
+		case len(record.Value) == 0:
+			r.empty++
+		default:
+			list, size = append(list, ingest.Message{Partition: record.Partition, Offset: record.Offset, Value: record.Value}), size+int64(len(record.Value))
+		}
+	}
+	return list, size
+}
+
+// behind reports whether the brokers had more than they sent.
+func (r *reader) behind() bool {
+	for _, at := range r.partitions {
+		if at.expected < at.end {
+			return true
+		}
+	}
+	return false
+}
+
+// ranges are what was handed out since the last commit.
+func (r *reader) ranges() (moved []meta.OffsetRange) {
+	for _, at := range r.partitions {
+		if at.To != at.From {
+			moved = append(moved, at.OffsetRange)
+		}
+	}
+	return moved
+}
+
+// committed notes that the ranges are loaded, and returns the cursors.
+func (r *reader) committed() (cursors []meta.Cursor) {
+	r.empty, r.missed = 0, 0
+	for _, at := range r.partitions {
+		at.From = at.To
+		cursors = append(cursors, meta.Cursor{Partition: at.Partition, Next: at.To, LeaderEpoch: at.LeaderEpoch})
+	}
+	return cursors
+}
+
+// inflater bounds what a whole fetch takes unpacked. The client fetches the rest again.
+type inflater struct {
+	kgo.Decompressor
+	// room is in bytes, and is renewed for each fetch.
+	room atomic.Int64
+}
+
+var errNoRoom = errors.New("the fetch is too large")
+
+// Decompress implements kgo.Decompressor.
+func (f *inflater) Decompress(packed []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	if f.room.Load() <= 0 {
+		return nil, errNoRoom
+	}
+	out, err := f.Decompressor.Decompress(packed, codec)
+	f.room.Add(-int64(len(out)))
+	return out, err
+}

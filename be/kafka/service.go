@@ -1,0 +1,120 @@
+// Package kafka runs the tasks of Routine Load on a backend (docs/internals/protocol/routine-load.md).
+//
+// A task (task.go) reads some partitions of a topic (reader.go), and gives one batch after another
+// to the load pipeline (batch.go). It keeps nothing that must survive it, and ends at its first
+// error: the leader then starts another at the offsets that the metadata have.
+package kafka
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+
+	"dorisgo/be/inflight"
+	"dorisgo/be/ingest"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/routine"
+	"dorisgo/rpc/bepb"
+)
+
+// Service is safe for concurrent use, once its exported fields are set.
+type Service struct {
+	Pipeline *ingest.Pipeline
+	Tables   *ingest.Resolver
+	// Running counts tasks, and refuses them once the node stops. Stopping is closed then.
+	Running  *inflight.Counter
+	Stopping <-chan struct{}
+	Dial     DialFunc
+	// Memory is about what all tasks together may hold of messages, in bytes.
+	Memory int64
+	// MaxRowBytes is max_row_bytes as it is now.
+	MaxRowBytes func() int
+	Logger      *slog.Logger
+
+	tasks atomic.Int64
+}
+
+// job is a meta.RoutineLoad whose texts have been read.
+type job struct {
+	*meta.RoutineLoad
+	settings  routine.Settings
+	whiteList string
+}
+
+func jobOf(r *bepb.RoutineJob) (*job, error) {
+	stored, err := meta.DecodeRoutineLoad(r.GetJob())
+	if err != nil {
+		return nil, err
+	}
+	settings, err := routine.ParseSettings(stored.Properties)
+	return &job{stored, settings, r.GetWhiteList()}, err
+}
+
+// describeLoad is the load of a batch, into the job's table under the name that it has now.
+func (s *Service) describeLoad(j *job) (ingest.Description, *meta.Table, error) {
+	if t, ok := s.Tables.Catalog.TableByID(j.TableID); ok {
+		if db, ok := s.Tables.Catalog.DatabaseByID(t.DBID); ok {
+			return ingest.Description{
+				DB: db.Name, Table: t.Name, Header: ingest.BatchHeader(j.Clauses, j.Properties), Length: -1,
+				Messages: &ingest.Messages{JobID: j.ID, Topic: j.Source[routine.Topic], Filter: j.Clauses[routine.PrecedingFilter], MaxBytes: s.MaxRowBytes()},
+			}, t, nil
+		}
+	}
+	return ingest.Description{}, nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", j.TableID)
+}
+
+// CheckJob answers the call of that name.
+func (s *Service) CheckJob(ctx context.Context, r *bepb.CheckJobRequest) (*bepb.KafkaTopic, error) {
+	j, err := jobOf(r.Job)
+	if err == nil && r.Mapping {
+		err = s.checkMapping(ctx, j)
+	}
+	if err != nil || !r.Topic {
+		return &bepb.KafkaTopic{}, err
+	}
+	source, err := routine.ParseSource(j.Source, j.Secrets)
+	if err != nil {
+		return nil, err
+	}
+	c, err := connect(source, j.whiteList, s.Dial)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.describe(ctx, r.Times)
+}
+
+func (s *Service) checkMapping(ctx context.Context, j *job) error {
+	if err := s.Tables.CatchUp(ctx); err != nil {
+		return err
+	}
+	d, _, err := s.describeLoad(j)
+	if err != nil {
+		return err
+	}
+	return s.Pipeline.Check(ctx, d, ingest.User{Name: j.User})
+}
+
+// RunTask answers the call of that name. It always returns an error.
+func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*bepb.TaskReport) error) error {
+	if !s.Running.Enter() {
+		return ingest.ErrStopping
+	}
+	defer s.Running.Leave()
+	s.tasks.Add(1)
+	defer s.tasks.Add(-1)
+	j, err := jobOf(r)
+	if err != nil {
+		return err
+	}
+	if err := s.Tables.CatchUp(ctx); err != nil {
+		return err
+	}
+	read, err := openReader(j, s.Dial, func() int64 { return s.Memory / s.tasks.Load() })
+	if err != nil {
+		return err
+	}
+	defer read.Close()
+	return (&task{s: s, job: j, reader: read, send: send}).run(ctx)
+}

@@ -1,0 +1,125 @@
+package kafka
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/be/ingest"
+	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	// reportEvery is how often the leader hears of the topic's partitions and their ends.
+	reportEvery = 5 * time.Second
+	// autoInterval is the time between the commits of a table whose group_commit_interval_ms is auto.
+	autoInterval = 100 * time.Millisecond
+)
+
+// task loads in one goroutine, and reports in another.
+type task struct {
+	s      *Service
+	job    *job
+	reader *reader
+	send   func(*bepb.TaskReport) error
+	cache  ingest.Cache
+
+	// warning is the latest about rows. loaded are cursors that the consumer group has not got yet.
+	warning atomic.Pointer[string]
+	loaded  atomic.Pointer[[]meta.Cursor]
+}
+
+func (t *task) run(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		select {
+		case <-t.s.Stopping:
+			return ingest.ErrStopping
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	})
+	g.Go(func() (err error) {
+		defer doriserr.Catch(t.s.Logger, &err)
+		topic, err := t.report(ctx)
+		if err == nil {
+			err = t.reader.start(topic)
+		}
+		if err != nil {
+			return err
+		}
+		g.Go(func() (err error) {
+			for err == nil && retry.Sleep(ctx, reportEvery) {
+				_, err = t.report(ctx)
+			}
+			return err
+		})
+		return t.load(ctx)
+	})
+	return g.Wait()
+}
+
+// report ends the task if no broker answers, since the client would try on in silence.
+func (t *task) report(ctx context.Context) (*bepb.KafkaTopic, error) {
+	topic, err := t.reader.describe(ctx, nil)
+	if err == nil {
+		err = t.reader.checkID(topic.Id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r := &bepb.TaskReport{Topic: topic}
+	if w := t.warning.Load(); w != nil {
+		r.Warning = *w
+	}
+	if cursors := t.loaded.Swap(nil); cursors != nil && t.reader.source.GroupID != "" {
+		if err := t.reader.commitToGroup(ctx, t.job.TopicID, *cursors); err != nil {
+			r.Warning = "cannot copy the offsets to the consumer group, which does not affect the load: " + err.Error()
+			t.loaded.CompareAndSwap(nil, cursors)
+		}
+	}
+	r.Warning, topic.Problem = peer.Clip(r.Warning), peer.Clip(topic.Problem)
+	return topic, t.send(r)
+}
+
+// load runs one batch after another. A batch begins its transaction when it has a message, and not
+// before: an idle job costs the frontends nothing.
+func (t *task) load(ctx context.Context) error {
+	for last := (time.Time{}); ; {
+		for len(t.reader.fetched) == 0 && t.reader.missed == 0 {
+			if err := t.reader.poll(ctx, ctx); err != nil {
+				return err
+			}
+		}
+		d, table, err := t.s.describeLoad(t.job)
+		if err != nil {
+			return err
+		}
+		b := newBatch(t.job, t.reader, last.Add(interval(table)))
+		d.Cache, d.Messages.Next, d.Messages.Progress = &t.cache, b.next, b.progress
+		res := t.s.Pipeline.Run(ctx, d, ingest.User{Name: t.job.User}, nil)
+		if res.Err != nil {
+			return res.Err
+		}
+		last = b.ended
+		t.loaded.Store(new(t.reader.committed()))
+		if len(res.Warnings) > 0 {
+			t.warning.Store(new("in the batch of transaction " + res.Label + ": " + strings.Join(res.Warnings[:min(len(res.Warnings), 2)], " ")))
+		}
+	}
+}
+
+// interval is the least time between two commits of a task that keeps up.
+func interval(t *meta.Table) time.Duration {
+	if t.AutoInterval() {
+		return autoInterval
+	}
+	return time.Duration(t.Props.GroupCommitIntervalMs) * time.Millisecond
+}

@@ -1,0 +1,221 @@
+package ddl
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/routine"
+	"dorisgo/sql/token"
+)
+
+// PutRoutineLoad is CREATE ROUTINE LOAD, or ALTER ROUTINE LOAD if Table is empty.
+type PutRoutineLoad struct {
+	DB, Name, Table string
+	// Clauses are named after the headers of Stream Load. The keys of the others are in lower case.
+	// Source is nil without FROM.
+	Clauses, Properties, Source map[string]string
+	Comment                     *string
+}
+
+// SetRoutineState is PAUSE, RESUME or STOP ROUTINE LOAD. Name is empty for ALL.
+type SetRoutineState struct {
+	DB, Name string
+	State    meta.RoutineState
+}
+
+// mostRoutineBytes bounds a job's statement, which the metadata keep.
+const mostRoutineBytes = 1 << 20
+
+// createRoutineLoad reads what follows CREATE ROUTINE LOAD.
+func (p *parser) createRoutineLoad() Statement {
+	name := p.table()
+	if !p.accept("ON") {
+		p.unsupported("a routine load without ON, into the tables that its messages name,")
+	}
+	on := p.table()
+	if name.DB == "" {
+		name.DB = on.DB
+	} else if on.DB != "" && on.DB != name.DB {
+		p.fail(doriserr.New(doriserr.Analysis, "a job belongs to the database of its table, which is %s and not %s", on.DB, name.DB))
+	}
+	s := p.routineDefinition(name)
+	if s.Source == nil {
+		p.wrong(p.peek(), "FROM")
+	}
+	s.Name, s.Table = p.checkBackupName(s.Name), on.Table
+	return s
+}
+
+// alterRoutineLoad reads what follows ALTER ROUTINE LOAD.
+func (p *parser) alterRoutineLoad() Statement {
+	p.expect("FOR")
+	name := p.table()
+	if p.atEnd() {
+		p.wrong(p.peek(), "{'PROPERTIES', 'FROM'}")
+	}
+	return p.routineDefinition(name)
+}
+
+func (p *parser) routineDefinition(name TableName) *PutRoutineLoad {
+	if len(p.lex.Src) > mostRoutineBytes {
+		p.fail(doriserr.New(doriserr.ExceededLimit, "the statement of a routine load may have %d bytes", mostRoutineBytes))
+	}
+	s := &PutRoutineLoad{DB: name.DB, Name: name.Table, Clauses: map[string]string{}}
+	for key, value := p.routineClause(); key != ""; key, value = p.routineClause() {
+		if _, twice := s.Clauses[key]; twice {
+			p.fail(doriserr.New(doriserr.Analysis, "the clause %s is given twice", strings.TrimSpace(routineClauseText(key, ""))))
+		}
+		s.Clauses[key] = value
+		p.acceptSign(',')
+	}
+	s.Properties = asMap(p.distinctProperties())
+	if p.accept("FROM") {
+		if !p.accept("KAFKA") {
+			p.refuse("a routine load FROM", "KAFKA")
+		}
+		s.Source = asMap(p.distinct(p.properties()))
+	}
+	if p.accept("COMMENT") {
+		s.Comment = new(p.str())
+	}
+	return s
+}
+
+func asMap(list []Property) map[string]string {
+	m := make(map[string]string, len(list))
+	for _, kv := range list {
+		m[kv.Key] = kv.Value
+	}
+	return m
+}
+
+// routineClause reads one clause; key is empty if none follows.
+func (p *parser) routineClause() (key, value string) {
+	switch {
+	case p.accept("WITH"):
+		if value = p.acceptOne("APPEND", "MERGE", "DELETE"); value == "" {
+			p.wrong(p.peek(), "{'APPEND', 'MERGE', 'DELETE'}")
+		}
+		return "merge_type", value
+	case p.accept("COLUMNS"):
+		if p.isSign('(') {
+			return "columns", p.routineColumns()
+		}
+		return "column_separator", p.terminator()
+	case p.accept("PRECEDING", "FILTER"):
+		return routine.PrecedingFilter, p.routineExpression()
+	case p.accept("WHERE"):
+		return "where", p.routineExpression()
+	case p.accept("DELETE", "ON"):
+		return "delete", p.routineExpression()
+	case p.accept("ORDER", "BY"):
+		return "function_column.sequence_col", p.name()
+	case p.accept("TEMPORARY"):
+		if !p.isWord("PARTITION", "PARTITIONS") {
+			p.wrong(p.peek(), "PARTITION")
+		}
+		return "temporary_partitions", strings.Join(p.partitionNames(), ",")
+	case p.isWord("PARTITION", "PARTITIONS"):
+		return "partitions", strings.Join(p.partitionNames(), ",")
+	}
+	return "", ""
+}
+
+func (p *parser) routineColumns() string {
+	var list []string
+	p.expectSign('(')
+	for more := true; more; more = p.acceptSign(',') {
+		entry := string(token.AppendName(nil, p.name()))
+		if p.acceptSign('=') {
+			entry += " = " + p.routineExpression()
+		}
+		list = append(list, entry)
+	}
+	p.expectSign(')')
+	return strings.Join(list, ", ")
+}
+
+func (p *parser) routineExpression() string {
+	expr := p.lex.Expression("PROPERTIES", "FROM", "WHERE", "PARTITION", "ORDER", "DELETE")
+	if len(expr) == 0 {
+		p.wrong(p.peek(), "expression")
+	}
+	return p.variablesAsFields(expr)
+}
+
+// setRoutineState reads what follows PAUSE, RESUME or STOP.
+func (p *parser) setRoutineState(verb string, state meta.RoutineState) Statement {
+	s := &SetRoutineState{State: state}
+	if state != meta.RoutineStopped && p.accept("ALL", "ROUTINE", "LOAD") {
+		return s
+	}
+	if !p.accept("ROUTINE", "LOAD") {
+		p.refuse(verb, "ROUTINE LOAD")
+	}
+	p.expect("FOR")
+	name := p.table()
+	s.DB, s.Name = name.DB, name.Table
+	return s
+}
+
+func quoted(text string) string { return string(token.AppendString(nil, []byte(text), false)) }
+
+func quotedName(name string) string { return string(token.AppendName(nil, name)) }
+
+// routineClauseText is the way back from routineClause.
+func routineClauseText(key, value string) string {
+	switch key {
+	case "merge_type":
+		return "WITH " + value
+	case "columns":
+		return "COLUMNS(" + value + ")"
+	case "column_separator":
+		return "COLUMNS TERMINATED BY " + quoted(value)
+	case routine.PrecedingFilter:
+		return "PRECEDING FILTER " + value
+	case "where":
+		return "WHERE " + value
+	case "delete":
+		return "DELETE ON " + value
+	case "function_column.sequence_col":
+		return "ORDER BY " + quotedName(value)
+	}
+	names := strings.Split(value, ",")
+	for i := range names {
+		names[i] = quotedName(names[i])
+	}
+	return strings.ToUpper(strings.ReplaceAll(strings.TrimSuffix(key, "s"), "_", " ")) + "(" + strings.Join(names, ", ") + ")"
+}
+
+// String is the statement that creates the job.
+func (s *PutRoutineLoad) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "CREATE ROUTINE LOAD %s ON %s", quotedName(s.Name), quotedName(s.Table))
+	if merge, ok := s.Clauses["merge_type"]; ok {
+		b.WriteString("\n" + routineClauseText("merge_type", merge))
+	}
+	separator := "\n"
+	for _, key := range slices.Sorted(maps.Keys(s.Clauses)) {
+		if key != "merge_type" {
+			b.WriteString(separator + routineClauseText(key, s.Clauses[key]))
+			separator = ",\n"
+		}
+	}
+	list := func(head string, m map[string]string) {
+		var lines []string
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			lines = append(lines, quoted(key)+" = "+quoted(m[key]))
+		}
+		fmt.Fprintf(&b, "\n%s (\n%s\n)", head, strings.Join(lines, ",\n"))
+	}
+	list("PROPERTIES", s.Properties)
+	list("FROM KAFKA", s.Source)
+	if s.Comment != nil && *s.Comment != "" {
+		b.WriteString("\nCOMMENT " + quoted(*s.Comment))
+	}
+	return b.String() + ";"
+}

@@ -1,0 +1,160 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dorisgo/meta"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	pauseJob  = "PAUSE ROUTINE LOAD FOR d.feed"
+	resumeJob = "RESUME ROUTINE LOAD FOR d.feed"
+)
+
+func moveJob(partition, offset int) string {
+	return fmt.Sprintf(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("kafka_partitions" = "%d", "kafka_offsets" = "%d")`, partition, offset)
+}
+
+func TestABatchOutlivesEachCrash(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		k := c.feed(3, "")
+		for _, e := range []event{
+			{kind: reply, name: beginService}, {kind: reply, name: writeService}, {kind: request, name: commitService},
+			{kind: request, name: peer.PublishService}, {kind: reply, name: commitService},
+		} {
+			for _, sender := range []bool{true, false} {
+				crash := c.before(1, e, func(o *op) { map[bool]*node{true: o.node, false: o.peer}[sender].kill() })
+				k.produce(int32(len(k.want)%3), 7)
+				crash.wait()
+				k.awaitLoaded(time.Minute)
+				c.heal()
+				c.until(time.Minute, "all nodes are up", c.up)
+			}
+		}
+	})
+}
+
+// The commit of a backend that seemed dead arrives when another has loaded its messages, or is about to.
+func TestALateBatchIsRefused(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		k := c.feed(1, "")
+		late := c.before(1, event{kind: request, name: commitService}, func(o *op) { c.isolate(o.node) })
+		k.produce(0, 5)
+		late.wait()
+		k.awaitLoaded(time.Minute)
+		c.heal()
+		time.Sleep(5 * time.Second)
+		lost := c.before(1, event{kind: reply, name: commitService}, (*op).lose)
+		k.produce(0, 5)
+		lost.wait()
+		k.produce(0, 5)
+	})
+}
+
+func TestAJobKeepsUpWithItsTopic(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		k, admin := c.feed(2, `, "property.group.id" = "watchers"`), c.client()
+		// OFFSET_END was fixed by the statement, however late the first task starts.
+		for _, n := range c.nodes() {
+			n.powerOff()
+		}
+		k.produce(0, 3)
+		c.heal()
+		k.awaitLoaded(time.Minute)
+		time.Sleep(time.Minute)
+		for range 5 {
+			k.produce(1, 1)
+			k.awaitLoaded(250 * time.Millisecond)
+		}
+		grow := kmsg.NewPtrCreatePartitionsRequest()
+		grow.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topicName, Count: 5}}
+		if _, err := grow.RequestWith(c.users.ctx, k.producer); err != nil {
+			t.Fatal(err)
+		}
+		k.connect()
+		k.produce(4, 2)
+		k.awaitLoaded(10 * time.Second)
+		time.Sleep(10 * time.Second)
+		if at := k.broker.GroupInfo("watchers").Commits[topicName]; at[0].Offset != 3 || at[4].Offset != 2 {
+			t.Errorf("the consumer group has %+v", at)
+		}
+
+		c.cut(k.host, c.be...)
+		k.awaitState(meta.RoutineWaiting, "resumes by itself")
+		k.produce(2, 4)
+		c.mend()
+		k.awaitLoaded(time.Minute)
+
+		_ = admin.exec("SELECT 1") // its connection broke with the power
+		admin.mustExec(pauseJob)
+		k.produce(3, 6)
+		time.Sleep(61 * time.Second)
+		if job, err := admin.query("SHOW ROUTINE LOAD FOR d.feed"); err != nil || job["Lag"] != `{"0":0,"1":0,"2":0,"3":6,"4":0}` {
+			t.Errorf("the paused job is %v, %v", job, err)
+		}
+		admin.mustExec(resumeJob)
+	})
+}
+
+func TestAJobPausesWhereMessagesMayBeMissing(t *testing.T) {
+	must := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	simulate(t, looping, func(c *cluster) {
+		k, admin := c.feed(1, ""), c.client()
+		// expire has retention delete the first two of five new messages.
+		expire := func() {
+			k.awaitLoaded(time.Minute)
+			admin.mustExec(pauseJob)
+			k.produce(0, 5)
+			must(k.broker.DeleteRecords(topicName, 0, k.sent-3))
+			k.forget(k.sent-4, k.sent-3)
+		}
+		expire()
+		for range 2 {
+			admin.mustExec(resumeJob)
+			k.awaitState(meta.RoutineFailed, "from offset 0 to 1 of partition 0 were deleted")
+		}
+		admin.mustExec(moveJob(0, 2))
+		admin.mustExec(resumeJob)
+
+		expire()
+		admin.mustExec(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("property.auto.offset.reset" = "earliest")`)
+		admin.mustExec(resumeJob)
+		k.awaitLoaded(time.Minute)
+		if missed := k.job().Counts.Missed; missed != 2 {
+			t.Errorf("%d messages count as missed", missed)
+		}
+
+		// After an unclean election, the new leader's log ends at 8.
+		k.broker.ControlKey(kmsg.OffsetForLeaderEpoch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			reply := r.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
+			reply.Topics = []kmsg.OffsetForLeaderEpochResponseTopic{{Topic: topicName, Partitions: []kmsg.OffsetForLeaderEpochResponseTopicPartition{{EndOffset: 8}}}}
+			return reply, nil, true
+		})
+		k.broker.ShufflePartitionLeaders()
+		k.awaitState(meta.RoutineFailed, "was truncated to offset 8, and the job has read up to 10")
+		admin.mustExec(moveJob(0, 10))
+		admin.mustExec(resumeJob)
+
+		time.Sleep(time.Second)
+		must(k.broker.DeleteTopic(topicName))
+		must(k.broker.CreateTopic(topicName, 1, nil))
+		k.connect()
+		k.produce(0, 15)
+		k.awaitState(meta.RoutineFailed, "deleted and created again")
+		if err := admin.exec(moveJob(1, 0)); err == nil || !strings.Contains(err.Error(), "has no partition 1") {
+			t.Errorf("a partition that is not there: %v", err)
+		}
+		admin.mustExec(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("kafka_default_offsets" = "OFFSET_BEGINNING")`)
+		admin.mustExec(resumeJob)
+	})
+}
