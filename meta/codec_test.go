@@ -34,7 +34,7 @@ func golden(t *testing.T, path string) []byte {
 
 func TestEverySampleHasEveryCommand(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range slices.Concat(samples(), unreleasedSamples, replaceSamples(), indexSamples()) {
+	for _, c := range slices.Concat(samples(), unreleasedSamples, replaceSamples(), indexSamples(), routineSamples()) {
 		seen[CommandName(c)] = true
 	}
 	fields := (&metapb.Command{}).ProtoReflect().Descriptor().Oneofs().ByName("body").Fields()

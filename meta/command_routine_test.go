@@ -13,6 +13,30 @@ import (
 	"dorisgo/meta/txn"
 )
 
+func routineSamples() []Command {
+	one := map[string]string{"a": "b"}
+	return []Command{
+		&PutRoutineLoad{WallMs: 1, Job: RoutineLoad{
+			ID: 2, TableID: 3, Name: "j", User: "u", Comment: "c", Clauses: one, Properties: one, Source: one, Secrets: one,
+			TopicID: [16]byte{4}, NamedPartitions: true, Cursors: []Cursor{{5, 6, NoLeaderEpoch, 7, 8}}, Epoch: 9,
+		}},
+		&SetRoutineState{JobID: 1, Epoch: 2, State: RoutineFailed, Reason: "r", WallMs: 3},
+		&CommitTxn{Progress: &Progress{
+			JobID: 1, Epoch: 2, Ranges: []OffsetRange{{3, 4, 5, NoLeaderEpoch}}, Counts: RoutineCounts{1, 2, 3, 4, 5, 6, 7, 8, 9},
+			Limit: ErrorLimit{Window: 6, Errors: -1, Ratio: 0.5}, FirstError: "e", ErrorURL: "u",
+		}},
+	}
+}
+
+func TestRoutineCommandsAreEncodedWhole(t *testing.T) {
+	for _, c := range routineSamples() {
+		data, _ := EncodeCommand(c, 1)
+		if back, err := DecodeCommand(data); err != nil || !reflect.DeepEqual(c, back) {
+			t.Errorf("%+v became %+v, %v", c, back, err)
+		}
+	}
+}
+
 // routineRoom has a job j on table t, which stands at offset 10 of partition 0.
 func routineRoom(t *testing.T) (*room, int64) {
 	r := newRoom(t)

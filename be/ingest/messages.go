@@ -180,7 +180,7 @@ func (d *messageDecoder) open(rows *load.Rows) error {
 	first, h := d.nextLine, d.l.spec
 	d.joined = d.joined[:0]
 	for len(d.lines) < len(d.messages) && d.joins(d.messages[len(d.lines)].Value) {
-		d.joined = append(append(d.joined, d.take()...), '\n')
+		d.joined = append(append(d.joined, bytes.TrimSuffix(d.take(), newline)...), '\n')
 	}
 	text, alone := d.joined, len(d.joined) == 0
 	if alone {
@@ -215,13 +215,12 @@ func (d *messageDecoder) fetch(rows *load.Rows) error {
 	return err
 }
 
-// take returns the next message, without the line end that it may have.
+// take returns the next message.
 func (d *messageDecoder) take() []byte {
 	value := d.messages[len(d.lines)].Value
 	d.l.body.bytes += int64(len(value))
-	value = bytes.TrimSuffix(value, newline)
 	d.lines = append(d.lines, d.nextLine)
-	d.nextLine += 1 + int64(bytes.Count(value, newline))
+	d.nextLine += 1 + int64(bytes.Count(value[:len(value)-1], newline))
 	return value
 }
 

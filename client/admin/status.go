@@ -19,6 +19,8 @@ type Status struct {
 	Backends  []Backend  `json:"backends"`
 	Databases []Health   `json:"databases"`
 	Repairs   []Repair   `json:"repairs"`
+	// RoutineLoads are the jobs that have not ended.
+	RoutineLoads []RoutineLoad `json:"routine_loads"`
 	// Problems are what needs attention, or time.
 	Problems []Problem `json:"problems"`
 }
@@ -51,7 +53,7 @@ type Problem struct {
 
 // Look asks for all that is known of a cluster.
 func Look(ctx context.Context, c Runner) (*Status, error) {
-	s := &Status{}
+	s := &Status{RoutineLoads: []RoutineLoad{}}
 	var err error
 	if s.Frontends, err = Frontends(ctx, c); err != nil {
 		return nil, err
@@ -85,6 +87,9 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 	var lost []Txn
 	err = nil
 	if slices.ContainsFunc(s.Frontends, func(f Frontend) bool { return f.Leads }) { // nobody else knows
+		if s.RoutineLoads, err = RoutineLoads(ctx, c); err != nil {
+			return nil, err
+		}
 		lost, err = Txns(ctx, c, "", []string{"LOST"})
 	}
 	s.judge(lost, found...)
@@ -211,6 +216,9 @@ func (s *Status) WriteText(w io.Writer) error {
 		}
 	}
 	fmt.Fprintln(w)
+	if err := writeRoutineLoads(w, s.RoutineLoads); err != nil {
+		return err
+	}
 	if s.Healthy {
 		_, err := fmt.Fprintln(w, "All is well.")
 		return err

@@ -22,6 +22,7 @@ var feeds = map[string]feed{
 	"transactions": {time.Second, func(_ context.Context, v viewer) (any, error) { return first(100, v.openTxns()), nil }},
 	"errors":       {2 * time.Second, pollErrors},
 	"cluster":      {5 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.Look(ctx, v) }},
+	"jobs":         {2 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.RoutineLoads(ctx, v) }},
 	"tables":       {5 * time.Second, pollTables},
 	"relations":    {5 * time.Second, pollRelations},
 	"databases":    {5 * time.Second, pollDatabases},

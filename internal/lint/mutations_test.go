@@ -23,7 +23,7 @@ type mutation struct {
 var runMutations = flag.Bool("mutations", false, "run TestMutations, which takes a while")
 
 func allMutations() []mutation {
-	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, partialMutations)
+	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, routineMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, partialMutations)
 }
 
 // edit is the text of the mutation's file with the rule broken.

@@ -24,6 +24,9 @@ func FuzzParse(f *testing.F) {
 		"create table t (a, b) properties (a=1) as (select 1, 2)", "create table t like d.u",
 		"load data local infile 'f' into table t fields terminated by ',' enclosed by '\"' ignore 1 lines (a, @b) set (c = f(@b, 'x')) properties (timeout=1)",
 		"create or replace algorithm=merge definer=u@h sql security definer view d.v (a comment 'x') comment 'y' as select /* c */ 'a' -- d",
+		"create routine load d.j on t with merge columns terminated by '\\x01', columns(a, b = f(a, ')')), preceding filter a > 1, where b, " +
+			"temporary partition (p, q), delete on a = 0, order by s properties (a=1) from kafka (b=2) comment 'c'",
+		"alter routine load for j where a from kafka (b=2)", "pause all routine load", "show routine load task where jobname = 'j'",
 		"alter table t set ('a'='b')", "lock tables a as b read", "show variables where ((((a=1))))", "set a='",
 	} {
 		f.Add(s, false)
@@ -56,6 +59,13 @@ func FuzzParse(f *testing.F) {
 		case *PutView:
 			if _, err := Parse("CREATE VIEW v AS " + s.Query); err != nil {
 				t.Fatalf("%q is stored as %q: %v", sql, s.Query, err)
+			}
+		case *PutRoutineLoad:
+			if s.Table == "" || len(s.Source) == 0 || len(s.Properties) == 0 {
+				return // not a job that SHOW CREATE could be asked for
+			}
+			if back, err := Parse(s.String()); err != nil || back.(*PutRoutineLoad).String() != s.String() {
+				t.Fatalf("%q is shown as %q, which reads as %v: %v", sql, s, back, err)
 			}
 		case *Show:
 			if s.Where != nil {

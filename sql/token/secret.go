@@ -6,8 +6,8 @@ import (
 )
 
 // secret is what comes before a password, as in IDENTIFIED BY 'x' and SET PASSWORD = 'x',
-// the token between nodes, or a property of Kafka's client that may hold a secret. It looks at the text and not at tokens: a quote that
-// is missing moves those.
+// the token between nodes, or a property of Kafka's client that may hold a secret. It looks at the
+// text and not at tokens: a quote that is missing moves those.
 var secret = regexp.MustCompile(`(?i)\bidentified\b|\bpassword\b[^=]*=|\bcluster_token\b|\bproperty\.[\w.]*(?:sasl|ssl\.key|secret|auth)[\w.]*`)
 
 // WithoutSecrets is a statement's text for logs and lists: of one that is not a query or a

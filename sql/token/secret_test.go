@@ -11,6 +11,8 @@ func TestKeysAreMasked(t *testing.T) {
 		`select ' from s3("secret_key" = "b")`:                                            `select ' from s3("secret_key" = "***")`,
 		"s3('secret_key' = -- c\n'b', 'access_key' # c\n= 'a')":                           "s3('secret_key' = -- c\n\"***\", 'access_key' # c\n= \"***\")",
 		"s3(`s3.secret_key` = 'b')":                                                       "s3(`s3.secret_key` = \"***\")",
+		`alter routine load for j from kafka ("property.sasl.password" = "p")`:            `alter routine load for j from kafka ("property.sasl.password ***`,
+		`create routine load j on t from kafka ("property.ssl.key.pem" = "k")`:            `create routine load j on t from kafka ("property.ssl.key.pem ***`,
 		`select 1 from t where secret = 'b'`:                                              `select 1 from t where secret = 'b'`,
 	} {
 		if got := string(WithoutSecrets([]byte(sql))); got != want {

@@ -119,7 +119,7 @@ var routineFormats = []struct {
 	{
 		"json", keptTable, asJSON,
 		[]string{`{"k":1,"v":"a"}`, `{"k":2,"v":`, "{\n \"k\": 3,\n \"v\": \"b\"\n}", "{\"k\":4}\n{\"k\":5}\n", "{\n\"x\":\n{\"k\":6}\n", "[\n{\"k\":7}]", `{"k":8}`},
-		[]string{"1,a", "3,b", "4,NULL", "5,NULL", "8,NULL"}, []string{`1,{"k":2,"v":`, "4,{\n\"x\":\n{\"k\":6}", "5,["},
+		[]string{"1,a", "3,b", "4,NULL", "5,NULL", "8,NULL"}, []string{`1,{"k":2,"v":`, "4,{\n\"x\":\n{\"k\":6}\n", "5,["},
 	},
 	{
 		"paths", plainTable, `COLUMNS(k, s, v = upper(s)) PROPERTIES ("format" = "json", "strip_outer_array" = "true", "json_root" = "$.d", "jsonpaths" = '["$.a", "$.b.c"]')`,

@@ -18,9 +18,10 @@ export const views = {
     ],
   },
   tables: {
-    title: 'Tables', feeds: ['tables', 'activity'],
+    title: 'Tables', feeds: ['tables', 'activity', 'jobs'],
     draw: (f, {filter, order}) => [
       card('Group commit queues', 'A group is committed when it is full or old enough', shown(f.activity, a => queues(a, filter))),
+      f.jobs?.value?.length > 0 && card('Routine loads', 'Jobs that load Kafka topics', shown(f.jobs, j => jobs(j, filter))),
       card('All tables', 'Sizes as the backends last reported them', shown(f.tables, t => tables(t, f.activity?.value?.loads ?? {}, filter, order))),
     ],
   },
@@ -179,6 +180,17 @@ const wals = a => list(a.wals, 'No WAL file waits for its commit.', [
   ['Files', 'number', w => count(w.files)],
   ['To replay', 'number', w => w.waiting ? tag('warn', count(w.waiting)) : 0],
 ]);
+
+function jobs(all, filter) {
+  const state = j => tag(j.state === 'RUNNING' ? 'ok' : 'warn', j.state.toLowerCase().replace('need_schedule', 'starting'));
+  return list(all.filter(j => matches(`${j.database}.${j.table} ${j.name}`, filter)), 'No job matches.', [
+    ['Job', 'wide', j => lines(h('b', `${j.database}.${j.name}`), h('small', `${j.topic} into ${j.table}`), j.message && h('small', j.message))],
+    ['State', '', state],
+    ['Messages behind', 'number', j => j.lag == null ? '–' : count(j.lag)],
+    ['Rows', 'number', j => count(j.loaded_rows)],
+    ['Bad rows', 'number', j => count(j.error_rows)],
+  ]);
+}
 
 function repairs(c) {
   const lacking = sum(c.databases ?? [], d => d.tablets - d.healthy);

@@ -80,3 +80,13 @@
   for: 15m
   labels: {severity: warning}
   annotations: {summary: A backend cannot flush or compact a table, runbook: "docs/alerts.md#dorisgocompactionfails"}
+- alert: DorisgoRoutineLoadBehind
+  expr: min_over_time(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 10000 and deriv(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations: {summary: "Routine load {{ $labels.db }}.{{ $labels.name }} falls further behind its topic", runbook: "docs/alerts.md#dorisgoroutineloadbehind"}
+- alert: DorisgoRoutineLoadPaused
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="routine_load"}[2m])) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations: {summary: "{{ $value }} routine loads are paused by an error", runbook: "docs/alerts.md#dorisgoroutineloadpaused"}

@@ -1,0 +1,36 @@
+package admin
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"dorisgo/client"
+)
+
+// oneJob is a frontend whose only job has this Lag.
+type oneJob string
+
+func (lag oneJob) Run(context.Context, string) (*client.Result, error) {
+	return &client.Result{
+		Columns: []string{"DbName", "Name", "TableName", "State", "DataSourceProperties", "Statistic", "Lag"},
+		Rows:    [][]*string{{new("d"), new("j"), new("t"), new("RUNNING"), new(`{"topic":"events"}`), new(`{"loadedRows":7}`), new(string(lag))}},
+	}, nil
+}
+
+func TestAJobsLagIsThatOfAllPartitions(t *testing.T) {
+	for lag, want := range map[oneJob]string{
+		`{"0":3,"1":4}`: "7 messages behind",
+		`{"0":0}`:       "0 messages behind",
+		`{}`:            "lag not known",
+	} {
+		jobs, err := RoutineLoads(t.Context(), lag)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		if err := (&Status{RoutineLoads: jobs}).WriteText(&out); err != nil || !strings.Contains(out.String(), "d.j  RUNNING  events into t  "+want) {
+			t.Errorf("%s: %v\n%s", lag, err, &out)
+		}
+	}
+}
