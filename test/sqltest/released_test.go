@@ -37,6 +37,7 @@ var optional = map[string]string{
 	"dorisgo.bepb.Backend.Salvage":        "an operator's command, which fails on a backend without it",
 	"dorisgo.bepb.Backend.CheckJob":       "a job cannot be created below feature level 3",
 	"dorisgo.bepb.Backend.RunTask":        "a job cannot be created below feature level 3",
+	"dorisgo.bepb.Manifest.routine_loads": "a job cannot be created below feature level 3",
 	"dorisgo.bepb.HasKeysRequest.measure": "a reply without sizes counts the stored values as empty",
 
 	"dorisgo.bepb.QueryRequest.tell_short_year": "a backend without it gives the same rows, and no warning",
