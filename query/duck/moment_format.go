@@ -34,7 +34,7 @@ func formattedMoment(text []byte, format string) (micros int64, ok bool) {
 	}
 	if r.hasHour && len(r.rest) > 0 {
 		if m := endsWithHalfOfDay.FindSubmatch(r.rest); m != nil {
-			r.rest = m[1]
+			r.rest = []byte{m[1][0], 'm'}
 			r.halfOfDay() // 15:00 AM keeps its hour
 		}
 	}
@@ -43,8 +43,8 @@ func formattedMoment(text []byte, format string) (micros int64, ok bool) {
 	return micros, ok && micros >= value.MinDateTime && micros <= value.MaxDateTime
 }
 
-// endsWithHalfOfDay matches AM or PM, also after the parts of a time that a format has left unread.
-var endsWithHalfOfDay = regexp.MustCompile(`(?i)^[0-9:.]* *([ap]m)\b`)
+// endsWithHalfOfDay matches AM or p.m., also after the parts of a time that a format has left unread.
+var endsWithHalfOfDay = regexp.MustCompile(`(?i)^[0-9:.]* *([ap])\.?m\b`)
 
 // dateReader holds the fields of a date, and the text that is still to be read.
 type dateReader struct {

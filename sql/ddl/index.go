@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dorisgo/internal/fulltext"
 	"dorisgo/meta"
 	"dorisgo/sql/inverted"
 	"dorisgo/sql/token"
@@ -333,6 +334,10 @@ func (b *builder) warnIndex(d *IndexDef) {
 		if inverted.Is(&d.Index) {
 			if doubt := inverted.Doubt(inverted.Properties(&d.Index)); doubt != "" {
 				b.warn("index '" + d.Name + "': " + doubt)
+			}
+			a, _ := inverted.Analyzer(&d.Index) // WhyNotBuilt has told of an error
+			if used := inverted.On(b.t, d.Columns[0]); a.Parser != fulltext.None && used.Detail != d.Detail {
+				b.warn("index '" + d.Name + "': MATCH takes its words from index '" + used.Name + "' of the same column")
 			}
 		}
 	}

@@ -41,7 +41,11 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	case v.Null:
 		return d.null(c)
 	}
-	if d.scratch = v.AppendText(d.scratch[:0]); v.IsNumber() {
+	d.scratch = v.AppendText(d.scratch[:0])
+	if v.Type.Kind == value.Boolean {
+		return d.truth(c, string(d.scratch) != "0")
+	}
+	if v.IsNumber() {
 		return d.numeral(c, d.scratch)
 	}
 	return d.text(c, d.scratch)

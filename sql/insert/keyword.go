@@ -1,6 +1,8 @@
 package insert
 
 import (
+	"strconv"
+
 	"dorisgo/block"
 	"dorisgo/sql/token"
 	"dorisgo/value"
@@ -30,15 +32,26 @@ func (d *Decoder) word(c *block.Column) error {
 		return d.null(c)
 	case token.EqualFold(w, "TRUE"):
 		d.pos = t.End
-		return d.numeral(c, []byte{'1'})
+		return d.truth(c, true)
 	case token.EqualFold(w, "FALSE"):
 		d.pos = t.End
-		return d.numeral(c, []byte{'0'})
+		return d.truth(c, false)
 	case token.EqualFold(w, "DEFAULT"):
 		d.pos = t.End
 		return d.defaultValue(c)
 	}
 	return d.expression(c)
+}
+
+// truth appends TRUE or FALSE, which are numbers outside a document.
+func (d *Decoder) truth(c *block.Column, is bool) error {
+	switch {
+	case c.Type().IsJSON():
+		return d.text(c, strconv.AppendBool(nil, is))
+	case is:
+		return d.numeral(c, []byte{'1'})
+	}
+	return d.numeral(c, []byte{'0'})
 }
 
 func (d *Decoder) hexString(c *block.Column, t token.Token) error {

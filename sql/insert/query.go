@@ -102,6 +102,8 @@ func (d *Decoder) convert(dst, src *block.Column, row int) error {
 		return d.text(dst, value.JSONWriterOf(t)(nil, src.Raw(row)))
 	case t.IsJSON() && dst.Type().IsJSON():
 		return d.text(dst, src.Raw(row))
+	case t.Kind == value.Boolean && dst.Type().IsJSON():
+		return d.truth(dst, src.Raw(row)[0] != 0)
 	case t.IsVar():
 		return d.text(dst, value.Text(t, src.Raw(row)))
 	case t == dst.Type() && t.Kind <= value.Double:

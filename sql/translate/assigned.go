@@ -81,6 +81,9 @@ func (t *translator) guarded(e syntax.Expr, x expr) expr {
 	}
 	message := quote("cannot compute the new value of column '"+column+"' from '") + " || left(concat_ws(', ', " + strings.Join(shown, ", ") + "), 64) || " +
 		quote("': correct the value, or use TRY_CAST to store NULL")
+	if members := lostMembers(operands[0], x); members != "" {
+		x.sql = "CASE WHEN " + members + " IS NULL THEN " + x.sql + " END"
+	}
 	return x.with("COALESCE(" + x.sql + ", CASE WHEN " + strings.Join(append(given, lost), " AND ") + " THEN " + t.failure(message) + " END)")
 }
 

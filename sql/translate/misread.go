@@ -301,7 +301,7 @@ func (p *prober) chain(last *operation) string {
 			for _, a := range op.args {
 				visit(a)
 			}
-			found = append(found, lostMembers(op))
+			found = append(found, lostMembers(op.args[0].x, op.x))
 		default:
 			found, texts = append(found, p.of(op)), append(texts, asText(unquoted(op.x)))
 			given = append(given, hasValue(op.x))
@@ -323,19 +323,18 @@ func hasValue(x expr) string {
 
 // lostMembers is the probe of a cast to a nested type, which makes null of a member that it
 // cannot read.
-func lostMembers(op *operation) string {
-	from := op.args[0].x
-	if op.x.class() != nested || op.x.typ == from.typ {
+func lostMembers(from, to expr) string {
+	if to.class() != nested || to.typ == from.typ {
 		return ""
 	}
 	given := from
-	if strings.Contains(strings.ToLower(op.x.typ.String()), "struct<") {
-		given.sql = tokenOf(from, withTexts(op.x.typ)) // a field that is left out is null here too
+	if strings.Contains(strings.ToLower(to.typ.String()), "struct<") {
+		given.sql = tokenOf(from, withTexts(to.typ)) // a field that is left out is null here too
 	}
 	count := func(x expr, pattern string) string {
 		return "len(regexp_extract_all(" + x.sql + ", " + quote(pattern) + "))"
 	}
-	return when(count(op.x, "null")+" > "+count(given, `(?i:null)|\\N|""|''`), from.sql)
+	return when(count(to, "null")+" > "+count(given, `(?i:null)|\\N|""|''`), from.sql)
 }
 
 // withTexts is a type of the same shape whose scalars are all strings.

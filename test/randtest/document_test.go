@@ -47,7 +47,7 @@ func documentOf(row []string, d dice) []byte {
 // fromDocument lets some of a table's columns be read from its documents. Distribution columns
 // are not, since most rules are about them.
 func (g *generator) fromDocument(t *table, alias string, columns []column) {
-	if !g.documents.chance(30) {
+	if !g.documents.chance(15) {
 		return
 	}
 	for i := range columns {

@@ -272,6 +272,9 @@ func (g *generator) groupBy(s *scope) (group, grouping *node) {
 	}
 	for len(s.columns) == 0 || len(s.columns) < 3 && g.chance(30) {
 		c := g.column(s.input.columns)
+		if c.path != nil { // it is an expression
+			c.name = ""
+		}
 		if g.chance(20) {
 			e := g.expr(&scope{columns: s.input.columns, flat: true}, c.kind, 1)
 			c = column{node: call(c.kind, "coalesce($1, $2)", "coalesce($1, $2)", e, c.node)}

@@ -91,6 +91,16 @@ func TestShortYearOfColumnWarns(t *testing.T) {
 	}
 }
 
+func TestAssignedValuesKeepTheirMeaning(t *testing.T) {
+	t.Parallel()
+	s := connect(t, start(t, 1, 1), 0)
+	created(s, "d", "id INT, j JSON, v VARIANT, s STRING, a ARRAY<INT>", "UNIQUE KEY(id)"+byID+")")
+	s.exec(`INSERT INTO t VALUES (1, TRUE, 1 > 2, '[1, "x"]', [7]), (2, 0, 0, '[1, null]', [7])`)
+	s.exec("UPDATE t SET j = id > 1, a = CAST(s AS ARRAY<INT>) WHERE id = 2")
+	s.refused("UPDATE t SET a = CAST(s AS ARRAY<INT>)", `column 'a' from '[1, "x"]'`)
+	s.want("SELECT j, v, a FROM t ORDER BY id", "true,false,[7]", "true,0,[1, null]")
+}
+
 // first is the first value of a statement, or its error.
 func (s *session) first(query string, args ...any) string {
 	var v []byte

@@ -86,6 +86,8 @@ func searchAsWritten(s *session) {
 
 	s.exec(`CREATE TABLE whole (id INT, m STRING, INDEX i (m) USING INVERTED PROPERTIES ("praser" = "english")) ` + place)
 	s.want("SHOW WARNINGS", `Warning,1105,index 'i': property "praser" is not known, and has no effect: the parser is none`)
+	s.exec(`CREATE TABLE twice (id INT, m STRING, INDEX e (m) PROPERTIES ("parser" = "english"), INDEX u (m) PROPERTIES ("parser" = "unicode")) ` + place)
+	s.want("SHOW WARNINGS", "Warning,1105,index 'u': MATCH takes its words from index 'e' of the same column")
 	s.exec("INSERT INTO whole VALUES (21, 'reset'), (22, 'connection reset')")
 	s.exec("CREATE VIEW both_tables AS SELECT * FROM whole UNION ALL SELECT * FROM u")
 	for _, from := range []string{
