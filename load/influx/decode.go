@@ -5,6 +5,7 @@
 // It takes what InfluxDB's own parser takes, and reads it the same way, with these exceptions.
 // Lines may end with CR LF. A line is bad if two of its tags and fields have the same name in any
 // case, or if a name cannot be that of a table or column. A quote that is never closed spoils only its own line.
+// A field without a value is always an error; InfluxDB sometimes joins it to the next key.
 package influx
 
 import (

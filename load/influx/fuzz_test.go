@@ -59,6 +59,11 @@ func theirs(line string) (point, error) {
 	if err != nil {
 		return point{}, err
 	}
+	for key := range fields {
+		if strings.Contains(key, ",k") { // each generated name has one k, at its start
+			return point{}, fmt.Errorf("a field without a value has become part of the key %q", key)
+		}
+	}
 	for _, tag := range points[0].Tags() {
 		fields[string(tag.Key)] = string(tag.Value)
 	}
@@ -101,9 +106,14 @@ func generated(r *rand.Rand) string {
 		[]string{" 9223372036854775807", " -9223372036854775807", " 9223372036854775808", " +1", " 1.0", " 1 2", " -", " x", ","})
 }
 
-// TestAgreesWithInfluxDB: both parsers take the same generated lines, and read the same from them.
-func TestAgreesWithInfluxDB(t *testing.T) {
-	r, good := rand.New(rand.NewPCG(1, 2)), 0
+// FuzzAgreesWithInfluxDB: both parsers take the same generated lines, and read the same from them.
+func FuzzAgreesWithInfluxDB(f *testing.F) {
+	f.Add(uint64(1))
+	f.Fuzz(agreesWithInfluxDB)
+}
+
+func agreesWithInfluxDB(t *testing.T, seed uint64) {
+	r, good := rand.New(rand.NewPCG(seed, 2)), 0
 	const lines = 4000
 	for range lines {
 		line := generated(r)
