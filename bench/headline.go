@@ -57,7 +57,7 @@ func Headlines() []Headline {
 		{"off-1", "INSERT without group commit, 1 row", inserts, visible(Off, 1, 32)},
 		{"tables-300", "sync INSERT, a row a second into each of 300 tables", manyTables, many},
 		{"lines-1", "Influx lines, 1 line", lineWrites, lines(1, 500)},
-		{"lines-1-fewer", "Influx lines, 1 line", lineWrites, lines(1, 250)},
+		{"lines-1-fewer", "Influx lines, 1 line", lineWrites, lines(1, 100)},
 		{"lines-10000", "Influx lines, 10,000 lines", lineWrites, lines(10_000, 4)},
 	}
 }

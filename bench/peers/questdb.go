@@ -16,7 +16,6 @@ import (
 
 // questDBConfig leaves only the HTTP port open.
 const questDBConfig = `http.net.bind.to=%s
-http.net.connection.limit=512
 http.min.enabled=false
 pg.enabled=false
 line.tcp.enabled=false
