@@ -44,7 +44,7 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		ctx, cancel := context.WithTimeout(r.Context(), requestTime)
 		defer cancel()
 		deadline, _ := ctx.Deadline()
-		_ = http.NewResponseController(w).SetReadDeadline(deadline) // without a connection no read blocks
+		body := bodyOf(w, r, deadline)
 		h := &bepb.DirectHead{
 			Protocol: rt.protocol.name, Client: r.RemoteAddr, Length: r.ContentLength,
 			Encoding: valid(r.Header.Get("Content-Encoding")), Mode: valid(r.Header.Get("Group_commit")),
@@ -59,19 +59,19 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		}
 		err = cmp.Or(err, wrong)
 		if err == nil {
-			reply, err = rt.serve(ctx, n, r, h)
+			reply, err = rt.serve(ctx, n, r, h, body)
 		}
 		if err != nil {
 			reply = rt.protocol.Refuse(h, err)
 		}
 		if r.Header.Get("Expect") == "" { // a read would ask such a client for its body
-			_, _ = io.CopyN(io.Discard, r.Body, drainBytes)
+			_, _ = io.CopyN(io.Discard, body, drainBytes)
 		}
 		rt.protocol.send(w, reply)
 	}
 }
 
-func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.DirectHead) (*bepb.DirectReply, error) {
+func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
 	if rt.probe != nil {
 		return rt.probe(r), nil
 	}
@@ -79,7 +79,7 @@ func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.Di
 	if ddl.CheckDatabaseName(h.Db) != nil {
 		return nil, invalid("%.80q cannot name a database: a name has 1 to 64 bytes", h.Db)
 	}
-	return n.Write(ctx, h, r.Body)
+	return n.Write(ctx, h, body)
 }
 
 func (n *Node) logIn(ctx context.Context, r *http.Request) (user string, err error) {
