@@ -57,9 +57,10 @@ type Rows struct {
 	// stage has the rows that wait for their expressions, nil without any.
 	stage *stage
 
-	// in is the body of a format with lines.
-	in       *Input
-	warnings []string
+	// in is the body of a format with lines, and firstLine the number of its first.
+	in        *Input
+	firstLine int64
+	warnings  []string
 	// flaws are those of the rows that are not counted yet.
 	flaws   []flaw
 	tallies map[flawKey]*tally

@@ -49,7 +49,9 @@ const inCondition = -1
 type tally struct {
 	flaw
 	at place
-	n  int64
+	// where names at, which only Locate can tell, and only for a while.
+	where string
+	n     int64
 }
 
 // maxFlawText is how much of a value a warning quotes, in bytes.
@@ -177,7 +179,7 @@ func (r *Rows) count(placeOf func(row int) place) {
 				r.tallies = map[flawKey]*tally{}
 			}
 			t = &tally{flaw: f, at: placeOf(f.row)}
-			r.tallies[f.flawKey] = t
+			t.where, r.tallies[f.flawKey] = r.nameOf(t.at), t
 		}
 		if t.n++; f.kind < shortYear {
 			r.counts.Unconverted++
@@ -194,9 +196,9 @@ func (r *Rows) describe(t *tally) string {
 	}
 	what, advice := r.explain(t.flawKey)
 	if t.n == 1 {
-		return fmt.Sprintf("%s: the value '%s' in %s %s. %s.", subject, t.text, t.at, what, advice)
+		return fmt.Sprintf("%s: the value '%s' in %s %s. %s.", subject, t.text, t.where, what, advice)
 	}
-	return fmt.Sprintf("%s: %d values %s, the first of them '%s' in %s. %s.", subject, t.n, what, t.text, t.at, advice)
+	return fmt.Sprintf("%s: %d values %s, the first of them '%s' in %s. %s.", subject, t.n, what, t.text, t.where, advice)
 }
 
 // explain says what happened to the values with a flaw, and what to do about it.

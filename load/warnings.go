@@ -38,6 +38,7 @@ var foreignBodies = []struct{ magic, is, header, value string }{
 // order mark, and lets warnings name the lines of in, from which the rows' texts must be cut.
 func (r *Rows) Begin(in *Input) error {
 	r.in = in
+	r.firstLine = max(1, r.lineToLocate(in.Bytes()))
 	if err := in.SkipBOM(); err != nil {
 		return err
 	}
@@ -66,17 +67,29 @@ func (r *Rows) lineOf(text []byte) int64 {
 	return r.in.Line(text)
 }
 
-// Warn is WarnAt for the line in which text begins.
+// Warn notes something about the line in which text begins. The format continues a sentence that
+// starts with "Line 7", and ends with the cure. A decoder calls it once for each cause.
 func (r *Rows) Warn(text []byte, format string, args ...any) {
-	r.WarnAt(r.lineOf(text), format, args...)
+	r.warn(r.lineOf(text), format, args...)
 }
 
-// WarnAt notes something about a line. The format continues a sentence that starts with
-// "Line 7", and ends with the cure. A decoder calls it once for each cause.
-func (r *Rows) WarnAt(line int64, format string, args ...any) {
+// WarnOfFirst is Warn for the first line of the body.
+func (r *Rows) WarnOfFirst(format string, args ...any) { r.warn(r.firstLine, format, args...) }
+
+func (r *Rows) warn(line int64, format string, args ...any) {
 	if len(r.warnings) < maxWarnings {
-		r.warnings = append(r.warnings, fmt.Sprintf("Line %d ", line)+fmt.Sprintf(format, args...))
+		where := r.nameOf(place{line: line})
+		r.warnings = append(r.warnings, strings.ToUpper(where[:1])+where[1:]+" "+fmt.Sprintf(format, args...))
 	}
+}
+
+// nameOf is a place as the load's client can find it. Nobody sees the lines of a batch of messages.
+func (r *Rows) nameOf(at place) string {
+	if r.o.Locate == nil || at.line == 0 {
+		return at.String()
+	}
+	source, offset := r.o.Locate(at.line)
+	return fmt.Sprintf("the message at offset %d of %s", offset, source)
 }
 
 // Setting is how the load's client says what a header of Stream Load says.

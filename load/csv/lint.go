@@ -323,6 +323,6 @@ func (d *Decoder) explainCount(line []byte) {
 // checkEnd is called at the end of the body.
 func (d *Decoder) checkEnd() {
 	if w := &d.lint; w.skipped && !w.began && w.once(otherLineEnds) {
-		w.r.WarnAt(1, "was skipped as a header, and no row follows it. If the file has rows, check %s.", w.r.Setting("line_delimiter", "…"))
+		w.r.WarnOfFirst("was skipped as a header, and no row follows it. If the file has rows, check %s.", w.r.Setting("line_delimiter", "…"))
 	}
 }

@@ -66,6 +66,6 @@ func (rr *rowReader) checkUnmatched() {
 	for i, f := range rr.unmatched {
 		names[i] = rr.rows.Mapping().FieldName(f)
 	}
-	rr.rows.WarnAt(1, "and all that follow have nothing at the jsonpaths of %.200s: check the spelling, in which case counts.", strings.Join(names, ", "))
+	rr.rows.WarnOfFirst("and all that follow have nothing at the jsonpaths of %.200s: check the spelling, in which case counts.", strings.Join(names, ", "))
 	rr.unmatched = rr.unmatched[:0]
 }
