@@ -34,3 +34,11 @@ func TestAJobsLagIsThatOfAllPartitions(t *testing.T) {
 		}
 	}
 }
+
+// A paused job's reason quotes a message, which anybody may have sent.
+func TestAProblemIsOneLineOfText(t *testing.T) {
+	var out strings.Builder
+	if err := (&Status{Problems: []Problem{{"a\x1b[2J\nb", "c"}}}).writeProblems(&out); err != nil || out.String() != "PROBLEMS\n  a [2J b\n    c\n" {
+		t.Errorf("%q, %v", &out, err)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode"
 )
 
 // Status is the state of a cluster.
@@ -230,7 +231,8 @@ func (s *Status) writeProblems(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString("PROBLEMS\n")
 	for _, p := range s.Problems {
-		fmt.Fprintf(&b, "  %s\n    %s\n", p.What, p.Cure)
+		// A problem may quote a bad row.
+		fmt.Fprintf(&b, "  %s\n    %s\n", strings.Join(strings.FieldsFunc(p.What, unicode.IsControl), " "), p.Cure)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

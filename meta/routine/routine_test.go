@@ -59,6 +59,7 @@ func TestSources(t *testing.T) {
 		"property.enable.ssl.certificate.verification=false":              "always verifies",
 		"property.sasl.username=u;property.sasl.password=hush":            "needs property.security.protocol",
 		"property.security.protocol=sasl_plaintext":                       "needs property.sasl.username and",
+		"property.ssl.certificate.pem=-----BEGIN PRIVATE KEY-----hush":    "has a private key",
 		"property.ssl.ca.pem=x":                                           "certificates need",
 		sasl + "property.sasl.mechanism=GSSAPI":                           `"GSSAPI" is not supported`,
 		sasl + "property.ssl.ca.pem=FILE:ca.pem":                          "has no certificate",

@@ -63,6 +63,8 @@ func Sort(clause map[string]string) (*Given, error) {
 			g.Offsets = value
 		case slices.Contains(secretKeys, key):
 			g.Secrets[key] = value
+		case slices.Contains(publicKeys, key) && strings.Contains(value, "PRIVATE KEY-----"): // one file often has both
+			return nil, invalid("%s has a private key, which SHOW would reveal: give that only in %s", key, privateKey)
 		case slices.Contains(publicKeys, key):
 			g.Source[key] = value
 		case !strings.HasPrefix(key, ClientPrefix):

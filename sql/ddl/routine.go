@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -63,6 +64,9 @@ func (p *parser) alterRoutineLoad() Statement {
 func (p *parser) routineDefinition(name TableName) *PutRoutineLoad {
 	if len(p.lex.Src) > mostRoutineBytes {
 		p.fail(doriserr.New(doriserr.ExceededLimit, "the statement of a routine load may have %d bytes", mostRoutineBytes))
+	}
+	if !utf8.Valid(p.lex.Src) {
+		p.fail(doriserr.New(doriserr.Analysis, `the statement of a routine load must be valid UTF-8: write other bytes of a separator as '\\xff'`))
 	}
 	s := &PutRoutineLoad{DB: name.DB, Name: name.Table, Clauses: map[string]string{}}
 	for key, value := p.routineClause(); key != ""; key, value = p.routineClause() {

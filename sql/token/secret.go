@@ -6,9 +6,9 @@ import (
 )
 
 // secret is what comes before a password, as in IDENTIFIED BY 'x' and SET PASSWORD = 'x',
-// the token between nodes, or a property of Kafka's client that may hold a secret. It looks at the
-// text and not at tokens: a quote that is missing moves those.
-var secret = regexp.MustCompile(`(?i)\bidentified\b|\bpassword\b[^=]*=|\bcluster_token\b|\bproperty\.[\w.]*(?:sasl|ssl\.key|secret|auth)[\w.]*`)
+// the token between nodes, a property of Kafka's client that may hold a secret, or the head of a PEM key.
+// It looks at the text and not at tokens: a quote that is missing moves those.
+var secret = regexp.MustCompile(`(?i)\bidentified\b|\bpassword\b[^=]*=|\bcluster_token\b|\bproperty\.[\w.]*(?:sasl|ssl\.key|secret|auth)[\w.]*|private key-----`)
 
 // WithoutSecrets is a statement's text for logs and lists: of one that is not a query or a
 // change of rows, what follows the first sign of a password is left out. Keys are masked in all.
@@ -28,7 +28,7 @@ func secretPos(sql []byte) int {
 	// A statement may have megabytes, over which the expression takes seconds.
 	low := bytes.ToLower(sql)
 	has := func(word string) bool { return bytes.Contains(low, []byte(word)) }
-	if has("identified") || has("password") || has("cluster_token") || has("property.") {
+	if has("identified") || has("password") || has("cluster_token") || has("property.") || has("private key") {
 		if at := secret.FindIndex(sql); at != nil {
 			return at[1]
 		}

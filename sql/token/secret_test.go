@@ -13,6 +13,7 @@ func TestKeysAreMasked(t *testing.T) {
 		"s3(`s3.secret_key` = 'b')":                                                       "s3(`s3.secret_key` = \"***\")",
 		`alter routine load for j from kafka ("property.sasl.password" = "p")`:            `alter routine load for j from kafka ("property.sasl.password ***`,
 		`create routine load j on t from kafka ("property.ssl.key.pem" = "k")`:            `create routine load j on t from kafka ("property.ssl.key.pem ***`,
+		`alter routine load for j from kafka ("pem" = "-----BEGIN EC PRIVATE KEY-----k")`: `alter routine load for j from kafka ("pem" = "-----BEGIN EC PRIVATE KEY----- ***`,
 		`select 1 from t where secret = 'b'`:                                              `select 1 from t where secret = 'b'`,
 	} {
 		if got := string(WithoutSecrets([]byte(sql))); got != want {
