@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"io"
+	"math"
 	"time"
 
 	"dorisgo/be/ingest"
@@ -25,19 +26,23 @@ type batch struct {
 	job               *job
 	reader            *reader
 	began, due, ended time.Time
-	bytes             int64
-	chunk             []ingest.Message
+	// most bounds messages.
+	bytes, messages, most int64
+	chunk                 []ingest.Message
+	last                  ingest.Message
+	// unread says that the reader has failed.
+	unread bool
 }
 
 func newBatch(j *job, r *reader, due time.Time) *batch {
-	return &batch{job: j, reader: r, began: time.Now(), due: due}
+	return &batch{job: j, reader: r, began: time.Now(), due: due, most: math.MaxInt64}
 }
 
 // next is ingest.Messages.Next.
 func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, error) {
 	s := &b.job.settings
 	// A job with a wrong format must not run through its topic before it pauses.
-	if t.Total >= s.Rows || b.bytes >= s.Bytes || b.limit(t).Exceeded(t.Filtered, t.Total) != "" {
+	if t.Total >= s.Rows || b.bytes >= s.Bytes || b.messages >= b.most || b.limit(t).Exceeded(t.Filtered, t.Total) != "" {
 		return nil, io.EOF
 	}
 	latest := b.began.Add(s.Interval)
@@ -52,17 +57,20 @@ func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, err
 		wait, cancel := context.WithTimeout(ctx, min(time.Until(until), time.Until(latest)))
 		defer cancel()
 		for len(b.reader.fetched) == 0 {
-			if wait.Err() != nil {
+			if wait.Err() != nil || b.reader.oversized != nil {
 				return nil, io.EOF
 			}
 			if err := b.reader.poll(ctx, wait); err != nil {
+				b.unread = true
 				return nil, err
 			}
 		}
 	}
 	var size int64
-	b.chunk, size = b.reader.take(b.chunk[:0], min(chunkMessages, s.Rows-t.Total), min(chunkBytes, s.Bytes-b.bytes))
-	b.bytes += size
+	b.chunk, size = b.reader.take(b.chunk[:0], min(chunkMessages, s.Rows-t.Total, b.most-b.messages), min(chunkBytes, s.Bytes-b.bytes))
+	if n := len(b.chunk); n > 0 {
+		b.bytes, b.messages, b.last = b.bytes+size, b.messages+int64(n), b.chunk[n-1]
+	}
 	return b.chunk, nil
 }
 

@@ -40,6 +40,9 @@ type reader struct {
 	fetched []fetched
 	// empty counts the messages without a value, and missed the offsets that a reset has skipped.
 	empty, missed int64
+	// oversized is the error of the next poll. The messages before its offsets are loaded first, since the
+	// user will move the cursor past those.
+	oversized error
 }
 
 // position is where a reader stands in a partition.
@@ -135,6 +138,9 @@ func (r *reader) resize() {
 
 // poll waits for a fetch for as long as wait lasts. ctx is the task's.
 func (r *reader) poll(ctx, wait context.Context) error {
+	if r.oversized != nil {
+		return r.oversized
+	}
 	fetches := r.PollFetches(wait)
 	r.resize()
 	for _, f := range fetches {
@@ -157,7 +163,9 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 		return err
 	}
 	at := r.partitions[p.Partition]
-	if p.Err != nil && !errors.Is(p.Err, errNoRoom) {
+	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](p.Err); ok {
+		r.oversized = r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked", large.Offset, large.NextOffset-1, large.Partition, mostBatch)
+	} else if p.Err != nil && !errors.Is(p.Err, errNoRoom) {
 		return r.explain(ctx, at, p.Err)
 	}
 	if at == nil || len(p.Records) == 0 {
@@ -185,9 +193,6 @@ func (r *reader) truncated(partition int32, end, read int64) error {
 func (r *reader) explain(ctx context.Context, at *position, err error) error {
 	if loss, ok := errors.AsType[*kgo.ErrDataLoss](err); ok {
 		return r.truncated(loss.Partition, loss.ResetTo, loss.ConsumedTo)
-	}
-	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](err); ok {
-		return r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked", large.Offset, large.NextOffset-1, large.Partition, mostBatch)
 	}
 	if at == nil || !errors.Is(err, kerr.OffsetOutOfRange) && !errors.Is(err, kerr.UnknownTopicID) {
 		return r.unavailable(err)

@@ -7,6 +7,7 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync/atomic"
 
@@ -111,10 +112,9 @@ func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*be
 	if err := s.Tables.CatchUp(ctx); err != nil {
 		return err
 	}
-	read, err := openReader(j, s.Dial, func() int64 { return s.Memory / s.tasks.Load() })
-	if err != nil {
-		return err
+	t := &task{s: s, job: j, send: send}
+	for err = errNarrower; errors.Is(err, errNarrower); {
+		err = t.run(ctx)
 	}
-	defer read.Close()
-	return (&task{s: s, job: j, reader: read, send: send}).run(ctx)
+	return err
 }

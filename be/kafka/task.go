@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -30,13 +31,20 @@ type task struct {
 	reader *reader
 	send   func(*bepb.TaskReport) error
 	cache  ingest.Cache
+	// suspects is how many of the next messages are left of a batch that one of them has failed.
+	suspects int64
 
-	// warning is the latest about rows. loaded are cursors that the consumer group has not got yet.
+	// warning is about rows, and not reported yet. loaded are cursors that the consumer group has not got yet.
 	warning atomic.Pointer[string]
 	loaded  atomic.Pointer[[]meta.Cursor]
 }
 
-func (t *task) run(ctx context.Context) error {
+// run reads from the job's cursors.
+func (t *task) run(ctx context.Context) (err error) {
+	if t.reader, err = openReader(t.job, t.s.Dial, func() int64 { return t.s.Memory / t.s.tasks.Load() }); err != nil {
+		return err
+	}
+	defer t.reader.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		select {
@@ -55,6 +63,7 @@ func (t *task) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		t.loaded.Store(new(t.job.Cursors)) // the last task may have ended before it copied them
 		g.Go(func() (err error) {
 			for err == nil && retry.Sleep(ctx, reportEvery) {
 				_, err = t.report(ctx)
@@ -76,7 +85,7 @@ func (t *task) report(ctx context.Context) (*bepb.KafkaTopic, error) {
 		return nil, err
 	}
 	r := &bepb.TaskReport{Topic: topic}
-	if w := t.warning.Load(); w != nil {
+	if w := t.warning.Swap(nil); w != nil {
 		r.Warning = *w
 	}
 	if cursors := t.loaded.Swap(nil); cursors != nil && t.reader.source.GroupID != "" {
@@ -103,17 +112,37 @@ func (t *task) load(ctx context.Context) error {
 			return err
 		}
 		b := newBatch(t.job, t.reader, last.Add(interval(table)))
+		if t.suspects > 0 {
+			b.most = (t.suspects + 1) / 2
+		}
 		d.Cache, d.Messages.Next, d.Messages.Progress = &t.cache, b.next, b.progress
 		res := t.s.Pipeline.Run(ctx, d, ingest.User{Name: t.job.User}, nil)
 		if res.Err != nil {
-			return res.Err
+			return t.narrow(b, res.Err)
 		}
-		last = b.ended
-		t.loaded.Store(new(t.reader.committed()))
+		last, t.suspects, t.job.Cursors = b.ended, t.suspects-b.messages, t.reader.committed()
+		t.loaded.Store(new(t.job.Cursors))
 		if len(res.Warnings) > 0 {
-			t.warning.Store(new("in the batch of transaction " + res.Label + ": " + strings.Join(res.Warnings[:min(len(res.Warnings), 2)], " ")))
+			t.warning.Store(new(strings.Join(res.Warnings[:min(len(res.Warnings), 2)], " ")))
 		}
 	}
+}
+
+// errNarrower has a task read a failed batch again, in halves.
+var errNarrower = errors.New("a message has failed its batch")
+
+// narrow looks for the message behind a batch's error. A few rows are not filtered but fail their load,
+// such as one that no partition can be made for. To skip their whole batch would lose good messages.
+func (t *task) narrow(b *batch, err error) error {
+	switch {
+	case !doriserr.Is(err, doriserr.DataQuality) || b.unread || b.messages == 0:
+		return err
+	case b.messages > 1:
+		t.suspects = b.messages
+		return errNarrower
+	}
+	return doriserr.New(doriserr.DataQuality, "cannot load the message at offset %d of %s[%d]: %s. RESUME tries it again, unless ALTER ROUTINE LOAD moves the offset past it",
+		b.last.Offset, t.reader.source.Topic, b.last.Partition, strings.TrimSuffix(err.Error(), "."))
 }
 
 // interval is the least time between two commits of a task that keeps up.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -40,13 +41,17 @@ func (js *Jobs) Define(ctx context.Context, job *meta.RoutineLoad, st *ddl.PutRo
 	for _, key := range given.Ignored {
 		warn(key + " has no effect")
 	}
-	oldTopic := job.Source[routine.Topic]
+	oldTopic := strings.TrimSpace(job.Source[routine.Topic])
 	if err := js.setSource(job, given, user); err != nil {
 		return err
 	}
 	zone, err := value.ParseZone(job.Properties["timezone"])
 	if err != nil {
 		return doriserr.New(doriserr.BadProperty, "Invalid timezone: %s", err)
+	}
+	otherTopic := strings.TrimSpace(job.Source[routine.Topic]) != oldTopic
+	if otherTopic && given.Offsets == "" {
+		given.Source = job.Source // with the default offset of an earlier statement
 	}
 	start, err := routine.ParseStart(given, zone)
 	if err != nil {
@@ -58,9 +63,15 @@ func (js *Jobs) Define(ctx context.Context, job *meta.RoutineLoad, st *ddl.PutRo
 	}
 	_, hasDefault := given.Source[routine.DefaultOffsets]
 	switch says := start.Places != nil || hasDefault; {
-	case job.Source[routine.Topic] != oldTopic, says && !sameTopic(job, topic):
-		job.Cursors, job.TopicID = nil, [16]byte{}
-		copy(job.TopicID[:], topic.Id)
+	case otherTopic:
+		job.NamedPartitions = job.NamedPartitions || start.Partitions != nil
+		return begin(job, &start, topic)
+	case says && !sameTopic(job, topic):
+		for _, n := range partitions(job, len(topic.Partitions)) {
+			if start.Partitions != nil && !slices.Contains(start.Partitions, n) && int(n) < len(topic.Partitions) {
+				return doriserr.New(doriserr.BadProperty, "the topic was created again, so partition %d needs an offset too: name it, or give only kafka_default_offsets", n)
+			}
+		}
 		return begin(job, &start, topic)
 	case start.Partitions != nil && says:
 		return move(job, &start, topic)
@@ -109,10 +120,14 @@ func (js *Jobs) mayDial(st *meta.State, job *meta.RoutineLoad) error {
 
 // begin gives a job its first cursors in a topic.
 func begin(job *meta.RoutineLoad, start *routine.Start, topic *bepb.KafkaTopic) error {
-	job.NamedPartitions = start.Partitions != nil
 	if !job.NamedPartitions {
+		job.Cursors = nil
+	}
+	if start.Partitions == nil {
 		start.Partitions = partitions(job, len(topic.Partitions))
 	}
+	job.Cursors, job.TopicID = nil, [16]byte{}
+	copy(job.TopicID[:], topic.Id)
 	return place(job, start, topic)
 }
 

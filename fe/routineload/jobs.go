@@ -45,6 +45,8 @@ type Status struct {
 	Lag map[int32]int64
 	// Message is the latest failure or warning.
 	Message string
+	// Failing is the latest failure, if those have been going on for a while.
+	Failing string
 	// Failures counts the tasks that have failed under this leader.
 	Failures int64
 }
@@ -64,8 +66,12 @@ func (s *Status) TotalLag() (sum int64) {
 	return sum
 }
 
-// failureShown is for how long Status has a failure that did not pause the job.
-const failureShown = time.Minute
+const (
+	// For so long Status has a failure that did not pause the job, and a warning.
+	failureShown, warningShown = time.Minute, 10 * time.Minute
+	// failingAfter is longer than the failures last that an election or the death of a backend causes.
+	failingAfter = 45 * time.Second
+)
 
 // Status is zero for a job that has ended, and on other frontends.
 func (js *Jobs) Status(j *meta.RoutineLoad) Status {
@@ -75,12 +81,18 @@ func (js *Jobs) Status(j *meta.RoutineLoad) Status {
 	if r == nil || j.State.Ended() {
 		return Status{}
 	}
-	s := Status{Lag: map[int32]int64{}, Message: r.warning, Failures: r.failures}
+	s := Status{Lag: map[int32]int64{}, Failures: r.failures}
 	if r.epoch == j.Epoch {
 		s.Tasks = slices.Clone(r.tasks)
 	}
-	if time.Since(r.failedAt) < failureShown {
+	failed := time.Since(r.failedAt) < failureShown
+	if failed && r.failedAt.Sub(r.failingSince) > failingAfter {
+		s.Failing = r.failure
+	}
+	if failed && !r.failedAt.Before(r.warnedAt) {
 		s.Message = r.failure
+	} else if time.Since(r.warnedAt) < warningShown {
+		s.Message = r.warning
 	}
 	for _, n := range partitions(j, len(r.ends)) {
 		if int(n) < len(r.ends) && r.ends[n] >= 0 && r.topicID == j.TopicID {

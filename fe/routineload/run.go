@@ -2,7 +2,6 @@ package routineload
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,11 +43,19 @@ type run struct {
 	tasks    []Task
 	avoided  map[incarnation]time.Time
 	// ends are by partition, of the topic topicID.
-	topicID          [16]byte
-	ends             []int64
-	warning, failure string
-	failedAt         time.Time
-	failures         int64
+	topicID                          [16]byte
+	ends                             []int64
+	warning, failure                 string
+	warnedAt, failingSince, failedAt time.Time
+	failures                         int64
+}
+
+// noteFailure needs mu.
+func (r *run) noteFailure(text string) {
+	if time.Since(r.failedAt) >= failureShown {
+		r.failingSince = time.Now()
+	}
+	r.failure, r.failedAt = peer.Clip(text), time.Now()
 }
 
 // usable leaves out the backends that the job avoids, unless that leaves none.
@@ -102,6 +109,9 @@ func (r *run) beginRound(ctx context.Context, end context.CancelFunc) (job *meta
 	}
 	if r.topicID != job.TopicID {
 		r.topicID, r.ends = job.TopicID, nil
+	}
+	if r.epoch != job.Epoch && job.State == meta.RoutineRunning { // a user may have removed the cause
+		r.failingSince = time.Now()
 	}
 	r.epoch, r.backends, r.endRound, r.tasks = job.Epoch, incarnations(backends), end, nil
 	return job, backends, refused
@@ -168,7 +178,12 @@ func (r *run) runTask(ctx context.Context, job *meta.RoutineLoad, be *meta.Backe
 		}
 		r.mu.Lock()
 		r.noteTopic(report.Topic)
-		r.warning = cmp.Or(report.Topic.GetProblem(), report.Warning)
+		if report.Warning != "" {
+			r.warning, r.warnedAt = report.Warning, time.Now()
+		}
+		if problem := report.Topic.GetProblem(); problem != "" {
+			r.noteFailure(problem)
+		}
 		if first {
 			r.tasks = append(r.tasks, task)
 		}
@@ -192,7 +207,7 @@ var (
 	// needsUser are the errors that any other attempt would meet too.
 	needsUser = []doriserr.Kind{
 		doriserr.Parse, doriserr.Analysis, doriserr.UnknownColumn, doriserr.Unsupported, doriserr.BadProperty, doriserr.DataQuality,
-		doriserr.NoPrivilege, doriserr.WrongObject,
+		doriserr.OutOfRange, doriserr.NoPrivilege, doriserr.WrongObject,
 	}
 	// outdated are those of a task that has fallen behind the metadata, through no fault of its backend.
 	outdated = []doriserr.Kind{doriserr.Conflict, doriserr.SchemaChanged, doriserr.Blocked, doriserr.FewReplicas, doriserr.TxnState}
@@ -204,7 +219,8 @@ var (
 func (r *run) afterFailure(ctx context.Context, job *meta.RoutineLoad, backends []*meta.Backend, failed *taskError) {
 	kind, last := doriserr.KindOf(failed), len(backends) == 1
 	r.mu.Lock()
-	r.tasks, r.failure, r.failedAt = nil, peer.Clip(failed.Error()), time.Now()
+	r.noteFailure(failed.Error())
+	r.tasks = nil
 	r.failures++
 	switch {
 	case slices.Contains(needsUser, kind) || slices.Contains(outdated, kind):

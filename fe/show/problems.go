@@ -55,11 +55,12 @@ const invisibleAfter = time.Minute
 func (s *Server) Problems() (list []Problem) {
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
-		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats), pausedRoutineLoads(st))
+		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
 	})
+	list = append(list, s.stalledRoutineLoads()...)
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})

@@ -172,17 +172,24 @@ func showCreateRoutineLoad(_ context.Context, s *request, st *ddl.Show) (*Result
 	return r, err
 }
 
-// pausedRoutineLoads has a problem for each job that no user has paused.
-func pausedRoutineLoads(st *meta.State) (list []Problem) {
-	for _, j := range st.RoutineLoadsOf(0) {
-		on := st.RoutineScope(j)
-		name := on.DB + "." + j.Name
-		p := Problem{Kind: problemRoutineLoad, On: on, What: fmt.Sprintf("routine load %s is paused: %s", name, j.Reason)}
-		switch j.State {
-		case meta.RoutineWaiting:
+// stalledRoutineLoads has a problem for each job that an error has paused, or that keeps failing.
+func (s *Server) stalledRoutineLoads() (list []Problem) {
+	var jobs []access.RoutineLoad
+	s.Catalog.View(func(st *meta.State) {
+		for _, j := range st.RoutineLoadsOf(0) {
+			jobs = append(jobs, access.RoutineLoad{RoutineLoad: j, On: st.RoutineScope(j)})
+		}
+	})
+	for _, j := range jobs {
+		name := j.On.DB + "." + j.Name
+		p := Problem{Kind: problemRoutineLoad, On: j.On, What: fmt.Sprintf("routine load %s is paused: %s", name, j.Reason)}
+		switch status := s.Routines.Status(j.RoutineLoad); {
+		case j.State == meta.RoutineWaiting:
 			p.Cure = "remove the reason, mostly brokers that are down or refuse the login. To give the job up: STOP ROUTINE LOAD FOR " + name
-		case meta.RoutineFailed:
+		case j.State == meta.RoutineFailed:
 			p.Cure = fmt.Sprintf("remove the reason, then RESUME ROUTINE LOAD FOR %s. To leave it paused: PAUSE ROUTINE LOAD FOR %[1]s", name)
+		case j.State == meta.RoutineRunning && status.Failing != "":
+			p.What, p.Cure = fmt.Sprintf("routine load %s keeps failing: %s", name, status.Failing), "remove the reason. The job goes on by itself"
 		default:
 			continue
 		}

@@ -28,7 +28,7 @@ func Needed(t *meta.Table, epoch uint64, b *block.Block) (parts []*meta.Partitio
 		case !t.Partitioning.Auto:
 			return nil, doriserr.New(doriserr.DataQuality, "%s", l.Reason(b, row))
 		case len(parts) == MaxAtOnce:
-			return nil, doriserr.New(doriserr.ExceededLimit, "the load needs more than %d new partitions of table %s: check its partition columns", MaxAtOnce, t.Name)
+			return nil, doriserr.New(doriserr.DataQuality, "the load needs more than %d new partitions of table %s: check its partition columns", MaxAtOnce, t.Name)
 		case len(parts) == 0:
 			l.live = slices.Clone(l.live)
 		}
@@ -71,7 +71,7 @@ func listOf(t *meta.Table, values []Literal) (*meta.Partition, error) {
 	const longestName, longestKey = 50, 1024
 	tuple, err := Parse(t, values...)
 	if len(tuple.Key) > longestKey {
-		return nil, doriserr.New(doriserr.ExceededLimit, "the value of an automatic partition of table %s takes more than %d bytes", t.Name, longestKey)
+		return nil, doriserr.New(doriserr.DataQuality, "the value of an automatic partition of table %s takes more than %d bytes", t.Name, longestKey)
 	}
 	name := "p"
 	for _, v := range values {

@@ -31,6 +31,8 @@ type topic struct {
 	// want are the rows that the table must have in the end: a message's number and its partition.
 	want []row
 	sent int64
+	// fraction follows the partition's number in messages.
+	fraction string
 }
 
 // feed starts the broker and the job, with more of its FROM KAFKA clause.
@@ -70,7 +72,7 @@ func (k *topic) produce(partition int32, count int) {
 	for range count {
 		k.sent++
 		k.want = append(k.want, row{k.sent, int64(partition)})
-		records = append(records, &kgo.Record{Partition: partition, Value: fmt.Appendf(nil, "%d\t%d", k.sent, partition)})
+		records = append(records, &kgo.Record{Partition: partition, Value: fmt.Appendf(nil, "%d\t%d%s", k.sent, partition, k.fraction)})
 	}
 	k.mu.Unlock()
 	if err := k.producer.ProduceSync(k.c.users.ctx, records...).FirstErr(); err != nil {

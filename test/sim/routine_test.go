@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dorisgo/meta"
@@ -15,6 +17,7 @@ import (
 const (
 	pauseJob  = "PAUSE ROUTINE LOAD FOR d.feed"
 	resumeJob = "RESUME ROUTINE LOAD FOR d.feed"
+	showJob   = "SHOW ROUTINE LOAD FOR d.feed"
 )
 
 func moveJob(partition, offset int) string {
@@ -60,6 +63,12 @@ func TestALateBatchIsRefused(t *testing.T) {
 func TestAJobKeepsUpWithItsTopic(t *testing.T) {
 	simulate(t, looping, func(c *cluster) {
 		k, admin := c.feed(2, `, "property.group.id" = "watchers"`), c.client()
+		shows := func(statement, column, want string) {
+			t.Helper()
+			if row, err := admin.query(statement); err != nil || !strings.Contains(row[column], want) {
+				t.Errorf("%s: %v, %v, want %s", statement, row, err, want)
+			}
+		}
 		// OFFSET_END was fixed by the statement, however late the first task starts.
 		for _, n := range c.nodes() {
 			n.powerOff()
@@ -67,11 +76,23 @@ func TestAJobKeepsUpWithItsTopic(t *testing.T) {
 		k.produce(0, 3)
 		c.heal()
 		k.awaitLoaded(time.Minute)
+		_ = admin.exec("SELECT 1") // its connection broke with the power
+
+		// The brokers answer, so the job is not paused. But nobody would see its lag grow.
+		leaderless := k.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.ListOffsets}, Partitions: []int32{1}, Err: kerr.LeaderNotAvailable, Count: -1})
 		time.Sleep(time.Minute)
+		shows("SHOW PROC '/cluster_health/problems'", "Problem", "routine load d.feed keeps failing: cannot read topic feed: LEADER_NOT_AVAILABLE")
+		leaderless.Remove()
+
+		k.fraction = ".5"
 		for range 5 {
 			k.produce(1, 1)
 			k.awaitLoaded(250 * time.Millisecond)
 		}
+		k.fraction = ""
+		time.Sleep(10 * time.Second)
+		shows(showJob, "OtherMsg", "'1.5' in the message at offset 4 of feed[1] lost the digits")
+
 		grow := kmsg.NewPtrCreatePartitionsRequest()
 		grow.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topicName, Count: 5}}
 		if _, err := grow.RequestWith(c.users.ctx, k.producer); err != nil {
@@ -91,13 +112,10 @@ func TestAJobKeepsUpWithItsTopic(t *testing.T) {
 		c.mend()
 		k.awaitLoaded(time.Minute)
 
-		_ = admin.exec("SELECT 1") // its connection broke with the power
 		admin.mustExec(pauseJob)
 		k.produce(3, 6)
 		time.Sleep(61 * time.Second)
-		if job, err := admin.query("SHOW ROUTINE LOAD FOR d.feed"); err != nil || job["Lag"] != `{"0":0,"1":0,"2":0,"3":6,"4":0}` {
-			t.Errorf("the paused job is %v, %v", job, err)
-		}
+		shows(showJob, "Lag", `{"0":0,"1":0,"2":0,"3":6,"4":0}`)
 		admin.mustExec(resumeJob)
 	})
 }
@@ -134,6 +152,14 @@ func TestAJobPausesWhereMessagesMayBeMissing(t *testing.T) {
 			t.Errorf("%d messages count as missed", missed)
 		}
 
+		expire()
+		k.forget(k.sent-2, k.sent)
+		admin.mustExec(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("property.auto.offset.reset" = "latest")`)
+		admin.mustExec(resumeJob)
+		c.until(time.Minute, "five more count as missed", func() bool { return k.job().Counts.Missed == 7 })
+		k.produce(0, 1)
+		k.awaitLoaded(time.Minute)
+
 		// After an unclean election, the new leader's log ends at 8.
 		k.broker.ControlKey(kmsg.OffsetForLeaderEpoch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 			reply := r.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
@@ -141,18 +167,19 @@ func TestAJobPausesWhereMessagesMayBeMissing(t *testing.T) {
 			return reply, nil, true
 		})
 		k.broker.ShufflePartitionLeaders()
-		k.awaitState(meta.RoutineFailed, "was truncated to offset 8, and the job has read up to 10")
-		admin.mustExec(moveJob(0, 10))
+		k.awaitState(meta.RoutineFailed, "was truncated to offset 8, and the job has read up to 16")
+		admin.mustExec(moveJob(0, 16))
 		admin.mustExec(resumeJob)
 
 		time.Sleep(time.Second)
 		must(k.broker.DeleteTopic(topicName))
-		must(k.broker.CreateTopic(topicName, 1, nil))
+		must(k.broker.CreateTopic(topicName, 2, nil))
 		k.connect()
 		k.produce(0, 15)
+		k.produce(1, 1)
 		k.awaitState(meta.RoutineFailed, "deleted and created again")
-		if err := admin.exec(moveJob(1, 0)); err == nil || !strings.Contains(err.Error(), "has no partition 1") {
-			t.Errorf("a partition that is not there: %v", err)
+		if err := admin.exec(moveJob(0, 0)); err == nil || !strings.Contains(err.Error(), "partition 1 needs an offset too") {
+			t.Errorf("one of two partitions: %v", err)
 		}
 		admin.mustExec(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("kafka_default_offsets" = "OFFSET_BEGINNING")`)
 		admin.mustExec(resumeJob)

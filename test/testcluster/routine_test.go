@@ -176,9 +176,13 @@ func TestRoutineLoad(t *testing.T) {
 	run("refusals", plainTable, routineRefusals)
 	run("bad_rows", plainTable, routineBadRows)
 	run("many_bad_rows", keptTable, routineManyBadRows)
+	run("fatal_rows", `(k INT, v VARCHAR(2000) NOT NULL) DUPLICATE KEY(k) AUTO PARTITION BY LIST(v) () DISTRIBUTED BY HASH(k) BUCKETS 1`, routineFatalRow)
 	run("transactions", plainTable, routineTransactions)
-	run("tables", plainTable, routineTables)
+	run("compaction", plainTable, routineCompaction)
+	run("tables", plainTable, func(t *testing.T, f *feed) { routineTables(t, f, c) })
 	run("offsets", plainTable, routineOffsets)
+	run("topics", plainTable, routineOtherTopics)
+	run("codecs", plainTable, routineCodecs)
 	run("inflation", plainTable, routineInflation)
 	run("backups", plainTable, func(t *testing.T, f *feed) { routineBackup(t, f, backups) })
 }
@@ -197,6 +201,7 @@ func routineRefusals(t *testing.T, f *feed) {
 	}
 	f.refused(strings.Replace(f.statement("", ""), `"refusals"`, `"missing"`, 1), "cannot read topic missing: UNKNOWN_TOPIC_OR_PARTITION")
 	f.refused(f.statement("", `, "kafka_partitions" = "2"`), "has no partition 2")
+	f.refused(f.statement("COLUMNS TERMINATED BY '\xff'", ""), "must be valid UTF-8")
 	f.refused("PAUSE ROUTINE LOAD FOR j", "no running or paused routine load job named j")
 	f.exec(f.statement("", `, "property.fetch.min.bytes" = "1"`))
 	if warning, _ := f.column("SHOW WARNINGS", "Message"); warning != "property.fetch.min.bytes has no effect" {
@@ -237,6 +242,40 @@ func routineManyBadRows(_ *testing.T, f *feed) {
 	f.shows("State", "RUNNING")
 }
 
+// A row that fails its whole load is found among the others.
+func routineFatalRow(_ *testing.T, f *feed) {
+	f.produce(0, "0\ta", "1\ta", "2\ta", "3\t"+strings.Repeat("x", 2000), "4\ta")
+	f.exec(f.statement("", ""))
+	f.shows("ReasonOfStateChanged", "takes more than 1024 bytes", "offset 3 of fatal_rows[0]")
+	f.has("0,a", "1,a", "2,a")
+	f.exec(`ALTER ROUTINE LOAD FOR j FROM KAFKA ("kafka_partitions" = "0", "kafka_offsets" = "4")`)
+	f.exec("RESUME ROUTINE LOAD FOR j")
+	f.has("0,a", "1,a", "2,a", "4,a")
+}
+
+// The log has gaps, and then a batch has only a tombstone.
+func routineCompaction(t *testing.T, f *feed) {
+	f.topic = "compacted"
+	if err := f.broker.CreateTopic(f.topic, 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
+		t.Fatal(err)
+	}
+	f.producer = f.newProducer()
+	send := func(key string, value []byte) {
+		if err := f.producer.ProduceSync(t.Context(), &kgo.Record{Key: []byte(key), Value: value}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i, key := range []string{"a", "b", "b", "b", "c"} {
+		send(key, fmt.Append(nil, i, "\t", key))
+	}
+	f.broker.Compact()
+	f.exec(f.statement("", ""))
+	f.has("0,a", "3,b", "4,c")
+	send("a", nil)
+	f.shows("Progress", `{"0":"5"}`)
+	f.shows("Statistic", `"emptyMessages":1`, `"missedMessages":0`)
+}
+
 func routineTransactions(t *testing.T, f *feed) {
 	f.producer = f.newProducer(kgo.TransactionalID("producer"))
 	for i, commit := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit, kgo.TryAbort} {
@@ -256,7 +295,7 @@ func routineTransactions(t *testing.T, f *feed) {
 	f.has("1,x")
 }
 
-func routineTables(t *testing.T, f *feed) {
+func routineTables(t *testing.T, f *feed, c *Cluster) {
 	f.exec(f.statement(asJSON, ""))
 	for i, change := range []string{"ALTER TABLE t RENAME u; ALTER TABLE u RENAME t", "TRUNCATE TABLE t", "CREATE TABLE u LIKE t; ALTER TABLE t REPLACE WITH TABLE u"} {
 		for statement := range strings.SplitSeq(change, ";") {
@@ -287,6 +326,18 @@ func routineTables(t *testing.T, f *feed) {
 	f.produce(0, `{"k":7}`)
 	f.has("6,NULL,NULL", "7,NULL,NULL")
 
+	f.exec("PAUSE ROUTINE LOAD FOR j")
+	f.exec("ALTER ROUTINE LOAD FOR j WHERE w > 0")
+	f.exec("RESUME ROUTINE LOAD FOR j")
+	f.exec("ALTER TABLE t DROP COLUMN w")
+	for _, b := range c.BEs {
+		if err := b.Node.Resolver.CatchUp(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.produce(0, `{"k":8}`)
+	f.shows("ReasonOfStateChanged", "reference=w")
+
 	f.exec("DROP TABLE t")
 	f.want("SHOW ROUTINE LOAD")
 	f.shows("State", "CANCELLED")
@@ -313,6 +364,36 @@ func routineOffsets(t *testing.T, f *feed) {
 	f.has("2,x", "3,x", "3,x")
 }
 
+// ALTER keeps the partitions and the default offset that it does not name.
+func routineOtherTopics(t *testing.T, f *feed) {
+	f.exec(f.statement("", `, "kafka_partitions" = "1"`))
+	f.exec("PAUSE ROUTINE LOAD FOR j")
+	f.topic = "next"
+	if err := f.broker.CreateTopic(f.topic, 3, nil); err != nil {
+		t.Fatal(err)
+	}
+	f.producer = f.newProducer()
+	f.produce(1, "1\ta")
+	f.exec(`ALTER ROUTINE LOAD FOR j FROM KAFKA ("kafka_topic" = "next")`)
+	f.want("SHOW ROUTINE LOAD WHERE Progress != '" + `{"1":"OFFSET_ZERO"}'`)
+	f.exec("RESUME ROUTINE LOAD FOR j")
+	f.shows("Lag", `{"1":0}`)
+	f.has("1,a")
+}
+
+// One fetch has all these batches, and more than a task may unpack at a time.
+func routineCodecs(_ *testing.T, f *feed) {
+	padding := "\t" + strings.Repeat("x", 1<<20-10)
+	for i, codec := range []kgo.CompressionCodec{kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
+		f.producer = f.newProducer(kgo.ProducerBatchCompression(codec))
+		for n := range 1 + i/3*36 {
+			f.produce(0, fmt.Sprint(i+n, padding))
+		}
+	}
+	f.exec(f.statement("COLUMNS(k, padding)", ""))
+	f.eventually(time.Minute, "SELECT count(*), count(DISTINCT k) FROM t", "40,40")
+}
+
 // Each of the producer's batches is small until it is unpacked.
 func routineInflation(_ *testing.T, f *feed) {
 	f.producer = f.newProducer(kgo.ProducerBatchCompression(kgo.ZstdCompression()))
@@ -320,6 +401,7 @@ func routineInflation(_ *testing.T, f *feed) {
 	f.produce(0, string(make([]byte, 65<<20)))
 	f.exec(f.statement("", ""))
 	f.shows("ReasonOfStateChanged", "from offset 1 to 1 of partition 0 take more than 67108864 bytes unpacked")
+	f.has("1,a") // or else the ALTER that skips them would skip this one too
 }
 
 func routineBackup(t *testing.T, f *feed, dir string) {

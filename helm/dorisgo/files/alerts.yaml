@@ -89,4 +89,4 @@
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="routine_load"}[2m])) > 0
   for: 5m
   labels: {severity: warning}
-  annotations: {summary: "{{ $value }} routine loads are paused by an error", runbook: "docs/alerts.md#dorisgoroutineloadpaused"}
+  annotations: {summary: "{{ $value }} routine loads are paused by an error, or keep failing", runbook: "docs/alerts.md#dorisgoroutineloadpaused"}
