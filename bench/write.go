@@ -48,6 +48,9 @@ type writer struct {
 // connect adds n connections to a loop. A server without Stream Load gets each load as one INSERT.
 func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error {
 	if w.format == influxLines {
+		if err := s.admin.Exec(fmt.Sprintf(`ADMIN SET FRONTEND CONFIG ("default_replication_num" = "%d")`, s.Replicas)); err != nil {
+			return err
+		}
 		return w.postLines(ctx, s.frontend, s.Database, l, n)
 	}
 	if w.format == CSV || w.format == JSON {
