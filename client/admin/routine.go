@@ -57,6 +57,18 @@ func RoutineLoads(ctx context.Context, c Runner) ([]RoutineLoad, error) {
 	return jobs, err
 }
 
+// HideRows drops the reasons and warnings of routine loads, which may quote their messages.
+func (s *Status) HideRows() {
+	for i := range s.RoutineLoads {
+		s.RoutineLoads[i].Message = ""
+	}
+	for i, p := range s.Problems {
+		if strings.HasPrefix(p.What, "routine load ") {
+			s.Problems[i].What, _, _ = strings.Cut(p.What, ": ")
+		}
+	}
+}
+
 func writeRoutineLoads(w io.Writer, jobs []RoutineLoad) error {
 	if len(jobs) == 0 {
 		return nil

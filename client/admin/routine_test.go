@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -40,5 +41,16 @@ func TestAProblemIsOneLineOfText(t *testing.T) {
 	var out strings.Builder
 	if err := (&Status{Problems: []Problem{{"a\x1b[2J\nb", "c"}}}).writeProblems(&out); err != nil || out.String() != "PROBLEMS\n  a [2J b\n    c\n" {
 		t.Errorf("%q, %v", &out, err)
+	}
+}
+
+func TestHideRows(t *testing.T) {
+	s := &Status{
+		RoutineLoads: []RoutineLoad{{Message: "Src line: private"}},
+		Problems:     []Problem{{"routine load d.j is paused: Src line: private", "resume"}, {"backend b: down", "start"}},
+	}
+	s.HideRows()
+	if got := fmt.Sprint(s.RoutineLoads[0].Message, s.Problems); got != "[{routine load d.j is paused resume} {backend b: down start}]" {
+		t.Error(got)
 	}
 }

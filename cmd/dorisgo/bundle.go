@@ -210,6 +210,9 @@ type bundleNode struct {
 // listed are the nodes that the cluster lists. It also adds what else the cluster says.
 func (b *bundle) listed(ctx context.Context, c *client.Conn) (all []bundleNode) {
 	status, err := admin.Look(ctx, c)
+	if err == nil {
+		status.HideRows()
+	}
 	b.addJSON("status.json", status, err)
 	txns, err := admin.Txns(ctx, c, "", admin.Undecided)
 	b.addJSON("transactions.json", txns, err)

@@ -271,7 +271,11 @@ func (r *run) setState(ctx context.Context, job *meta.RoutineLoad, state meta.Ro
 	c := &meta.SetRoutineState{JobID: job.ID, Epoch: job.Epoch, State: state}
 	if why != nil {
 		c.Reason = peer.Clip(why.Error())
-		r.Logger.Warn("a routine load is paused", "job", job.Name, "job_id", job.ID, "reason", c.Reason)
+		logged := c.Reason
+		if doriserr.Is(why, doriserr.DataQuality) { // it may quote a row, and logs go into bug reports
+			logged = "its messages, see SHOW ROUTINE LOAD"
+		}
+		r.Logger.Warn("a routine load is paused", "job", job.Name, "job_id", job.ID, "reason", logged)
 	}
 	wait, cancel := context.WithTimeout(ctx, proposeWait)
 	defer cancel()
