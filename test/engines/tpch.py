@@ -27,6 +27,8 @@ def generate(directory):
     assert len(queries) == 22
     # Q11 leaves the order of equal values open.
     queries[10] += ", ps_partkey"
+    # Trino takes no alias in GROUP BY.
+    queries[14] = queries[14].replace("supplier_no\n)", "l_suppkey\n)")
     return queries
 
 
