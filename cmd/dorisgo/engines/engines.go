@@ -95,6 +95,8 @@ iceberg.rest-catalog.security=OAUTH2
 iceberg.rest-catalog.oauth2.credential=` + credential + `
 iceberg.rest-catalog.vended-credentials-enabled=true
 iceberg.rest-catalog.case-insensitive-name-matching=true
+# Without this, a write fails with an error that does not say why.
+iceberg.security=READ_ONLY
 # Newer releases prefer the name fs.s3.enabled.
 fs.native-s3.enabled=true
 s3.endpoint=` + c.Frontend + `

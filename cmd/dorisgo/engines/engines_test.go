@@ -11,6 +11,7 @@ func TestLoginsStayText(t *testing.T) {
 		{"spark", "root", "", "credential=root:\n"},
 		{"spark", "ann", odd, `credential=ann:a'b"c\\d:\u00e9\ud83d\ude00\u000a#e` + "\n"},
 		{"trino", "ann", odd, `credential=ann:a'b"c\\d:\u00e9\ud83d\ude00\u000a#e` + "\n"},
+		{"trino", "root", "", "iceberg.security=READ_ONLY\n"},
 		{"duckdb", "o'neil", odd, `CLIENT_ID 'o''neil', CLIENT_SECRET 'a''b"c\d:é😀` + "\n#e',"},
 		{"pyiceberg", "ann", odd, `credential="ann:a'b\"c\\d:é😀\n#e")`},
 		{"pyiceberg", "ann", "${x} ", `credential="ann:${x} ")`},
