@@ -199,7 +199,7 @@ lint: export GOLANGCI_LINT_CACHE = $(CURDIR)/bin/lint-cache
 lint: GOFLAGS += $(foreach package,./query/duck/... ./cmd/dorisgo,-gcflags=$(package)=-D=$(shell pwd | cksum | cut -d' ' -f1))
 ## lint: golangci-lint, ruff and mypy at the versions pinned in tools/lint, shellcheck, javac, and tsc and eslint for the web page.
 lint:
-	cd tools/lint && GOFLAGS=-trimpath go build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+	./tools/provide golangci-lint
 	./bin/golangci-lint run
 	./tools/lint/new.sh
 	./tools/lint/js/check.sh

@@ -149,11 +149,12 @@ func TestDeleteFreesSpace(t *testing.T) {
 	load(t, e, 2, 2, many(2, 2, deletesTablet, 0))
 	load(t, e, 3, 3, many(3, 3, deletesTablet, 1000))
 	load(t, e, 4, 4, deleteBetween(4, 1, 1000))
+	before := files(t, e, deletesTablet, 4)[0].RowBytes
 	compact(t, e, deletesTablet)
 	compact(t, e, deletesTablet)
 	flush(t, e, deletesTablet)
-	if r := e.Replicas()[0]; r.Rows != 201 || files(t, e, deletesTablet, 4)[0].Rows != 1 || e.Stats().Compactions != 1 {
-		t.Errorf("%+v after %+v", r, e.Stats())
+	if r := e.Replicas()[0]; r.Rows != 201 || files(t, e, deletesTablet, 4)[0].RowBytes > before/10 || files(t, e, deletesTablet, 4)[0].Rows != 1 || e.Stats().Compactions != 1 {
+		t.Errorf("%+v after %+v, was %d bytes", r, e.Stats(), before)
 	}
 	s, err := e.Snapshot(t.Context(), part, deletesTablet, 4)
 	noError(t, err)

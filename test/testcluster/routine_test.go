@@ -386,12 +386,17 @@ func routineCodecs(_ *testing.T, f *feed) {
 	padding := "\t" + strings.Repeat("x", 1<<20-10)
 	for i, codec := range []kgo.CompressionCodec{kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
 		f.producer = f.newProducer(kgo.ProducerBatchCompression(codec))
-		for n := range 1 + i/3*36 {
-			f.produce(0, fmt.Sprint(i+n, padding))
-		}
+		f.produce(0, fmt.Sprint(i, padding))
+	}
+	messages := 40
+	if testing.Short() { // the race detector takes long over so many bytes
+		messages = 4
+	}
+	for k := 4; k < messages; k++ {
+		f.produce(0, fmt.Sprint(k, padding))
 	}
 	f.exec(f.statement("COLUMNS(k, padding)", ""))
-	f.eventually(time.Minute, "SELECT count(*), count(DISTINCT k) FROM t", "40,40")
+	f.eventually(time.Minute, "SELECT count(*), count(DISTINCT k) FROM t", fmt.Sprintf("%d,%[1]d", messages))
 }
 
 // Each of the producer's batches is small until it is unpacked.

@@ -1,3 +1,4 @@
 .PHONY: all
 all:
-	go tool buf generate ../../rpc --config buf.yaml --template buf.gen.yaml
+	../provide buf
+	../../bin/buf generate ../../rpc --config buf.yaml --template buf.gen.yaml
