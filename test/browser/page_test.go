@@ -38,6 +38,7 @@ func TestPage(t *testing.T) {
 	killStatement(c, b)
 	errorURL := readErrorRows(c, b)
 	importThroughObserver(b)
+	watchJob(c, b)
 
 	b.view("overview")
 	b.see(`Loads per second [1-9].* Rows per second [1-9].* Load latency [\d.]+ m?s`)
