@@ -15,6 +15,7 @@ import (
 	"dorisgo/query/duck/ducktest"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 	"dorisgo/value/valuetest"
@@ -160,7 +161,7 @@ func TestFilesAreForEveryEngine(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check := func(what string, e *storage.Engine, files []string, copies int, want storage.ContentSum, version int64) {
+	check := func(what string, e *storage.Engine, files []string, copies int, want rowio.ContentSum, version int64) {
 		t.Helper()
 		if len(files) != 1 {
 			t.Fatalf("%s: files %v", what, files)
@@ -185,7 +186,7 @@ func TestFilesAreForEveryEngine(t *testing.T) {
 	if did, err := direct.Compact(t.Context(), tablet); err != nil || !did {
 		t.Fatalf("compaction: %v, %v", did, err)
 	}
-	two := storage.ContentSum{Sum: 2 * one.Sum, Rows: 2 * one.Rows}
+	two := rowio.ContentSum{Sum: 2 * one.Sum, Rows: 2 * one.Rows}
 	check("compaction", direct, directFiles(), 2, two, 3)
 	if err := cloneTablet(t.Context(), target, direct, part, tablet); err != nil {
 		t.Fatal(err)

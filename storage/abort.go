@@ -6,8 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"dorisgo/storage/record"
-	"dorisgo/storage/rowset"
 )
 
 // Abort removes what this BE holds of a transaction that is definitely aborted.
@@ -23,39 +24,30 @@ func (e *Engine) Abort(_ context.Context, txnID int64) error {
 // its owner records if all is set; tx.mu is held.
 func (e *Engine) removePending(tx *txn, gone []*pendingRowset, all bool) error {
 	for _, r := range e.roots {
-		b := r.DB.NewBatch()
-		var errs []error
-		var files []string
-		for _, rs := range gone {
-			if rs.tablet.root == r {
-				errs = append(errs, deletePending(b, rs))
-				if rs.Kind == rowset.File {
-					files = append(files, r.file(rs.TabletID, rs.ID))
-				}
+		here := slices.DeleteFunc(slices.Clone(gone), func(rs *pendingRowset) bool { return rs.tablet.root != r })
+		_, fenced := tx.fenced[r]
+		if len(here) == 0 && !(fenced && all) {
+			continue
+		}
+		err := r.Write(func(b *pebble.Batch) (err error) {
+			for _, rs := range here {
+				err = errors.Join(err, deletePending(b, rs))
 			}
-		}
-		if _, ok := tx.fenced[r]; ok && all {
-			errs = append(errs, b.Delete(record.Key(record.KeyOwner, tx.id), nil))
-		}
-		if !b.Empty() {
-			errs = append(errs, r.Apply(b))
-		}
-		if err := errors.Join(append(errs, b.Close())...); err != nil {
+			if fenced && all {
+				err = errors.Join(err, b.Delete(record.Key(record.KeyOwner, tx.id), nil))
+			}
+			return err
+		})
+		if err != nil {
 			return err
 		}
-		if len(files) > 0 {
-			r.AfterDurable(func() {
-				for _, f := range files {
-					r.Unlink(f)
-				}
-			})
+		for _, rs := range here {
+			rs.tablet.store.RemoveOnceDurable(&rs.Record)
+			delete(tx.rowsets, rs.ID)
 		}
 		if all {
 			delete(tx.fenced, r)
 		}
-	}
-	for _, rs := range gone {
-		delete(tx.rowsets, rs.ID)
 	}
 	return nil
 }

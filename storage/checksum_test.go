@@ -6,9 +6,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 )
 
-func sumOf(t *testing.T, e *storage.Engine, tablet, version int64) storage.ContentSum {
+func sumOf(t *testing.T, e *storage.Engine, tablet, version int64) rowio.ContentSum {
 	t.Helper()
 	sum, err := e.Checksum(t.Context(), part, tablet, 0, version)
 	if err != nil {

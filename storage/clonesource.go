@@ -18,59 +18,51 @@ type CloneRowset struct {
 	Bytes int64
 }
 
-// CloneView has the rowsets that another BE lacks of a tablet. With them that BE is gap-free
-// through Version, published or not.
-type CloneView struct {
-	*View
-	// Keep is the version through which the other BE's rowsets stay.
-	Keep int64
-}
-
 // ViewForClone pins what a BE lacks of a tablet whose rowsets can be cut after any
 // of the versions ends, which are ascending and begin with 1. It goes through
-// the version through which the tablet is gap-free here, visible or not, and keeps as
-// much as can be: through a version that ends a rowset here as well, since a replica
+// the version through which the tablet is gap-free here, visible or not, and lets that BE
+// keep as much as it can: through a version that ends a rowset here as well, since a replica
 // that comes late after the metadata went back may have versions that no other one has.
 // doriserr.VersionGone says that this is less than least, or that the tablet cannot be
 // told apart from one whose rows are lost, so that another source is needed.
 //
 // A UNIQUE tablet is cloned whole: what the other BE has may hold dead rows whose
 // marks were swept here.
-func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (*CloneView, error) {
+func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (_ *View, keep int64, _ error) {
 	part := e.partition(partitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	if err := ctx.Err(); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	published := e.PublishedVersion(partitionID)
-	s, keep := &Snapshot{e: e, TabletID: tabletID, PartitionID: partitionID, Version: published}, int64(1)
+	keep = 1
 	t := e.tablet(tabletID)
 	if t == nil && (published < least || e.wasRemoved(tabletID, 0)) {
-		return nil, errBehindClone(tabletID, published, least)
+		return nil, 0, errBehindClone(tabletID, published, least)
 	}
 	if t == nil {
-		return &CloneView{s.view(), keep}, nil // no version brought it rows
+		return emptyView(published), keep, nil // no version brought it rows
 	}
 	if err := t.root.Err(); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
 	case t.DroppedMs != 0:
-		return nil, errDropped("tablet", tabletID)
+		return nil, 0, errDropped("tablet", tabletID)
 	case t.PartitionID != partitionID:
-		return nil, conflict("tablet %d belongs to partition %d, not to partition %d", tabletID, t.PartitionID, partitionID)
+		return nil, 0, conflict("tablet %d belongs to partition %d, not to partition %d", tabletID, t.PartitionID, partitionID)
 	}
-	s.Version = t.gapFree(published)
-	rowsets, ok := t.graph.Capture(s.Version)
-	if s.Version < least || !ok {
-		return nil, errBehindClone(tabletID, s.Version, least)
+	through := t.gapFree(published)
+	rowsets, ok := t.graph.Capture(through)
+	if through < least || !ok {
+		return nil, 0, errBehindClone(tabletID, through, least)
 	}
 	if t.graph.Unique() {
-		if last := t.graph.Last(); last > s.Version {
-			return nil, errBehindClone(tabletID, s.Version, last) // the index cannot go back
+		if last := t.graph.Last(); last > through {
+			return nil, 0, errBehindClone(tabletID, through, last) // the index cannot go back
 		}
 		ends = nil
 	}
@@ -79,8 +71,8 @@ func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, 
 			keep = max(keep, end)
 		}
 	}
-	s.hold(t, slices.DeleteFunc(slices.Clone(rowsets), func(rs *tablet.Rowset) bool { return rs.Start <= keep }))
-	return &CloneView{s.view(), keep}, nil
+	rowsets = slices.DeleteFunc(slices.Clone(rowsets), func(rs *tablet.Rowset) bool { return rs.Start <= keep })
+	return t.view(rowsets, through), keep, nil
 }
 
 func errBehindClone(tabletID, through, least int64) error {

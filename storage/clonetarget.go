@@ -7,10 +7,8 @@ import (
 	"io"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
-	"dorisgo/internal/filesum"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowfile"
@@ -38,7 +36,7 @@ type CloneTarget struct {
 	inline  int64
 	columns map[rowset.ColumnsID][]byte
 	// made are the files, which nothing names before Finish.
-	made []string
+	made []rowset.ID
 	// hasIndex says that a whole key index arrived, spareIndex that some of one did
 	// and nothing names it.
 	hasIndex, spareIndex bool
@@ -114,12 +112,15 @@ func (c *CloneTarget) Add(ctx context.Context, rs CloneRowset, r io.Reader) erro
 		return err
 	}
 	if rec.Kind == rowset.File {
-		err = c.addFile(ctx, rec, r)
+		c.data[rec.ID], err = c.state.store.CopyFile(ctx, rec, r)
 	} else {
 		err = c.addInline(ctx, rec, r)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot clone a rowset of tablet %d: %w", c.state.id, err)
+	}
+	if rec.Kind == rowset.File {
+		c.made = append(c.made, rec.ID)
 	}
 	c.rowsets = append(c.rowsets, &tablet.Rowset{Record: *rec})
 	return nil
@@ -161,38 +162,7 @@ func (c *CloneTarget) addInline(ctx context.Context, rec *rowset.Record, r io.Re
 		c.data[rec.ID] = data
 		return nil
 	}
-	sums, err := c.e.writeFile(ctx, c.state, rec, encodedSpec(&rec.Meta, data))
-	if err != nil {
-		return err
-	}
-	c.data[rec.ID] = sums
-	c.made = append(c.made, c.state.root.file(rec.TabletID, rec.ID))
-	return nil
-}
-
-func (c *CloneTarget) addFile(ctx context.Context, rec *rowset.Record, r io.Reader) error {
-	err := c.e.makeFile(c.state, rec.ID, func(tmp string) error {
-		f, err := c.e.fs.Create(tmp, vfs.WriteCategoryUnspecified)
-		if err != nil {
-			return err
-		}
-		h, sums := rowset.NewHash(), &filesum.Sums{}
-		// A vfs.File may change what it is given to write, so the hash comes first.
-		n, err := rowfile.Copy(ctx, io.MultiWriter(h, sums, f), io.LimitReader(r, rec.FileBytes+1))
-		if err := errors.Join(err, f.Close()); err != nil {
-			return err
-		}
-		sum := h.Sum32()
-		if n != rec.FileBytes || rec.FileChecksum != 0 && rec.FileChecksum != sum {
-			return corrupt("its file arrived damaged: its length or checksum differs")
-		}
-		rec.FileChecksum = sum
-		c.data[rec.ID] = encodeSums(rec, *sums)
-		return nil
-	})
-	if err == nil {
-		c.made = append(c.made, c.state.root.file(rec.TabletID, rec.ID))
-	}
+	c.data[rec.ID], err = c.state.store.WriteEncoded(ctx, rec, data)
 	return err
 }
 
@@ -326,8 +296,8 @@ func (c *CloneTarget) Close() error {
 	if c.state == nil {
 		return nil
 	}
-	for _, path := range c.made {
-		c.state.root.Unlink(path)
+	for _, id := range c.made {
+		c.state.store.Remove(id)
 	}
 	err := c.dropSpareIndex()
 	c.state.mu.Lock()

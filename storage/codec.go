@@ -3,13 +3,12 @@ package storage
 import (
 	"context"
 
-	"dorisgo/block/parquet"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
-	"dorisgo/value"
 )
 
-// These names are for callers that need nothing else of the packages rowset and rowfile.
+// These names are for callers that need nothing else of the packages rowset, rowfile and rowio.
 type (
 	// RowsetID names a rowset.
 	RowsetID = rowset.ID
@@ -19,14 +18,9 @@ type (
 	File = rowfile.File
 	// Run is a rowset of an AGGREGATE tablet.
 	Run = rowfile.Run
+	// Codec writes and reads the files.
+	Codec = rowio.Codec
 )
-
-// Codec is a rowfile.Codec, or a test's wrapper around one (Options.WrapCodec).
-type Codec interface {
-	Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error)
-	Read(ctx context.Context, f File, cols []value.Column) rowfile.Blocks
-	Fold(ctx context.Context, runs []Run, cols []value.Column) rowfile.Blocks
-}
 
 type publishKey struct{}
 

@@ -172,9 +172,38 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	return err
 }
 
-func fileOf(t *tabletState, rs *tablet.Rowset) File {
-	return File{
-		Path: t.root.file(t.id, rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
-		Columns: storedColumns(rs), Start: rs.Start, End: rs.End, Source: t.source(rs),
+// A DELETE in a DUPLICATE or AGGREGATE tablet is an inline rowset with a predicate and no rows.
+// Readers and merges apply it to older rowsets. Compaction visits each older file for it,
+// and then a flush drops it.
+
+// clean rewrites a file without the rows that DELETEs hide, or notes that it has none.
+func (e *Engine) clean(ctx context.Context, t *tabletState, file []*tablet.Rowset) error {
+	rs := file[0]
+	t.mu.Lock()
+	d := t.graph.Deletes(e.mergeLimit(t))
+	predicates := d.For(rs)
+	t.mu.Unlock()
+	left, err := t.reader().RowsLeft(ctx, rs, predicates)
+	if err != nil {
+		return e.noteDamage(t, err)
+	}
+	if left < rs.Rows {
+		return e.compactRun(ctx, t, file)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rs.Clean = max(rs.Clean, d.Last())
+	return nil
+}
+
+// wantCleaning asks for the compaction of tablets whose DELETEs have become visible.
+func (e *Engine) wantCleaning() {
+	for _, t := range e.tabletsSorted() {
+		t.mu.Lock()
+		due := t.graph.Deletes(e.mergeLimit(t)).Last() != 0
+		t.mu.Unlock()
+		if due {
+			e.compact.Want(t.id)
+		}
 	}
 }

@@ -8,25 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/storage/record"
-	"dorisgo/storage/rowset"
-	"dorisgo/storage/tablet"
+	"dorisgo/storage/rowio"
 )
-
-// damageError says that the data of a rowset are not what its record says.
-type damageError struct {
-	rs  *tablet.Rowset
-	err error
-}
-
-// Error says what is wrong.
-func (e *damageError) Error() string { return e.err.Error() }
-
-// Unwrap is an error of kind doriserr.Corrupt.
-func (e *damageError) Unwrap() error { return e.err }
-
-func damaged(rs *tablet.Rowset, what string) error {
-	return &damageError{rs, corrupt("the data of rowset %s of tablet %d is %s", rs.ID, rs.TabletID, what)}
-}
 
 // noteDamage checks whether an error says that a rowset of a tablet is damaged.
 // If so, and if the rowset is not replaced, the replica goes out of service from
@@ -34,7 +17,7 @@ func damaged(rs *tablet.Rowset, what string) error {
 // above it, and a clone replaces what is there, unless it heals. It returns the error, which is
 // then a *BehindError too. No lock is held.
 func (e *Engine) noteDamage(t *tabletState, err error) error {
-	d, ok := errors.AsType[*damageError](err)
+	d, ok := errors.AsType[*rowio.DamageError](err)
 	if _, noted := errors.AsType[*BehindError](err); !ok || noted {
 		return err
 	}
@@ -44,8 +27,8 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 	e.dropMu.RLock()
 	defer e.dropMu.RUnlock()
 	t.mu.Lock()
-	live, hole, version := d.rs.Live() && t.DroppedMs == 0, t.Hole, d.rs.Start
-	d.rs.Damaged = d.rs.Damaged || live
+	live, hole, version := d.Rowset.Live() && t.DroppedMs == 0, t.Hole, d.Rowset.Start
+	d.Rowset.Damaged = d.Rowset.Damaged || live
 	t.mu.Unlock()
 	if !live || e.tablet(t.id) != t {
 		return err
@@ -57,9 +40,9 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 		t.mu.Unlock()
 		err = errors.Join(err, t.root.WriteSync(func(b *pebble.Batch) error { return b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil) }))
 		e.opts.Logger.Error("tablet is out of service on this backend: a rowset is damaged",
-			"tablet_id", t.id, "rowset", d.rs.ID.String(), "version", version, "root", t.root.Path, "err", err)
+			"tablet_id", t.id, "rowset", d.Rowset.ID.String(), "version", version, "root", t.root.Path, "err", err)
 	}
-	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.id, Version: d.rs.End, Hole: version}, err)
+	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.id, Version: d.Rowset.End, Hole: version}, err)
 }
 
 // damageFrom moves the hole down to a damaged rowset, in a partition that is published through a
@@ -68,28 +51,35 @@ func (t *tabletState) damageFrom(version, published int64) {
 	t.Base, t.Hole = max(t.Base, t.gapFree(published)), version
 }
 
-// IsDamage reports whether an error says that the data of a rowset are damaged.
-func IsDamage(err error) bool {
-	_, ok := errors.AsType[*damageError](err)
-	return ok
-}
-
-// checkAll is checkData up to the first error.
-func (e *Engine) checkAll(ctx context.Context, db pebble.Reader, t *tabletState, rowsets []*tablet.Rowset) error {
-	for _, rs := range rowsets {
-		if err := e.checkData(ctx, db, t, rs); err != nil {
-			return err
-		}
+// Distrust takes a replica out of service as a whole, durably, because most
+// others agree on other rows: it has a hole at version 2 that only a clone fills,
+// which replaces all that is there. doriserr.Conflict says that this BE has
+// another replica.
+func (e *Engine) Distrust(_ context.Context, partitionID int64, r TabletReplica) error {
+	part := e.partition(partitionID)
+	r.FromClone = true // so that one of which nothing is here lacks everything
+	if err := e.findIn(part, []TabletReplica{r}); err != nil {
+		return err
 	}
+	part.mu.Lock()
+	defer part.mu.Unlock()
+	e.dropMu.RLock()
+	defer e.dropMu.RUnlock()
+	t := e.tablet(r.TabletID)
+	if t == nil || t.isDropped() {
+		return errDropped("tablet", r.TabletID)
+	}
+	err := t.root.WriteSync(func(b *pebble.Batch) error {
+		return t.record(b, func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })
+	})
+	if err != nil {
+		return err
+	}
+	t.setHole(2)
+	t.mu.Lock()
+	t.Added = true
+	t.mu.Unlock()
+	e.opts.Logger.Error("tablet is out of service on this backend: its rows differ from the other replicas",
+		"tablet_id", t.id, "replica_id", r.ReplicaID, "root", t.root.Path)
 	return nil
-}
-
-// checkData reads all of a rowset's data; a *damageError says that they are not
-// as the record says.
-func (e *Engine) checkData(ctx context.Context, db pebble.Reader, t *tabletState, rs *tablet.Rowset) error {
-	if rs.Kind == rowset.Inline {
-		return inlineData(ctx, db, []*tablet.Rowset{rs}, func(*tablet.Rowset, []byte) bool { return true })
-	}
-	_, err := t.checkFile(ctx, rs)
-	return err
 }

@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
@@ -107,7 +108,7 @@ func (m *deletesModel) check(i int) {
 	}
 	all, err := storagetest.Decode(cols, rows(0, 0, 0, m.want[m.last]...).Data)
 	noError(m, err)
-	want := storage.ContentSum{Sum: all.SumRows([]int32{cols[0].UniqueID}), Rows: int64(all.Rows())}
+	want := rowio.ContentSum{Sum: all.SumRows([]int32{cols[0].UniqueID}), Rows: int64(all.Rows())}
 	if got, err := m.engines[i].Checksum(m.Context(), part, deletesTablet, 0, m.last); err != nil || got != want {
 		m.Fatalf("checksum at version %d: %v, %v, want %v", m.last, got, err, want)
 	}

@@ -69,7 +69,7 @@ func (e *Engine) dropUnrecorded(partitions map[int64]Disposal) error {
 		refuse := r.WritesWait() // whoever waits may hold dropMu
 		for _, t := range e.tabletsSorted() {
 			if _, meant := partitions[t.PartitionID]; meant && t.root == r {
-				refuse, errs = true, append(errs, t.removeFiles())
+				refuse, errs = true, append(errs, t.store.RemoveDir())
 			}
 		}
 		if refuse {

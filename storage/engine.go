@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/pace"
 	"dorisgo/internal/retry"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/repair"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/tablet"
 )
 
@@ -29,7 +30,6 @@ import (
 // field, and are taken under any of these.
 type Engine struct {
 	opts  Options
-	fs    vfs.FS
 	codec Codec
 	cache *pebble.Cache
 	roots []*root
@@ -80,8 +80,10 @@ type Engine struct {
 
 // tabletState is a tablet on this BE.
 type tabletState struct {
-	id   int64
-	root *root
+	e     *Engine
+	id    int64
+	root  *root
+	store *rowio.Store
 
 	mu sync.Mutex // guards what follows
 	// The record changes only while the partition's lock and dropMu are held
@@ -168,7 +170,7 @@ func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 
 func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	e = &Engine{
-		opts: opts, fs: opts.FS, codec: opts.Files, cache: pebble.NewCache(opts.CacheBytes),
+		opts: opts, codec: opts.Files, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
 		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
 		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
@@ -191,22 +193,23 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	defer e.endWith(ctx)()
 	e.SetTrashExpire(opts.TrashExpire)
 	e.healthy.Store(int64(len(opts.Roots)))
+	var disks []*disk.Root
 	for i, ro := range opts.Roots {
 		r, err := e.openRoot(ctx, i, ro.Path)
 		if err != nil {
 			return e, err
 		}
-		e.roots = append(e.roots, r)
+		e.roots, disks = append(e.roots, r), append(disks, r.Root)
 		for _, other := range e.roots[:i] {
 			if other.UUID == r.UUID {
 				return e, corrupt("storage roots %s and %s have the same UUID %s: one is a copy", other.Path, r.Path, r.UUID)
 			}
 		}
 	}
-	if e.returned, err = e.readLost(ctx); err != nil {
+	if e.returned, err = repair.LostRoots(ctx, disks); err != nil {
 		return e, err
 	}
-	if err := e.resolveClaims(ctx); err != nil {
+	if err := repair.ResolveClaims(ctx, disks, e.returned); err != nil {
 		return e, err
 	}
 	for _, r := range e.roots {
@@ -267,14 +270,6 @@ func (e *Engine) tablet(id int64) *tabletState {
 	return e.tablets[id]
 }
 
-// recount sets the counters that say when a flush is due; t.mu is held.
-func (t *tabletState) recount() {
-	t.inline, t.inlineBytes = 0, 0
-	for rs := range t.graph.Live() {
-		t.count(rs)
-	}
-}
-
 // tabletsSorted are the tablets in order of their ids.
 func (e *Engine) tabletsSorted() []*tabletState {
 	e.mu.Lock()
@@ -282,4 +277,11 @@ func (e *Engine) tabletsSorted() []*tabletState {
 	e.mu.Unlock()
 	slices.SortFunc(ts, func(a, b *tabletState) int { return cmp.Compare(a.id, b.id) })
 	return ts
+}
+
+func (e *Engine) newTablet(id int64, r *root, rec record.Tablet) *tabletState {
+	t := &tabletState{e: e, id: id, root: r, Tablet: rec}
+	t.store = &rowio.Store{Root: r.Root, TabletID: id, Codec: e.codec, FieldsOf: e.opts.FieldsOf, NoteDamage: Tablet{t}.NoteDamage, KeepSums: t.keepSums}
+	r.tablets.Add(1)
+	return t
 }

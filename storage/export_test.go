@@ -74,7 +74,7 @@ func HasIndex(e *Engine) bool {
 }
 
 // HasDeletes reports whether predicates hide rows of a snapshot.
-func HasDeletes(s *Snapshot) bool { return s.hidden != nil }
+func HasDeletes(s *Snapshot) bool { return s.Deletes != nil }
 
 // FlushPebble moves the log of the first root into a table, and may merge all tables.
 func FlushPebble(e *Engine, compact bool) error {

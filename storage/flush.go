@@ -2,13 +2,10 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
+	"time"
 
-	"github.com/cockroachdb/pebble/v2"
-
-	"dorisgo/storage/record"
+	"dorisgo/internal/retry"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -63,126 +60,63 @@ func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.
 	return err
 }
 
-// merge writes the file of out and puts it into the place of the inputs. It reports false
-// without an error if one of them is not live any more.
-func (e *Engine) merge(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (bool, error) {
-	sums, err := e.writeMerged(ctx, t, inputs, out)
-	if err != nil {
-		return false, e.noteDamage(t, err)
-	}
-	switched, err := e.switchInputs(t, inputs, out, sums)
-	if err == nil && !switched {
-		t.root.Unlink(t.root.file(t.id, out.ID)) // nothing names the file
-	}
-	return switched, err
-}
-
-// mergeOutput is the record of the file that takes the place of the inputs.
-func (e *Engine) mergeOutput(inputs []*tablet.Rowset) (*tablet.Rowset, error) {
-	first, last, newest := inputs[0], inputs[len(inputs)-1], tablet.Newest(inputs)
-	out := &tablet.Rowset{Record: rowset.Record{
-		Meta: rowset.Meta{
-			TabletID: first.TabletID, PartitionID: first.PartitionID,
-			SchemaVersion: newest.SchemaVersion, Columns: newest.Columns,
-		},
-		ColumnsID: newest.ColumnsID, Kind: rowset.File,
-		Start: first.Start, End: last.End, Seq: last.Seq,
-	}}
-	for _, in := range inputs {
-		out.Rows += in.Rows
-		out.Bytes += in.Bytes
-	}
-	return out, e.newID(&out.ID)
-}
-
-// newID makes the id of a rowset.
-func (e *Engine) newID(id *rowset.ID) error {
-	if _, err := io.ReadFull(e.opts.Rand, id[:]); err != nil {
-		return fmt.Errorf("cannot create a rowset id: %w", err)
-	}
-	return nil
-}
-
-// switchInputs replaces the inputs by the output in one synced batch under the
-// tablet's lock. It reports false, and changes nothing, if an input is not live
-// any more. After an error the output's file stays: the batch may be durable.
-func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
+// wantFlush asks for a flush if the tablet has enough for one, but for what is not
+// visible yet.
+func (e *Engine) wantFlush(t *tabletState) {
+	visible := e.partition(t.PartitionID).visible.Load()
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.DroppedMs != 0 || t.Hole != 0 && t.Hole <= out.End || !t.graph.Replaceable(inputs) {
-		return false, nil
+	n, bytes := t.inline, t.inlineBytes
+	due := func() bool { return n >= e.opts.FlushRowsets || bytes >= e.opts.FlushBytes }
+	if due() {
+		later, laterBytes := t.graph.InlineAbove(t.mergeable(visible))
+		n, bytes = n-later, bytes-laterBytes
 	}
-	now := e.opts.Now().UnixMilli()
-	if err := t.root.WriteSync(func(b *pebble.Batch) error { return switchBatch(b, t.Gen, inputs, out, sums, now) }); err != nil {
-		return false, err
+	want := due()
+	t.mu.Unlock()
+	if want {
+		e.flush.Want(t.id)
 	}
-	t.graph.Replace(inputs, out, now)
-	t.recount()
-	return true, nil
 }
 
-func switchBatch(b *pebble.Batch, gen uint32, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte, nowMs int64) error {
-	errs := []error{b.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)}
-	for _, in := range inputs {
-		errs = append(errs, replaceRecord(b, gen, in, out.ID, nowMs))
+// count adds a live rowset to the counters that say when a flush is due.
+func (t *tabletState) count(rs *tablet.Rowset) {
+	if rs.Kind == rowset.Inline {
+		t.inline++
+		t.inlineBytes += rs.Bytes
 	}
-	errs = append(errs, b.Set(record.LiveKey(out.TabletID, gen, out.End, out.Seq), rowset.AppendRecord(nil, &out.Record), nil))
-	return errors.Join(errs...)
 }
 
-// replaceRecord puts into a batch that a live rowset is replaced.
-func replaceRecord(b *pebble.Batch, gen uint32, rs *tablet.Rowset, by rowset.ID, nowMs int64) error {
-	rec := rs.Record
-	rec.ReplacedBy, rec.ReplacedAtMs = by, nowMs
-	return errors.Join(
-		b.Delete(record.LiveKey(rs.TabletID, gen, rs.End, rs.Seq), nil),
-		b.Set(record.ReplacedKey(rs.TabletID, gen, rs.ID), rowset.AppendRecord(nil, &rec), nil))
+// recount sets the counters that say when a flush is due; t.mu is held.
+func (t *tabletState) recount() {
+	t.inline, t.inlineBytes = 0, 0
+	for rs := range t.graph.Live() {
+		t.count(rs)
+	}
 }
 
-// Sweep removes replaced rowsets that were replaced longer than StaleSweep ago
-// and that no snapshot holds, the delete marks of rows that went with them, and
-// entries of key indexes that were replaced as long ago.
-func (e *Engine) Sweep(context.Context) error {
-	cutoff := e.opts.Now().Add(-max(e.opts.StaleSweep, 0)).UnixMilli()
-	var errs []error
-	for _, t := range e.tabletsSorted() {
-		if t.root.Err() == nil && !t.root.Full() {
-			errs = append(errs, e.sweepTablet(t, cutoff), t.sweepMarks(), e.sweepIndex(t))
+// flushRetry is how long a tablet waits after a failed flush.
+const flushRetry = 5 * time.Second
+
+func (e *Engine) runFlush(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-e.flush.Wanted():
 		}
-	}
-	return errors.Join(errs...)
-}
-
-func (e *Engine) sweepTablet(t *tabletState, cutoffMs int64) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	gone := t.graph.Sweep(cutoffMs)
-	if len(gone) == 0 || t.DroppedMs != 0 {
-		return nil
-	}
-	b := t.root.DB.NewBatch()
-	defer b.Close()
-	t.marksSwept = false
-	var files []string
-	for _, rs := range gone {
-		if err := deleteReplaced(b, t.Gen, &rs.Record); err != nil {
+		failed := false
+		for _, id := range e.flush.Take() {
+			if err := e.Flush(ctx, id); err != nil && ctx.Err() == nil {
+				e.opts.Logger.Warn("flush failed, will retry", "tablet_id", id, "err", err)
+				e.flush.Want(id)
+				failed = true
+			}
+		}
+		if failed && !retry.Sleep(ctx, flushRetry) {
+			return nil
+		}
+		if err := e.rootsErr(); err != nil {
 			return err
 		}
-		if rs.Kind == rowset.File {
-			files = append(files, t.root.file(t.id, rs.ID))
-		}
 	}
-	if err := t.root.Apply(b); err != nil {
-		return err
-	}
-	t.root.AfterDurable(func() {
-		for _, f := range files {
-			t.root.Unlink(f)
-		}
-	})
-	return nil
-}
-
-func deleteReplaced(b *pebble.Batch, gen uint32, rec *rowset.Record) error {
-	return errors.Join(b.Delete(record.ReplacedKey(rec.TabletID, gen, rec.ID), nil), b.Delete(record.DataKey(rec.TabletID, rec.TxnID, rec.ID), nil))
 }

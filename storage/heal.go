@@ -65,7 +65,7 @@ func (e *Engine) heal(ctx context.Context, t *tabletState) error {
 	if loss, _, err := t.indexLoss(); loss != nil || err != nil {
 		return err // RebuildIndex comes first
 	}
-	if err := e.checkAll(ctx, t.root.DB, t, suspects); err != nil {
+	if err := t.reader().Check(ctx, suspects...); err != nil {
 		return e.noteDamage(t, err)
 	}
 	part := e.partition(t.PartitionID)

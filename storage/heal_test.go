@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/storagetest"
 )
 
@@ -66,7 +67,7 @@ func TestFileWithoutSums(t *testing.T) {
 	f := files(t, e, 11, 2)[0]
 	for _, sound := range []bool{false, true} {
 		rewrite(t, fs, f.Path, flip)
-		if err := filesum.Verify(t.Context(), f.Path, f.Source); storage.IsDamage(err) == sound {
+		if err := filesum.Verify(t.Context(), f.Path, f.Source); rowio.IsDamage(err) == sound {
 			t.Errorf("sound %t: %v", sound, err)
 		}
 	}

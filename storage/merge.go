@@ -3,85 +3,140 @@ package storage
 import (
 	"context"
 	"errors"
-	"iter"
+	"fmt"
+	"io"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"dorisgo/block"
-	"dorisgo/storage/pk"
-	"dorisgo/storage/rowfile"
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
-	"dorisgo/value"
 )
 
-// writeMerged writes the file of a flush or compaction: the inputs' rows that are alive
-// at the visible version. The inputs are all inline or all files.
+// mergeLimit is the last version that a flush or compaction may take in. For a UNIQUE
+// tablet its marks must all be here, and counted. t.mu is held.
+func (e *Engine) mergeLimit(t *tabletState) int64 {
+	part := e.partition(t.PartitionID)
+	limit := t.mergeable(part.visible.Load())
+	if t.graph.Unique() {
+		limit = min(limit, t.gapFree(part.published.Load()))
+	}
+	return limit
+}
+
+// mergeable is the last version of a tablet that a flush or compaction may take
+// in, where its partition is visible through a version; t.mu is held.
+func (t *tabletState) mergeable(visible int64) int64 {
+	if t.Hole != 0 {
+		return min(visible, t.Hole-1)
+	}
+	return visible
+}
+
+// wantMerges asks for the flush and the compaction that a tablet may be due for.
+func (e *Engine) wantMerges(t *tabletState) {
+	e.wantFlush(t)
+	e.compact.Want(t.id)
+}
+
+// merge writes the file of out and puts it into the place of the inputs. It reports false
+// without an error if one of them is not live any more.
+func (e *Engine) merge(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (bool, error) {
+	sums, err := e.writeMerged(ctx, t, inputs, out)
+	if err != nil {
+		return false, e.noteDamage(t, err)
+	}
+	switched, err := e.switchInputs(t, inputs, out, sums)
+	if err == nil && !switched {
+		t.store.Remove(out.ID) // nothing names the file
+	}
+	return switched, err
+}
+
+// writeMerged writes the file of out: the inputs' rows that are alive at the visible version.
 func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
-	switch {
-	case value.Aggregated(out.Columns):
-		return e.writeFolded(ctx, t, inputs, out)
-	case pk.Unique(out.Columns):
-		return e.writeLive(ctx, t, inputs, out)
-	default:
-		return e.writeUndeleted(ctx, t, inputs, out)
+	for _, in := range inputs {
+		out.Purged = max(out.Purged, in.Purged)
 	}
-}
-
-// writeKept writes what filters keep of the inputs. That is so many rows of cols.
-func (e *Engine) writeKept(ctx context.Context, db pebble.Reader, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset,
-	cols []value.Column, rows int64, filterOf func(*tablet.Rowset) rowfile.Filter,
-) (sums []byte, err error) {
-	spec := &rowfile.Spec{Columns: cols, SortKey: rowset.KeyColumns(out.Columns)}
-	if inputs[0].Kind == rowset.Inline {
-		spec.Blocks = keptInline(ctx, db, inputs, value.Types(spec.Columns), false, filterOf)
-	} else {
-		for _, in := range inputs {
-			spec.Inputs = append(spec.Inputs, rowfile.Input{File: fileOf(t, in), Keep: filterOf(in)})
-		}
+	t.mu.Lock()
+	r := &rowio.Reader{Store: t.store, DB: t.root.DB.NewSnapshot(), Rowsets: inputs}
+	if r.Unique() {
+		out.Purged = max(out.Purged, e.mergeLimit(t), out.End)
+		r.Rowsets, r.Index, r.Version = slices.Collect(t.graph.Live()), t.index(t.indexGen), out.Purged
+	} else if d := t.graph.Deletes(max(e.mergeLimit(t), t.graph.Purged())); d.Last() != 0 {
+		// A read that still gets the older form of any file must also get the DELETEs that
+		// this merge drops.
+		out.Purged = max(d.Last(), t.graph.Purged())
+		r.Deletes = d.ByRowset(inputs)
 	}
-	if rows < out.Rows {
-		out.Rows, out.Bytes = rows, int64(float64(out.Bytes)*float64(rows)/float64(out.Rows))
-	}
-	return e.writeFile(ctx, t, &out.Record, spec)
-}
-
-// keptInline yields several rowsets in one block, since most are tiny. With reuse, a block is valid
-// only until the next.
-func keptInline(ctx context.Context, db pebble.Reader, inputs []*tablet.Rowset, types []value.Type, reuse bool,
-	filterOf func(*tablet.Rowset) rowfile.Filter,
-) iter.Seq2[*block.Block, error] {
-	const enough = 256 << 10 // bytes
-	return func(yield func(*block.Block, error) bool) {
-		var failed error
-		out, wanted := block.New(types), true
-		err := inlineData(ctx, db, inputs, func(rs *tablet.Rowset, data []byte) bool {
-			if failed = appendKept(out, rs, data, filterOf(rs)); failed == nil && out.Bytes() >= enough {
-				if wanted = yield(out, nil); reuse {
-					out.Reset()
-				} else {
-					out = block.New(types)
-				}
-			}
-			return wanted && failed == nil
-		})
-		if wanted {
-			yield(out, errors.Join(err, failed))
-		}
-	}
-}
-
-func appendKept(out *block.Block, rs *tablet.Rowset, data []byte, keep rowfile.Filter) error {
-	if keep == nil {
-		_, err := block.DecodeAppend(out, data)
-		return err
-	}
-	b, err := decodeInline(rs, data)
+	t.mu.Unlock()
+	live, err := r.Live()
 	if err == nil {
-		b, err = keep(b, 0)
+		sums, err = live.Merge(ctx, inputs, out)
 	}
-	if err == nil {
-		out.AppendBlock(b)
+	return sums, errors.Join(err, r.DB.Close())
+}
+
+// mergeOutput is the record of the file that takes the place of the inputs.
+func (e *Engine) mergeOutput(inputs []*tablet.Rowset) (*tablet.Rowset, error) {
+	first, last, newest := inputs[0], inputs[len(inputs)-1], tablet.Newest(inputs)
+	out := &tablet.Rowset{Record: rowset.Record{
+		Meta: rowset.Meta{
+			TabletID: first.TabletID, PartitionID: first.PartitionID,
+			SchemaVersion: newest.SchemaVersion, Columns: newest.Columns,
+		},
+		ColumnsID: newest.ColumnsID, Kind: rowset.File,
+		Start: first.Start, End: last.End, Seq: last.Seq,
+	}}
+	for _, in := range inputs {
+		out.Rows += in.Rows
+		out.Bytes += in.Bytes
 	}
-	return err
+	return out, e.newID(&out.ID)
+}
+
+// newID makes the id of a rowset.
+func (e *Engine) newID(id *rowset.ID) error {
+	if _, err := io.ReadFull(e.opts.Rand, id[:]); err != nil {
+		return fmt.Errorf("cannot create a rowset id: %w", err)
+	}
+	return nil
+}
+
+// switchInputs replaces the inputs by the output in one synced batch under the
+// tablet's lock. It reports false, and changes nothing, if an input is not live
+// any more. After an error the output's file stays: the batch may be durable.
+func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.DroppedMs != 0 || t.Hole != 0 && t.Hole <= out.End || !t.graph.Replaceable(inputs) {
+		return false, nil
+	}
+	now := e.opts.Now().UnixMilli()
+	if err := t.root.WriteSync(func(b *pebble.Batch) error { return switchBatch(b, t.Gen, inputs, out, sums, now) }); err != nil {
+		return false, err
+	}
+	t.graph.Replace(inputs, out, now)
+	t.recount()
+	return true, nil
+}
+
+func switchBatch(b *pebble.Batch, gen uint32, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte, nowMs int64) error {
+	errs := []error{b.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)}
+	for _, in := range inputs {
+		errs = append(errs, replaceRecord(b, gen, in, out.ID, nowMs))
+	}
+	errs = append(errs, b.Set(record.LiveKey(out.TabletID, gen, out.End, out.Seq), rowset.AppendRecord(nil, &out.Record), nil))
+	return errors.Join(errs...)
+}
+
+// replaceRecord puts into a batch that a live rowset is replaced.
+func replaceRecord(b *pebble.Batch, gen uint32, rs *tablet.Rowset, by rowset.ID, nowMs int64) error {
+	rec := rs.Record
+	rec.ReplacedBy, rec.ReplacedAtMs = by, nowMs
+	return errors.Join(
+		b.Delete(record.LiveKey(rs.TabletID, gen, rs.End, rs.Seq), nil),
+		b.Set(record.ReplacedKey(rs.TabletID, gen, rs.ID), rowset.AppendRecord(nil, &rec), nil))
 }

@@ -101,15 +101,6 @@ func raise(n *atomic.Int64, to int64) bool {
 	}
 }
 
-// mergeable is the last version of a tablet that a flush or compaction may take
-// in, where its partition is visible through a version; t.mu is held.
-func (t *tabletState) mergeable(visible int64) int64 {
-	if t.Hole != 0 {
-		return min(visible, t.Hole-1)
-	}
-	return visible
-}
-
 // newHome is a part of a partition on a root that had no rows of it through
 // base, as the entries of the other parts say.
 func newHome(r *root, base int64) *home {

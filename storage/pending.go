@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -73,7 +74,7 @@ func (e *Engine) writePending(ctx context.Context, txnID int64, ownerEpoch uint6
 	return e.fillWritten(rowsets)
 }
 
-func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset, reserve bool) (err error) {
+func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset, reserve bool) error {
 	tx := e.lockTxn(txnID)
 	defer e.unlockTxn(tx)
 	if ownerEpoch < tx.epoch {
@@ -81,8 +82,8 @@ func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint6
 	}
 	w := &pendingWrite{e: e, tx: tx, epoch: ownerEpoch, reserve: reserve, parts: map[*root]*pendingPart{}}
 	defer func() {
-		if err != nil {
-			w.undo()
+		for _, rs := range w.made {
+			rs.tablet.store.Remove(rs.ID)
 		}
 	}()
 	for i := range rowsets {
@@ -115,7 +116,7 @@ type pendingWrite struct {
 	epoch   uint64
 	reserve bool
 	parts   map[*root]*pendingPart
-	made    []string // files that this call gave their names
+	made    []*pendingRowset // those whose files go unless the call gets to its commit
 
 	// The columns that were encoded last: those of all rowsets of a call are
 	// mostly one slice.
@@ -266,22 +267,15 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 
 func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []byte) (sums []byte, err error) {
 	if rs.Kind == rowset.File {
-		sums, err = w.e.storeFile(rs.tablet, &rs.Record, data)
+		sums, err = rs.tablet.store.CopyFile(ctx, &rs.Record, bytes.NewReader(data))
 	} else {
-		sums, err = w.e.writeFile(ctx, rs.tablet, &rs.Record, encodedSpec(&rs.Meta, data))
+		sums, err = rs.tablet.store.WriteEncoded(ctx, &rs.Record, data)
 	}
 	if err != nil {
 		return nil, err
 	}
-	w.made = append(w.made, rs.tablet.root.file(rs.TabletID, rs.ID))
+	w.made = append(w.made, rs)
 	return sums, nil
-}
-
-// undo removes the files of a call that failed before it committed anything.
-func (w *pendingWrite) undo() {
-	for _, path := range w.made {
-		w.e.roots[0].Unlink(path)
-	}
 }
 
 // commit writes every root's batch, at the same time, and takes what became
@@ -356,7 +350,7 @@ func (p *pendingPart) done(tx *txn) {
 	for _, old := range p.older {
 		delete(tx.rowsets, old.ID)
 		if old.Kind == rowset.File {
-			p.root.Unlink(p.root.file(old.TabletID, old.ID))
+			old.tablet.store.Remove(old.ID)
 		}
 	}
 	if p.fence {

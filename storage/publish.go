@@ -307,8 +307,9 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs
 		}
 		if rs.Partial() {
 			whole := u[rs.tablet].whole
-			if node = whole.parts[node.Seq]; node.Seq == 0 {
-				errs = append(errs, whole.commit(b))
+			node = whole.Parts[node.Seq]
+			if node.Seq == 0 {
+				errs = append(errs, whole.Commit(b))
 			}
 			errs = append(errs, deletePending(b, rs))
 		}
@@ -325,8 +326,8 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs
 func (e *Engine) publishedRowsets(tx *txn, rowsets []*pendingRowset, nodes []*tablet.Rowset) error {
 	for i, rs := range rowsets {
 		delete(tx.rowsets, rs.ID)
-		if r := rs.tablet.root; rs.Partial() && rs.Kind == rowset.File {
-			r.AfterDurable(func() { r.Unlink(r.file(rs.TabletID, rs.ID)) })
+		if rs.Partial() {
+			rs.tablet.store.RemoveOnceDurable(&rs.Record)
 		}
 		last := i+1 == len(rowsets) || rowsets[i+1].tablet != rs.tablet
 		if err := e.addLive(rs.tablet, nodes[i], last); err != nil {
@@ -350,32 +351,6 @@ func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset, last bool) error {
 		e.compact.Want(t.id)
 	}
 	return err
-}
-
-// wantFlush asks for a flush if the tablet has enough for one, but for what is not
-// visible yet.
-func (e *Engine) wantFlush(t *tabletState) {
-	visible := e.partition(t.PartitionID).visible.Load()
-	t.mu.Lock()
-	n, bytes := t.inline, t.inlineBytes
-	due := func() bool { return n >= e.opts.FlushRowsets || bytes >= e.opts.FlushBytes }
-	if due() {
-		later, laterBytes := t.graph.InlineAbove(t.mergeable(visible))
-		n, bytes = n-later, bytes-laterBytes
-	}
-	want := due()
-	t.mu.Unlock()
-	if want {
-		e.flush.Want(t.id)
-	}
-}
-
-// count adds a live rowset to the counters that say when a flush is due.
-func (t *tabletState) count(rs *tablet.Rowset) {
-	if rs.Kind == rowset.Inline {
-		t.inline++
-		t.inlineBytes += rs.Bytes
-	}
 }
 
 func (t *tabletState) isDropped() bool {

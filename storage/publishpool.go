@@ -6,8 +6,12 @@ import (
 	"slices"
 
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 )
+
+// maxSteps is how many large steps of partial updates run at a time.
+const maxSteps = 2
 
 // changeBytes is what a publish holds for each key that it changes.
 const changeBytes = 256
@@ -23,7 +27,7 @@ type publishPool struct {
 }
 
 func publishPools(slots int) []publishPool {
-	return []publishPool{{smallStep, nil}, {stepBytes, make(chan struct{}, slots)}, {0, make(chan struct{}, slots)}}
+	return []publishPool{{rowio.SmallStep, nil}, {rowio.StepBytes, make(chan struct{}, slots)}, {0, make(chan struct{}, slots)}}
 }
 
 func (r publishPool) acquire(ctx context.Context) error {
@@ -43,9 +47,6 @@ func (r publishPool) release() {
 		<-r.slots
 	}
 }
-
-// errPoolTooSmall says that a partial update has met rows that are much wider than the average.
-var errPoolTooSmall = errors.New("the publish is too large for its pool")
 
 // decideInPool is decideEarly in the first pool that is large enough, whose slot the caller releases.
 // A publish that outgrows its pool gives up what it holds, and starts over in the next.
@@ -72,7 +73,7 @@ func (e *Engine) decideInPool(ctx context.Context, work [][]*pendingRowset, p *P
 		if err != nil {
 			pool.release()
 		}
-		if !errors.Is(err, errPoolTooSmall) {
+		if !errors.Is(err, rowio.ErrTooWide) {
 			return u, pool, err
 		}
 	}
@@ -86,7 +87,7 @@ func heldBytes(rs *pendingRowset) int64 {
 	perRow := int64(changeBytes)
 	if t := rs.tablet; rs.Partial() {
 		t.mu.Lock()
-		perRow += int64(stepBytes / firstStep(slices.Collect(t.graph.Live())))
+		perRow += int64(rowio.StepBytes / rowio.FirstStep(slices.Collect(t.graph.Live())))
 		t.mu.Unlock()
 	}
 	return rs.Bytes + rs.Rows*perRow

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/repair"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -14,7 +15,7 @@ import (
 // recover takes what a root holds into memory. All of it is durable: Pebble
 // has written what it found in its log to tables before it opened.
 func (e *Engine) recover(ctx context.Context, r *root) error {
-	rec := &recovery{e: e, r: r, damage: r.Damage()}
+	rec := &recovery{e: e, r: r, damage: r.Damage(), named: repair.Inventory{Dirs: map[string]bool{}, Files: map[string]repair.File{}}}
 	for _, s := range []struct {
 		letter byte
 		load   func(k, v []byte) error
@@ -37,7 +38,10 @@ func (e *Engine) recover(ctx context.Context, r *root) error {
 	if err := rec.dropReplaced(); err != nil {
 		return err
 	}
-	return rec.files()
+	if err := rec.named.Check(r.Root); err != nil {
+		return err
+	}
+	return rec.holes()
 }
 
 type recovery struct {
@@ -45,19 +49,12 @@ type recovery struct {
 	r        *root
 	damage   disk.Damage
 	replaced []replacedRowset
-	// named are the rowsets with a file, by tablet.
-	named map[int64]map[string]namedFile
-}
-
-// namedFile is a file that a record names.
-type namedFile struct {
-	bytes   int64
-	damaged *bool // of the rowset
+	named    repair.Inventory
 }
 
 type replacedRowset struct {
 	rowset.Record
-	gen uint32
+	tablet *tabletState
 }
 
 func (rec *recovery) column(k, v []byte) error {
@@ -82,10 +79,11 @@ func (rec *recovery) tablet(k, v []byte) error {
 	if other := rec.e.tablets[id]; other != nil {
 		return corrupt("tablet %d is in root %s as well", id, other.root.Path)
 	}
-	state := &tabletState{id: id, root: rec.r, Tablet: t, recorded: true}
+	state := rec.e.newTablet(id, rec.r, t)
+	state.recorded = true
 	state.durable.Store(true)
 	rec.e.tablets[id] = state
-	rec.r.tablets.Add(1)
+	rec.named.Dirs[state.store.Dir()] = t.DroppedMs == 0 // Trash moves a dropped one as a whole
 	return nil
 }
 
@@ -158,30 +156,23 @@ func (rec *recovery) live(_, v []byte) error {
 		return err
 	}
 	node := &tablet.Rowset{Record: r}
-	rec.name(&r, &node.Damaged)
+	rec.name(t, &r, &node.Damaged)
 	return errors.Join(rec.checkInline(&r, &node.Damaged), t.graph.Add(node))
 }
 
 // name notes that a file is known; damaged is set if the file is missing or has
 // another length.
-func (rec *recovery) name(r *rowset.Record, damaged *bool) {
-	if r.Kind != rowset.File {
-		return
+func (rec *recovery) name(t *tabletState, r *rowset.Record, damaged *bool) {
+	if r.Kind == rowset.File {
+		rec.named.Files[t.store.Path(r.ID)] = repair.File{Bytes: r.FileBytes, Damaged: damaged}
 	}
-	if rec.named == nil {
-		rec.named = map[int64]map[string]namedFile{}
-	}
-	if rec.named[r.TabletID] == nil {
-		rec.named[r.TabletID] = map[string]namedFile{}
-	}
-	rec.named[r.TabletID][rec.r.FS.PathBase(rec.r.file(r.TabletID, r.ID))] = namedFile{r.FileBytes, damaged}
 }
 
 func (rec *recovery) replace(_, v []byte) error {
 	r, t, err := rec.record(v)
 	if err == nil && t != nil {
-		rec.replaced = append(rec.replaced, replacedRowset{r, t.Gen})
-		rec.name(&r, new(bool))
+		rec.replaced = append(rec.replaced, replacedRowset{r, t})
+		rec.name(t, &r, new(bool))
 	}
 	return err
 }
@@ -193,7 +184,7 @@ func (rec *recovery) pending(k, v []byte) error {
 	}
 	rs := &pendingRowset{Record: r, tablet: rec.e.tablets[r.TabletID]}
 	if t != nil {
-		rec.name(&r, &rs.damaged)
+		rec.name(t, &r, &rs.damaged)
 		if err := rec.checkInline(&r, &rs.damaged); err != nil {
 			return err
 		}
@@ -226,7 +217,7 @@ func (rec *recovery) dropReplaced() error {
 	b := rec.r.DB.NewBatch()
 	defer b.Close()
 	for i := range rec.replaced {
-		if err := deleteReplaced(b, rec.replaced[i].gen, &rec.replaced[i].Record); err != nil {
+		if err := deleteReplaced(b, rec.replaced[i].tablet.Gen, &rec.replaced[i].Record); err != nil {
 			return err
 		}
 	}
@@ -235,8 +226,8 @@ func (rec *recovery) dropReplaced() error {
 	}
 	for i := range rec.replaced {
 		if old := &rec.replaced[i]; old.Kind == rowset.File {
-			rec.r.Unlink(rec.r.file(old.TabletID, old.ID))
-			delete(rec.named[old.TabletID], rec.r.FS.PathBase(rec.r.file(old.TabletID, old.ID)))
+			old.tablet.store.Remove(old.ID)
+			delete(rec.named.Files, old.tablet.store.Path(old.ID))
 		}
 	}
 	return nil
@@ -274,4 +265,41 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		e.wantMerges(t)
 	}
 	return nil
+}
+
+// holes takes tablets out of service from their first damaged rowset on.
+func (rec *recovery) holes() error {
+	b := rec.r.DB.NewBatch()
+	defer b.Close()
+	for _, t := range rec.e.tablets {
+		if t.root != rec.r || t.DroppedMs != 0 {
+			continue
+		}
+		for rs := range t.graph.Live() {
+			if !rs.Damaged || t.Hole != 0 && t.Hole <= rs.Start {
+				continue
+			}
+			t.damageFrom(rs.Start, rec.e.partition(t.PartitionID).throughOn(rec.r))
+			if err := b.Set(record.Key(record.KeyTablet, t.id), t.Encode(), nil); err != nil {
+				return err
+			}
+			rec.r.Log.Error("tablet is out of service on this backend: a rowset is damaged",
+				"tablet_id", t.id, "rowset", rs.ID.String(), "version", rs.Start, "root", rec.r.Path)
+		}
+	}
+	if b.Empty() || rec.r.ReadOnly { // the next start finds them again
+		return nil
+	}
+	return rec.r.ApplySync(b)
+}
+
+// checkInline notes that an inline rowset has lost its rows in a gap.
+func (rec *recovery) checkInline(r *rowset.Record, damaged *bool) error {
+	k := record.DataKey(r.TabletID, r.TxnID, r.ID)
+	if r.Kind != rowset.Inline || !rec.damage.Gaps.Touch(k) {
+		return nil
+	}
+	data, err := rec.r.Get(k)
+	*damaged = data == nil
+	return err
 }

@@ -2,130 +2,13 @@ package storage
 
 import (
 	"cmp"
-	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 )
-
-// A root that the others continued without may come back at a later start, with
-// tablets that were rebuilt on other roots meanwhile. A tablet is claimed by
-// one root only: the newest replica has it (replica ids grow), of one replica
-// the higher generation, since what is rebuilt for a lost tablet has a higher
-// one; else the root that the others did not note. What another root claims goes
-// to its trash.
-
-// claim is what a root says of a tablet.
-type claim struct {
-	root *root
-	record.Tablet
-}
-
-// newer reports whether c has the tablet rather than o; ok is false if nothing
-// tells.
-func (c claim) newer(o claim, noted map[disk.UUID]record.Lost) (newer, ok bool) {
-	if c.Replica != 0 && o.Replica != 0 && c.Replica != o.Replica {
-		return c.Replica > o.Replica, true
-	}
-	if c.Gen != o.Gen {
-		return c.Gen > o.Gen, true
-	}
-	_, mine := noted[c.root.UUID]
-	_, others := noted[o.root.UUID]
-	return others, mine != others
-}
-
-// readLost finds which roots were noted as lost by any other.
-func (e *Engine) readLost(ctx context.Context) (map[disk.UUID]record.Lost, error) {
-	noted := map[disk.UUID]record.Lost{}
-	for _, r := range e.roots {
-		err := r.Scan(ctx, record.KeyLost, func(k, v []byte) error {
-			rec, err := record.DecodeLost(v)
-			if old, ok := noted[disk.UUID(k[1:])]; err == nil && (!ok || rec.AtMs > old.AtMs) {
-				noted[disk.UUID(k[1:])] = rec
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return noted, nil
-}
-
-// resolveClaims makes every tablet that several roots claim that of one, before
-// the roots are recovered.
-func (e *Engine) resolveClaims(ctx context.Context) error {
-	claims := map[int64][]claim{}
-	removed := map[int64]map[int64]*root{}
-	for _, r := range e.roots {
-		err := errors.Join(
-			r.Scan(ctx, record.KeyTablet, func(k, v []byte) error {
-				rec, err := record.DecodeTablet(v)
-				claims[record.KeyNum(k, 0)] = append(claims[record.KeyNum(k, 0)], claim{r, rec})
-				return err
-			}),
-			r.Scan(ctx, record.KeyRemoved, func(k, _ []byte) error {
-				if removed[record.KeyNum(k, 0)] == nil {
-					removed[record.KeyNum(k, 0)] = map[int64]*root{}
-				}
-				removed[record.KeyNum(k, 0)][record.KeyNum(k, 1)] = r
-				return nil
-			}))
-		if err != nil {
-			return err
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(claims)) {
-		best := claims[id][0]
-		for _, c := range claims[id][1:] {
-			newer, ok := c.newer(best, e.returned)
-			if !ok {
-				return corrupt("tablet %d is in root %s and in root %s", id, best.root.Path, c.root.Path)
-			}
-			loser := c
-			if newer {
-				best, loser = c, best
-			}
-			if err := e.discard(ctx, loser.root, id); err != nil {
-				return err
-			}
-		}
-		// Another root removed this very replica while this one was away.
-		if r := removed[id][best.Replica]; best.Replica != 0 && r != nil && r != best.root {
-			if err := e.discard(ctx, best.root, id); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// discard moves a tablet's files to the root's trash and forgets its records. A
-// start that was cut off does it again.
-func (e *Engine) discard(ctx context.Context, r *root, id int64) error {
-	r.Log.Warn("tablet has moved to another root: the old copy goes to the trash", "root", r.Path, "tablet_id", id)
-	if err := r.FS.MkdirAll(r.TrashPath(), 0o755); err != nil {
-		return err
-	}
-	if err := e.trashDir(r, id, "returned"); err != nil {
-		return err
-	}
-	return r.WriteSync(func(b *pebble.Batch) error {
-		err := r.Scan(ctx, record.KeyPending, func(k, _ []byte) error {
-			if record.KeyNum(k, 1) != id {
-				return nil
-			}
-			return b.Delete(k, nil)
-		})
-		return errors.Join(err, record.DeleteTablet(b, id))
-	})
-}
 
 // rejoinRoots brings the partitions of roots that came back to where the
 // others are, and forgets that they were away. A tablet that is still theirs was

@@ -140,8 +140,7 @@ type heldFiles struct {
 // trashFiles moves the files of a removed replica to the trash, or notes them
 // if a reader holds the tablet.
 func (e *Engine) trashFiles(t *tabletState) error {
-	r, dir := t.root, t.root.tabletDir(t.id)
-	files, err := r.FS.List(dir)
+	files, err := t.root.FS.List(t.store.Dir())
 	if isNotExist(err) || err == nil && len(files) == 0 {
 		return nil
 	}
@@ -160,10 +159,7 @@ func (e *Engine) trashFiles(t *tabletState) error {
 	if held {
 		return nil
 	}
-	r.dirMu.Lock()
-	defer r.dirMu.Unlock()
-	delete(r.dirs, t.id)
-	return r.ToTrash(r.FS.PathDir(dir), strconv.FormatInt(t.id, 10), "replica")
+	return t.store.TrashDir("replica")
 }
 
 // trashHeldFiles moves the files of removed replicas that no one holds any more.
@@ -180,7 +176,7 @@ func (e *Engine) trashHeldFiles() error {
 			continue
 		}
 		for _, name := range l.files {
-			err := l.state.root.ToTrash(l.state.root.tabletDir(l.state.id), name, "replica-"+strconv.FormatInt(l.state.id, 10))
+			err := l.state.root.ToTrash(l.state.store.Dir(), name, "replica-"+strconv.FormatInt(l.state.id, 10))
 			if !isNotExist(err) {
 				errs = append(errs, err)
 			}

@@ -259,8 +259,7 @@ func (e *Engine) tabletFor(part *partition, r TabletReplica) (*tabletState, erro
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	best.tablets.Add(1)
-	t := &tabletState{id: r.TabletID, root: best, Tablet: record.Tablet{PartitionID: part.id, Base: 1}}
+	t := e.newTablet(r.TabletID, best, record.Tablet{PartitionID: part.id, Base: 1})
 	lost, isLost := e.lost[r.TabletID]
 	if isLost {
 		// A higher generation wins over the lost one, should that come back.

@@ -70,7 +70,7 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 	t.mu.Unlock()
 	defer release()
 	r.done[placeOf(rs)] = true
-	old, err := r.outdated(fileOf(t, rs))
+	old, err := r.outdated(t.store.File(rs))
 	if err != nil || !old {
 		return true, false, r.e.noteDamage(t, err)
 	}

@@ -24,16 +24,7 @@ type root struct {
 	colMu sync.RWMutex
 	// cols are the column lists in Pebble, durably.
 	cols map[rowset.ColumnsID][]value.Column
-
-	dirMu sync.Mutex
-	// dirs are the tablets whose directories are durable.
-	dirs map[int64]struct{}
 }
-
-const (
-	fileSuffix = ".parquet"
-	tmpSuffix  = ".tmp"
-)
 
 // openRoot opens a root, and makes its records agree if some were lost.
 func (e *Engine) openRoot(ctx context.Context, index int, path string) (*root, error) {
@@ -49,7 +40,7 @@ func (e *Engine) openRoot(ctx context.Context, index int, path string) (*root, e
 	if err != nil {
 		return nil, err
 	}
-	return &root{Root: opened, index: index, cols: map[rowset.ColumnsID][]value.Column{}, dirs: map[int64]struct{}{}}, nil
+	return &root{Root: opened, index: index, cols: map[rowset.ColumnsID][]value.Column{}}, nil
 }
 
 // columns is the list that a record names.
@@ -65,15 +56,6 @@ func (r *root) addColumns(id rowset.ColumnsID, cols []value.Column) {
 	r.colMu.Lock()
 	r.cols[id] = cols
 	r.colMu.Unlock()
-}
-
-func (r *root) tabletDir(tabletID int64) string {
-	return r.FS.PathJoin(r.DataDir(), fmt.Sprint(tabletID))
-}
-
-// file is the path of a rowset's Parquet file.
-func (r *root) file(tabletID int64, id rowset.ID) string {
-	return r.FS.PathJoin(r.tabletDir(tabletID), disk.UUID(id).String()+fileSuffix)
 }
 
 // rootForTablet picks the root of a new tablet: of those that have room the one

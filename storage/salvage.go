@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/tablet"
 )
 
@@ -82,8 +83,8 @@ func (s *salvage) close() { s.t.unref(s.held) }
 
 // isDamaged reads a rowset's data.
 func (s *salvage) isDamaged(ctx context.Context, rs *tablet.Rowset) (bool, error) {
-	err := s.e.checkData(ctx, s.t.root.DB, s.t, rs)
-	if !IsDamage(err) {
+	err := s.t.reader().Check(ctx, rs)
+	if !rowio.IsDamage(err) {
 		return false, err
 	}
 	if err = s.e.noteDamage(s.t, err); s.t.root.Err() != nil {

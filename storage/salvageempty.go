@@ -13,6 +13,7 @@ import (
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -35,7 +36,7 @@ func (s *salvage) giveUp(ctx context.Context) error {
 
 // keptPath is where a rowset's file goes.
 func (s *salvage) keptPath(rs *tablet.Rowset) string {
-	return s.t.root.FS.PathJoin(s.dir, fmt.Sprintf("%d-%s%s", s.t.id, rs.ID, fileSuffix))
+	return s.t.root.FS.PathJoin(s.dir, fmt.Sprintf("%d-%s%s", s.t.id, rs.ID, rowio.FileSuffix))
 }
 
 // setAside moves a rowset's file, if it has one. After a crash that is missing, so still damaged.
@@ -49,11 +50,11 @@ func (s *salvage) setAside(rs *tablet.Rowset) error {
 	if err := r.FS.MkdirAll(s.dir, 0o755); err != nil {
 		return err
 	}
-	return errors.Join(fsutil.SyncDir(r.FS, r.FS.PathDir(s.dir)), fsutil.Rename(r.FS, r.file(s.t.id, rs.ID), s.keptPath(rs)))
+	return errors.Join(fsutil.SyncDir(r.FS, r.FS.PathDir(s.dir)), fsutil.Rename(r.FS, s.t.store.Path(rs.ID), s.keptPath(rs)))
 }
 
 func (s *salvage) hasFile(rs *tablet.Rowset) bool {
-	_, err := s.t.root.FS.Stat(s.t.root.file(s.t.id, rs.ID))
+	_, err := s.t.root.FS.Stat(s.t.store.Path(rs.ID))
 	return rs.Kind == rowset.File && !isNotExist(err)
 }
 
@@ -110,13 +111,13 @@ func (s *salvage) emptyLive(ctx context.Context, rs *tablet.Rowset) error {
 	case value.Aggregated(out.Columns):
 		spec.Blocks, spec.Runs = nil, []Run{{Rows: noRows(out.Columns), Columns: out.Columns}}
 	}
-	sums, err := s.e.writeFile(ctx, t, &out.Record, spec)
+	sums, err := t.store.WriteFile(ctx, &out.Record, spec)
 	if err != nil {
 		return err
 	}
 	switched, err := s.switchToEmpty(rs, out, sums)
 	if !switched {
-		t.root.Unlink(t.root.file(t.id, out.ID))
+		t.store.Remove(out.ID)
 	}
 	return err
 }

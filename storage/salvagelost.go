@@ -13,6 +13,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -39,7 +40,7 @@ func (s *salvage) describe(ctx context.Context, accept bool) (list []LostRowset,
 	for i, rs := range slices.Concat(s.live, s.pending) {
 		l := LostRowset{Start: rs.Start, End: rs.End, Rows: rs.Rows, Unpublished: i >= len(s.live)}
 		if s.hasFile(rs) {
-			l.Path = s.t.root.file(s.t.id, rs.ID)
+			l.Path = s.t.store.Path(rs.ID)
 			if accept {
 				l.Path = s.keptPath(rs)
 			}
@@ -65,7 +66,7 @@ func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, l
 	if rs.Kind != rowset.File {
 		return "", ""
 	}
-	file, r, err := rowfile.Open(ctx, fileOf(s.t, rs))
+	file, r, err := rowfile.Open(ctx, s.t.store.File(rs))
 	if err != nil {
 		return "", ""
 	}
@@ -87,7 +88,7 @@ func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset
 	if err := fs.MkdirAll(s.dir, 0o755); err != nil {
 		return err
 	}
-	l.KeysPath = strings.TrimSuffix(s.keptPath(rs), fileSuffix) + ".keys"
+	l.KeysPath = strings.TrimSuffix(s.keptPath(rs), rowio.FileSuffix) + ".keys"
 	f, err := fs.Create(l.KeysPath, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err

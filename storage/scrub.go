@@ -7,7 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"dorisgo/internal/retry"
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowio"
+	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
 
@@ -24,7 +29,7 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
 	}
 	rowsets := t.refLive()
 	defer t.unref(rowsets)
-	if err := e.checkAll(ctx, t.root.DB, t, rowsets); err != nil {
+	if err := t.reader().Check(ctx, rowsets...); err != nil {
 		return e.noteDamage(t, err)
 	}
 	return e.scrubIndex(ctx, t)
@@ -93,4 +98,51 @@ func (e *Engine) runScrub(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// makeSums gives the files of a tablet the sums that they lack, so that no query has to.
+func (e *Engine) makeSums(ctx context.Context, t *tabletState) error {
+	if ctx.Err() != nil || t.root.Err() != nil {
+		return nil
+	}
+	rowsets := t.refLive()
+	defer t.unref(rowsets)
+	for _, rs := range rowsets {
+		if rs.Kind != rowset.File {
+			continue
+		}
+		if _, err := t.store.Sums(ctx, rs); err != nil {
+			return e.noteDamage(t, err)
+		}
+	}
+	return nil
+}
+
+// keepSums is rowio.Store.KeepSums.
+func (t *tabletState) keepSums(rs *tablet.Rowset, sums []byte) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.DroppedMs != 0 || t.graph.Get(rs.ID) == nil {
+		return nil // nothing would remove them
+	}
+	return t.root.Write(func(b *pebble.Batch) error { return b.Set(record.DataKey(t.id, rs.TxnID, rs.ID), sums, nil) })
+}
+
+// Checksum reads all rows that a replica has at a version, and its key index. Its errors are those
+// of Snapshot and of Scrub; doriserr.Conflict says that this BE has another replica.
+func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID, version int64) (out rowio.ContentSum, err error) {
+	if t := e.tablet(tabletID); t != nil && !t.isReplica(replicaID) {
+		return out, conflict("this backend's replica of tablet %d is not replica %d", tabletID, replicaID)
+	}
+	s, err := e.Snapshot(ctx, partitionID, tabletID, version)
+	if err != nil {
+		return out, err
+	}
+	out, err = s.Checksum(ctx)
+	if err == nil {
+		// The index is compared with the rows and not summed up: replicas trim theirs at
+		// different times, and the sum must stay what earlier releases compute.
+		err = s.auditIndex(ctx)
+	}
+	return out, errors.Join(err, s.Close())
 }

@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 	"dorisgo/value"
 )
 
@@ -184,8 +185,8 @@ func TestSeveralRowsets(t *testing.T) {
 	closeEngine(t, e)
 }
 
-func inline(t *testing.T, e *storage.Engine, tablet, version int64) func(func(storage.InlineRowset, error) bool) {
-	return func(yield func(storage.InlineRowset, error) bool) {
+func inline(t *testing.T, e *storage.Engine, tablet, version int64) func(func(rowio.InlineRowset, error) bool) {
+	return func(yield func(rowio.InlineRowset, error) bool) {
 		s, err := e.Snapshot(t.Context(), part, tablet, version)
 		if err != nil {
 			t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -14,12 +13,6 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/storage/record"
 )
-
-// tabletOfDir reads the name of a tablet's directory.
-func tabletOfDir(name string) (int64, bool) {
-	id, err := strconv.ParseInt(name, 10, 64)
-	return id, err == nil && id > 0 && strconv.FormatInt(id, 10) == name
-}
 
 // rememberDropped is the least time for which a dropped tablet is known as such. Once it is
 // forgotten, it looks like an empty one to a query that was planned before the drop.
@@ -121,9 +114,9 @@ func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, er
 	erased := t.erased.Load()
 	var err error
 	if erased {
-		err = t.removeFiles()
+		err = t.store.RemoveDir()
 	} else {
-		err = e.trashDir(t.root, t.id, "tablet")
+		err = t.store.TrashDir("tablet")
 	}
 	switch {
 	case err != nil || !erased && droppedMs > cutoffMs:
@@ -134,24 +127,6 @@ func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, er
 	err = t.root.Write(func(b *pebble.Batch) error { return record.DeleteRows(b, t.id) })
 	t.emptied = err == nil
 	return t.emptied, err
-}
-
-func (t *tabletState) removeFiles() error {
-	if err := t.root.FS.RemoveAll(t.root.tabletDir(t.id)); !isNotExist(err) {
-		return err
-	}
-	return nil
-}
-
-// trashDir moves a tablet's directory to the trash, if it has one.
-func (e *Engine) trashDir(r *root, tabletID int64, why string) error {
-	dir := r.tabletDir(tabletID)
-	if _, err := r.FS.Stat(dir); isNotExist(err) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	return r.ToTrash(r.FS.PathDir(dir), r.FS.PathBase(dir), why)
 }
 
 // expirePartitions forgets dropped partitions.

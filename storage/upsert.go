@@ -14,6 +14,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -55,15 +56,18 @@ type upserts map[*tabletState]*upsert
 type upsert struct {
 	*pk.Publish
 	// whole is nil unless the version is a partial update.
-	whole *completion
+	whole *rowio.Completion
 }
 
 // newCompletion shares Options.InlineBatchBytes with those of other tablets.
-func (u upserts) newCompletion(e *Engine, t *tabletState) *completion {
-	c := &completion{e: e, t: t, staged: t.root.DB.NewIndexedBatch(), room: e.opts.InlineBatchBytes}
+func (u upserts) newCompletion(e *Engine, t *tabletState) *rowio.Completion {
+	c := &rowio.Completion{
+		Store: t.store, Staged: t.root.DB.NewIndexedBatch(), NewID: e.newID, Columns: t.root.columns, Steps: e.steps,
+		InlineBytes: e.opts.InlineLimitBytes, Room: e.opts.InlineBatchBytes, MaxStepBytes: int(min(2*rowio.StepBytes, e.opts.FlushMaxBytes)),
+	}
 	for _, other := range u {
 		if other.whole != nil {
-			c.room = min(c.room, other.whole.room)
+			c.Room = min(c.Room, other.whole.Room)
 		}
 	}
 	return c
@@ -90,7 +94,7 @@ func (u upserts) batchBytes(r *root) (n int) {
 func (u upserts) close() {
 	for _, p := range u {
 		if p.whole != nil {
-			p.whole.close()
+			p.whole.Close()
 		}
 	}
 }
@@ -159,35 +163,36 @@ func (t *tabletState) takes(version int64) bool {
 
 // decide adds to u what the rowsets of one tablet do to its index, unless u has that.
 // It reports false if one is damaged, so that the tablet lacks the version. The
-// partition's indexMu is held. allowed is completion.allowed.
+// partition's indexMu is held. allowed is rowio.Completion.Allowed.
 func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
 	t := rowsets[0].tablet
 	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget})
-	var whole *completion
+	var whole *rowio.Completion
 	if rowsets[0].Partial() {
 		whole = u.newCompletion(e, t)
-		whole.allowed = allowed
+		whole.Allowed = allowed
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
 		if ctx, rs := forPublish(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
-			err = whole.addPart(ctx, p, rs, version)
+			before := t.viewLive()
+			err = errors.Join(whole.Add(ctx, p, before.Reader, rs, version), before.Close())
 		} else {
-			err = e.addPart(ctx, p, t, rs)
+			err = t.reader().AddToIndex(ctx, p, rs)
 		}
 	}
-	if err == nil && u.rowBytes()+p.RowBytes() > stepBytes {
+	if err == nil && u.rowBytes()+p.RowBytes() > rowio.StepBytes {
 		err = p.WriteAhead() // or a version would hold rows for each of its tablets
 	}
 	if err != nil && whole != nil {
-		whole.close()
+		whole.Close()
 	}
-	if d, ok := errors.AsType[*damageError](err); ok {
+	if d, ok := errors.AsType[*rowio.DamageError](err); ok {
 		t.mu.Lock()
-		d.rs.Damaged = d.rs.Live() // an older one, which a partial update reads: heal takes it from here
+		d.Rowset.Damaged = d.Rowset.Live() // an older one, which a partial update reads: heal takes it from here
 		t.mu.Unlock()
 		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
 		return false, nil
@@ -199,31 +204,10 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	return true, nil
 }
 
-func (e *Engine) addPart(ctx context.Context, p *pk.Publish, t *tabletState, rs *tablet.Rowset) error {
-	cols, position := pk.Needed(rs.Columns), 0
-	for b, err := range e.blocks(ctx, t.root.DB, t, rs, cols) {
-		if err == nil {
-			err = p.Add(cols, b, position)
-		}
-		if err != nil {
-			return err
-		}
-		position += b.Rows()
-	}
-	p.EndPart()
-	return nil
-}
-
 // countDead counts the rows that died in some versions; t.mu is held.
 func (t *tabletState) countDead(first, last int64) error {
 	if !t.graph.Unique() {
 		return nil
 	}
 	return t.index(t.indexGen).Dead(t.root.DB, first, last, t.graph.CountDead)
-}
-
-// wantMerges asks for the flush and the compaction that a tablet may be due for.
-func (e *Engine) wantMerges(t *tabletState) {
-	e.wantFlush(t)
-	e.compact.Want(t.id)
 }

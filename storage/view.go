@@ -1,26 +1,19 @@
 package storage
 
 import (
-	"bytes"
 	"context"
+	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
-	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
 	"dorisgo/storage/disk"
-	"dorisgo/storage/pk"
-	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
-	"dorisgo/value"
 )
 
 // Tablet is a tablet on this BE, for as long as it stays the same replica. It can be a map's key.
-type Tablet struct {
-	e *Engine
-	t *tabletState
-}
+type Tablet struct{ t *tabletState }
 
 // Root is where its files are.
 func (t Tablet) Root() *disk.Root { return t.t.root.Root }
@@ -51,16 +44,13 @@ func (t Tablet) Hold(rs *tablet.Rowset) (release func()) {
 	return func() { t.t.unref(held) }
 }
 
-// File is that of a rowset, with all of its rows. The errors of its readers go to NoteDamage.
-func (t Tablet) File(rs *tablet.Rowset) File { return fileOf(t.t, rs) }
-
 // NoteDamage takes the replica out of service if err says that one of its rowsets is damaged.
 // It returns err, which is then a *BehindError too.
-func (t Tablet) NoteDamage(err error) error { return t.e.noteDamage(t.t, err) }
+func (t Tablet) NoteDamage(err error) error { return t.t.e.noteDamage(t.t, err) }
 
 // Verify reads a rowset's file through, and keeps its sums for VerifiedSums.
 func (t Tablet) Verify(ctx context.Context, rs *tablet.Rowset) error {
-	sums, err := t.t.checkFile(ctx, rs)
+	sums, err := t.t.store.CheckFile(ctx, rs)
 	if err != nil {
 		return err
 	}
@@ -81,68 +71,57 @@ func (t Tablet) VerifiedSums(rs *tablet.Rowset) filesum.Sums {
 // It pins what a Snapshot does. Without Rowsets there is only Close to call.
 type View struct {
 	Tablet
-	TabletID, Version int64
-	// Rowsets are in version order, and must not be changed.
-	Rowsets []*tablet.Rowset
-
-	s *Snapshot
+	rowio.Reader
+	indexGen int64
+	pinned   bool
 }
 
 // View reads no rows or marks, so it is quick. Its errors are those of Snapshot.
 func (e *Engine) View(ctx context.Context, partitionID, tabletID, version int64) (*View, error) {
-	s, err := e.pin(ctx, partitionID, tabletID, version)
+	t, err := e.lockForRead(ctx, partitionID, tabletID, version)
 	if err != nil {
 		return nil, err
 	}
-	return s.view(), nil
+	if t == nil {
+		return emptyView(version), nil
+	}
+	defer t.mu.Unlock()
+	rowsets, ok := t.graph.Capture(version)
+	if !ok {
+		return nil, doriserr.New(doriserr.VersionGone, "version %d of tablet %d can no longer be read", version, tabletID)
+	}
+	return t.view(rowsets, version), nil
 }
 
-func (s *Snapshot) view() *View {
-	return &View{Tablet: Tablet{s.e, s.state}, TabletID: s.TabletID, Version: s.Version, Rowsets: s.rowsets, s: s}
+func emptyView(version int64) *View { return &View{Reader: rowio.Reader{Version: version}} }
+
+// view pins rowsets; t.mu is held.
+func (t *tabletState) view(rowsets []*tablet.Rowset, version int64) *View {
+	t.ref(rowsets)
+	return &View{Tablet: Tablet{t}, indexGen: t.indexGen, pinned: true, Reader: rowio.Reader{
+		Store: t.store, DB: t.root.DB.NewSnapshot(), Rowsets: rowsets, Version: version,
+		Deletes: tablet.DeletesIn(rowsets, version).ByRowset(rowsets), Index: t.index(t.indexGen), Last: t.graph.Last(),
+	}}
 }
+
+// viewLive pins all live rowsets, also those above a hole.
+func (t *tabletState) viewLive() *View {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.view(slices.Collect(t.graph.Live()), t.graph.Last())
+}
+
+// reader is for rowsets that the caller keeps from being removed.
+func (t *tabletState) reader() *rowio.Reader { return &rowio.Reader{Store: t.store, DB: t.root.DB} }
 
 // Close releases what the view pins. It may be called again.
-func (v *View) Close() error { return v.s.Close() }
-
-// Codec reads the tablet's files, and writes more like them.
-func (v *View) Codec() Codec { return v.e.codec }
-
-// Unique reports whether the tablet has a key index.
-func (v *View) Unique() bool { return len(v.Rowsets) > 0 && pk.Unique(v.Rowsets[0].Columns) }
-
-// NeedsFolding reports whether an AGGREGATE tablet may have several rows of a key.
-func (v *View) NeedsFolding() bool { return v.s.needsFolding() }
-
-// Deletes are the predicates of later DELETEs that hide rows, by rowset. It is nil if there are none.
-func (v *View) Deletes() map[*tablet.Rowset][]block.Predicate { return v.s.hidden }
-
-// Read yields some columns of all rows of a rowset, in order.
-func (v *View) Read(ctx context.Context, rs *tablet.Rowset, cols []value.Column) rowfile.Blocks {
-	return v.e.blocks(ctx, v.s.db, v.t, rs, cols)
-}
-
-// ReadInline is Read for many inline rowsets. A block is valid only until the next.
-func (v *View) ReadInline(ctx context.Context, rowsets []*tablet.Rowset, cols []value.Column) rowfile.Blocks {
-	return keptInline(ctx, v.s.db, rowsets, value.Types(cols), true, func(rs *tablet.Rowset) rowfile.Filter {
-		if value.SameColumns(rs.Columns, cols) {
-			return nil
-		}
-		return func(b *block.Block, _ int) (*block.Block, error) { return b.Project(rs.Columns, cols) }
-	})
-}
-
-// InlineData are the stored bytes of an inline rowset.
-func (v *View) InlineData(ctx context.Context, rs *tablet.Rowset) (out []byte, err error) {
-	err = inlineData(ctx, v.s.db, []*tablet.Rowset{rs}, func(_ *tablet.Rowset, data []byte) bool {
-		out = bytes.Clone(data)
-		return true
-	})
-	return out, err
-}
-
-// Runs prepares rowsets for a fold.
-func (v *View) Runs(ctx context.Context, rowsets []*tablet.Rowset) ([]Run, error) {
-	return runsOf(ctx, v.s.db, v.t, rowsets, v.s.hidden)
+func (v *View) Close() error {
+	if !v.pinned {
+		return nil
+	}
+	v.pinned = false
+	v.t.unref(v.Rowsets)
+	return v.DB.Close()
 }
 
 // Since holds the rowsets that came after an earlier version, until release is called. ok is
@@ -153,9 +132,4 @@ func (v *View) Since(version int64) (gained []*tablet.Rowset, release func(), ok
 	gained, ok = tablet.Since(v.Rowsets, version)
 	v.t.ref(gained)
 	return gained, func() { v.t.unref(gained) }, ok
-}
-
-// Index is the key index of a UNIQUE tablet, to be read through db. Versions after last have not changed it.
-func (v *View) Index() (x pk.Index, db pebble.Reader, last int64) {
-	return v.t.index(v.s.indexGen), v.s.db, v.s.last
 }

@@ -7,14 +7,15 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 )
 
 // CheckTablet implements bepb.BackendServer.
 func (s *Server) CheckTablet(ctx context.Context, r *bepb.CheckTabletRequest) (*bepb.CheckTabletReply, error) {
-	sum, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() (storage.ContentSum, error) {
+	sum, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() (rowio.ContentSum, error) {
 		return s.Engine.Checksum(ctx, r.PartitionId, r.TabletId, r.ReplicaId, r.Version)
 	})
-	if storage.IsDamage(err) {
+	if rowio.IsDamage(err) {
 		err = doriserr.New(doriserr.Corrupt, "%v", err)
 	}
 	if err != nil {

@@ -30,8 +30,7 @@ func Pin(ctx context.Context, e *storage.Engine, partitionID, tabletID, version 
 		return nil, err
 	}
 	if v.Unique() {
-		x, db, last := v.Index()
-		if err := x.Keeps(db, min(version, last)); err != nil {
+		if err := v.Index.Keeps(v.DB, min(version, v.Last)); err != nil {
 			return nil, errors.Join(err, v.Close())
 		}
 	}
@@ -63,13 +62,12 @@ func (p *Pinned) Export() (rowsets []storage.CloneRowset, pieces []Piece, err er
 	if !v.Unique() {
 		return rowsets, pieces, nil
 	}
-	x, db, last := v.Index()
-	version, id := min(v.Version, last), sha256.New()
+	version, id := min(v.Version, v.Last), sha256.New()
 	index := Piece{Write: func(_ context.Context, w io.Writer) error {
-		_, err := x.ExportAt(db, version, w)
+		_, err := v.Index.ExportAt(v.DB, version, w)
 		return err
 	}}
-	index.Bytes, err = x.ExportAt(db, version, id)
+	index.Bytes, err = v.Index.ExportAt(v.DB, version, id)
 	id.Sum(index.ID[:0])
 	return append(rowsets, storage.CloneRowset{Bytes: index.Bytes}), append(pieces, index), err
 }

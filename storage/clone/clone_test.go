@@ -14,6 +14,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 )
@@ -106,7 +107,7 @@ func TestADamagedFileIsNotCopied(t *testing.T) {
 			must(t, err)
 			data[len(data)/2] ^= 1
 			must(t, fsutil.WriteFile(fs, "/r/data/1/"+names[0], data))
-			if _, err := stream(t, from, version, io.Discard); !storage.IsDamage(err) || from.Replicas()[0].Hole == 0 {
+			if _, err := stream(t, from, version, io.Discard); !rowio.IsDamage(err) || from.Replicas()[0].Hole == 0 {
 				t.Errorf("got %v, and the replica %+v", err, from.Replicas()[0])
 			}
 		})

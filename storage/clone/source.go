@@ -30,13 +30,13 @@ type Source struct {
 
 // Open pins a Source. Its arguments and errors are those of storage.Engine.ViewForClone.
 func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, ends []int64, least int64) (*Source, error) {
-	v, err := e.ViewForClone(ctx, partitionID, tabletID, ends, least)
+	v, keep, err := e.ViewForClone(ctx, partitionID, tabletID, ends, least)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{Keep: v.Keep, Through: v.Version, view: v.View}
+	s := &Source{Keep: keep, Through: v.Version, view: v}
 	for _, rs := range v.Rowsets {
-		s.Rowsets = append(s.Rowsets, describe(v.View, rs))
+		s.Rowsets = append(s.Rowsets, describe(v, rs))
 	}
 	if !v.Unique() {
 		return s, nil
@@ -76,8 +76,7 @@ func (s *Source) Read(ctx context.Context, i int) (io.ReadCloser, error) {
 }
 
 func (s *Source) writeIndex(w io.Writer) (int64, error) {
-	x, db, _ := s.view.Index()
-	return x.Export(db, w)
+	return s.view.Index.Export(s.view.DB, w)
 }
 
 // indexReader streams an index out of a goroutine, which ends with Close.
@@ -101,7 +100,7 @@ func read(ctx context.Context, v *storage.View, rs *tablet.Rowset) (io.ReadClose
 		}
 		return io.NopCloser(bytes.NewReader(data)), nil
 	}
-	file := v.File(rs)
+	file := v.Store.File(rs)
 	f, err := v.Root().FS.Open(file.Path, vfs.SequentialReadsOption)
 	if err != nil {
 		return nil, v.NoteDamage(file.Source.Blame(err))

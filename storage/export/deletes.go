@@ -25,7 +25,7 @@ type deadSet struct {
 // findDead brings the dead rows of all rowsets to the job's version.
 func (j *job) findDead(ctx context.Context) error {
 	unique := j.Unique()
-	if !unique && j.Deletes() == nil && len(j.deadSets) == 0 {
+	if !unique && j.Deletes == nil && len(j.deadSets) == 0 {
 		return nil
 	}
 	sets := make(map[*tablet.Rowset]*deadSet, len(j.Rowsets))
@@ -72,7 +72,7 @@ func (j *job) findMarked(ctx context.Context) error {
 		known = min(known, d.through)
 	}
 	marked := map[*tablet.Rowset][]pk.Row{}
-	index, db, _ := j.Index()
+	index, db := j.Index, j.DB
 	err := index.Dead(db, known+1, j.Version, func(row pk.Row, died int64) {
 		if rs := tablet.Holder(j.Rowsets, row, died); rs != nil && died > j.deadSets[rs].through {
 			marked[rs], j.deadSets[rs].changed = append(marked[rs], row), max(j.deadSets[rs].changed, died)
@@ -139,7 +139,7 @@ func (j *job) findMatched(ctx context.Context) error {
 	}
 	for _, rs := range j.Rowsets {
 		// The predicates of a rowset are the last ones of the tablet.
-		d, predicates := j.deadSets[rs], j.Deletes()[rs]
+		d, predicates := j.deadSets[rs], j.Deletes[rs]
 		untried := len(versions) - sort.Search(len(versions), func(i int) bool { return versions[i] > d.through })
 		predicates = predicates[max(len(predicates)-untried, 0):]
 		if len(predicates) > 0 {

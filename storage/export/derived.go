@@ -46,7 +46,7 @@ func (j *job) newDerived() (*derivedFile, error) {
 	}
 	var id rowset.ID
 	rand.Read(id[:])
-	f := &derivedFile{dir: j.dir, name: fmt.Sprintf("%d-%s.parquet", j.TabletID, id)}
+	f := &derivedFile{dir: j.dir, name: fmt.Sprintf("%d-%s.parquet", j.req.TabletID, id)}
 	f.path = r.FS.PathJoin(r.DerivedDir(), f.name)
 	f.refs.Store(1)
 	return f, nil
@@ -104,7 +104,7 @@ func (j *job) derive(bytes int64, write func(path string) (parquet.Info, error))
 
 // deriveFile is derive for a file of rows.
 func (j *job) deriveFile(ctx context.Context, bytes int64, spec *rowfile.Spec) (*derivedFile, error) {
-	return j.derive(bytes, func(path string) (parquet.Info, error) { return j.Codec().Write(ctx, path, spec) })
+	return j.derive(bytes, func(path string) (parquet.Info, error) { return j.Store.Codec.Write(ctx, path, spec) })
 }
 
 // deriveStream is derive for a file that is written as a stream.

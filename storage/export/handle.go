@@ -65,10 +65,10 @@ func (h *Handle) Retired() bool { return h.root.Err() != nil || h.retired() }
 // the rowset would also keep all that is merged with it, and all that comes of that.
 func (j *job) rowsetHandle(p *piece) *Handle {
 	t, rs := j.Tablet, p.sources[0]
-	file := t.File(rs)
+	file := j.Store.File(rs)
 	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
 	h := &Handle{
-		Name: fmt.Sprintf("%d-%s-%08x.parquet", j.TabletID, rs.ID, rs.FileChecksum), Rows: rs.Rows, Bytes: rs.FileBytes,
+		Name: fmt.Sprintf("%d-%s-%08x.parquet", j.req.TabletID, rs.ID, rs.FileChecksum), Rows: rs.Rows, Bytes: rs.FileBytes,
 		root: t.Root(), path: file.Path, source: file.Source, sums: t.VerifiedSums(rs), retired: func() bool { return t.Retired(rs) },
 	}
 	damaged := file.Source.Damaged

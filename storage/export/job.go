@@ -80,7 +80,7 @@ func (j *job) run(ctx context.Context) {
 	j.endTurn()
 	j.prune(j.e)
 	if err = errors.Join(err, j.Close()); err != nil {
-		j.err = fmt.Errorf("cannot offer the files of tablet %d: %w", j.TabletID, err)
+		j.err = fmt.Errorf("cannot offer the files of tablet %d: %w", j.req.TabletID, err)
 	}
 
 	j.e.mu.Lock()
@@ -164,7 +164,7 @@ func (w wait) forJob(ctx context.Context, j *job) error {
 				return err
 			}
 		case <-late:
-			return &PreparingError{TabletID: j.TabletID, Work: j.kind.text, Recurring: j.kind.recurs()}
+			return &PreparingError{TabletID: j.req.TabletID, Work: j.kind.text, Recurring: j.kind.recurs()}
 		}
 	}
 }

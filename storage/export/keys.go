@@ -105,7 +105,7 @@ func (j *job) keysOf(ctx context.Context, runs []rowfile.Run, high string) (*key
 	for _, r := range runs {
 		blocks := func(yield func(*block.Block, error) bool) { yield(r.Rows.Project(r.Columns, k.columns)) }
 		if r.Rows == nil {
-			blocks = j.Codec().Read(ctx, r.File, k.columns)
+			blocks = j.Store.Codec.Read(ctx, r.File, k.columns)
 		}
 		for b, err := range blocks {
 			if err != nil {

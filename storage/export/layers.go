@@ -94,7 +94,7 @@ func (j *job) fromEarlier(ctx context.Context) (*foldedTablet, error) {
 func (j *job) fromFirstFile(ctx context.Context) (*foldedTablet, error) {
 	rowsets := tablet.WithRows(j.Rowsets)
 	rs := rowsets[0]
-	if rs.Unfolded() || len(j.Deletes()[rs]) > 0 || !value.SameColumns(rs.Columns, j.req.Columns) {
+	if rs.Unfolded() || len(j.Deletes[rs]) > 0 || !value.SameColumns(rs.Columns, j.req.Columns) {
 		return nil, nil
 	}
 	l, err := j.layerOf(&piece{sources: rowsets[:1:1], columns: rs.Columns, rowBytes: rs.Bytes})
@@ -113,7 +113,7 @@ func (j *job) fromAll(ctx context.Context) (*foldedTablet, error) {
 	if err := j.spend(ctx, rowBytes(rowsets), foldWork); err != nil {
 		return nil, err
 	}
-	runs, err := j.Runs(ctx, rowsets)
+	runs, err := j.RunsOf(ctx, rowsets)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +151,7 @@ func (j *job) step(ctx context.Context, layers []layer, rowsets []*tablet.Rowset
 	if err := j.spend(ctx, bytes, stepWork); err != nil {
 		return nil, err
 	}
-	runs, err := j.Runs(ctx, rowsets)
+	runs, err := j.RunsOf(ctx, rowsets)
 	if err != nil {
 		return nil, err
 	}

@@ -178,7 +178,7 @@ func (j *job) locate(p *piece) (string, int64, *filesum.Source) {
 	if p.file != nil {
 		return p.file.path, p.file.Bytes, p.file.source()
 	}
-	f := j.File(p.sources[0])
+	f := j.Store.File(p.sources[0])
 	return f.Path, f.Bytes, f.Source
 }
 

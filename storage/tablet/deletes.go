@@ -71,3 +71,15 @@ func (g *Graph) Purged() (version int64) {
 	}
 	return version
 }
+
+// ByRowset is For of each rowset. It is nil if there are no DELETEs.
+func (d Deletes) ByRowset(rowsets []*Rowset) map[*Rowset][]block.Predicate {
+	if d.Last() == 0 {
+		return nil
+	}
+	all := map[*Rowset][]block.Predicate{}
+	for _, rs := range rowsets {
+		all[rs] = d.For(rs)
+	}
+	return all
+}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
-	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 	"dorisgo/txnmgr"
 )
 
@@ -19,7 +19,7 @@ const aggregateColumns = "k INT, n TINYINT SUM, v VARCHAR(9) REPLACE, w INT REPL
 func (c *Cluster) sameAggregates(t testing.TB, keys int64) {
 	t.Helper()
 	part, version := c.table(t, "d", "t").Partitions[0], c.version(t, "d", "t")
-	sums := map[storage.ContentSum]bool{}
+	sums := map[rowio.ContentSum]bool{}
 	for _, be := range c.BEs {
 		if err := be.Node.Engine.WaitPublished(t.Context(), part.ID, version); err != nil {
 			t.Fatal(err)

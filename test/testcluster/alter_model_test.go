@@ -10,7 +10,7 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/be/sink"
-	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 )
 
 // modelType is a type, and how it shows the value that a number from 10 to 12 stands for.
@@ -192,7 +192,7 @@ func (m *alterModel) check() {
 	if m.unique {
 		m.want("SELECT * FROM t WHERE k IN (0, 1, 2) ORDER BY k", want...)
 	}
-	part, sums := m.cluster.table(m.t, "d", "t").Partitions[0], map[storage.ContentSum]bool{}
+	part, sums := m.cluster.table(m.t, "d", "t").Partitions[0], map[rowio.ContentSum]bool{}
 	for _, b := range m.cluster.BEs {
 		sum, err := b.Node.Engine.Checksum(m.t.Context(), part.ID, part.Tablets[0].ID, 0, m.cluster.version(m.t, "d", "t"))
 		m.must(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 )
 
 // TestCheckTablets compares replicas that are laid out differently, and heals
@@ -25,7 +26,7 @@ func TestCheckTablets(t *testing.T) {
 	if err := c.BEs[1].Node.Engine.Flush(t.Context(), tablet.ID); err != nil {
 		t.Fatal(err)
 	}
-	sums := map[storage.ContentSum]int{}
+	sums := map[rowio.ContentSum]int{}
 	for _, b := range c.BEs {
 		sum, err := b.Node.Engine.Checksum(t.Context(), part.ID, tablet.ID, 0, b.Node.Engine.PublishedVersion(part.ID))
 		if err != nil {

@@ -1,4 +1,4 @@
-package storage
+package rowio
 
 import (
 	"cmp"
@@ -19,70 +19,75 @@ import (
 	"dorisgo/value"
 )
 
-// completion turns the pending rowsets of a partial update into whole ones, which are
+// Completion turns the pending rowsets of a partial update into whole ones, which are
 // published in their place. Nothing names them before that, so a publish that is cut
 // off starts over.
-type completion struct {
-	e *Engine
-	t *tabletState
-	// parts are the whole rowsets so far. staged has the data of the inline ones, of which
-	// there is room for so many more bytes, and files the paths of the others.
-	parts  []*tablet.Rowset
-	staged *pebble.Batch
-	room   int64
-	files  []string
-	// allowed is how many more bytes of whole rows the publish may make before it ends with
-	// errPoolTooSmall; nil for any number.
-	allowed *int
+type Completion struct {
+	Store *Store
+	// Staged is an indexed batch, which takes the data of the whole rowsets.
+	Staged *pebble.Batch
+	// NewID names a rowset, and Columns finds a column list that the root has stored.
+	NewID   func(*rowset.ID) error
+	Columns func(rowset.ColumnsID) ([]value.Column, bool)
+	// A rowset stays inline if it is smaller than InlineBytes and than Room, which it then reduces.
+	InlineBytes, Room int64
+	// MaxStepBytes bounds the old rows of a step that has several keys.
+	MaxStepBytes int
+	// Steps has a slot for each step above SmallStep that may run. The publishes take turns step by step.
+	Steps chan struct{}
+	// Allowed is how many more bytes of whole rows it may make before it ends with ErrTooWide; nil for any number.
+	Allowed *int
+
+	// Parts are the whole rowsets so far.
+	Parts []*tablet.Rowset
+	files []rowset.ID
 }
 
-// close removes what was not published.
-func (c *completion) close() {
-	for _, path := range c.files {
-		c.t.root.Unlink(path)
+// ErrTooWide says that a partial update has met rows that are much wider than the average.
+var ErrTooWide = errors.New("the publish needs more memory than it was allowed")
+
+// Close removes what was not published.
+func (c *Completion) Close() {
+	for _, id := range c.files {
+		c.Store.Remove(id)
 	}
-	_ = c.staged.Close() // it fails only if it is closed
+	_ = c.Staged.Close() // it fails only if it is closed
 }
 
-// commit moves the whole rowsets' data to the batch of the publish. From then on the files
+// Commit moves the whole rowsets' data to the batch of the publish. From then on the files
 // stay: a batch that fails may be durable.
-func (c *completion) commit(b *pebble.Batch) error {
+func (c *Completion) Commit(b *pebble.Batch) error {
 	c.files = nil
-	return b.Apply(c.staged, nil)
+	return b.Apply(c.Staged, nil)
 }
 
-// addPart is Engine.addPart for a rowset of a partial update.
-func (c *completion) addPart(ctx context.Context, p *pk.Publish, rs *tablet.Rowset, version int64) (err error) {
-	c.t.mu.Lock()
-	pinned := &Snapshot{e: c.e, TabletID: c.t.id}
-	pinned.hold(c.t, slices.Collect(c.t.graph.Live()))
-	c.t.mu.Unlock()
-	defer func() { err = errors.Join(err, pinned.Close()) }()
-	out, err := c.newPart(rs, version, pinned.rowsets)
+// Add is Reader.AddToIndex for a rowset of a partial update. before has the tablet's live rowsets.
+func (c *Completion) Add(ctx context.Context, p *pk.Publish, before Reader, rs *tablet.Rowset, version int64) error {
+	out, err := c.newPart(rs, version, before.Rowsets)
 	if err != nil {
 		return err
 	}
-	rows, err := c.read(ctx, rs)
+	rows, err := before.readAll(ctx, rs)
 	if err == nil {
 		rows, err = projectPartial(rows, rs.Columns, out.Columns)
 	}
 	if err != nil {
 		return err
 	}
-	m := &completer{p: p, before: *pinned, cols: out.Columns, rows: rows, step: firstStep(pinned.rowsets), allowed: c.allowed}
-	m.before.db, m.before.rowsets = c.staged, slices.Concat(pinned.rowsets, c.parts)
+	m := &completer{Completion: c, p: p, before: before, cols: out.Columns, rows: rows, step: FirstStep(before.Rowsets)}
+	m.before.DB, m.before.Rowsets = c.Staged, slices.Concat(before.Rowsets, c.Parts)
 	if err := c.write(ctx, m, out); err != nil {
 		return err
 	}
-	c.parts = append(c.parts, out)
+	c.Parts = append(c.Parts, out)
 	p.EndPart()
 	return nil
 }
 
-// read returns all of a pending rowset, which came in one message.
-func (c *completion) read(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
+// readAll returns all of a pending rowset, which came in one message.
+func (r *Reader) readAll(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
 	rows := block.New(value.Types(rs.Columns))
-	for b, err := range c.e.blocks(ctx, c.t.root.DB, c.t, rs, rs.Columns) {
+	for b, err := range r.Read(ctx, rs, rs.Columns) {
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +114,8 @@ func projectPartial(rows *block.Block, have, want []value.Column) (*block.Block,
 	given := block.New([]value.Type{rowset.GivenColumn.Type}).Col(0)
 	for row := range rows.Rows() {
 		for i, at := range from {
-			if letters[i] = rowset.Omitted; at >= 0 {
+			letters[i] = rowset.Omitted
+			if at >= 0 {
 				letters[i] = rows.Col(len(have) - 1).Raw(row)[at]
 			}
 		}
@@ -121,7 +127,7 @@ func projectPartial(rows *block.Block, have, want []value.Column) (*block.Block,
 
 // newPart is the whole form of a rowset, still without rows. It has the newest columns in
 // the tablet: an ALTER and other loads may have overtaken this one.
-func (c *completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Rowset) (out *tablet.Rowset, err error) {
+func (c *Completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Rowset) (out *tablet.Rowset, err error) {
 	schema, cols := rs.SchemaVersion, rs.Columns[:len(rs.Columns)-1]
 	for _, other := range live {
 		if other.SchemaVersion > schema {
@@ -132,30 +138,31 @@ func (c *completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Ro
 	out = &tablet.Rowset{Record: rowset.Record{
 		Meta:      rowset.Meta{TabletID: rs.TabletID, PartitionID: rs.PartitionID, TxnID: rs.TxnID, SchemaVersion: schema},
 		ColumnsID: rowset.HashColumns(encoded), Kind: rowset.Inline, OwnerEpoch: rs.OwnerEpoch,
-		Start: version, End: version, Seq: uint32(len(c.parts)),
+		Start: version, End: version, Seq: uint32(len(c.Parts)),
 	}}
-	if err := c.e.newID(&out.ID); err != nil {
+	if err := c.NewID(&out.ID); err != nil {
 		return nil, err
 	}
 	var known bool
-	if out.Columns, known = c.t.root.columns(out.ColumnsID); known {
+	out.Columns, known = c.Columns(out.ColumnsID)
+	if known {
 		return out, nil
 	}
 	out.Columns, err = rowset.DecodeColumns(encoded)
-	return out, errors.Join(err, c.staged.Set(record.ColumnsKey(out.ColumnsID), encoded, nil))
+	return out, errors.Join(err, c.Staged.Set(record.ColumnsKey(out.ColumnsID), encoded, nil))
 }
 
 // write stores the rows that m makes as the data of out.
-func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset) error {
+func (c *Completion) write(ctx context.Context, m *completer, out *tablet.Rowset) error {
 	rows, err := m.next(ctx, out)
 	if err != nil {
 		return err
 	}
-	if m.done() && out.Bytes < min(c.e.opts.InlineLimitBytes, c.room) {
+	if m.done() && out.Bytes < min(c.InlineBytes, c.Room) {
 		data := block.AppendEncoded(nil, rows)
 		out.Bytes, out.Checksum = int64(len(data)), rowset.Checksum(data)
-		c.room -= out.Bytes
-		return c.staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), data, nil)
+		c.Room -= out.Bytes
+		return c.Staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), data, nil)
 	}
 	spec := &rowfile.Spec{Columns: out.Columns}
 	spec.Blocks = func(yield func(*block.Block, error) bool) {
@@ -163,44 +170,42 @@ func (c *completion) write(ctx context.Context, m *completer, out *tablet.Rowset
 			rows, err = m.next(ctx, out)
 		}
 	}
-	sums, failed := c.e.writeFile(ctx, c.t, &out.Record, spec)
+	sums, failed := c.Store.WriteFile(ctx, &out.Record, spec)
 	if failed != nil {
 		return cmp.Or(err, failed)
 	}
-	c.files = append(c.files, c.t.root.file(c.t.id, out.ID))
-	return c.staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)
+	c.files = append(c.files, out.ID)
+	return c.Staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)
 }
 
 // completer completes one rowset in steps, since a few narrow rows may meet very wide ones.
 // The rows that come out do not depend on the steps.
 type completer struct {
+	*Completion
 	p *pk.Publish
 	// before is the tablet with the version's earlier parts.
-	before Snapshot
+	before Reader
 	cols   []value.Column
 	rows   *block.Block
 	// from is the first row of the next step, which tries to take step rows.
 	from, step int
-	allowed    *int
 }
 
 const (
-	// stepBytes is what a step aims at, in whole rows. It is given up at twice as much.
-	stepBytes = 4 << 20
+	// StepBytes is what a step aims at, in whole rows. It is given up at twice as much.
+	StepBytes = 4 << 20
 	// stepRows bounds the keys that a step looks up.
 	stepRows = 1 << 16
-	// maxSteps is how many steps of more than smallStep bytes run at a time. The publishes
-	// that run take turns step by step.
-	maxSteps  = 2
-	smallStep = 256 << 10
+	// SmallStep is the size, in bytes, up to which a step needs no slot.
+	SmallStep = 256 << 10
 )
 
-// firstStep expects the rows of the rowset that has the widest.
-func firstStep(rowsets []*tablet.Rowset) int {
+// FirstStep is the number of rows of a first step. It expects them to be like those of the widest rowset.
+func FirstStep(rowsets []*tablet.Rowset) int {
 	step := int64(stepRows)
 	for _, rs := range rowsets {
 		if rs.Rows > 0 && rs.Bytes > 0 {
-			step = min(step, stepBytes*rs.Rows/rs.Bytes)
+			step = min(step, StepBytes*rs.Rows/rs.Bytes)
 		}
 	}
 	return int(max(step, 1))
@@ -211,9 +216,9 @@ func (m *completer) done() bool { return m.from == m.rows.Rows() }
 // next returns the next whole rows. It adds them to the publish and counts them in out.
 func (m *completer) next(ctx context.Context, out *tablet.Rowset) (*block.Block, error) {
 	from, left := m.from, m.rows.Rows()-m.from
-	if left*(stepBytes/smallStep) > m.step {
-		m.before.e.steps <- struct{}{}
-		defer func() { <-m.before.e.steps }()
+	if left*(StepBytes/SmallStep) > m.step {
+		m.Steps <- struct{}{}
+		defer func() { <-m.Steps }()
 	}
 	m.step = min(m.step, max(left, 1))
 	whole, err := m.complete(ctx)
@@ -224,18 +229,15 @@ func (m *completer) next(ctx context.Context, out *tablet.Rowset) (*block.Block,
 	if err != nil {
 		return nil, err
 	}
-	m.step = max(1, min(2*m.step, stepRows, (m.from-from)*(m.limit()/2)/(whole.Bytes()+1)))
+	m.step = max(1, min(2*m.step, stepRows, (m.from-from)*(m.MaxStepBytes/2)/(whole.Bytes()+1)))
 	position := int(out.Rows)
 	out.Rows += int64(whole.Rows())
 	out.Bytes += int64(whole.Bytes())
-	if err := m.before.state.root.CheckSpace(out.Bytes, true); err != nil {
+	if err := m.Store.Root.CheckSpace(out.Bytes, true); err != nil {
 		return nil, err
 	}
 	return whole, m.p.Add(m.cols, whole, position)
 }
-
-// limit bounds the old rows of a step that has several keys.
-func (m *completer) limit() int { return int(min(2*stepBytes, m.before.e.opts.FlushMaxBytes)) }
 
 // complete takes a step, which ends with the last row of a key.
 func (m *completer) complete(ctx context.Context) (*block.Block, error) {
@@ -243,40 +245,27 @@ func (m *completer) complete(ctx context.Context) (*block.Block, error) {
 	for to < m.rows.Rows() && m.rows.CompareRows(keys, to-1, to) == 0 {
 		to++
 	}
-	limit := m.limit()
+	limit := m.MaxStepBytes
 	if m.step == 1 {
 		limit = math.MaxInt
 	}
-	tight := m.allowed != nil && *m.allowed <= limit
+	tight := m.Allowed != nil && *m.Allowed <= limit
 	if tight {
-		limit = *m.allowed
+		limit = *m.Allowed
 	}
 	rows := m.rows.Slice(m.from, to)
 	kept := pk.Kept(m.cols, rows)
-	old := newAnswer(&m.before, kept, limit, nil)
-	whole, err := m.p.Complete(m.cols, kept, rows, old.add, func() (*block.Block, error) { return old.finish(ctx) })
+	old := NewAnswer(&m.before, kept, limit, nil)
+	whole, err := m.p.Complete(m.cols, kept, rows, old.Add, func() (*block.Block, error) { return old.Finish(ctx) })
 	if tight && doriserr.Is(err, doriserr.ExceededLimit) {
-		return nil, errPoolTooSmall
+		return nil, ErrTooWide
 	}
 	if err != nil {
 		return nil, err
 	}
-	if m.from = to; m.allowed != nil {
-		*m.allowed -= whole.Bytes()
+	m.from = to
+	if m.Allowed != nil {
+		*m.Allowed -= whole.Bytes()
 	}
 	return whole, nil
-}
-
-// HasKeys reports which keys have a row at the last version that is published here. It
-// reads only the index. Errors are those of Snapshot.
-func (e *Engine) HasKeys(ctx context.Context, partitionID, tabletID int64, keys [][]byte) ([]bool, error) {
-	found := make([]bool, len(keys))
-	l := Lookup{PartitionID: partitionID, TabletID: tabletID, Version: e.PublishedVersion(partitionID)}
-	_, err := e.lookup(ctx, l, func(v *pk.View, _ *answer) (err error) {
-		for i := 0; i < len(keys) && err == nil; i++ {
-			_, found[i], err = v.Find(keys[i])
-		}
-		return err
-	})
-	return found, err
 }

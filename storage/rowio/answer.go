@@ -1,0 +1,184 @@
+package rowio
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// ErrNeedsRowsets ends an Answer without a Reader at a row that the row store does not have.
+var ErrNeedsRowsets = errors.New("the row store alone cannot answer")
+
+// Answer collects the rows of a lookup: at once from the row store, the others in the end,
+// with one read of each rowset that has some.
+type Answer struct {
+	from    *Reader
+	most    int
+	decoder pk.RowDecoder
+	rows    *block.Block
+	// order says, for each place in the answer, which of rows belongs there.
+	order   []int32
+	missing map[*tablet.Rowset][]missingRow
+}
+
+// NewAnswer collects at most so many bytes of rows, in the memory of a block, unless that is nil.
+func NewAnswer(from *Reader, cols []value.Column, most int, rows *block.Block) *Answer {
+	if rows == nil {
+		rows = new(block.Block)
+	}
+	rows.Reuse(value.Types(cols))
+	return &Answer{from: from, decoder: pk.RowDecoder{Columns: cols}, rows: rows, most: most}
+}
+
+type missingRow struct {
+	pk.Row
+	key   string
+	place int
+}
+
+// Len is the number of rows that were added.
+func (a *Answer) Len() int { return len(a.order) }
+
+// Add appends the row that the key index has found.
+func (a *Answer) Add(hit pk.Hit) error {
+	a.order = append(a.order, int32(a.rows.Rows()))
+	if done, err := a.decoder.Append(a.rows, hit.Stored); done || err != nil {
+		return errors.Join(err, a.checkSize())
+	}
+	if a.from == nil {
+		return ErrNeedsRowsets
+	}
+	rs := tablet.Holder(a.from.Rowsets, hit.Row, math.MaxInt64)
+	if rs == nil {
+		return corrupt("the key index of tablet %d names a row of version %d, which no rowset has", a.from.Store.TabletID, hit.Version)
+	}
+	if a.missing == nil {
+		a.missing = map[*tablet.Rowset][]missingRow{}
+	}
+	a.missing[rs] = append(a.missing[rs], missingRow{hit.Row, string(hit.Key), len(a.order) - 1})
+	return nil
+}
+
+// NeedsFile reports whether Finish will read a file.
+func (a *Answer) NeedsFile() bool {
+	for rs := range a.missing {
+		if rs.Kind == rowset.File {
+			return true
+		}
+	}
+	return false
+}
+
+func (a *Answer) checkSize() error {
+	if a.rows.Bytes() > a.most {
+		return doriserr.New(doriserr.ExceededLimit, "the rows of these keys take more than %d bytes: name fewer at a time", a.most)
+	}
+	return nil
+}
+
+// Finish returns the rows in the order of Add.
+func (a *Answer) Finish(ctx context.Context) (*block.Block, error) {
+	if a.missing == nil {
+		return a.rows, nil
+	}
+	for rs, rows := range a.missing {
+		read := a.readInline
+		if rs.Kind == rowset.File {
+			read = a.readFile
+		}
+		if err := read(ctx, rs, rows); err != nil {
+			return nil, err
+		}
+	}
+	if len(a.order) == a.rows.Rows() && slices.IsSorted(a.order) {
+		return a.rows, nil
+	}
+	return a.rows.Gather(a.order), nil
+}
+
+// put fills a place with the i-th row of a block.
+func (a *Answer) put(place int, b *block.Block, i int) error {
+	a.order[place] = int32(a.rows.Rows())
+	a.rows.AppendRow(b, i)
+	return a.checkSize()
+}
+
+func (a *Answer) readInline(ctx context.Context, rs *tablet.Rowset, rows []missingRow) error {
+	for b, err := range a.from.Read(ctx, rs, a.decoder.Columns) {
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			if int(row.Position()) >= b.Rows() {
+				return errNotInRowset(rs)
+			}
+			if err := a.put(row.place, b, int(row.Position())); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missingRow) error {
+	places, addresses := map[string][]int{}, map[pk.Row]bool{}
+	for _, row := range rows {
+		places[row.key], addresses[row.Row] = append(places[row.key], row.place), true
+	}
+	f := a.from.Store.File(rs)
+	setDead(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
+	f.Keys = block.New(value.Types(keysOf(rs.Columns)))
+	for key := range places {
+		if err := pk.DecodeKey(f.Keys, []byte(key)); err != nil {
+			return err
+		}
+	}
+	// The rows come in any order, and their keys tell them apart.
+	cols := slices.DeleteFunc(slices.Clone(rs.Columns), func(c value.Column) bool {
+		return !c.Key && !slices.ContainsFunc(a.decoder.Columns, func(want value.Column) bool { return want.UniqueID == c.UniqueID })
+	})
+	keyCols := rowset.KeyColumns(cols)
+	var key []byte
+	for b, err := range a.from.Store.Codec.Read(ctx, f, cols) {
+		if err != nil {
+			return err
+		}
+		wanted, err := b.Project(cols, a.decoder.Columns)
+		if err != nil {
+			return err
+		}
+		first := a.rows.Rows()
+		a.rows.AppendBlock(wanted)
+		if err := a.checkSize(); err != nil {
+			return err
+		}
+		for i := range b.Rows() {
+			key = pk.AppendKey(key[:0], b, keyCols, i)
+			for n, place := range places[string(key)] {
+				if n == 0 {
+					a.order[place] = int32(first + i)
+				} else if err := a.put(place, wanted, i); err != nil {
+					return err
+				}
+			}
+			delete(places, string(key))
+		}
+	}
+	if len(places) > 0 {
+		return errNotInRowset(rs)
+	}
+	return nil
+}
+
+func errNotInRowset(rs *tablet.Rowset) error {
+	return corrupt("rowset %s of tablet %d lacks a row that the key index names", rs.ID, rs.TabletID)
+}

@@ -1,0 +1,55 @@
+package rowio
+
+import (
+	"context"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// ContentSum tells whether two replicas have the same rows, however they are
+// laid out: it is block.SumRows of all of them.
+type ContentSum struct {
+	Sum  uint64
+	Rows int64
+}
+
+// Checksum sums up the live rows. Replicas have purged different dead ones.
+func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
+	// Files also have bytes that no row needs, such as filters.
+	if err := s.Check(ctx, s.Rowsets...); err != nil || len(s.Rowsets) == 0 {
+		return sum, s.noted(err)
+	}
+	// The rounding of a floating-point sum depends on what a replica has merged.
+	cols := slices.DeleteFunc(slices.Clone(tablet.Newest(s.Rowsets).Columns), func(c value.Column) bool {
+		return c.Aggregation == value.Sum && (c.Type.Kind == value.Float || c.Type.Kind == value.Double)
+	})
+	if s.Unique() {
+		add := sum.adder(slices.Concat(cols, rowfile.AddressColumns))
+		for i := 0; i < len(s.Rowsets) && err == nil; i++ {
+			err = each(s.liveBlocks(ctx, s.Rowsets[i], cols), add)
+		}
+	} else {
+		err = s.eachBlock(ctx, cols, sum.adder(cols))
+	}
+	if err == nil && !s.aggregated() && s.Deletes == nil && sum.Rows != s.Rows() {
+		err = corrupt("tablet %d has %d rows, but %d were written", s.Store.TabletID, sum.Rows, s.Rows())
+	}
+	return sum, s.noted(err)
+}
+
+// adder adds blocks of cols.
+func (c *ContentSum) adder(cols []value.Column) func(*block.Block) error {
+	ids := make([]int32, len(cols))
+	for i := range cols {
+		ids[i] = cols[i].UniqueID
+	}
+	return func(b *block.Block) error {
+		c.Sum += b.SumRows(ids)
+		c.Rows += int64(b.Rows())
+		return nil
+	}
+}

@@ -1,0 +1,185 @@
+package rowio
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// Live reads what a query sees of a tablet: no rows that were replaced or deleted. It may be used by several goroutines.
+type Live struct {
+	*Reader
+	dead map[*tablet.Rowset][]pk.Row
+}
+
+// Live reads the delete marks, if the tablet has a key index.
+func (r *Reader) Live() (*Live, error) {
+	if !r.Unique() {
+		return &Live{Reader: r}, nil
+	}
+	dead, err := r.readDead()
+	return &Live{r, dead}, err
+}
+
+// Files are the Parquet files, in version order.
+func (s *Live) Files() []rowfile.File {
+	var files []rowfile.File
+	for _, rs := range s.Rowsets {
+		if rs.Kind == rowset.File {
+			f := s.file(rs)
+			setDead(&f, rs, s.dead[rs])
+			files = append(files, f)
+		}
+	}
+	shareDead(files)
+	return files
+}
+
+// Rows is the number of live rows, inline ones and files' together. Those that a
+// DELETE's predicate hides count until a merge drops them.
+func (s *Live) Rows() int64 {
+	var n int64
+	for _, rs := range s.Rowsets {
+		n += rs.Rows - int64(len(s.dead[rs]))
+	}
+	return n
+}
+
+// Runs are the rowsets of an AGGREGATE tablet in version order. They are nil if Inline and
+// Files need no folding: in another kind of tablet, or if all rows are in one merged file.
+func (s *Live) Runs(ctx context.Context) ([]rowfile.Run, error) {
+	if !s.NeedsFolding() {
+		return nil, nil
+	}
+	runs, err := s.RunsOf(ctx, tablet.WithRows(s.Rowsets))
+	return runs, s.noted(err)
+}
+
+// InlineRowset is a rowset whose rows come out of Pebble.
+type InlineRowset struct {
+	*rowset.Record
+	// Data are the rows in the block codec with the types of Record.Columns,
+	// valid until the next step of the iterator.
+	Data []byte
+}
+
+// noted passes an error through Store.NoteDamage.
+func (s *Live) noted(err error) error {
+	if err == nil {
+		return nil
+	}
+	return s.Store.NoteDamage(err)
+}
+
+// Inline walks the inline rowsets in version order. It ends with the first error.
+func (s *Live) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
+	return sequence(func(emit func(InlineRowset) error) error {
+		return s.noted(s.eachInline(ctx, s.Rowsets, func(rs *tablet.Rowset, data []byte) error {
+			if len(s.dead[rs]) == 0 && len(s.Deletes[rs]) == 0 {
+				return emit(InlineRowset{&rs.Record, data})
+			}
+			b, err := s.decodeLive(rs, data)
+			if err != nil {
+				return err
+			}
+			return emit(inlineOf(rs, b))
+		}))
+	})
+}
+
+func (s *Live) decodeLive(rs *tablet.Rowset, data []byte) (*block.Block, error) {
+	b, err := s.decodeUndeleted(rs, data)
+	if err != nil {
+		return nil, err
+	}
+	return without(b, s.dead[rs], func(i int) pk.Row { return pk.At(rs.End, rs.Seq, i) }), nil
+}
+
+// inlineOf is an inline rowset with only some of its rows.
+func inlineOf(rs *tablet.Rowset, b *block.Block) InlineRowset {
+	data := block.AppendEncoded(nil, b)
+	rec := &rowset.Record{Meta: rs.Meta, ColumnsID: rs.ColumnsID, Kind: rs.Kind, Start: rs.Start, End: rs.End, Seq: rs.Seq}
+	rec.Rows, rec.Bytes, rec.Checksum = int64(b.Rows()), int64(len(data)), rowset.Checksum(data)
+	return InlineRowset{rec, data}
+}
+
+// Contents yields, as rows of cols, what a new tablet must be given to behave like this one: the
+// live rows and, with a sequence column, the deletes above the version forgotten. It ends with the first error.
+func (s *Live) Contents(ctx context.Context, cols []value.Column, forgotten int64) rowfile.Blocks {
+	return sequence(func(emit func(*block.Block) error) error {
+		err := s.eachBlock(ctx, cols, emit)
+		if err == nil && s.Unique() && slices.ContainsFunc(cols, isSequence) {
+			err = s.eachDelete(cols, forgotten, emit)
+		}
+		return s.noted(err)
+	})
+}
+
+func isSequence(c value.Column) bool { return c.Sequence }
+
+// eachBlock visits the live rows, folded. For that, cols must include all keys.
+func (s *Live) eachBlock(ctx context.Context, cols []value.Column, visit func(*block.Block) error) error {
+	if s.aggregated() {
+		runs, err := s.RunsOf(ctx, s.Rowsets)
+		if err != nil {
+			return err
+		}
+		return each(s.Store.Codec.Fold(ctx, runs, cols), visit)
+	}
+	err := s.eachInline(ctx, s.Rowsets, func(rs *tablet.Rowset, data []byte) error {
+		return each(rowfile.One(s.decodeLive(rs, data)), projected(rs.Columns, cols, visit))
+	})
+	for _, rs := range s.Rowsets {
+		switch {
+		case err != nil || rs.Kind != rowset.File:
+		case len(s.dead[rs]) == 0:
+			err = each(s.Store.Codec.Read(ctx, s.file(rs), cols), visit)
+		default:
+			err = each(s.liveBlocks(ctx, rs, cols), projected(slices.Concat(cols, rowfile.AddressColumns), cols, visit))
+		}
+	}
+	return err
+}
+
+// projected adapts a visitor of the columns want to blocks of the columns have.
+func projected(have, want []value.Column, visit func(*block.Block) error) func(*block.Block) error {
+	return func(b *block.Block) error { return each(rowfile.One(b.Project(have, want)), visit) }
+}
+
+// eachDelete visits the deleted keys with their sequence values, as rows that have the delete sign.
+func (s *Live) eachDelete(cols []value.Column, forgotten int64, visit func(*block.Block) error) error {
+	const blockRows = 1024
+	have, want := append(keysOf(cols), cols[slices.IndexFunc(cols, isSequence)]), slices.Clone(cols)
+	want[slices.IndexFunc(cols, func(c value.Column) bool { return c.DeleteSign })].Default = new("1")
+	visit = projected(have, want, visit)
+	v, err := s.IndexView()
+	if err != nil {
+		return err
+	}
+	rows := block.New(value.Types(have))
+	err = v.Deletes(forgotten, func(key, sequence []byte) error {
+		if rows.Rows() == blockRows {
+			if err := visit(rows); err != nil {
+				return err
+			}
+			rows.Reset()
+		}
+		return pk.DecodeKey(rows, slices.Concat(key, sequence))
+	})
+	if err := errors.Join(err, v.Close()); err != nil {
+		return err
+	}
+	return visit(rows)
+}
+
+func keysOf(cols []value.Column) []value.Column {
+	return slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key })
+}

@@ -1,0 +1,96 @@
+package rowio
+
+import (
+	"context"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// Merge writes the file of a flush or compaction, as Store.WriteFile does: the live rows of some of the
+// rowsets, which are all inline or all files. out begins with the sum of their rows and bytes.
+func (s *Live) Merge(ctx context.Context, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
+	spec := &rowfile.Spec{Columns: out.Columns}
+	if s.aggregated() {
+		spec.Runs, err = s.RunsOf(ctx, inputs)
+	} else {
+		err = s.planMerge(ctx, spec, inputs, out)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.Store.WriteFile(ctx, &out.Record, spec)
+}
+
+// planMerge completes the spec of a merge that folds nothing, and counts its rows in out.
+func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tablet.Rowset, out *tablet.Rowset) error {
+	spec.SortKey = rowset.KeyColumns(out.Columns)
+	unique := s.Unique()
+	if unique {
+		spec.Columns = slices.Concat(out.Columns, rowfile.AddressColumns)
+	}
+	var rows int64
+	filters := map[*tablet.Rowset]rowfile.Filter{}
+	for _, in := range inputs {
+		left, err := s.RowsLeft(ctx, in, s.Deletes[in])
+		switch {
+		case err != nil:
+			return err
+		case unique:
+			filters[in] = keepLive(in, storedColumns(in), out.Columns, s.dead[in])
+		case left < in.Rows:
+			filters[in] = keepUndeleted(in, out.Columns, s.Deletes[in])
+		default:
+			filters[in] = keepAll(in, out.Columns)
+		}
+		rows += left - int64(len(s.dead[in]))
+		if in.Kind == rowset.File {
+			spec.Inputs = append(spec.Inputs, rowfile.Input{File: s.Store.File(in), Keep: filters[in]})
+		}
+	}
+	if spec.Inputs == nil {
+		spec.Blocks = s.keptInline(ctx, inputs, value.Types(spec.Columns), false, func(rs *tablet.Rowset) rowfile.Filter { return filters[rs] })
+	}
+	if rows < out.Rows {
+		out.Rows, out.Bytes = rows, int64(float64(out.Bytes)*float64(rows)/float64(out.Rows))
+	}
+	return nil
+}
+
+// keepAll gives a rowset's rows the columns cols. It is nil if they have them, so that they can be copied.
+func keepAll(rs *tablet.Rowset, cols []value.Column) rowfile.Filter {
+	if value.SameColumns(rs.Columns, cols) {
+		return nil
+	}
+	return func(b *block.Block, _ int) (*block.Block, error) { return b.Project(rs.Columns, cols) }
+}
+
+func keepUndeleted(rs *tablet.Rowset, cols []value.Column, deletes []block.Predicate) rowfile.Filter {
+	return func(b *block.Block, _ int) (*block.Block, error) {
+		b, err := b.Without(rs.Columns, deletes)
+		if err != nil {
+			return nil, err
+		}
+		return b.Project(rs.Columns, cols)
+	}
+}
+
+// RowsLeft counts the rows of a rowset that match none of the predicates.
+func (r *Reader) RowsLeft(ctx context.Context, rs *tablet.Rowset, predicates []block.Predicate) (n int64, _ error) {
+	if len(predicates) == 0 {
+		return rs.Rows, nil
+	}
+	tested := block.Tested(predicates)
+	err := each(r.Read(ctx, rs, tested), func(b *block.Block) error {
+		b, err := b.Without(tested, predicates)
+		if err == nil {
+			n += int64(b.Rows())
+		}
+		return err
+	})
+	return n, err
+}
