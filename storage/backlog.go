@@ -16,11 +16,11 @@ func (b backlogs) Compact(ctx context.Context, id int64, sizes tablet.Sizes) (bo
 }
 
 // Err implements compaction.Tablets.
-func (b backlogs) Err() error { return b.e.rootsErr() }
+func (b backlogs) Err() error { return b.e.roots.err() }
 
 // Rowsets implements compaction.Tablets.
 func (b backlogs) Rowsets(id int64) (all, inline int) {
-	t := b.e.tablet(id)
+	t := b.e.tablets.get(id)
 	if t == nil {
 		return 0, 0
 	}
@@ -29,23 +29,18 @@ func (b backlogs) Rowsets(id int64) (all, inline int) {
 	return t.graph.Len(), t.inline
 }
 
-// inheritedFiles are the sizes at which older releases stopped merging. A tablet may have
-// hundreds of such files after an upgrade.
-var inheritedFiles = tablet.Sizes{Above: 128 << 20, Through: 256 << 20}
-
 // Backlog implements compaction.Tablets. A time series has none: its files wait on purpose.
 func (b backlogs) Backlog(id int64) int {
-	t := b.e.tablet(id)
+	t := b.e.tablets.get(id)
 	if t == nil {
 		return -1
 	}
-	if _, series := b.e.policyOf(t); series {
+	if _, series := t.timeSeries(); series {
 		return -1
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := b.e.compactPolicy(t)
-	return t.graph.Behind(p, inheritedFiles) - p.MinFiles
+	return b.e.policy.Backlog(&t.graph)
 }
 
 // keptRowsetBytes is about what the record of a replaced rowset takes in memory.

@@ -53,10 +53,10 @@ func (e *Engine) BeginClone(ctx context.Context, partitionID, base int64, r Tabl
 	}
 	// A replica that never had rows may be behind anyway.
 	part := e.partition(partitionID)
-	if err := e.findIn(part, []TabletReplica{r}); err != nil {
+	if err := part.findTablets([]TabletReplica{r}); err != nil {
 		return nil, err
 	}
-	t := e.tablet(r.TabletID)
+	t := e.tablets.get(r.TabletID)
 	if t == nil {
 		return nil, errDropped("tablet", r.TabletID)
 	}
@@ -88,7 +88,7 @@ func (c *CloneTarget) Through() int64 { return c.through }
 
 // Replica is the replica as it is now.
 func (c *CloneTarget) Replica() ReplicaInfo {
-	info, _ := c.e.replicaInfo(c.state) // the report of a dropped one counts for nothing
+	info, _ := c.state.info() // the report of a dropped one counts for nothing
 	return info
 }
 
@@ -190,7 +190,7 @@ func (c *CloneTarget) Finish(ctx context.Context, keep, through int64) (int64, e
 	}
 	done, err := c.finish(keep, through)
 	if err == nil && !done {
-		err = c.e.fill(c.part, c.state)
+		err = c.part.fill(c.state)
 	}
 	if err != nil {
 		return 0, err
@@ -205,7 +205,7 @@ func (c *CloneTarget) finish(keep, through int64) (done bool, err error) {
 	c.e.dropMu.RLock()
 	defer c.e.dropMu.RUnlock()
 	t, h := c.state, c.part.homes[c.state.root.index]
-	if h == nil || c.e.tablet(t.id) != t || !t.isReplica(c.replica) {
+	if h == nil || c.e.tablets.get(t.id) != t || !t.isReplica(c.replica) {
 		return false, errDropped("replica of tablet", t.id)
 	}
 	t.mu.Lock()
@@ -303,7 +303,7 @@ func (c *CloneTarget) Close() error {
 	c.state.mu.Lock()
 	c.state.cloning = false
 	c.state.mu.Unlock()
-	c.e.wantMerges(c.state)
+	c.state.wantMerges()
 	c.state = nil
 	return err
 }

@@ -3,12 +3,13 @@ package storage
 import (
 	"context"
 
+	"dorisgo/storage/compaction"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 )
 
-// These names are for callers that need nothing else of the packages rowset, rowfile and rowio.
+// These names are for callers that need nothing else of the packages that define them.
 type (
 	// RowsetID names a rowset.
 	RowsetID = rowset.ID
@@ -20,6 +21,8 @@ type (
 	Run = rowfile.Run
 	// Codec writes and reads the files.
 	Codec = rowio.Codec
+	// TimeSeries is a policy of compaction.
+	TimeSeries = compaction.TimeSeries
 )
 
 type publishKey struct{}

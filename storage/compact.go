@@ -6,9 +6,7 @@ import (
 	"math"
 
 	"dorisgo/storage/compaction"
-	"dorisgo/storage/pk"
 	"dorisgo/storage/tablet"
-	"dorisgo/value"
 )
 
 // Compact merges one run of neighbouring files of a tablet into one file,
@@ -24,7 +22,7 @@ func (e *Engine) Compact(ctx context.Context, tabletID int64) (did bool, err err
 
 // compactSizes is Compact for an output of some sizes. Several may run in one tablet.
 func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.Sizes) (did bool, err error) {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	if t == nil {
 		return false, nil
 	}
@@ -33,49 +31,52 @@ func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	room := t.root.mergeRoom(sizes)
-	policy, series := e.policyOf(t)
+	policy, series := t.timeSeries()
 	t.mu.Lock()
-	inputs, run := e.nextMerge(t, policy, series, sizes)
+	inputs, run := t.nextMerge(policy, series, sizes)
 	if inputs == nil || !compaction.Small.Has(inputs) && fileBytes(inputs) > room {
 		t.mu.Unlock()
-		e.noteWork(ctx, Compacting, t, sizes.Above, nil)
+		t.noteWork(ctx, Compacting, sizes.Above, nil)
 		return false, nil
 	}
 	release := t.beginMerge(inputs, cancel)
 	t.mu.Unlock()
 	defer release()
-	if err = run(ctx, t, inputs); err != nil && t.isDropped() {
+	if err = run(ctx, inputs); err != nil && t.isDropped() {
 		return false, nil
 	} else if err != nil {
 		err = fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), tabletID, err)
 	}
-	e.noteWork(ctx, Compacting, t, sizes.Above, err)
+	t.noteWork(ctx, Compacting, sizes.Above, err)
 	return err == nil, err
 }
 
 // nextMerge returns the inputs of the merge that is due, if any, and what does it. t.mu is held.
-func (e *Engine) nextMerge(t *tabletState, policy TimeSeries, series bool, sizes tablet.Sizes) (
-	inputs []*tablet.Rowset, run func(context.Context, *tabletState, []*tablet.Rowset) error,
-) {
+func (t *tabletState) nextMerge(policy TimeSeries, series bool, sizes tablet.Sizes) (inputs []*tablet.Rowset, run func(context.Context, []*tablet.Rowset) error) {
 	if t.DroppedMs != 0 || t.cloning {
 		return nil, nil
 	}
-	p := e.compactPolicy(t)
-	p.UpTo, p.Sizes = e.mergeLimit(t), sizes
+	p := t.e.policy.BySize(&t.graph)
+	p.UpTo, p.Sizes = t.mergeLimit(), sizes
 	if t.graph.Waiting(p) >= p.MinFiles && !series && t.graph.InlineAmongFiles() {
-		e.flush.Want(t.id)
+		t.e.flush.Want(t.id)
 	}
-	for _, inputs := range [][]*tablet.Rowset{e.compactInputs(t, policy, series, p), t.graph.PurgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
+	if series {
+		inputs = t.e.policy.SeriesRun(&t.graph, policy, p, t.e.opts.Now(), &t.waitsSince)
+	} else {
+		inputs = t.graph.CompactRun(p)
+	}
+	for _, inputs := range [][]*tablet.Rowset{inputs, t.graph.PurgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
 		if inputs != nil && sizes.Has(inputs) {
-			return inputs, e.compactRun
+			return inputs, t.compactRun
 		}
 	}
 	rs := t.graph.Unclean(p.UpTo)
-	if inputs = []*tablet.Rowset{rs}; rs != nil && sizes.Has(inputs) {
-		return inputs, e.clean
+	if file := []*tablet.Rowset{rs}; rs != nil && sizes.Has(file) {
+		return file, t.clean
 	}
 	if rs == nil && t.graph.Deletes(p.UpTo).Last() != 0 {
-		e.flush.Want(t.id) // it drops the DELETEs
+		t.e.flush.Want(t.id) // it drops the DELETEs
 	}
 	return nil, nil
 }
@@ -83,11 +84,11 @@ func (e *Engine) nextMerge(t *tabletState, policy TimeSeries, series bool, sizes
 // beginMerge holds the inputs like a reader's, so that they stay whatever replaces them meanwhile.
 // The removal of the tablet calls cancel. t.mu is held, but not for release.
 func (t *tabletState) beginMerge(inputs []*tablet.Rowset, cancel context.CancelFunc) (release func()) {
+	t.ref(inputs)
 	for _, in := range inputs {
-		in.Ref()
 		in.Merging = true
 	}
-	if t.snapshots++; t.merges == nil {
+	if t.merges == nil {
 		t.merges = map[*tablet.Rowset]context.CancelFunc{}
 	}
 	t.merges[inputs[0]] = cancel
@@ -121,37 +122,8 @@ func fileBytes(rowsets []*tablet.Rowset) (n int64) {
 	return n
 }
 
-// The sizes of the largest files, in bytes of rows, unless Options.CompactMaxBytes is set.
-const (
-	// keyedFileBytes is for UNIQUE tablets, where a read by key needs a file's footer, and for
-	// AGGREGATE tablets, whose merges fold and sort all of their rows.
-	keyedFileBytes     = 256 << 20
-	duplicateFileBytes = 64 << 30
-	// A footer describes each column of each row group, and readers hold all of it. It may have a
-	// column chunk for so many bytes of a row group.
-	groupBytesPerChunk = 256
-)
-
-// compactPolicy is that of a tablet which is not a time series. t.mu is held.
-func (e *Engine) compactPolicy(t *tabletState) tablet.CompactPolicy {
-	p := tablet.CompactPolicy{MinFiles: e.opts.CompactMinFiles, MaxFiles: 64, MaxBytes: e.opts.CompactMaxBytes}
-	if p.MaxBytes != 0 {
-		return p
-	}
-	p.MaxBytes = keyedFileBytes
-	for rs := range t.graph.Live() {
-		if !pk.Unique(rs.Columns) && !value.Aggregated(rs.Columns) {
-			groupBytes := int64(e.opts.Files.GroupBytes)
-			groups := groupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
-			p.MaxBytes = min(max(groups*groupBytes, keyedFileBytes), duplicateFileBytes)
-		}
-		break
-	}
-	return p
-}
-
-func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*tablet.Rowset) error {
-	out, err := e.mergeOutput(inputs)
+func (t *tabletState) compactRun(ctx context.Context, inputs []*tablet.Rowset) error {
+	out, err := t.e.mergeOutput(inputs)
 	if err != nil {
 		return err
 	}
@@ -164,10 +136,10 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 	if err := t.root.CheckSpace(fileBytes(inputs), true); err != nil {
 		return err
 	}
-	replaced, err := e.merge(ctx, t, inputs, out)
+	replaced, err := t.merge(ctx, inputs, out)
 	if replaced {
-		e.stats.compactions.Add(1)
-		e.stats.compactedBytes.Add(fileBytes(inputs))
+		t.e.stats.compactions.Add(1)
+		t.e.stats.compactedBytes.Add(fileBytes(inputs))
 	}
 	return err
 }
@@ -177,18 +149,18 @@ func (e *Engine) compactRun(ctx context.Context, t *tabletState, inputs []*table
 // and then a flush drops it.
 
 // clean rewrites a file without the rows that DELETEs hide, or notes that it has none.
-func (e *Engine) clean(ctx context.Context, t *tabletState, file []*tablet.Rowset) error {
+func (t *tabletState) clean(ctx context.Context, file []*tablet.Rowset) error {
 	rs := file[0]
 	t.mu.Lock()
-	d := t.graph.Deletes(e.mergeLimit(t))
+	d := t.graph.Deletes(t.mergeLimit())
 	predicates := d.For(rs)
 	t.mu.Unlock()
 	left, err := t.reader().RowsLeft(ctx, rs, predicates)
 	if err != nil {
-		return e.noteDamage(t, err)
+		return t.noteDamage(err)
 	}
 	if left < rs.Rows {
-		return e.compactRun(ctx, t, file)
+		return t.compactRun(ctx, file)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -196,14 +168,21 @@ func (e *Engine) clean(ctx context.Context, t *tabletState, file []*tablet.Rowse
 	return nil
 }
 
-// wantCleaning asks for the compaction of tablets whose DELETEs have become visible.
-func (e *Engine) wantCleaning() {
-	for _, t := range e.tabletsSorted() {
-		t.mu.Lock()
-		due := t.graph.Deletes(e.mergeLimit(t)).Last() != 0
-		t.mu.Unlock()
-		if due {
-			e.compact.Want(t.id)
-		}
+// timeSeries is a tablet's time-series policy; false if it has none.
+func (t *tabletState) timeSeries() (TimeSeries, bool) {
+	if t.e.opts.TimeSeries == nil {
+		return TimeSeries{}, false
+	}
+	return t.e.opts.TimeSeries(t.PartitionID)
+}
+
+// wantOverdue asks for a compaction if a time series has waited long enough, or DELETEs have become visible.
+func (t *tabletState) wantOverdue() {
+	policy, series := t.timeSeries()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	aged := series && !t.waitsSince.IsZero() && t.e.opts.Now().Sub(t.waitsSince) >= policy.After
+	if aged || t.graph.Deletes(t.mergeLimit()).Last() != 0 {
+		t.e.compact.Want(t.id)
 	}
 }

@@ -16,21 +16,21 @@ import (
 // the rowset's first version on, durably: it has a hole there, is not read at or
 // above it, and a clone replaces what is there, unless it heals. It returns the error, which is
 // then a *BehindError too. No lock is held.
-func (e *Engine) noteDamage(t *tabletState, err error) error {
+func (t *tabletState) noteDamage(err error) error {
 	d, ok := errors.AsType[*rowio.DamageError](err)
 	if _, noted := errors.AsType[*BehindError](err); !ok || noted {
 		return err
 	}
-	part := e.partition(t.PartitionID)
+	part := t.e.partition(t.PartitionID)
 	part.mu.Lock()
 	defer part.mu.Unlock()
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
+	t.e.dropMu.RLock()
+	defer t.e.dropMu.RUnlock()
 	t.mu.Lock()
 	live, hole, version := d.Rowset.Live() && t.DroppedMs == 0, t.Hole, d.Rowset.Start
 	d.Rowset.Damaged = d.Rowset.Damaged || live
 	t.mu.Unlock()
-	if !live || e.tablet(t.id) != t {
+	if !live || t.e.tablets.get(t.id) != t {
 		return err
 	}
 	if hole == 0 || version < hole {
@@ -39,7 +39,7 @@ func (e *Engine) noteDamage(t *tabletState, err error) error {
 		rec := t.Tablet
 		t.mu.Unlock()
 		err = errors.Join(err, t.root.WriteSync(func(b *pebble.Batch) error { return b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil) }))
-		e.opts.Logger.Error("tablet is out of service on this backend: a rowset is damaged",
+		t.e.opts.Logger.Error("tablet is out of service on this backend: a rowset is damaged",
 			"tablet_id", t.id, "rowset", d.Rowset.ID.String(), "version", version, "root", t.root.Path, "err", err)
 	}
 	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.id, Version: d.Rowset.End, Hole: version}, err)
@@ -58,14 +58,14 @@ func (t *tabletState) damageFrom(version, published int64) {
 func (e *Engine) Distrust(_ context.Context, partitionID int64, r TabletReplica) error {
 	part := e.partition(partitionID)
 	r.FromClone = true // so that one of which nothing is here lacks everything
-	if err := e.findIn(part, []TabletReplica{r}); err != nil {
+	if err := part.findTablets([]TabletReplica{r}); err != nil {
 		return err
 	}
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	e.dropMu.RLock()
 	defer e.dropMu.RUnlock()
-	t := e.tablet(r.TabletID)
+	t := e.tablets.get(r.TabletID)
 	if t == nil || t.isDropped() {
 		return errDropped("tablet", r.TabletID)
 	}

@@ -50,8 +50,7 @@
 //   - Pebble never meets a full disk (TestDiskFull).
 //
 // Start with Engine, then pending.go, replica.go, publish.go, holes.go, snapshot.go,
-// flush.go, compact.go and clonetarget.go. UNIQUE tablets add upsert.go, deadrows.go, lookup.go and
-// partial.go; DUPLICATE ones add deletes.go, and AGGREGATE ones fold.go as well.
+// flush.go, compact.go and clonetarget.go. UNIQUE tablets add upsert.go, lookup.go and reindex.go.
 //
 // The engine has the tablets, their versions and their locks. It builds on these packages:
 //
@@ -60,8 +59,9 @@
 //	tablet      the rowsets of one tablet by version, and which of them to merge
 //	pk          the key index of a UNIQUE tablet
 //	rowfile     rows to Parquet files and back
+//	rowio       reads, merges and checks the rows of a tablet's rowsets, without locks
 //	compaction  when to merge, and how much to slow down loads
-//	mend        repairs Pebble's files, and repair then the records in them
+//	mend        repairs Pebble's files, and repair makes a root's records and files agree
 //
 // Two more build on the engine's View: clone sends a tablet to another backend or a backup, and
 // export offers it to Iceberg's readers.

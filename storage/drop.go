@@ -19,7 +19,7 @@ func (e *Engine) DropTablets(ctx context.Context, tabletIDs []int64) error {
 	if err := e.markDropped(tabletIDs); err != nil {
 		return err
 	}
-	e.forgetLost(func(id int64, _ lostTablet) bool { return slices.Contains(tabletIDs, id) })
+	e.tablets.forgetLost(func(id int64, _ lostTablet) bool { return slices.Contains(tabletIDs, id) })
 	return e.dropPending(ctx)
 }
 
@@ -46,13 +46,13 @@ func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Dispos
 		}
 	}
 	var ids []int64
-	for _, t := range e.tabletsSorted() {
+	for _, t := range e.tablets.sorted() {
 		if how, meant := partitions[t.PartitionID]; meant {
 			t.erased.Store(how == Erase)
 			ids = append(ids, t.id)
 		}
 	}
-	e.forgetLost(func(_ int64, l lostTablet) bool {
+	e.tablets.forgetLost(func(_ int64, l lostTablet) bool {
 		_, meant := partitions[l.partitionID]
 		return meant
 	})
@@ -67,7 +67,7 @@ func (e *Engine) dropUnrecorded(partitions map[int64]Disposal) error {
 			continue
 		}
 		refuse := r.WritesWait() // whoever waits may hold dropMu
-		for _, t := range e.tabletsSorted() {
+		for _, t := range e.tablets.sorted() {
 			if _, meant := partitions[t.PartitionID]; meant && t.root == r {
 				refuse, errs = true, append(errs, t.store.RemoveDir())
 			}
@@ -83,7 +83,7 @@ func (e *Engine) dropUnrecorded(partitions map[int64]Disposal) error {
 func (e *Engine) LivePartitions() (ids []int64) {
 	for _, p := range e.partitionsSorted() {
 		dropped := false
-		if e.lockUnlessStuck(p) {
+		if p.lockUnlessStuck() {
 			dropped = p.dropped
 			p.mu.Unlock()
 		}
@@ -115,7 +115,7 @@ func (e *Engine) markPartition(partitionID int64) error {
 		return nil
 	}
 	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
-		r := e.homeRoot(partitionID)
+		r := e.roots.forPartition(partitionID)
 		p.homes[r.index] = newHome(r, 1)
 	}
 	now := e.opts.Now().UnixMilli()
@@ -147,7 +147,7 @@ func (e *Engine) markDropped(tabletIDs []int64) error {
 		b := r.DB.NewBatch()
 		var errs []error
 		for _, id := range tabletIDs {
-			t := e.tablet(id)
+			t := e.tablets.get(id)
 			if t == nil || t.root != r || t.isDropped() {
 				continue
 			}
@@ -173,7 +173,7 @@ func (e *Engine) markDropped(tabletIDs []int64) error {
 			t.mu.Unlock()
 		}
 	}
-	e.trashDue.Store(true)
+	e.trash.due.Store(true)
 	return nil
 }
 
@@ -193,24 +193,51 @@ func (e *Engine) dropPending(ctx context.Context) error {
 
 func (e *Engine) dropPendingOf(txnID int64) error {
 	tx := e.lockTxn(txnID)
-	defer e.unlockTxn(tx)
+	defer tx.unlock()
 	var gone []*pendingRowset
 	for _, rs := range tx.rowsets {
 		if rs.tablet.isDropped() {
 			gone = append(gone, rs)
 		}
 	}
-	return e.removePending(tx, gone, len(gone) == len(tx.rowsets) && len(gone) > 0)
+	return tx.remove(gone, len(gone) == len(tx.rowsets) && len(gone) > 0)
 }
 
 // erase removes what Pebble has of a dropped tablet.
-func (e *Engine) erase(t *tabletState) error {
+func (t *tabletState) erase() error {
 	if err := t.root.WriteSync(func(b *pebble.Batch) error { return record.DeleteTablet(b, t.id) }); err != nil {
 		return err
 	}
-	e.mu.Lock()
-	delete(e.tablets, t.id)
-	e.mu.Unlock()
+	t.e.tablets.forget(t.id)
 	t.root.tablets.Add(-1)
+	return nil
+}
+
+func (p *partition) expire(cutoffMs int64) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.dropped {
+		return nil
+	}
+	for _, h := range p.homes {
+		if h != nil && h.DroppedMs > cutoffMs {
+			return nil
+		}
+	}
+	for _, h := range p.homes {
+		if h == nil || h.root.Err() != nil {
+			continue
+		}
+		err := h.root.WriteSync(func(b *pebble.Batch) error {
+			return errors.Join(b.Delete(record.Key(record.KeyPartition, p.id), nil), record.DeleteRange(b, record.Key(record.KeyEntry, p.id)), p.e.tablets.deleteRemovals(b, p.id))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	p.e.mu.Lock()
+	delete(p.e.partitions, p.id)
+	p.e.mu.Unlock()
+	p.e.tablets.forgetRemovals(p.id)
 	return nil
 }

@@ -1,15 +1,11 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -19,8 +15,6 @@ import (
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
-	"dorisgo/storage/rowio"
-	"dorisgo/storage/tablet"
 )
 
 // Engine is the storage of one BE. All methods may be called at the same time.
@@ -32,22 +26,14 @@ type Engine struct {
 	opts  Options
 	codec Codec
 	cache *pebble.Cache
-	roots []*root
-	// looks is the last ReplicaInfo.Sequence.
-	looks atomic.Uint64
+	roots rootSet
 
-	mu         sync.Mutex
+	tablets tabletSet
+	trash   trashCollector
+
+	mu         sync.Mutex // guards the two maps
 	partitions map[int64]*partition
-	tablets    map[int64]*tabletState
 	txns       map[int64]*txn
-	// removed are the replicas that were removed from this BE, by tablet: their
-	// tablets had rows here, whatever is here now.
-	// The values are their partitions.
-	removed   map[int64]map[int64]int64
-	heldFiles []heldFiles
-	// lost are the tablets of roots that went out of service, while they are on no
-	// other root.
-	lost map[int64]lostTablet
 
 	// dropMu is held shared while rowsets are committed to tablets, and alone
 	// while tablets become dropped.
@@ -55,6 +41,7 @@ type Engine struct {
 	// flush and compact are the tablets that are due for it.
 	flush    *compaction.Queue
 	compact  *compaction.Scheduler
+	policy   compaction.Policy
 	throttle compaction.Throttle
 	stats    stats
 	failures failures
@@ -71,58 +58,8 @@ type Engine struct {
 	rootWake chan struct{}
 	// ending tells writes that wait for room to give up.
 	ending atomic.Bool
-	// trashExpire is a time.Duration; trashDue says that Trash has work.
-	trashExpire atomic.Int64
-	trashDue    atomic.Bool
 	// returned are the roots, by UUID, that were out of service before this start, while the others went on.
 	returned map[disk.UUID]record.Lost
-}
-
-// tabletState is a tablet on this BE.
-type tabletState struct {
-	e     *Engine
-	id    int64
-	root  *root
-	store *rowio.Store
-
-	mu sync.Mutex // guards what follows
-	// The record changes only while the partition's lock and dropMu are held
-	// as well, or dropMu alone; its partition never does.
-	record.Tablet
-	graph tablet.Graph
-	// indexGen is the generation of the key index. Only a clone changes it, holding the
-	// partition's indexMu as well.
-	indexGen int64
-	// indexBytes is its size at the last sweep, and sightings are those of recent sweeps.
-	indexBytes   int64
-	visibleSince []visibleAt
-	// marksSwept says that no rowset went since the delete marks were last swept.
-	marksSwept bool
-	// recorded says that the tablet's record is in Pebble as it is here.
-	recorded bool
-	// durable says that some record of the tablet is durable: a crash cannot make
-	// it one that was never here.
-	durable atomic.Bool
-	// cloning says that a CloneTarget is open.
-	cloning bool
-	// inline and inlineBytes count the live inline rowsets.
-	inline      int
-	inlineBytes int64
-	// waitsSince is when the oldest file that waits for a time-series merge was
-	// seen, zero while none waits.
-	waitsSince time.Time
-	// flushMu is held by the one flush of the tablet, and compactMu is shared by its
-	// compactions; no two of them have an input in common.
-	flushMu   sync.Mutex
-	compactMu sync.RWMutex
-	// merges cancel the compactions that run, by their first inputs. mu guards it.
-	merges map[*tablet.Rowset]context.CancelFunc
-	// snapshots counts readers, who keep files from being moved.
-	snapshots int
-	// erased says of a dropped tablet that it skips the trash, emptied that only its record is left.
-	// flushMu guards emptied.
-	erased  atomic.Bool
-	emptied bool
 }
 
 // RootInfo describes a storage root.
@@ -171,11 +108,13 @@ func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	e = &Engine{
 		opts: opts, codec: opts.Files, cache: pebble.NewCache(opts.CacheBytes),
-		partitions: map[int64]*partition{}, tablets: map[int64]*tabletState{}, txns: map[int64]*txn{},
-		removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}, rootWake: make(chan struct{}, 1),
-		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
+		partitions: map[int64]*partition{}, txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1),
+		tablets: tabletSet{byID: map[int64]*tabletState{}, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}},
+		flush:   compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes),
 	}
+	e.trash.e = e
+	e.policy = compaction.Policy{MinFiles: opts.CompactMinFiles, MaxRowsets: opts.MaxVersions, MaxBytes: opts.CompactMaxBytes, GroupBytes: int64(opts.Files.GroupBytes)}
 	e.compact = compaction.NewScheduler(backlogs{e}, opts.MaxVersions, opts.Logger)
 	e.throttle = compaction.Throttle{
 		Tablets: backlogs{e}, FlushRowsets: opts.FlushRowsets, MaxRowsets: opts.MaxVersions,
@@ -221,7 +160,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		return e, err
 	}
 	e.open.Store(true)
-	return e, e.damageErr()
+	return e, e.roots.damageErr()
 }
 
 // Close makes publishes durable and closes the roots. Nothing may be running,
@@ -261,27 +200,4 @@ func (e *Engine) SetBootEpoch(_ context.Context, epoch uint64) error {
 		}
 	}
 	return nil
-}
-
-// tablet finds a tablet, nil if this BE does not have it.
-func (e *Engine) tablet(id int64) *tabletState {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.tablets[id]
-}
-
-// tabletsSorted are the tablets in order of their ids.
-func (e *Engine) tabletsSorted() []*tabletState {
-	e.mu.Lock()
-	ts := slices.Collect(maps.Values(e.tablets))
-	e.mu.Unlock()
-	slices.SortFunc(ts, func(a, b *tabletState) int { return cmp.Compare(a.id, b.id) })
-	return ts
-}
-
-func (e *Engine) newTablet(id int64, r *root, rec record.Tablet) *tabletState {
-	t := &tabletState{e: e, id: id, root: r, Tablet: rec}
-	t.store = &rowio.Store{Root: r.Root, TabletID: id, Codec: e.codec, FieldsOf: e.opts.FieldsOf, NoteDamage: Tablet{t}.NoteDamage, KeepSums: t.keepSums}
-	r.tablets.Add(1)
-	return t
 }

@@ -13,7 +13,7 @@ import (
 // SpoilInline changes the data of a tablet's inline rowsets that begin at a
 // version, as a disk may.
 func SpoilInline(e *Engine, tabletID, version int64) error {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	for rs := range t.graph.Live() {
 		if rs.Start != version {
 			continue
@@ -61,7 +61,7 @@ func TabletsOn(e *Engine) []int64 {
 
 // Marks are the rows of a tablet that died in some versions.
 func Marks(e *Engine, tabletID, first, last int64) (rows []pk.Row, err error) {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	err = t.index(t.indexGen).Dead(t.root.DB, first, last, func(row pk.Row, _ int64) { rows = append(rows, row) })
 	return rows, err
 }
@@ -87,7 +87,7 @@ func FlushPebble(e *Engine, compact bool) error {
 }
 
 func indexRange(e *Engine, tabletID int64, from, to string) mend.Gap {
-	gen := e.tablet(tabletID).indexGen
+	gen := e.tablets.get(tabletID).indexGen
 	return mend.Gap{From: append(record.Key(record.KeyIndex, tabletID, gen), from...), To: append(record.Key(record.KeyIndex, tabletID, gen), to...)}
 }
 
@@ -120,7 +120,7 @@ func (e *Engine) DurableVersion(partitionID int64) int64 {
 	if p == nil {
 		return 1
 	}
-	return e.durableVersion(p)
+	return p.durableVersion()
 }
 
 // HasInlineRows reports whether the first root's Pebble has rows of any tablet.
@@ -132,7 +132,7 @@ func HasInlineRows(e *Engine) bool {
 
 // Heal is one round of what Run does for a damaged tablet.
 func Heal(ctx context.Context, e *Engine, tabletID int64) error {
-	return e.heal(ctx, e.tablet(tabletID))
+	return e.tablets.get(tabletID).heal(ctx)
 }
 
 // ForgetSums makes the files of a tablet without inline rowsets those of an earlier release.

@@ -66,8 +66,8 @@ func (f *failures) note(ctx context.Context, k failureKey, err error) {
 	f.all[k] = Failure{k.work, k.partitionID, k.tabletID, cmp.Or(f.all[k].Since, now), err, now}
 }
 
-func (e *Engine) noteWork(ctx context.Context, w Work, t *tabletState, above int64, err error) {
-	e.failures.note(ctx, failureKey{w, t.PartitionID, t.id, above}, err)
+func (t *tabletState) noteWork(ctx context.Context, w Work, above int64, err error) {
+	t.e.failures.note(ctx, failureKey{w, t.PartitionID, t.id, above}, err)
 }
 
 // NotePublish records how an order ended for a partition. Publish cannot: a repeated order
@@ -79,17 +79,15 @@ func (e *Engine) NotePublish(ctx context.Context, partitionID int64, err error) 
 // Failures are the work that has not succeeded since it failed and is still to do, by partition.
 func (e *Engine) Failures() []Failure {
 	f := &e.failures
-	e.mu.Lock()
 	f.mu.Lock()
 	maps.DeleteFunc(f.all, func(_ failureKey, x Failure) bool {
 		if x.Work == Publishing {
 			return time.Since(x.last) > publishFailureTTL
 		}
-		return e.tablets[x.TabletID] == nil
+		return e.tablets.get(x.TabletID) == nil
 	})
 	list := slices.Collect(maps.Values(f.all))
 	f.mu.Unlock()
-	e.mu.Unlock()
 	slices.SortFunc(list, func(a, b Failure) int {
 		return cmp.Or(cmp.Compare(a.PartitionID, b.PartitionID), cmp.Compare(a.Work, b.Work), cmp.Compare(a.TabletID, b.TabletID))
 	})

@@ -17,15 +17,15 @@ import (
 // Options.StaleSweep and as long as a snapshot holds it. It needs free space
 // above the floor. A tablet that is not here is not an error.
 func (e *Engine) Flush(ctx context.Context, tabletID int64) (err error) {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	if t == nil {
 		return nil
 	}
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
-	defer func() { e.noteWork(ctx, Flushing, t, 0, err) }()
+	defer func() { t.noteWork(ctx, Flushing, 0, err) }()
 	t.mu.Lock()
-	upTo := e.mergeLimit(t)
+	upTo := t.mergeLimit()
 	t.mu.Unlock()
 	for {
 		t.mu.Lock()
@@ -37,36 +37,36 @@ func (e *Engine) Flush(ctx context.Context, tabletID int64) (err error) {
 		if inputs == nil {
 			return nil
 		}
-		if err := e.flushRun(ctx, t, inputs); err != nil {
+		if err := t.flushRun(ctx, inputs); err != nil {
 			return fmt.Errorf("cannot flush tablet %d: %w", tabletID, err)
 		}
 	}
 }
 
 // flushRun makes one file of neighbouring inline rowsets.
-func (e *Engine) flushRun(ctx context.Context, t *tabletState, inputs []*tablet.Rowset) error {
-	out, err := e.mergeOutput(inputs)
+func (t *tabletState) flushRun(ctx context.Context, inputs []*tablet.Rowset) error {
+	out, err := t.e.mergeOutput(inputs)
 	if err != nil {
 		return err
 	}
 	if err := t.root.CheckSpace(out.Bytes, false); err != nil {
 		return err
 	}
-	replaced, err := e.merge(ctx, t, inputs, out)
+	replaced, err := t.merge(ctx, inputs, out)
 	if replaced {
-		e.stats.flushes.Add(1)
-		e.compact.Want(t.id)
+		t.e.stats.flushes.Add(1)
+		t.e.compact.Want(t.id)
 	}
 	return err
 }
 
 // wantFlush asks for a flush if the tablet has enough for one, but for what is not
 // visible yet.
-func (e *Engine) wantFlush(t *tabletState) {
-	visible := e.partition(t.PartitionID).visible.Load()
+func (t *tabletState) wantFlush() {
+	visible := t.e.partition(t.PartitionID).visible.Load()
 	t.mu.Lock()
 	n, bytes := t.inline, t.inlineBytes
-	due := func() bool { return n >= e.opts.FlushRowsets || bytes >= e.opts.FlushBytes }
+	due := func() bool { return n >= t.e.opts.FlushRowsets || bytes >= t.e.opts.FlushBytes }
 	if due() {
 		later, laterBytes := t.graph.InlineAbove(t.mergeable(visible))
 		n, bytes = n-later, bytes-laterBytes
@@ -74,7 +74,7 @@ func (e *Engine) wantFlush(t *tabletState) {
 	want := due()
 	t.mu.Unlock()
 	if want {
-		e.flush.Want(t.id)
+		t.e.flush.Want(t.id)
 	}
 }
 
@@ -115,7 +115,7 @@ func (e *Engine) runFlush(ctx context.Context) error {
 		if failed && !retry.Sleep(ctx, flushRetry) {
 			return nil
 		}
-		if err := e.rootsErr(); err != nil {
+		if err := e.roots.err(); err != nil {
 			return err
 		}
 	}

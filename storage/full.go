@@ -23,13 +23,13 @@ func (e *Engine) endWith(ctx context.Context) (stop func() bool) {
 
 // checkWritable refuses to change a partition that lies on a full root. It does not wait for the
 // partition's lock, whose holder may be waiting for room.
-func (e *Engine) checkWritable(p *partition) error {
-	first := slices.IndexFunc(e.roots, (*root).Full)
+func (p *partition) checkWritable() error {
+	first := slices.IndexFunc(p.e.roots, (*root).Full)
 	if first < 0 {
 		return nil
 	}
-	full := e.roots[first]
-	if e.lockUnlessStuck(p) {
+	full := p.e.roots[first]
+	if p.lockUnlessStuck() {
 		defer p.mu.Unlock()
 		i := slices.IndexFunc(p.homes, func(h *home) bool { return h != nil && h.root.Full() })
 		if i < 0 {
@@ -40,31 +40,13 @@ func (e *Engine) checkWritable(p *partition) error {
 	return full.ErrFull()
 }
 
-// writesWait reports whether a write waits for room, and so may hold any lock of writers for long.
-func (e *Engine) writesWait() bool {
-	return slices.ContainsFunc(e.roots, (*root).WritesWait)
-}
-
 // lockUnlessStuck takes p.mu, unless it is held while writes wait for room.
-func (e *Engine) lockUnlessStuck(p *partition) bool {
-	if e.writesWait() {
+func (p *partition) lockUnlessStuck() bool {
+	if p.e.roots.writesWait() {
 		return p.mu.TryLock()
 	}
 	p.mu.Lock()
 	return true
-}
-
-// runSpace maintains the ballast files, and ends with ErrRoom.
-func (e *Engine) runSpace(ctx context.Context) error {
-	for live := true; live; live = retry.Sleep(ctx, spaceEvery) {
-		for _, r := range e.roots {
-			if r.MayReopen() {
-				return ErrRoom
-			}
-			r.KeepBallast()
-		}
-	}
-	return nil
 }
 
 // MinFreeBytes is the free space of a disk below which loads are refused, negative for none.
@@ -82,3 +64,16 @@ func (e *Engine) Disks() []disk.Info {
 // Stalled reports whether Pebble holds back writes until its own compactions have caught up.
 // Those writes hold locks meanwhile, so Partitions and Replicas may wait for seconds.
 func (e *Engine) Stalled() bool { return slices.ContainsFunc(e.roots, (*root).Stalled) }
+
+// runSpace maintains the ballast files, and ends with ErrRoom.
+func (roots rootSet) runSpace(ctx context.Context) error {
+	for live := true; live; live = retry.Sleep(ctx, spaceEvery) {
+		for _, r := range roots {
+			if r.MayReopen() {
+				return ErrRoom
+			}
+			r.KeepBallast()
+		}
+	}
+	return nil
+}

@@ -31,13 +31,13 @@ const (
 func (e *Engine) runHeal(ctx context.Context) error {
 	for due := map[int64]time.Time{}; retry.Sleep(ctx, healEvery); {
 		next := map[int64]time.Time{}
-		for _, t := range e.tabletsSorted() {
+		for _, t := range e.tablets.sorted() {
 			start := time.Now()
 			if start.Before(due[t.id]) {
 				next[t.id] = due[t.id]
 				continue
 			}
-			err := e.heal(ctx, t)
+			err := t.heal(ctx)
 			if err == nil || ctx.Err() != nil {
 				continue
 			}
@@ -53,7 +53,7 @@ func (e *Engine) runHeal(ctx context.Context) error {
 
 // heal puts a tablet back into service whose damaged rowsets are sound again, and publishes what
 // has come meanwhile. The error says which one is not.
-func (e *Engine) heal(ctx context.Context, t *tabletState) error {
+func (t *tabletState) heal(ctx context.Context) error {
 	t.mu.Lock()
 	suspects := t.suspects()
 	t.ref(suspects)
@@ -66,9 +66,9 @@ func (e *Engine) heal(ctx context.Context, t *tabletState) error {
 		return err // RebuildIndex comes first
 	}
 	if err := t.reader().Check(ctx, suspects...); err != nil {
-		return e.noteDamage(t, err)
+		return t.noteDamage(err)
 	}
-	part := e.partition(t.PartitionID)
+	part := t.e.partition(t.PartitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	part.mu.Lock()
@@ -82,17 +82,17 @@ func (e *Engine) heal(ctx context.Context, t *tabletState) error {
 		rs.Damaged = rs.Damaged && !same
 	}
 	t.mu.Unlock()
-	if !same || e.tablet(t.id) != t {
+	if !same || t.e.tablets.get(t.id) != t {
 		return nil
 	}
 	if hole != 0 { // or else only a publish has met the damage
-		if err := e.setHoleWith(t, hole, nil); err != nil {
+		if err := t.setHoleWith(hole, nil); err != nil {
 			return err
 		}
 	}
-	e.opts.Logger.Warn("the damaged data of a tablet are sound again", "tablet_id", t.id, "root", t.root.Path)
-	defer e.wantMerges(t)
-	return e.fill(part, t)
+	t.e.opts.Logger.Warn("the damaged data of a tablet are sound again", "tablet_id", t.id, "root", t.root.Path)
+	defer t.wantMerges()
+	return part.fill(t)
 }
 
 // suspects are the rowsets whose damage keeps a tablet out of service. After a start only the hole
@@ -111,25 +111,12 @@ func (t *tabletState) suspects() (list []*tablet.Rowset) {
 
 // refuseIfDamaged refuses rows for a damaged tablet that no other replica could make visible. The
 // frontends do that too, but hear of the damage a heartbeat later.
-func (e *Engine) refuseIfDamaged(t *tabletState) error {
+func (t *tabletState) refuseIfDamaged() error {
 	t.mu.Lock()
 	damaged := t.resumeAt() != 0
 	t.mu.Unlock()
-	if damaged && e.opts.OnlyReplica != nil && e.opts.OnlyReplica(t.id) {
+	if damaged && t.e.opts.OnlyReplica != nil && t.e.opts.OnlyReplica(t.id) {
 		return corrupt("the only replica of tablet %d is damaged, and takes no rows until it is repaired: see dorisgo cluster status", t.id)
 	}
 	return nil
-}
-
-// entriesNeeded has, by partition, the first version whose entry a damaged tablet needs to heal.
-func (e *Engine) entriesNeeded() map[int64]int64 {
-	first := map[int64]int64{}
-	for _, t := range e.tabletsSorted() {
-		t.mu.Lock()
-		if v, old := t.resumeAt(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
-			first[t.PartitionID] = v
-		}
-		t.mu.Unlock()
-	}
-	return first
 }

@@ -112,7 +112,7 @@ func (e *Engine) Written(partitionID, after int64, txns []int64) ([]Written, err
 // eachPending visits what is pending of a transaction.
 func (e *Engine) eachPending(txnID int64, visit func(*pendingRowset)) {
 	tx := e.lockTxn(txnID)
-	defer e.unlockTxn(tx)
+	defer tx.unlock()
 	for _, rs := range tx.rowsets {
 		visit(rs)
 	}

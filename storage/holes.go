@@ -11,19 +11,19 @@ import (
 // have a hole.
 func (e *Engine) fillWritten(rowsets []PendingRowset) error {
 	for i := range rowsets {
-		t := e.tablet(rowsets[i].TabletID)
+		t := e.tablets.get(rowsets[i].TabletID)
 		if t == nil || t.holeNow() == 0 {
 			continue
 		}
-		if err := e.fillTablet(t); err != nil {
+		if err := t.fill(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *Engine) fillTablet(t *tabletState) error {
-	part := e.partition(t.PartitionID)
+func (t *tabletState) fill() error {
+	part := t.e.partition(t.PartitionID)
 	part.mu.Lock()
 	running := part.filling == t
 	part.mu.Unlock()
@@ -34,36 +34,36 @@ func (e *Engine) fillTablet(t *tabletState) error {
 	defer part.indexMu.Unlock()
 	part.mu.Lock()
 	defer part.mu.Unlock()
-	return e.fill(part, t)
+	return part.fill(t)
 }
 
 // fill publishes into a tablet, in order, the versions from its hole up whose
 // rowsets are here, as the partition's entries name them, and moves the hole to
 // the first version that still lacks. Like a publish it is not durable on
 // return; what a crash takes back is done again at the start. Versions whose
-// entries are not kept can only be cloned. part.indexMu and part.mu are held;
-// part.mu is released during lookups in a key index.
-func (e *Engine) fill(part *partition, t *tabletState) error {
-	version, h := fillFrom(part, t), part.homes[t.root.index]
+// entries are not kept can only be cloned. p.indexMu and p.mu are held;
+// p.mu is released during lookups in a key index.
+func (p *partition) fill(t *tabletState) error {
+	version, h := fillFrom(p, t), p.homes[t.root.index]
 	if version == 0 {
 		return nil
 	}
-	part.filling = t
-	defer func() { part.filling = nil }()
+	p.filling = t
+	defer func() { p.filling = nil }()
 	for ; version <= h.through; version++ {
-		entry, err := h.entry(part.id, version)
+		entry, err := h.entry(p.id, version)
 		if err != nil {
 			return err
 		}
-		filled, err := e.fillVersion(part, t, version, &entry)
+		filled, err := p.fillVersion(t, version, &entry)
 		if errors.Is(err, errHoleChanged) {
-			return e.fill(part, t)
+			return p.fill(t)
 		}
 		if err != nil || !filled {
-			return errors.Join(err, e.moveHole(t, version))
+			return errors.Join(err, t.moveHole(version))
 		}
 	}
-	return e.moveHole(t, 0)
+	return t.moveHole(0)
 }
 
 // fillFrom is the tablet's hole if a fill can begin there, else 0. part.mu is held.
@@ -81,43 +81,43 @@ func fillFrom(part *partition, t *tabletState) int64 {
 
 var errHoleChanged = errors.New("the hole has changed")
 
-// decideLate is decideEarly for a fill: it releases part.mu during the lookups.
-func (e *Engine) decideLate(u upserts, part *partition, t *tabletState, version int64, entry *record.Entry) error {
-	tx := e.lockTxn(entry.TxnID)
+// decideLate is decideEarly for a fill: it releases p.mu during the lookups.
+func (p *partition) decideLate(u upserts, t *tabletState, version int64, entry *record.Entry) error {
+	tx := p.e.lockTxn(entry.TxnID)
 	rowsets, ok := tx.named(t, entry.Rowsets)
-	e.unlockTxn(tx)
+	tx.unlock()
 	if !ok || !pk.Unique(rowsets[0].Columns) {
 		return nil
 	}
 	hole := t.holeNow()
-	part.mu.Unlock()
-	_, err := e.decide(u, rowsets, version, entry, nil)
-	part.mu.Lock()
-	if fillFrom(part, t) != hole {
+	p.mu.Unlock()
+	_, err := u.decide(rowsets, version, entry, nil)
+	p.mu.Lock()
+	if fillFrom(p, t) != hole {
 		return errHoleChanged
 	}
 	return err
 }
 
 // fillVersion publishes one version into a tablet; false if the tablet lacks its rowsets.
-func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, entry *record.Entry) (bool, error) {
+func (p *partition) fillVersion(t *tabletState, version int64, entry *record.Entry) (bool, error) {
 	if !entry.Names(t.id) {
 		return true, nil
 	}
 	u := upserts{}
 	defer u.close()
-	if err := e.decideLate(u, part, t, version, entry); err != nil {
+	if err := p.decideLate(u, t, version, entry); err != nil {
 		return false, err
 	}
-	tx := e.lockTxn(entry.TxnID)
-	defer e.unlockTxn(tx)
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
+	tx := p.e.lockTxn(entry.TxnID)
+	defer tx.unlock()
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
 	rowsets, ok := tx.named(t, entry.Rowsets)
 	if !ok || t.isDropped() {
 		return false, nil
 	}
-	if intact, err := e.decide(u, rowsets, version, entry, nil); !intact {
+	if intact, err := u.decide(rowsets, version, entry, nil); !intact {
 		return false, err
 	}
 	b := t.root.DB.NewBatch()
@@ -130,7 +130,7 @@ func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, ent
 	if err != nil {
 		return false, err
 	}
-	if err := e.publishedRowsets(tx, rowsets, nodes); err != nil {
+	if err := tx.published(rowsets, nodes); err != nil {
 		return false, err
 	}
 	t.setHole(version + 1) // after the rowsets: a read below it finds them
@@ -138,15 +138,15 @@ func (e *Engine) fillVersion(part *partition, t *tabletState, version int64, ent
 }
 
 // moveHole notes the first version that a tablet lacks, 0 for none.
-func (e *Engine) moveHole(t *tabletState, version int64) error {
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
+func (t *tabletState) moveHole(version int64) error {
+	t.e.dropMu.RLock()
+	defer t.e.dropMu.RUnlock()
 	if t.holeNow() == version || t.isDropped() {
 		return nil
 	}
 	if err := t.storeHole(version, t.root.Write, nil); err != nil {
 		return err
 	}
-	e.opts.Logger.Info("tablet received missing versions", "tablet_id", t.id, "hole", version)
+	t.e.opts.Logger.Info("tablet received missing versions", "tablet_id", t.id, "hole", version)
 	return nil
 }

@@ -2,8 +2,13 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/record"
 )
 
 // waiting reports whether a hole waits for a rowset that a publish named. A
@@ -20,18 +25,18 @@ func (rs *pendingRowset) waiting() bool {
 // removeLeftovers removes the transaction's rowsets in a partition that were not
 // published with it: the commit decided against their attempts, or their
 // tablets have its rows by a clone. Those that a hole waits for stay.
-func (e *Engine) removeLeftovers(tx *txn, p *Publish) error {
+func (p *publisher) removeLeftovers(tx *txn) error {
 	for _, t := range p.Tablets {
 		if rs := tx.rowsets[t.RowsetID]; rs != nil && rs.TabletID == t.TabletID {
 			rs.waits = p.Version
 		}
 	}
-	return e.dropLeftovers(tx, p.PartitionID)
+	return tx.dropLeftovers(p.PartitionID)
 }
 
 // dropLeftovers removes the transaction's rowsets in a partition that no hole waits
 // for, once it is known which do; tx.mu is held.
-func (e *Engine) dropLeftovers(tx *txn, partitionID int64) error {
+func (tx *txn) dropLeftovers(partitionID int64) error {
 	var left []*pendingRowset
 	for _, rs := range tx.rowsets {
 		if rs.PartitionID == partitionID && !rs.waiting() {
@@ -42,7 +47,7 @@ func (e *Engine) dropLeftovers(tx *txn, partitionID int64) error {
 	if len(left) == 0 && (!all || len(tx.fenced) == 0) {
 		return nil
 	}
-	return e.removePending(tx, left, all)
+	return tx.remove(left, all)
 }
 
 // DropLeftovers removes what this BE still holds of a transaction that is visible
@@ -55,49 +60,49 @@ func (e *Engine) DropLeftovers(ctx context.Context, txnID int64) error {
 	for _, rs := range tx.rowsets {
 		parts[rs.PartitionID] = struct{}{}
 	}
-	e.unlockTxn(tx)
+	tx.unlock()
 	for _, id := range slices.Sorted(maps.Keys(parts)) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := e.dropLeftoversIn(e.partition(id), txnID); err != nil {
+		if err := e.partition(id).dropLeftovers(txnID); err != nil {
 			return err
 		}
 	}
 	tx = e.lockTxn(txnID)
-	defer e.unlockTxn(tx)
+	defer tx.unlock()
 	if len(tx.rowsets) > 0 {
 		return nil
 	}
-	return e.removePending(tx, nil, true)
+	return tx.remove(nil, true)
 }
 
-func (e *Engine) dropLeftoversIn(part *partition, txnID int64) error {
-	part.mu.Lock()
-	defer part.mu.Unlock()
-	tx := e.lockTxn(txnID)
-	defer e.unlockTxn(tx)
+func (p *partition) dropLeftovers(txnID int64) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	tx := p.e.lockTxn(txnID)
+	defer tx.unlock()
 	for _, rs := range tx.rowsets {
-		if rs.PartitionID != part.id || rs.waits != 0 {
+		if rs.PartitionID != p.id || rs.waits != 0 {
 			continue
 		}
-		if err := e.findWaits(part, tx, rs.tablet); err != nil {
+		if err := p.findWaits(tx, rs.tablet); err != nil {
 			return err
 		}
 	}
-	return e.dropLeftovers(tx, part.id)
+	return tx.dropLeftovers(p.id)
 }
 
 // findWaits looks for the entry that published the transaction while a tablet
-// had the hole that it has, after a start or a late write. part.mu and tx.mu
+// had the hole that it has, after a start or a late write. p.mu and tx.mu
 // are held.
-func (e *Engine) findWaits(part *partition, tx *txn, t *tabletState) error {
-	h, hole := part.homes[t.root.index], t.holeNow()
+func (p *partition) findWaits(tx *txn, t *tabletState) error {
+	h, hole := p.homes[t.root.index], t.holeNow()
 	if h == nil || hole == 0 {
 		return nil
 	}
 	for v := max(hole, h.Floor+1); v <= h.through; v++ {
-		entry, err := h.entry(part.id, v)
+		entry, err := h.entry(p.id, v)
 		if err != nil {
 			return err
 		}
@@ -110,6 +115,47 @@ func (e *Engine) findWaits(part *partition, tx *txn, t *tabletState) error {
 			}
 		}
 		return nil
+	}
+	return nil
+}
+
+// Abort removes what this BE holds of a transaction that is definitely aborted.
+// The removal need not be durable on return: what a crash brings back is
+// in PendingTxns again. A transaction of which nothing is held is not an error.
+func (e *Engine) Abort(_ context.Context, txnID int64) error {
+	tx := e.lockTxn(txnID)
+	defer tx.unlock()
+	return tx.remove(slices.Collect(maps.Values(tx.rowsets)), true)
+}
+
+// remove removes rowsets of a transaction by a definite decision, with
+// its owner records if all is set; tx.mu is held.
+func (tx *txn) remove(gone []*pendingRowset, all bool) error {
+	for _, r := range tx.e.roots {
+		here := slices.DeleteFunc(slices.Clone(gone), func(rs *pendingRowset) bool { return rs.tablet.root != r })
+		_, fenced := tx.fenced[r]
+		if len(here) == 0 && !(fenced && all) {
+			continue
+		}
+		err := r.Write(func(b *pebble.Batch) (err error) {
+			for _, rs := range here {
+				err = errors.Join(err, deletePending(b, rs))
+			}
+			if fenced && all {
+				err = errors.Join(err, b.Delete(record.Key(record.KeyOwner, tx.id), nil))
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for _, rs := range here {
+			rs.tablet.store.RemoveOnceDurable(&rs.Record)
+			delete(tx.rowsets, rs.ID)
+		}
+		if all {
+			delete(tx.fenced, r)
+		}
 	}
 	return nil
 }

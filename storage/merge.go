@@ -17,8 +17,8 @@ import (
 
 // mergeLimit is the last version that a flush or compaction may take in. For a UNIQUE
 // tablet its marks must all be here, and counted. t.mu is held.
-func (e *Engine) mergeLimit(t *tabletState) int64 {
-	part := e.partition(t.PartitionID)
+func (t *tabletState) mergeLimit() int64 {
+	part := t.e.partition(t.PartitionID)
 	limit := t.mergeable(part.visible.Load())
 	if t.graph.Unique() {
 		limit = min(limit, t.gapFree(part.published.Load()))
@@ -36,19 +36,19 @@ func (t *tabletState) mergeable(visible int64) int64 {
 }
 
 // wantMerges asks for the flush and the compaction that a tablet may be due for.
-func (e *Engine) wantMerges(t *tabletState) {
-	e.wantFlush(t)
-	e.compact.Want(t.id)
+func (t *tabletState) wantMerges() {
+	t.wantFlush()
+	t.e.compact.Want(t.id)
 }
 
 // merge writes the file of out and puts it into the place of the inputs. It reports false
 // without an error if one of them is not live any more.
-func (e *Engine) merge(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (bool, error) {
-	sums, err := e.writeMerged(ctx, t, inputs, out)
+func (t *tabletState) merge(ctx context.Context, inputs []*tablet.Rowset, out *tablet.Rowset) (bool, error) {
+	sums, err := t.writeMerged(ctx, inputs, out)
 	if err != nil {
-		return false, e.noteDamage(t, err)
+		return false, t.noteDamage(err)
 	}
-	switched, err := e.switchInputs(t, inputs, out, sums)
+	switched, err := t.switchInputs(inputs, out, sums)
 	if err == nil && !switched {
 		t.store.Remove(out.ID) // nothing names the file
 	}
@@ -56,16 +56,16 @@ func (e *Engine) merge(ctx context.Context, t *tabletState, inputs []*tablet.Row
 }
 
 // writeMerged writes the file of out: the inputs' rows that are alive at the visible version.
-func (e *Engine) writeMerged(ctx context.Context, t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
+func (t *tabletState) writeMerged(ctx context.Context, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	for _, in := range inputs {
 		out.Purged = max(out.Purged, in.Purged)
 	}
 	t.mu.Lock()
 	r := &rowio.Reader{Store: t.store, DB: t.root.DB.NewSnapshot(), Rowsets: inputs}
 	if r.Unique() {
-		out.Purged = max(out.Purged, e.mergeLimit(t), out.End)
+		out.Purged = max(out.Purged, t.mergeLimit(), out.End)
 		r.Rowsets, r.Index, r.Version = slices.Collect(t.graph.Live()), t.index(t.indexGen), out.Purged
-	} else if d := t.graph.Deletes(max(e.mergeLimit(t), t.graph.Purged())); d.Last() != 0 {
+	} else if d := t.graph.Deletes(max(t.mergeLimit(), t.graph.Purged())); d.Last() != 0 {
 		// A read that still gets the older form of any file must also get the DELETEs that
 		// this merge drops.
 		out.Purged = max(d.Last(), t.graph.Purged())
@@ -108,13 +108,13 @@ func (e *Engine) newID(id *rowset.ID) error {
 // switchInputs replaces the inputs by the output in one synced batch under the
 // tablet's lock. It reports false, and changes nothing, if an input is not live
 // any more. After an error the output's file stays: the batch may be durable.
-func (e *Engine) switchInputs(t *tabletState, inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
+func (t *tabletState) switchInputs(inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.DroppedMs != 0 || t.Hole != 0 && t.Hole <= out.End || !t.graph.Replaceable(inputs) {
 		return false, nil
 	}
-	now := e.opts.Now().UnixMilli()
+	now := t.e.opts.Now().UnixMilli()
 	if err := t.root.WriteSync(func(b *pebble.Batch) error { return switchBatch(b, t.Gen, inputs, out, sums, now) }); err != nil {
 		return false, err
 	}

@@ -84,7 +84,7 @@ type Options struct {
 	// compaction; default 8.
 	CompactMinFiles int
 	// CompactMaxBytes bounds what one compaction makes, in bytes of rows; files
-	// of more than half of that are left alone; by default it depends on the tablet (compactPolicy).
+	// of more than half of that are left alone; by default it depends on the tablet (compaction.Policy).
 	CompactMaxBytes int64
 	// TimeSeries tells a partition's time-series policy, false if it is compacted
 	// by size as the two options above say; nil for never. It may be asked often and

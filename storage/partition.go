@@ -12,6 +12,7 @@ import (
 
 // partition orders the publishes of one partition on this BE.
 type partition struct {
+	e  *Engine
 	id int64
 	// indexMu is held to change or copy the key index of one of its tablets.
 	indexMu sync.Mutex
@@ -50,7 +51,7 @@ func (e *Engine) partition(id int64) *partition {
 	defer e.mu.Unlock()
 	p := e.partitions[id]
 	if p == nil {
-		p = &partition{id: id, homes: make([]*home, len(e.roots)), changed: make(chan struct{})}
+		p = &partition{e: e, id: id, homes: make([]*home, len(e.roots)), changed: make(chan struct{})}
 		p.published.Store(1)
 		p.visible.Store(1)
 		e.partitions[id] = p
@@ -78,9 +79,9 @@ func (e *Engine) Visible(versions map[int64]int64) {
 	if len(grown) == 0 {
 		return
 	}
-	for _, t := range e.tabletsSorted() {
+	for _, t := range e.tablets.sorted() {
 		if grown[t.PartitionID] {
-			e.wantMerges(t)
+			t.wantMerges()
 		}
 	}
 }
@@ -120,15 +121,15 @@ func (e *Engine) findTablets(rowsets []PendingRowset) error {
 		byPart[rs.PartitionID] = append(byPart[rs.PartitionID], TabletReplica{TabletID: rs.TabletID, ReplicaID: rs.ReplicaID, FromClone: rs.FromClone})
 	}
 	for id, replicas := range byPart {
-		if err := e.findIn(e.partition(id), replicas); err != nil {
+		if err := e.partition(id).findTablets(replicas); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *Engine) findIn(p *partition, replicas []TabletReplica) error {
-	if err := e.checkWritable(p); err != nil {
+func (p *partition) findTablets(replicas []TabletReplica) error {
+	if err := p.checkWritable(); err != nil {
 		return err
 	}
 	p.mu.Lock()
@@ -137,7 +138,7 @@ func (e *Engine) findIn(p *partition, replicas []TabletReplica) error {
 		return errDropped("partition", p.id)
 	}
 	for _, r := range replicas {
-		switch t := e.tablet(r.TabletID); {
+		switch t := p.e.tablets.get(r.TabletID); {
 		case t == nil || t.isReplica(r.ReplicaID):
 		case t.isDropped():
 			return errDropped("tablet", r.TabletID)
@@ -145,7 +146,7 @@ func (e *Engine) findIn(p *partition, replicas []TabletReplica) error {
 			return conflict("this backend's replica of tablet %d is not replica %d", r.TabletID, r.ReplicaID)
 		}
 	}
-	return e.place(p, replicas, false)
+	return p.place(replicas, false)
 }
 
 // throughOn is the version through which a root has the partition's entries,
@@ -155,17 +156,6 @@ func (p *partition) throughOn(r *root) int64 {
 		return h.through
 	}
 	return p.published.Load()
-}
-
-// homeRoot picks the root that keeps the entries of a partition without rows.
-func (e *Engine) homeRoot(partitionID int64) *root {
-	first := int(uint64(partitionID) % uint64(len(e.roots)))
-	for i := range e.roots {
-		if r := e.roots[(first+i)%len(e.roots)]; r.Err() == nil {
-			return r
-		}
-	}
-	return e.roots[first]
 }
 
 // advance sets published to what all homes have and wakes who waits for it;

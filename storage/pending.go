@@ -76,7 +76,7 @@ func (e *Engine) writePending(ctx context.Context, txnID int64, ownerEpoch uint6
 
 func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset, reserve bool) error {
 	tx := e.lockTxn(txnID)
-	defer e.unlockTxn(tx)
+	defer tx.unlock()
 	if ownerEpoch < tx.epoch {
 		return doriserr.New(doriserr.StaleEpoch, "owner epoch %[3]d is outdated: transaction %[1]d has %[2]d", txnID, tx.epoch, ownerEpoch)
 	}
@@ -160,9 +160,9 @@ func (w *pendingWrite) part(r *root) *pendingPart {
 
 // add plans one rowset.
 func (w *pendingWrite) add(rs *PendingRowset) error {
-	t := w.e.tablet(rs.TabletID)
+	t := w.e.tablets.get(rs.TabletID)
 	if t == nil {
-		if l, ok := w.e.lostOf(rs.TabletID); ok {
+		if l, ok := w.e.tablets.lostOf(rs.TabletID); ok {
 			return doriserr.New(doriserr.Internal, "tablet %d was lost with storage root %s, which is out of service", rs.TabletID, l.root)
 		}
 		return errDropped("tablet", rs.TabletID) // since findTablets
@@ -178,7 +178,7 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 	} else if old != nil && old.OwnerEpoch != w.epoch {
 		return conflict("rowset %s of transaction %d was written by an earlier owner", rs.ID, rs.TxnID)
 	}
-	if err := w.e.refuseIfDamaged(t); err != nil {
+	if err := t.refuseIfDamaged(); err != nil {
 		return err
 	}
 	if versions >= w.e.opts.MaxVersions && !w.reserve {
@@ -232,7 +232,7 @@ func (w *pendingWrite) discardOlder(empty bool) {
 		fenced = fenced || len(p.add) > 0
 	}
 	if !fenced && len(w.parts) == 0 && (empty || w.tx.epoch > 0) {
-		w.part(w.e.homeRoot(w.tx.id)).fence = true
+		w.part(w.e.roots.forPartition(w.tx.id)).fence = true
 	}
 }
 

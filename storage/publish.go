@@ -46,7 +46,9 @@ type Publish struct {
 // another transaction or other rowsets, so that this replica follows another
 // history; doriserr.StaleEpoch that the partition was dropped, or that the version
 // is so far behind that its entry is no longer kept.
-func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
+func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
+	part := e.partition(order.PartitionID)
+	p := &publisher{order, e, part}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -55,13 +57,12 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 			return nil, conflict("version %d of partition %d names rowset %s twice", p.Version, p.PartitionID, t.RowsetID)
 		}
 	}
-	part := e.partition(p.PartitionID)
-	if err := e.checkWritable(part); err != nil && !e.readersAwait(part, &p) {
+	if err := part.checkWritable(); err != nil && !p.readersAwait() {
 		return nil, err
 	}
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
-	u, pool, err := e.decideInPool(ctx, e.uniqueRowsets(part, &p), &p)
+	u, pool, err := p.decideInPool(ctx, p.uniqueRowsets())
 	if err != nil {
 		return nil, err
 	}
@@ -73,48 +74,55 @@ func (e *Engine) Publish(ctx context.Context, p Publish) ([]Hole, error) {
 		return nil, errDropped("partition", p.PartitionID)
 	}
 	part.sawVisible(p.Visible)
-	steps, known, err := e.planPublish(part, &p)
+	steps, known, err := p.plan()
 	if err == nil && (len(steps) > 0 || known) {
-		err = e.publishSteps(part, steps, &p, u)
+		err = p.apply(steps, u)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return e.holes(p.PartitionID, p.replicas()), nil
+	return e.tablets.holes(p.PartitionID, p.replicas()), nil
+}
+
+// publisher is one call of Engine.Publish.
+type publisher struct {
+	Publish
+	e    *Engine
+	part *partition
 }
 
 // readersAwait reports whether p is visible already, has rows here, and would not wait for the partition's lock. It is
 // tried even on a full disk, where its batch stays in memory: no more rowsets come, and queries would fail without it.
-func (e *Engine) readersAwait(part *partition, p *Publish) bool {
-	e.mu.Lock()
-	hasRows := e.txns[p.TxnID] != nil
-	e.mu.Unlock()
-	if p.Version > p.Visible || !hasRows || !e.lockUnlessStuck(part) {
+func (p *publisher) readersAwait() bool {
+	p.e.mu.Lock()
+	hasRows := p.e.txns[p.TxnID] != nil
+	p.e.mu.Unlock()
+	if p.Version > p.Visible || !hasRows || !p.part.lockUnlessStuck() {
 		return false
 	}
-	part.mu.Unlock()
+	p.part.mu.Unlock()
 	return true
 }
 
-// publishSteps does what is planned; part.mu is held.
-func (e *Engine) publishSteps(part *partition, steps []*publishStep, p *Publish, u upserts) error {
-	tx := e.lockTxn(p.TxnID)
-	defer e.unlockTxn(tx)
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
+// apply does what is planned; part.mu is held.
+func (p *publisher) apply(steps []*publishStep, u upserts) error {
+	tx := p.e.lockTxn(p.TxnID)
+	defer tx.unlock()
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
 	for _, s := range steps {
-		if err := e.findRowsets(s, tx, p, u); err != nil {
+		if err := p.findRowsets(s, tx, u); err != nil {
 			return err
 		}
-		if err := e.publishOn(s, part, tx, p, u); err != nil {
+		if err := p.applyOn(s, tx, u); err != nil {
 			return err
 		}
 	}
-	part.advance()
+	p.part.advance()
 	for t := range u {
-		e.wantMerges(t) // they stop at the published version
+		t.wantMerges() // they stop at the published version
 	}
-	return e.removeLeftovers(tx, p)
+	return p.removeLeftovers(tx)
 }
 
 // entry is the record of the publish on a root that has some of its rowsets.
@@ -134,23 +142,6 @@ func (p *Publish) replicas() []TabletReplica {
 	return out
 }
 
-// holes are those that replicas have now.
-func (e *Engine) holes(partitionID int64, replicas []TabletReplica) []Hole {
-	var out []Hole
-	for _, r := range replicas {
-		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2, Sequence: e.looks.Add(1)}
-		if t := e.tablet(r.TabletID); t != nil && t.isReplica(r.ReplicaID) {
-			t.mu.Lock()
-			h.ReplicaID, h.Version, h.Sequence = t.Replica, t.Hole, e.looks.Add(1)
-			t.mu.Unlock()
-		}
-		if h.Version != 0 {
-			out = append(out, h)
-		}
-	}
-	return out
-}
-
 // publishStep is a publish on one root.
 type publishStep struct {
 	root  *root
@@ -163,34 +154,34 @@ type publishStep struct {
 	holed   []*tabletState
 }
 
-// planPublish makes the tablets that the order is the first to name, finds the
+// plan makes the tablets that the order is the first to name, finds the
 // roots on which the version is not published yet and checks all others; known
 // says that one of them has the same publish. part.mu is held.
-func (e *Engine) planPublish(part *partition, p *Publish) (steps []*publishStep, known bool, err error) {
-	published := part.published.Load()
+func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
+	published := p.part.published.Load()
 	if p.Version > published+1 {
 		return nil, false, &HoleError{PartitionID: p.PartitionID, Version: p.Version, Have: published}
 	}
-	for _, h := range part.homes {
+	for _, h := range p.part.homes {
 		if h != nil && p.Version <= h.through {
-			if err := e.verify(h, p); err != nil {
+			if err := p.verify(h); err != nil {
 				return nil, false, err
 			}
 			known = known || p.Version > h.Base
 		}
 	}
-	if err := e.placeNamed(part, p); err != nil {
+	if err := p.placeNamed(); err != nil {
 		return nil, false, err
 	}
-	byRoot := e.byRoot(p)
-	for i, h := range part.homes {
+	byRoot := p.byRoot()
+	for i, h := range p.part.homes {
 		if h != nil && p.Version > h.through {
-			steps = append(steps, &publishStep{root: e.roots[i], home: h, entry: p.entry(byRoot[i])})
+			steps = append(steps, &publishStep{root: p.e.roots[i], home: h, entry: p.entry(byRoot[i])})
 		}
 	}
 	if len(steps) == 0 && p.Version > published {
 		// The first publish of the partition here, without rows.
-		r := e.homeRoot(p.PartitionID)
+		r := p.e.roots.forPartition(p.PartitionID)
 		steps = append(steps, &publishStep{root: r, home: newHome(r, published), isNew: true, entry: p.entry(nil)})
 	}
 	return steps, known, nil
@@ -199,14 +190,14 @@ func (e *Engine) planPublish(part *partition, p *Publish) (steps []*publishStep,
 // placeNamed makes the tablets that this order is the first to name. One that
 // is not here although the version is published already was here once, unless
 // it is a replica that was added since.
-func (e *Engine) placeNamed(part *partition, p *Publish) error {
-	next := p.Version > part.published.Load()
+func (p *publisher) placeNamed() error {
+	next := p.Version > p.part.published.Load()
 	var replicas []TabletReplica
 	for _, r := range p.replicas() {
-		t := e.tablet(r.TabletID)
+		t := p.e.tablets.get(r.TabletID)
 		switch {
 		case t == nil && !next && !r.FromClone:
-		case t == nil && r.ReplicaID != 0 && e.wasRemoved(r.TabletID, r.ReplicaID):
+		case t == nil && r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID):
 		case t != nil && !t.isReplica(r.ReplicaID):
 		default:
 			replicas = append(replicas, r)
@@ -214,14 +205,14 @@ func (e *Engine) placeNamed(part *partition, p *Publish) error {
 	}
 	// Durably: another root's entry must not outlive the knowledge that the
 	// tablet lacks what it names.
-	return e.place(part, replicas, true)
+	return p.part.place(replicas, true)
 }
 
 // byRoot gives each root the rowsets of its tablets, as its entry has them.
-func (e *Engine) byRoot(p *Publish) [][]PublishTablet {
-	lists := make([][]PublishTablet, len(e.roots))
+func (p *publisher) byRoot() [][]PublishTablet {
+	lists := make([][]PublishTablet, len(p.e.roots))
 	for _, t := range p.Tablets {
-		if state := e.tablet(t.TabletID); state != nil && state.PartitionID == p.PartitionID {
+		if state := p.e.tablets.get(t.TabletID); state != nil && state.PartitionID == p.PartitionID {
 			i := state.root.index
 			lists[i] = append(lists[i], PublishTablet{TabletID: t.TabletID, RowsetID: t.RowsetID})
 		}
@@ -231,9 +222,9 @@ func (e *Engine) byRoot(p *Publish) [][]PublishTablet {
 
 // findRowsets looks up what is to be published on a root, and which tablets
 // lack some of it; tx.mu and dropMu are held.
-func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) error {
+func (p *publisher) findRowsets(s *publishStep, tx *txn, u upserts) error {
 	for _, t := range p.replicas() {
-		state := e.tablet(t.TabletID)
+		state := p.e.tablets.get(t.TabletID)
 		if state == nil || state.root != s.root || state.PartitionID != p.PartitionID {
 			continue
 		}
@@ -241,7 +232,7 @@ func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) err
 			continue
 		}
 		rowsets, ok := tx.named(state, s.entry.Rowsets)
-		intact, err := e.decide(u, rowsets, p.Version, &s.entry, nil)
+		intact, err := u.decide(rowsets, p.Version, &s.entry, nil)
 		if err != nil {
 			return err
 		}
@@ -254,8 +245,8 @@ func (e *Engine) findRowsets(s *publishStep, tx *txn, p *Publish, u upserts) err
 	return nil
 }
 
-// publishOn commits one root's part in one batch without an fsync.
-func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish, u upserts) error {
+// applyOn commits one root's part in one batch without an fsync.
+func (p *publisher) applyOn(s *publishStep, tx *txn, u upserts) error {
 	b := s.root.DB.NewBatchWithSize(u.batchBytes(s.root))
 	defer b.Close()
 	var errs []error
@@ -276,12 +267,12 @@ func (e *Engine) publishOn(s *publishStep, part *partition, tx *txn, p *Publish,
 	for _, t := range s.holed {
 		t.setHole(p.Version)
 	}
-	if err := e.publishedRowsets(tx, s.rowsets, nodes); err != nil {
+	if err := tx.published(s.rowsets, nodes); err != nil {
 		return err
 	}
 	h, version := s.home, p.Version
 	h.through = version
-	part.homes[s.root.index] = h
+	p.part.homes[s.root.index] = h
 	s.root.AfterDurable(func() { h.reached(version) })
 	return nil
 }
@@ -322,15 +313,15 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs
 	return nodes, errors.Join(errs...)
 }
 
-// publishedRowsets takes rowsets whose publish was applied into their tablets.
-func (e *Engine) publishedRowsets(tx *txn, rowsets []*pendingRowset, nodes []*tablet.Rowset) error {
+// published takes rowsets whose publish was applied into their tablets.
+func (tx *txn) published(rowsets []*pendingRowset, nodes []*tablet.Rowset) error {
 	for i, rs := range rowsets {
 		delete(tx.rowsets, rs.ID)
 		if rs.Partial() {
 			rs.tablet.store.RemoveOnceDurable(&rs.Record)
 		}
 		last := i+1 == len(rowsets) || rowsets[i+1].tablet != rs.tablet
-		if err := e.addLive(rs.tablet, nodes[i], last); err != nil {
+		if err := rs.tablet.addLive(nodes[i], last); err != nil {
 			return rs.tablet.root.Fail(err.Error())
 		}
 	}
@@ -338,7 +329,7 @@ func (e *Engine) publishedRowsets(tx *txn, rowsets []*pendingRowset, nodes []*ta
 }
 
 // addLive takes a published rowset into its tablet; last says that it completes its version.
-func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset, last bool) error {
+func (t *tabletState) addLive(rs *tablet.Rowset, last bool) error {
 	t.mu.Lock()
 	err := t.graph.Add(rs)
 	t.count(rs)
@@ -346,15 +337,9 @@ func (e *Engine) addLive(t *tabletState, rs *tablet.Rowset, last bool) error {
 		err = t.countDead(rs.End, rs.End)
 	}
 	t.mu.Unlock()
-	e.wantFlush(t)
+	t.wantFlush()
 	if rs.Kind == rowset.File {
-		e.compact.Want(t.id)
+		t.e.compact.Want(t.id)
 	}
 	return err
-}
-
-func (t *tabletState) isDropped() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.DroppedMs != 0
 }

@@ -50,7 +50,7 @@ func (r publishPool) release() {
 
 // decideInPool is decideEarly in the first pool that is large enough, whose slot the caller releases.
 // A publish that outgrows its pool gives up what it holds, and starts over in the next.
-func (e *Engine) decideInPool(ctx context.Context, work [][]*pendingRowset, p *Publish) (upserts, publishPool, error) {
+func (p *publisher) decideInPool(ctx context.Context, work [][]*pendingRowset) (upserts, publishPool, error) {
 	var bytes int64
 	for _, rowsets := range work {
 		for _, rs := range rowsets {
@@ -58,7 +58,7 @@ func (e *Engine) decideInPool(ctx context.Context, work [][]*pendingRowset, p *P
 		}
 	}
 	for i := 0; ; i++ {
-		pool := e.pools[i]
+		pool := p.e.pools[i]
 		var allowed *int
 		if pool.bytes > 0 {
 			if bytes > pool.bytes {
@@ -69,7 +69,7 @@ func (e *Engine) decideInPool(ctx context.Context, work [][]*pendingRowset, p *P
 		if err := pool.acquire(ctx); err != nil {
 			return nil, pool, err
 		}
-		u, err := e.decideEarly(work, p, allowed)
+		u, err := p.decideEarly(work, allowed)
 		if err != nil {
 			pool.release()
 		}

@@ -76,19 +76,19 @@ func (rec *recovery) tablet(k, v []byte) error {
 		return err
 	}
 	id := record.KeyNum(k, 0)
-	if other := rec.e.tablets[id]; other != nil {
+	if other := rec.e.tablets.get(id); other != nil {
 		return corrupt("tablet %d is in root %s as well", id, other.root.Path)
 	}
 	state := rec.e.newTablet(id, rec.r, t)
 	state.recorded = true
 	state.durable.Store(true)
-	rec.e.tablets[id] = state
+	rec.e.tablets.byID[id] = state
 	rec.named.Dirs[state.store.Dir()] = t.DroppedMs == 0 // Trash moves a dropped one as a whole
 	return nil
 }
 
 func (rec *recovery) indexGen(k, v []byte) (err error) {
-	t := rec.e.tablets[record.KeyNum(k, 0)]
+	t := rec.e.tablets.get(record.KeyNum(k, 0))
 	if t == nil || t.root != rec.r {
 		return corrupt("the key index of tablet %d has no tablet record", record.KeyNum(k, 0))
 	}
@@ -99,7 +99,7 @@ func (rec *recovery) indexGen(k, v []byte) (err error) {
 func (rec *recovery) removed(k, v []byte) error {
 	partitionID, err := record.DecodeRemoved(v)
 	if err == nil {
-		rec.e.noteRemoved(record.KeyNum(k, 0), record.KeyNum(k, 1), partitionID)
+		rec.e.tablets.noteRemoved(record.KeyNum(k, 0), record.KeyNum(k, 1), partitionID)
 	}
 	return err
 }
@@ -138,7 +138,7 @@ func (rec *recovery) record(v []byte) (r rowset.Record, t *tabletState, err erro
 	if err != nil {
 		return r, nil, err
 	}
-	t = rec.e.tablets[r.TabletID]
+	t = rec.e.tablets.get(r.TabletID)
 	cols, ok := rec.r.columns(r.ColumnsID)
 	if t == nil || t.root != rec.r || !ok {
 		return r, nil, corrupt("rowset %s has no tablet record or no columns", r.ID)
@@ -182,7 +182,7 @@ func (rec *recovery) pending(k, v []byte) error {
 	if err != nil {
 		return err
 	}
-	rs := &pendingRowset{Record: r, tablet: rec.e.tablets[r.TabletID]}
+	rs := &pendingRowset{Record: r, tablet: rec.e.tablets.get(r.TabletID)}
 	if t != nil {
 		rec.name(t, &r, &rs.damaged)
 		if err := rec.checkInline(&r, &rs.damaged); err != nil {
@@ -192,7 +192,7 @@ func (rec *recovery) pending(k, v []byte) error {
 	tx := rec.e.lockTxn(record.KeyNum(k, 0))
 	tx.rowsets[r.ID] = rs
 	tx.epoch = max(tx.epoch, r.OwnerEpoch)
-	rec.e.unlockTxn(tx)
+	tx.unlock()
 	return nil
 }
 
@@ -204,7 +204,7 @@ func (rec *recovery) owner(k, v []byte) error {
 	tx := rec.e.lockTxn(record.KeyNum(k, 0))
 	tx.fenced[rec.r] = struct{}{}
 	tx.epoch = max(tx.epoch, epoch)
-	rec.e.unlockTxn(tx)
+	tx.unlock()
 	return nil
 }
 
@@ -243,8 +243,8 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		p.advance()
 		p.mu.Unlock()
 	}
-	for _, t := range e.tabletsSorted() {
-		if t.isDropped() && e.beingRemoved(t) {
+	for _, t := range e.tablets.sorted() {
+		if t.isDropped() && t.beingRemoved() {
 			if err := e.RemoveReplica(ctx, t.id, t.Replica); err != nil && !t.root.ReadOnly {
 				return err
 			}
@@ -256,13 +256,13 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.id, err)
 		}
-		if err := e.fillTablet(t); err != nil && !t.root.ReadOnly {
+		if err := t.fill(); err != nil && !t.root.ReadOnly {
 			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.id, err)
 		}
 		t.mu.Lock()
 		t.recount()
 		t.mu.Unlock()
-		e.wantMerges(t)
+		t.wantMerges()
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 func (rec *recovery) holes() error {
 	b := rec.r.DB.NewBatch()
 	defer b.Close()
-	for _, t := range rec.e.tablets {
+	for _, t := range rec.e.tablets.sorted() {
 		if t.root != rec.r || t.DroppedMs != 0 {
 			continue
 		}

@@ -16,7 +16,7 @@ import (
 // LostIndexes are the tablets that are out of service because their key index lacks a part.
 // A clone restores all of it; RebuildIndex is for those that have no other replica.
 func (e *Engine) LostIndexes() (ids []int64) {
-	for _, t := range e.tabletsSorted() {
+	for _, t := range e.tablets.sorted() {
 		if loss, _, _ := t.indexLoss(); loss != nil {
 			ids = append(ids, t.id)
 		}
@@ -41,7 +41,7 @@ func (t *tabletState) indexLoss() (*pk.Loss, pk.Index, error) {
 // the delete marks tell which rows are alive, and only the memory of deleted keys stays lost.
 // doriserr.Corrupt says that neither can be done. One that is cut off starts over.
 func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	if t == nil {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 		err = corrupt("it is no longer known which of its rows were replaced or deleted")
 	}
 	if err == nil {
-		err = e.resume(part, t, x, loss.Resume)
+		err = part.resume(t, x, loss.Resume)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot rebuild the key index of tablet %d: %w", t.id, err)
@@ -97,9 +97,9 @@ func keptEntries(part *partition, r *root) (map[int64]*record.Entry, error) {
 }
 
 // resume puts a tablet back into service whose index is complete again; the partition's indexMu is held.
-func (e *Engine) resume(part *partition, t *tabletState, x pk.Index, hole int64) error {
-	part.mu.Lock()
-	defer part.mu.Unlock()
+func (p *partition) resume(t *tabletState, x pk.Index, hole int64) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	t.mu.Lock()
 	for rs := range t.graph.Live() {
 		rs.Dead = 0
@@ -109,26 +109,16 @@ func (e *Engine) resume(part *partition, t *tabletState, x pk.Index, hole int64)
 	if err != nil || distrusted {
 		return err
 	}
-	if err := e.setHoleWith(t, hole, x.Found); err != nil {
+	if err := t.setHoleWith(hole, x.Found); err != nil {
 		return err
 	}
-	defer e.wantMerges(t)
-	return e.fill(part, t)
-}
-
-// setHoleWith moves a hole durably, in one batch with another change; the partition's lock is held.
-func (e *Engine) setHoleWith(t *tabletState, hole int64, change func(*pebble.Batch) error) error {
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
-	if t.isDropped() {
-		return errDropped("tablet", t.id)
-	}
-	return t.storeHole(hole, t.root.WriteSync, change)
+	defer t.wantMerges()
+	return p.fill(t)
 }
 
 // loseIndex takes a tablet out of service whose index is wrong.
-func (e *Engine) loseIndex(t *tabletState, gen int64) error {
-	part := e.partition(t.PartitionID)
+func (t *tabletState) loseIndex(gen int64) error {
+	part := t.e.partition(t.PartitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	part.mu.Lock()
@@ -139,16 +129,16 @@ func (e *Engine) loseIndex(t *tabletState, gen int64) error {
 	if stale {
 		return nil
 	}
-	e.opts.Logger.Error("tablet is out of service on this backend: its key index does not match its rows", "tablet_id", t.id, "root", t.root.Path)
+	t.e.opts.Logger.Error("tablet is out of service on this backend: its key index does not match its rows", "tablet_id", t.id, "root", t.root.Path)
 	x := t.index(gen)
-	return e.setHoleWith(t, 2, func(b *pebble.Batch) error { return x.Distrust(b, resume) })
+	return t.setHoleWith(2, func(b *pebble.Batch) error { return x.Distrust(b, resume) })
 }
 
 // auditIndex takes the tablet out of service if its key index does not match its rows.
 func (s *Snapshot) auditIndex(ctx context.Context) error {
 	err := s.AuditIndex(ctx)
 	if t := s.view.t; errors.Is(err, pk.ErrDiffers) {
-		return errors.Join(err, t.e.loseIndex(t, s.view.indexGen))
+		return errors.Join(err, t.loseIndex(s.view.indexGen))
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func (e *Engine) rejoinRoots() error {
 			continue
 		}
 		for _, p := range e.partitions {
-			if err := e.catchUp(p, r, note); err != nil {
+			if err := p.catchUp(r, note); err != nil {
 				return err
 			}
 		}
@@ -42,7 +42,7 @@ func (e *Engine) rejoinRoots() error {
 
 // catchUp gives a returned root the entries that it missed of a partition, none
 // of which brought it rows.
-func (e *Engine) catchUp(p *partition, r *root, note record.Lost) error {
+func (p *partition) catchUp(r *root, note record.Lost) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h := p.homes[r.index]
@@ -51,7 +51,7 @@ func (e *Engine) catchUp(p *partition, r *root, note record.Lost) error {
 		if o == nil || o == h {
 			continue
 		}
-		if _, away := e.returned[o.root.UUID]; !away && (from == nil || o.through > from.through) {
+		if _, away := p.e.returned[o.root.UUID]; !away && (from == nil || o.through > from.through) {
 			from = o
 		}
 	}
@@ -65,9 +65,9 @@ func (e *Engine) catchUp(p *partition, r *root, note record.Lost) error {
 		}
 	}
 	if left > h.through {
-		e.dropMu.RLock()
-		err := e.jumpOn(p, h, left, nil)
-		e.dropMu.RUnlock()
+		p.e.dropMu.RLock()
+		err := p.jumpOn(h, left, nil)
+		p.e.dropMu.RUnlock()
 		if err != nil {
 			return err
 		}

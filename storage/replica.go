@@ -5,9 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/storage/record"
+	"dorisgo/value"
 )
 
 // TabletReplica says which replica of a tablet this BE has.
@@ -57,28 +56,28 @@ type ReplicaInfo struct {
 // lost with their roots, in order of ids.
 func (e *Engine) Replicas() []ReplicaInfo {
 	var out []ReplicaInfo
-	for _, t := range e.tabletsSorted() {
-		if info, ok := e.replicaInfo(t); ok {
+	for _, t := range e.tablets.sorted() {
+		if info, ok := t.info(); ok {
 			out = append(out, info)
 		}
 	}
-	if lost := e.lostReplicas(); len(lost) > 0 {
+	if lost := e.tablets.lostReplicas(); len(lost) > 0 {
 		out = append(out, lost...)
 		slices.SortFunc(out, func(a, b ReplicaInfo) int { return cmp.Compare(a.TabletID, b.TabletID) })
 	}
 	return out
 }
 
-// replicaInfo is false for a tablet that is dropped.
-func (e *Engine) replicaInfo(t *tabletState) (ReplicaInfo, bool) {
+// info is false for a tablet that is dropped.
+func (t *tabletState) info() (ReplicaInfo, bool) {
 	// Publish sets a hole before the version counts as published, so the
 	// order of these two reads never makes up a Through.
-	published := e.PublishedVersion(t.PartitionID)
+	published := t.e.PublishedVersion(t.PartitionID)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	info := ReplicaInfo{
 		PartitionID: t.PartitionID, TabletID: t.id, ReplicaID: t.Replica, Hole: t.Hole, Through: t.gapFree(published),
-		Bytes: t.indexBytes, Sequence: e.looks.Add(1),
+		Bytes: t.indexBytes, Sequence: t.e.tablets.looks.Add(1),
 	}
 	for rs := range t.graph.Live() {
 		info.Rows += rs.Rows - rs.Dead
@@ -88,59 +87,23 @@ func (e *Engine) replicaInfo(t *tabletState) (ReplicaInfo, bool) {
 	return info, t.DroppedMs == 0
 }
 
-// gapFree is the version through which the tablet lacks nothing, where its
-// partition is published through a version that was read before t.mu was taken.
-func (t *tabletState) gapFree(published int64) int64 {
-	if t.Hole != 0 {
-		return t.Hole - 1
-	}
-	return max(published, t.Cloned)
-}
-
-// holeNow is the tablet's hole, 0 for none.
-func (t *tabletState) holeNow() int64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.Hole
-}
-
-// isReplica reports whether the tablet is the replica that a call names, or
-// may be it because one of the two is not known. A dropped tablet is none.
-func (t *tabletState) isReplica(replicaID int64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.DroppedMs == 0 && (t.Replica == 0 || replicaID == 0 || t.Replica == replicaID)
-}
-
-// wasRemoved reports whether a replica was removed from this BE, any replica of
-// the tablet if no id is given; one that was lost with its root may come again
-// under its id.
-func (e *Engine) wasRemoved(tabletID, replicaID int64) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	ids := e.removed[tabletID]
-	_, ok := ids[replicaID]
-	_, lost := e.lost[tabletID]
-	return ok || replicaID == 0 && (lost || len(ids) > 0)
-}
-
 // place makes the tablets of replicas that are not here, each with the part of
 // its partition on its root, and notes the ids of those that had none. Replicas
 // must belong to the partition and not be other ones than those that are here.
-// part.mu is held: what a new tablet lacks is told from the versions that are
+// p.mu is held: what a new tablet lacks is told from the versions that are
 // published now. The records are durable on return if synced is set, else with
 // what the roots sync next.
-func (e *Engine) place(part *partition, replicas []TabletReplica, synced bool) error {
-	fresh := make([][]*tabletState, len(e.roots))
-	homes := make([]*home, len(e.roots))
+func (p *partition) place(replicas []TabletReplica, synced bool) error {
+	fresh := make([][]*tabletState, len(p.e.roots))
+	homes := make([]*home, len(p.e.roots))
 	for _, r := range replicas {
-		t, err := e.tabletFor(part, r)
+		t, err := p.tabletFor(r)
 		if err != nil {
 			return err
 		}
 		i := t.root.index
-		if part.homes[i] == nil && homes[i] == nil {
-			homes[i] = newHome(t.root, part.published.Load())
+		if p.homes[i] == nil && homes[i] == nil {
+			homes[i] = newHome(t.root, p.published.Load())
 		}
 		t.mu.Lock()
 		if t.Replica == 0 && r.ReplicaID != 0 {
@@ -151,11 +114,11 @@ func (e *Engine) place(part *partition, replicas []TabletReplica, synced bool) e
 		}
 		t.mu.Unlock()
 	}
-	for i, r := range e.roots {
+	for i, r := range p.e.roots {
 		if len(fresh[i]) == 0 && homes[i] == nil {
 			continue
 		}
-		if err := e.placeOn(r, part, homes[i], fresh[i], synced); err != nil {
+		if err := p.placeOn(r, homes[i], fresh[i], synced); err != nil {
 			return err
 		}
 	}
@@ -164,14 +127,14 @@ func (e *Engine) place(part *partition, replicas []TabletReplica, synced bool) e
 
 // placeOn records a root's new tablets and, if h is not nil, its part of the
 // partition.
-func (e *Engine) placeOn(r *root, part *partition, h *home, fresh []*tabletState, synced bool) error {
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
+func (p *partition) placeOn(r *root, h *home, fresh []*tabletState, synced bool) error {
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
 	b := r.DB.NewBatch()
 	defer b.Close()
 	var errs []error
 	if h != nil {
-		errs = append(errs, b.Set(record.Key(record.KeyPartition, part.id), h.Encode(), nil))
+		errs = append(errs, b.Set(record.Key(record.KeyPartition, p.id), h.Encode(), nil))
 	}
 	for _, t := range fresh {
 		errs = append(errs, t.record(b, func(*record.Tablet) {}))
@@ -194,7 +157,7 @@ func (e *Engine) placeOn(r *root, part *partition, h *home, fresh []*tabletState
 		}
 	}
 	if h != nil {
-		part.homes[r.index] = h
+		p.homes[r.index] = h
 	}
 	if len(fresh) > 0 && !synced {
 		r.AfterDurable(func() {
@@ -206,74 +169,42 @@ func (e *Engine) placeOn(r *root, part *partition, h *home, fresh []*tabletState
 	return nil
 }
 
-// record puts the tablet's record, as change makes it, into a batch. The tablet
-// itself is changed once the batch is applied. Records are written while the
-// partition's lock and dropMu (shared, or alone) are held, so that none
-// overtakes a later one.
-func (t *tabletState) record(b *pebble.Batch, change func(*record.Tablet)) error {
-	t.mu.Lock()
-	rec := t.Tablet
-	t.mu.Unlock()
-	change(&rec)
-	return b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil)
-}
-
-// setHole notes the first version that the tablet lacks, 0 for none, after the
-// record that says so was applied.
-func (t *tabletState) setHole(version int64) {
-	t.mu.Lock()
-	t.Hole, t.recorded = version, true
-	t.mu.Unlock()
-}
-
-// storeHole records a hole by write, in one batch with another change unless that is nil, and then
-// sets it. The partition's lock and dropMu are held.
-func (t *tabletState) storeHole(version int64, write func(func(*pebble.Batch) error) error, also func(*pebble.Batch) error) error {
-	err := write(func(b *pebble.Batch) (err error) {
-		if also != nil {
-			err = also(b)
-		}
-		return errors.Join(err, t.record(b, func(r *record.Tablet) { r.Hole = version }))
-	})
-	if err == nil {
-		t.setHole(version)
-	}
-	return err
-}
-
 // tabletFor finds the tablet of a replica, or makes it on the root that suits
-// best; place records it. part.mu is held.
-func (e *Engine) tabletFor(part *partition, r TabletReplica) (*tabletState, error) {
-	if t := e.tablet(r.TabletID); t != nil {
-		if t.PartitionID != part.id {
-			return nil, conflict("tablet %d belongs to partition %d, not to partition %d", t.id, t.PartitionID, part.id)
+// best; place records it. p.mu is held.
+func (p *partition) tabletFor(r TabletReplica) (*tabletState, error) {
+	if t := p.e.tablets.get(r.TabletID); t != nil {
+		if t.PartitionID != p.id {
+			return nil, conflict("tablet %d belongs to partition %d, not to partition %d", t.id, t.PartitionID, p.id)
 		}
 		return t, nil
 	}
-	if r.ReplicaID != 0 && e.wasRemoved(r.TabletID, r.ReplicaID) {
+	if r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID) {
 		return nil, conflict("replica %d of tablet %d was removed from this backend", r.ReplicaID, r.TabletID)
 	}
-	best, err := e.rootForTablet()
+	best, err := p.e.roots.forTablet()
 	if err != nil {
 		return nil, err
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	t := e.newTablet(r.TabletID, best, record.Tablet{PartitionID: part.id, Base: 1})
-	lost, isLost := e.lost[r.TabletID]
-	if isLost {
-		// A higher generation wins over the lost one, should that come back.
-		t.Gen = lost.gen + 1
-		if r.ReplicaID == 0 || r.ReplicaID == lost.replica {
-			t.Replica = lost.replica
-		}
-		delete(e.lost, r.TabletID)
-	}
-	if r.FromClone || isLost || len(e.removed[r.TabletID]) > 0 {
-		// Orders through what is published here did not name it, whatever rows
-		// those versions had.
-		t.Added, t.Hole, t.Base = true, 2, part.throughOn(best)
-	}
-	e.tablets[r.TabletID] = t
+	t := p.e.newTablet(r.TabletID, best, record.Tablet{PartitionID: p.id, Base: 1})
+	p.e.tablets.add(t, r, p.throughOn(best))
 	return t, nil
+}
+
+// NewestColumns are those of the live rowset with the highest schema version among some tablets,
+// nil if they have none.
+func (e *Engine) NewestColumns(tabletIDs []int64) (columns []value.Column, schemaVersion int32) {
+	for _, id := range tabletIDs {
+		t := e.tablets.get(id)
+		if t == nil {
+			continue
+		}
+		t.mu.Lock()
+		for rs := range t.graph.Live() {
+			if columns == nil || rs.SchemaVersion > schemaVersion {
+				columns, schemaVersion = rs.Columns, rs.SchemaVersion
+			}
+		}
+		t.mu.Unlock()
+	}
+	return columns, schemaVersion
 }

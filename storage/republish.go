@@ -12,8 +12,8 @@ import (
 // verify compares a repeated publish with what a root has for the version, but
 // for tablets that are not here or of which the entries of that time say
 // nothing.
-func (e *Engine) verify(h *home, p *Publish) error {
-	want := e.comparable(h.root, p.Version, e.byRoot(p)[h.root.index])
+func (p *publisher) verify(h *home) error {
+	want := p.e.comparable(h.root, p.Version, p.byRoot()[h.root.index])
 	if p.Version <= h.Base {
 		if len(want) > 0 {
 			return conflict("version %d of partition %d has no rows in root %s, but names rowset %s",
@@ -31,8 +31,8 @@ func (e *Engine) verify(h *home, p *Publish) error {
 	if err != nil {
 		return err
 	}
-	known := e.comparable(h.root, p.Version, have.Rowsets)
-	added := added(known, want, p)
+	known := p.e.comparable(h.root, p.Version, have.Rowsets)
+	added := added(known, want, &p.Publish)
 	want = slices.DeleteFunc(want, func(t PublishTablet) bool { return slices.Contains(added, t) })
 	if have.TxnID != p.TxnID || !slices.Equal(known, want) {
 		return conflict("version %d of partition %d is transaction %d here, not transaction %d with the same rowsets",
@@ -41,7 +41,7 @@ func (e *Engine) verify(h *home, p *Publish) error {
 	if len(added) == 0 {
 		return nil
 	}
-	return e.amend(h, p, have, added)
+	return p.amend(h, have, added)
 }
 
 // entry reads what a version brought to the root.
@@ -60,7 +60,7 @@ func (h *home) entry(partitionID, version int64) (record.Entry, error) {
 // must name, in a fixed order.
 func (e *Engine) comparable(r *root, version int64, list []PublishTablet) []PublishTablet {
 	list = slices.DeleteFunc(slices.Clone(list), func(t PublishTablet) bool {
-		state := e.tablet(t.TabletID)
+		state := e.tablets.get(t.TabletID)
 		if state == nil || state.root != r {
 			return true
 		}
@@ -89,16 +89,16 @@ func added(known, want []PublishTablet, p *Publish) []PublishTablet {
 
 // amend makes a version's entry name rowsets of replicas that were added: they
 // lack it. part.mu is held.
-func (e *Engine) amend(h *home, p *Publish, entry record.Entry, added []PublishTablet) error {
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
+func (p *publisher) amend(h *home, entry record.Entry, added []PublishTablet) error {
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
 	entry.Rowsets = append(entry.Rowsets, added...)
 	b := h.root.DB.NewBatch()
 	defer b.Close()
 	errs := []error{b.Set(record.Key(record.KeyEntry, p.PartitionID, p.Version), entry.Encode(), nil)}
 	var holed []*tabletState
 	for _, a := range added {
-		t := e.tablet(a.TabletID)
+		t := p.e.tablets.get(a.TabletID)
 		if hole := t.holeNow(); (hole == 0 || hole > p.Version) && !slices.Contains(holed, t) {
 			errs = append(errs, t.record(b, func(r *record.Tablet) { r.Hole = p.Version }))
 			holed = append(holed, t)

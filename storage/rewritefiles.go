@@ -17,12 +17,12 @@ const rewritePoll = 100 * time.Millisecond
 // is written as it would be now. It waits for files that are being merged, or are not visible
 // yet. A tablet that is not here is not an error.
 func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func(File) (bool, error)) error {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	if t == nil {
 		return nil
 	}
 	t.mu.Lock()
-	r := &fileRewrite{e: e, t: t, outdated: outdated, last: t.graph.Last(), done: map[[3]int64]bool{}}
+	r := &fileRewrite{t: t, outdated: outdated, last: t.graph.Last(), done: map[[3]int64]bool{}}
 	t.mu.Unlock()
 	for {
 		switch did, waits, err := r.step(ctx); {
@@ -41,7 +41,6 @@ func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func
 
 // fileRewrite is one call of RewriteFiles.
 type fileRewrite struct {
-	e        *Engine
 	t        *tabletState
 	outdated func(File) (bool, error)
 	// last is the newest version that it cares for.
@@ -72,9 +71,9 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 	r.done[placeOf(rs)] = true
 	old, err := r.outdated(t.store.File(rs))
 	if err != nil || !old {
-		return true, false, r.e.noteDamage(t, err)
+		return true, false, t.noteDamage(err)
 	}
-	return true, false, r.e.compactRun(ctx, t, inputs)
+	return true, false, t.compactRun(ctx, inputs)
 }
 
 // next is the file to look at. t.mu is held.
@@ -86,7 +85,7 @@ func (r *fileRewrite) next() (_ *tablet.Rowset, waits bool, _ error) {
 	if t.Hole != 0 && t.Hole <= r.last {
 		return nil, false, &BehindError{TabletID: t.id, Version: r.last, Hole: t.Hole}
 	}
-	limit := r.e.mergeLimit(t)
+	limit := t.mergeLimit()
 	for rs := range t.graph.Live() {
 		switch {
 		case rs.Kind != rowset.File || rs.Start > r.last || r.done[placeOf(rs)]:

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
 	"dorisgo/storage/disk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
@@ -33,7 +35,7 @@ func (e *Engine) openRoot(ctx context.Context, index int, path string) (*root, e
 		FS: o.FS, Logger: o.Logger, Rand: o.Rand, Now: o.Now, Cache: e.cache, MemTableBytes: o.MemTableBytes,
 		MinFreeBytes: o.MinFreeBytes, BallastBytes: o.BallastBytes, FullPercent: o.FullPercent,
 		Failed:  func(msg string) { e.rootFailed(path, msg) },
-		Damaged: e.wakeRoots, Trashed: func() { e.trashDue.Store(true) },
+		Damaged: e.wakeRoots, Trashed: func() { e.trash.due.Store(true) },
 		Started: e.open.Load, Stopping: e.ending.Load,
 		Repair: repair.CloseGaps,
 	})
@@ -58,41 +60,6 @@ func (r *root) addColumns(id rowset.ColumnsID, cols []value.Column) {
 	r.colMu.Unlock()
 }
 
-// rootForTablet picks the root of a new tablet: of those that have room the one
-// with the fewest tablets, and if none has room the one with most free space.
-func (e *Engine) rootForTablet() (*root, error) {
-	var best *root
-	var bestFree uint64
-	bestRoomy := false
-	for _, r := range e.roots {
-		if r.Err() != nil {
-			continue
-		}
-		free, roomy := r.Room()
-		better := best == nil || roomy && !bestRoomy
-		if best != nil && roomy == bestRoomy {
-			better = roomy && r.tablets.Load() < best.tablets.Load() || !roomy && free > bestFree
-		}
-		if better {
-			best, bestFree, bestRoomy = r, free, roomy
-		}
-	}
-	if best == nil {
-		return nil, e.rootsErr()
-	}
-	return best, nil
-}
-
-// damageErr is ErrDamaged if a root waits for its repair.
-func (e *Engine) damageErr() error {
-	for _, r := range e.roots {
-		if err := r.Err(); errors.Is(err, disk.ErrDamaged) {
-			return err
-		}
-	}
-	return nil
-}
-
 // Loss describes the repairs since LossReported.
 func (e *Engine) Loss() *repair.Loss {
 	loss := &repair.Loss{}
@@ -110,4 +77,90 @@ func (e *Engine) LossReported() error {
 		}
 	}
 	return nil
+}
+
+// rootSet has the roots in the order of Options.
+type rootSet []*root
+
+// forTablet picks the root of a new tablet: of those that have room the one
+// with the fewest tablets, and if none has room the one with most free space.
+func (roots rootSet) forTablet() (*root, error) {
+	var best *root
+	var bestFree uint64
+	bestRoomy := false
+	for _, r := range roots {
+		if r.Err() != nil {
+			continue
+		}
+		free, roomy := r.Room()
+		better := best == nil || roomy && !bestRoomy
+		if best != nil && roomy == bestRoomy {
+			better = roomy && r.tablets.Load() < best.tablets.Load() || !roomy && free > bestFree
+		}
+		if better {
+			best, bestFree, bestRoomy = r, free, roomy
+		}
+	}
+	if best == nil {
+		return nil, roots.err()
+	}
+	return best, nil
+}
+
+// forPartition picks the root that keeps the entries of a partition without rows.
+func (roots rootSet) forPartition(partitionID int64) *root {
+	first := int(uint64(partitionID) % uint64(len(roots)))
+	for i := range roots {
+		if r := roots[(first+i)%len(roots)]; r.Err() == nil {
+			return r
+		}
+	}
+	return roots[first]
+}
+
+// err is why the engine cannot continue: no root is in service, or one waits for its repair.
+func (roots rootSet) err() error {
+	if err := roots.damageErr(); err != nil {
+		return err
+	}
+	for _, r := range roots {
+		if r.Err() == nil {
+			return nil
+		}
+	}
+	return roots[0].Err()
+}
+
+// damageErr is ErrDamaged if a root waits for its repair.
+func (roots rootSet) damageErr() error {
+	for _, r := range roots {
+		if err := r.Err(); errors.Is(err, disk.ErrDamaged) {
+			return err
+		}
+	}
+	return nil
+}
+
+// writesWait reports whether a write waits for room, and so may hold any lock of writers for long.
+func (roots rootSet) writesWait() bool {
+	return slices.ContainsFunc(roots, (*root).WritesWait)
+}
+
+// noteLost notes, durably on every root that is in service, that they continue
+// without the root.
+func (roots rootSet) noteLost(id disk.UUID, note record.Lost) error {
+	noted := false
+	var errs []error
+	for _, o := range roots {
+		if o.Err() != nil || o.UUID == id {
+			continue
+		}
+		err := o.SetSync(record.LostKey(id), note.Encode())
+		noted = noted || err == nil
+		errs = append(errs, err)
+	}
+	if noted {
+		return nil // a root that could not note it is out of service as well
+	}
+	return errors.Join(append(errs, roots.err())...)
 }

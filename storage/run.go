@@ -21,7 +21,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	e.ending.Store(false)
 	defer e.endWith(ctx)()
 	g.Go(func() error { return e.runRoots(ctx) })
-	g.Go(func() error { return e.runSpace(ctx) })
+	g.Go(func() error { return e.roots.runSpace(ctx) })
 	for _, r := range e.roots {
 		g.Go(func() error { return e.runSync(ctx, r) })
 		g.Go(func() error {
@@ -32,7 +32,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	g.Go(func() error { return e.runFlush(ctx) })
 	g.Go(func() error { return e.compact.Run(ctx) })
 	g.Go(func() error { return e.runSweep(ctx) })
-	g.Go(func() error { return e.runTrash(ctx) })
+	g.Go(func() error { return e.trash.run(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })
 	g.Go(func() error { return e.runHeal(ctx) })
 	return g.Wait()
@@ -50,20 +50,7 @@ func (e *Engine) runSync(ctx context.Context, r *root) error {
 			return nil
 		}
 		if r.Sync() != nil {
-			return e.rootsErr()
+			return e.roots.err()
 		}
 	}
-}
-
-// rootsErr is why the engine cannot continue: no root is in service, or one waits for its repair.
-func (e *Engine) rootsErr() error {
-	if err := e.damageErr(); err != nil {
-		return err
-	}
-	for _, r := range e.roots {
-		if r.Err() == nil {
-			return nil
-		}
-	}
-	return e.roots[0].Err()
 }

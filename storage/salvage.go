@@ -21,9 +21,9 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 	if have := e.PublishedVersion(partitionID); have < version {
 		return nil, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
 	}
-	t := e.tablet(r.TabletID)
+	t := e.tablets.get(r.TabletID)
 	switch {
-	case t == nil && e.wasRemoved(r.TabletID, 0):
+	case t == nil && e.tablets.wasRemoved(r.TabletID, 0):
 		return nil, errLacksMore(r.TabletID, "all of its rows")
 	case t == nil:
 		return nil, nil
@@ -56,7 +56,7 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 // GiveUpDamaged is Distrust for a replica that is out of service, after another one was salvaged:
 // it must not keep rows that the other has lost.
 func (e *Engine) GiveUpDamaged(ctx context.Context, partitionID int64, r TabletReplica) error {
-	if t := e.tablet(r.TabletID); t != nil && t.holeNow() == 0 {
+	if t := e.tablets.get(r.TabletID); t != nil && t.holeNow() == 0 {
 		return conflict("this backend's replica of tablet %d is in service", r.TabletID)
 	}
 	return e.Distrust(ctx, partitionID, r)
@@ -87,7 +87,7 @@ func (s *salvage) isDamaged(ctx context.Context, rs *tablet.Rowset) (bool, error
 	if !rowio.IsDamage(err) {
 		return false, err
 	}
-	if err = s.e.noteDamage(s.t, err); s.t.root.Err() != nil {
+	if err = s.t.noteDamage(err); s.t.root.Err() != nil {
 		return true, err
 	}
 	return true, nil
@@ -169,7 +169,7 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 
 func (s *salvage) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
 	tx := s.e.lockTxn(txnID)
-	defer s.e.unlockTxn(tx)
+	defer tx.unlock()
 	if rs := tx.rowsets[id]; rs != nil {
 		return &tablet.Rowset{Record: rs.Record}
 	}
@@ -182,10 +182,10 @@ func (s *salvage) resume(ctx context.Context) error {
 	if err := s.e.RebuildIndex(ctx, t.id); err != nil {
 		return err
 	}
-	if err := s.e.heal(ctx, t); err != nil {
+	if err := t.heal(ctx); err != nil {
 		return err
 	}
-	if err := s.e.fillTablet(t); err != nil {
+	if err := t.fill(); err != nil {
 		return err
 	}
 	if hole := t.holeNow(); hole != 0 {

@@ -65,7 +65,7 @@ func (s *salvage) emptyPending(was *tablet.Rowset) error {
 	s.part.indexMu.Lock()
 	defer s.part.indexMu.Unlock()
 	tx := s.e.lockTxn(was.TxnID)
-	defer s.e.unlockTxn(tx)
+	defer tx.unlock()
 	s.e.dropMu.RLock()
 	defer s.e.dropMu.RUnlock()
 	rs := tx.rowsets[was.ID]

@@ -20,7 +20,7 @@ import (
 // rowset that is damaged or missing takes the replica out of service from its
 // first version on, and is the error. So does a key index that does not match the rows. A tablet that is not here is not an error.
 func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
-	t := e.tablet(tabletID)
+	t := e.tablets.get(tabletID)
 	if t == nil {
 		return nil
 	}
@@ -30,9 +30,9 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
 	rowsets := t.refLive()
 	defer t.unref(rowsets)
 	if err := t.reader().Check(ctx, rowsets...); err != nil {
-		return e.noteDamage(t, err)
+		return t.noteDamage(err)
 	}
-	return e.scrubIndex(ctx, t)
+	return t.scrubIndex(ctx)
 }
 
 // refLive keeps the live rowsets that are not known to be damaged, until unref.
@@ -48,15 +48,15 @@ func (t *tabletState) refLive() (rowsets []*tablet.Rowset) {
 	return rowsets
 }
 
-func (e *Engine) scrubIndex(ctx context.Context, t *tabletState) error {
-	published := e.PublishedVersion(t.PartitionID)
+func (t *tabletState) scrubIndex(ctx context.Context) error {
+	published := t.e.PublishedVersion(t.PartitionID)
 	t.mu.Lock()
 	due := t.graph.Unique() && t.Hole == 0 && t.DroppedMs == 0 && t.Cloned <= published
 	t.mu.Unlock()
 	if !due {
 		return nil
 	}
-	s, err := e.Snapshot(ctx, t.PartitionID, t.id, published)
+	s, err := t.e.Snapshot(ctx, t.PartitionID, t.id, published)
 	if err != nil {
 		return err
 	}
@@ -69,8 +69,8 @@ func (e *Engine) runScrub(ctx context.Context) error {
 	if e.opts.ScrubInterval < 0 {
 		return nil
 	}
-	for _, t := range e.tabletsSorted() {
-		if err := e.makeSums(ctx, t); err != nil && ctx.Err() == nil {
+	for _, t := range e.tablets.sorted() {
+		if err := t.makeSums(ctx); err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("tablet failed its checksum", "tablet_id", t.id, "err", err)
 		}
 	}
@@ -94,14 +94,14 @@ func (e *Engine) runScrub(ctx context.Context) error {
 		if err := e.Scrub(ctx, last); err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("tablet failed its checksum", "tablet_id", last, "err", err)
 		}
-		if err := e.rootsErr(); err != nil {
+		if err := e.roots.err(); err != nil {
 			return err
 		}
 	}
 }
 
 // makeSums gives the files of a tablet the sums that they lack, so that no query has to.
-func (e *Engine) makeSums(ctx context.Context, t *tabletState) error {
+func (t *tabletState) makeSums(ctx context.Context) error {
 	if ctx.Err() != nil || t.root.Err() != nil {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (e *Engine) makeSums(ctx context.Context, t *tabletState) error {
 			continue
 		}
 		if _, err := t.store.Sums(ctx, rs); err != nil {
-			return e.noteDamage(t, err)
+			return t.noteDamage(err)
 		}
 	}
 	return nil
@@ -131,7 +131,7 @@ func (t *tabletState) keepSums(rs *tablet.Rowset, sums []byte) error {
 // Checksum reads all rows that a replica has at a version, and its key index. Its errors are those
 // of Snapshot and of Scrub; doriserr.Conflict says that this BE has another replica.
 func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID, version int64) (out rowio.ContentSum, err error) {
-	if t := e.tablet(tabletID); t != nil && !t.isReplica(replicaID) {
+	if t := e.tablets.get(tabletID); t != nil && !t.isReplica(replicaID) {
 		return out, conflict("this backend's replica of tablet %d is not replica %d", tabletID, replicaID)
 	}
 	s, err := e.Snapshot(ctx, partitionID, tabletID, version)

@@ -24,7 +24,7 @@ func (e *Engine) Jump(ctx context.Context, partitionID, base int64, replicas []T
 		return nil, err
 	}
 	part := e.partition(partitionID)
-	if err := e.checkWritable(part); err != nil {
+	if err := part.checkWritable(); err != nil {
 		return nil, err
 	}
 	part.mu.Lock()
@@ -32,66 +32,66 @@ func (e *Engine) Jump(ctx context.Context, partitionID, base int64, replicas []T
 	if part.dropped {
 		return nil, errDropped("partition", partitionID)
 	}
-	if err := e.jump(part, base, replicas); err != nil {
+	if err := part.jump(base, replicas); err != nil {
 		return nil, err
 	}
 	known := slices.DeleteFunc(slices.Clone(replicas), func(r TabletReplica) bool {
 		// One that never had rows, and missed none, is not here and lacks nothing.
-		return e.tablet(r.TabletID) == nil && !e.wasRemoved(r.TabletID, 0)
+		return e.tablets.get(r.TabletID) == nil && !e.tablets.wasRemoved(r.TabletID, 0)
 	})
-	return e.holes(partitionID, known), nil
+	return e.tablets.holes(partitionID, known), nil
 }
 
-// jump is Jump; part.mu is held.
-func (e *Engine) jump(part *partition, base int64, replicas []TabletReplica) error {
-	jumps := base > part.published.Load()
+// jump is Jump; p.mu is held.
+func (p *partition) jump(base int64, replicas []TabletReplica) error {
+	jumps := base > p.published.Load()
 	var here []TabletReplica
 	for _, r := range replicas {
-		t := e.tablet(r.TabletID)
+		t := p.e.tablets.get(r.TabletID)
 		switch {
-		case t == nil && r.ReplicaID != 0 && e.wasRemoved(r.TabletID, r.ReplicaID):
+		case t == nil && r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID):
 		case t == nil && !jumps && !r.FromClone:
 		case t != nil && !t.isReplica(r.ReplicaID):
 		default:
 			here = append(here, r)
 		}
 	}
-	if err := e.place(part, here, true); err != nil || !jumps {
+	if err := p.place(here, true); err != nil || !jumps {
 		return err
 	}
-	if !slices.ContainsFunc(part.homes, func(h *home) bool { return h != nil }) {
-		r := e.homeRoot(part.id)
-		part.homes[r.index] = newHome(r, part.published.Load())
+	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
+		r := p.e.roots.forPartition(p.id)
+		p.homes[r.index] = newHome(r, p.published.Load())
 	}
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
-	for _, h := range part.homes {
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
+	for _, h := range p.homes {
 		if h != nil && h.through < base {
-			if err := e.jumpOn(part, h, base, here); err != nil {
+			if err := p.jumpOn(h, base, here); err != nil {
 				return err
 			}
 		}
 	}
-	part.advance()
+	p.advance()
 	return nil
 }
 
 // jumpOn moves one root's part of a partition in one synced batch; dropMu is
 // held.
-func (e *Engine) jumpOn(part *partition, h *home, base int64, replicas []TabletReplica) error {
+func (p *partition) jumpOn(h *home, base int64, replicas []TabletReplica) error {
 	rec := h.Partition
 	rec.Floor = base
 	b := h.root.DB.NewBatch()
 	defer b.Close()
 	errs := []error{
-		b.Set(record.Key(record.KeyPartition, part.id), rec.Encode(), nil),
-		b.DeleteRange(record.Key(record.KeyEntry, part.id, h.Floor+1), record.Key(record.KeyEntry, part.id, h.through+1), nil),
+		b.Set(record.Key(record.KeyPartition, p.id), rec.Encode(), nil),
+		b.DeleteRange(record.Key(record.KeyEntry, p.id, h.Floor+1), record.Key(record.KeyEntry, p.id, h.through+1), nil),
 	}
 	holed := map[*tabletState]int64{}
-	for _, t := range e.tabletsSorted() {
+	for _, t := range p.e.tablets.sorted() {
 		t.mu.Lock()
 		complete := slices.ContainsFunc(replicas, func(r TabletReplica) bool { return r.TabletID == t.id && r.Complete })
-		lacks := !complete && t.PartitionID == part.id && t.root == h.root && t.DroppedMs == 0 && t.Hole == 0 && t.Cloned < base
+		lacks := !complete && t.PartitionID == p.id && t.root == h.root && t.DroppedMs == 0 && t.Hole == 0 && t.Cloned < base
 		hole := max(h.through, t.Cloned) + 1
 		t.mu.Unlock()
 		if lacks {

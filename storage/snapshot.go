@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"dorisgo/storage/rowio"
-	"dorisgo/storage/tablet"
 )
 
 // Snapshot is a tablet at one version. Until Close it pins a Pebble snapshot
@@ -43,9 +42,9 @@ func (e *Engine) lockForRead(ctx context.Context, partitionID, tabletID, version
 	if have := e.PublishedVersion(partitionID); version > have {
 		return nil, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
 	}
-	t := e.tablet(tabletID)
-	if t == nil && e.wasRemoved(tabletID, 0) {
-		l, _ := e.lostOf(tabletID)
+	t := e.tablets.get(tabletID)
+	if t == nil && e.tablets.wasRemoved(tabletID, 0) {
+		l, _ := e.tablets.lostOf(tabletID)
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: l.root}
 	}
 	if t == nil {
@@ -70,24 +69,6 @@ func (e *Engine) lockForRead(ctx context.Context, partitionID, tabletID, version
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: t.Hole}
 	}
 	return t, nil
-}
-
-// ref keeps rowsets and the tablet's directory for a reader, until unref. t.mu is held.
-func (t *tabletState) ref(rowsets []*tablet.Rowset) {
-	for _, rs := range rowsets {
-		rs.Ref()
-	}
-	t.snapshots++
-}
-
-// unref undoes ref. It takes t.mu.
-func (t *tabletState) unref(rowsets []*tablet.Rowset) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, rs := range rowsets {
-		rs.Unref()
-	}
-	t.snapshots--
 }
 
 // Damage is nil unless a reader's error says that one of the snapshot's files is damaged. Then the

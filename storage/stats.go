@@ -34,7 +34,7 @@ func (e *Engine) Stats() Stats {
 		Flushes: e.stats.flushes.Load(), Compactions: e.stats.compactions.Load(), CompactedBytes: e.stats.compactedBytes.Load(),
 		SlowedDown: time.Duration(e.stats.slowedDown.Load()),
 	}
-	for _, t := range e.tabletsSorted() {
+	for _, t := range e.tablets.sorted() {
 		t.mu.Lock()
 		all, files := t.graph.Count()
 		for rs := range t.graph.Live() {

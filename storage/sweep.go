@@ -21,16 +21,17 @@ const sweepInterval = 30 * time.Second
 
 func (e *Engine) runSweep(ctx context.Context) error {
 	for retry.Sleep(ctx, sweepInterval) {
-		if e.writesWait() {
+		if e.roots.writesWait() {
 			continue
 		}
 		err := errors.Join(e.Sweep(ctx), e.TrimEntries())
-		e.wantAged()
-		e.wantCleaning()
+		for _, t := range e.tablets.sorted() {
+			t.wantOverdue()
+		}
 		if err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("cannot remove replaced or expired files", "err", err)
 		}
-		if err := e.rootsErr(); err != nil {
+		if err := e.roots.err(); err != nil {
 			return err
 		}
 	}
@@ -43,15 +44,15 @@ func (e *Engine) runSweep(ctx context.Context) error {
 func (e *Engine) Sweep(context.Context) error {
 	cutoff := e.opts.Now().Add(-max(e.opts.StaleSweep, 0)).UnixMilli()
 	var errs []error
-	for _, t := range e.tabletsSorted() {
+	for _, t := range e.tablets.sorted() {
 		if t.root.Err() == nil && !t.root.Full() {
-			errs = append(errs, e.sweepTablet(t, cutoff), t.sweepMarks(), e.sweepIndex(t))
+			errs = append(errs, t.sweepRowsets(cutoff), t.sweepMarks(), t.sweepIndex())
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (e *Engine) sweepTablet(t *tabletState, cutoffMs int64) error {
+func (t *tabletState) sweepRowsets(cutoffMs int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	gone := t.graph.Sweep(cutoffMs)
@@ -101,15 +102,15 @@ type visibleAt struct{ version, ms int64 }
 
 // sweepIndex gives up reads by key below the version that was visible StaleSweep ago, and
 // measures what is left.
-func (e *Engine) sweepIndex(t *tabletState) (err error) {
+func (t *tabletState) sweepIndex() (err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.DroppedMs != 0 || !t.graph.Unique() {
 		return nil
 	}
-	now, visible, oldest := e.opts.Now().UnixMilli(), min(e.mergeLimit(t), t.graph.Last()), int64(0)
+	now, visible, oldest := t.e.opts.Now().UnixMilli(), min(t.mergeLimit(), t.graph.Last()), int64(0)
 	t.visibleSince = append(t.visibleSince, visibleAt{visible, now})
-	for len(t.visibleSince) > 0 && now-t.visibleSince[0].ms >= e.opts.StaleSweep.Milliseconds() {
+	for len(t.visibleSince) > 0 && now-t.visibleSince[0].ms >= t.e.opts.StaleSweep.Milliseconds() {
 		oldest, t.visibleSince = min(t.visibleSince[0].version, visible), t.visibleSince[1:]
 	}
 	x, b := t.index(t.indexGen), t.root.DB.NewBatch()
@@ -124,7 +125,7 @@ func (e *Engine) sweepIndex(t *tabletState) (err error) {
 // TrimEntries removes old publish entries of partitions that have more than
 // twice Options.KeepEntries.
 func (e *Engine) TrimEntries() error {
-	needed := e.entriesNeeded()
+	needed := e.tablets.entriesNeeded()
 	var errs []error
 	for _, p := range e.partitionsSorted() {
 		p.mu.Lock()

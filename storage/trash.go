@@ -3,9 +3,11 @@ package storage
 import (
 	"context"
 	"errors"
-	"maps"
 	"math"
 	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -20,22 +22,46 @@ const rememberDropped = time.Hour
 
 // SetTrashExpire changes Options.TrashExpire; 0 is at once.
 func (e *Engine) SetTrashExpire(d time.Duration) {
-	e.trashExpire.Store(int64(max(d, 0)))
-	e.trashDue.Store(true)
+	e.trash.expire.Store(int64(max(d, 0)))
+	e.trash.due.Store(true)
 }
 
 // TrashExpire is how long files stay in the trash of a disk that has room.
-func (e *Engine) TrashExpire() time.Duration { return time.Duration(e.trashExpire.Load()) }
+func (e *Engine) TrashExpire() time.Duration { return time.Duration(e.trash.expire.Load()) }
 
-// runTrash calls Trash soon after it has got work, and when a disk runs short.
-func (e *Engine) runTrash(ctx context.Context) error {
+// Trash takes away the files of dropped tablets once no snapshot holds them, and removes for good
+// what has been in the trash for TrashExpire. A disk that is short of space gives up more.
+func (e *Engine) Trash(ctx context.Context) error { return e.trash.collect(ctx, e.TrashExpire()) }
+
+// EmptyTrash is Trash as if everything had expired.
+func (e *Engine) EmptyTrash(ctx context.Context) error { return e.trash.collect(ctx, 0) }
+
+// trashCollector takes away what dropped tablets and removed replicas leave behind.
+type trashCollector struct {
+	e *Engine
+	// expire is a time.Duration; due says that there is work.
+	expire atomic.Int64
+	due    atomic.Bool
+
+	mu   sync.Mutex
+	held []heldFiles
+}
+
+// heldFiles are files of a removed replica that readers held.
+type heldFiles struct {
+	state *tabletState
+	files []string
+}
+
+// run calls Trash soon after it has got work, and when a disk runs short.
+func (c *trashCollector) run(ctx context.Context) error {
 	var last time.Time
 	for wasShort := false; retry.Sleep(ctx, spaceEvery); {
-		short := slices.ContainsFunc(e.roots, (*root).Short)
-		if e.trashDue.Swap(false) || short && !wasShort || time.Since(last) >= sweepInterval {
+		short := slices.ContainsFunc(c.e.roots, (*root).Short)
+		if c.due.Swap(false) || short && !wasShort || time.Since(last) >= sweepInterval {
 			last = time.Now()
-			if err := e.Trash(ctx); err != nil && ctx.Err() == nil {
-				e.opts.Logger.Warn("cannot remove dropped or expired files", "err", err)
+			if err := c.e.Trash(ctx); err != nil && ctx.Err() == nil {
+				c.e.opts.Logger.Warn("cannot remove dropped or expired files", "err", err)
 			}
 		}
 		wasShort = short
@@ -43,43 +69,39 @@ func (e *Engine) runTrash(ctx context.Context) error {
 	return nil
 }
 
-// Trash takes away the files of dropped tablets once no snapshot holds them, and removes for good
-// what has been in the trash for TrashExpire. A disk that is short of space gives up more.
-func (e *Engine) Trash(ctx context.Context) error { return e.trashOlder(ctx, e.TrashExpire()) }
-
-// EmptyTrash is Trash as if everything had expired.
-func (e *Engine) EmptyTrash(ctx context.Context) error { return e.trashOlder(ctx, 0) }
-
-func (e *Engine) trashOlder(ctx context.Context, age time.Duration) error {
-	now := e.opts.Now()
-	cutoff, forget := now.Add(-age).UnixMilli(), now.Add(-max(e.TrashExpire(), rememberDropped)).UnixMilli()
-	errs := []error{ctx.Err(), e.trashHeldFiles()}
-	for _, r := range e.roots {
+func (c *trashCollector) collect(ctx context.Context, age time.Duration) error {
+	now := c.e.opts.Now()
+	cutoff, forget := now.Add(-age).UnixMilli(), now.Add(-max(c.e.TrashExpire(), rememberDropped)).UnixMilli()
+	errs := []error{ctx.Err(), c.collectHeld()}
+	for _, r := range c.e.roots {
 		if r.Err() != nil {
 			continue
 		}
 		if !r.Exhausted() {
-			errs = append(errs, e.trashTablets(r, cutoff, forget))
+			errs = append(errs, c.collectRoot(r, cutoff, forget))
 		}
 		errs = append(errs, r.ExpireTrash(cutoff))
 	}
-	if slices.ContainsFunc(e.roots, (*root).Exhausted) {
-		e.trashDue.Store(true)
+	if slices.ContainsFunc(c.e.roots, (*root).Exhausted) {
+		c.due.Store(true)
 		return errors.Join(errs...)
 	}
-	return errors.Join(append(errs, e.expirePartitions(forget))...)
+	for _, p := range c.e.partitionsSorted() {
+		errs = append(errs, p.expire(forget))
+	}
+	return errors.Join(errs...)
 }
 
-// trashTablets looks after the dropped tablets of a root. Their rows in Pebble count as trash too.
-func (e *Engine) trashTablets(r *root, cutoffMs, forgetMs int64) error {
+// collectRoot looks after the dropped tablets of a root. Their rows in Pebble count as trash too.
+func (c *trashCollector) collectRoot(r *root, cutoffMs, forgetMs int64) error {
 	if r.Short() {
 		cutoffMs = math.MaxInt64
 	}
 	var errs []error
 	var freed bool
-	for _, t := range e.tabletsSorted() {
+	for _, t := range c.e.tablets.sorted() {
 		if t.root == r && t.isDropped() {
-			did, err := e.trashTablet(t, cutoffMs, forgetMs)
+			did, err := c.collectTablet(t, cutoffMs, forgetMs)
 			freed, errs = freed || did, append(errs, err)
 		}
 	}
@@ -91,21 +113,21 @@ func (e *Engine) trashTablets(r *root, cutoffMs, forgetMs int64) error {
 	return errors.Join(errs...)
 }
 
-// trashTablet reports whether it has deleted the tablet's rows in Pebble.
-func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, error) {
+// collectTablet reports whether it has deleted the tablet's rows in Pebble.
+func (c *trashCollector) collectTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, error) {
 	if !t.flushMu.TryLock() {
-		e.trashDue.Store(true)
+		c.due.Store(true)
 		return false, nil // a flush is about to notice
 	}
 	defer t.flushMu.Unlock()
-	if e.tablet(t.id) != t {
+	if c.e.tablets.get(t.id) != t {
 		return false, nil // it was removed, and may be here again in the same directory
 	}
 	t.mu.Lock()
 	held, droppedMs := t.snapshots > 0, t.DroppedMs
 	t.mu.Unlock()
 	if held {
-		e.trashDue.Store(true)
+		c.due.Store(true)
 		return false, nil
 	}
 	if t.emptied && droppedMs > forgetMs {
@@ -122,66 +144,60 @@ func (e *Engine) trashTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, er
 	case err != nil || !erased && droppedMs > cutoffMs:
 		return false, err
 	case droppedMs <= forgetMs:
-		return !t.emptied, e.erase(t)
+		return !t.emptied, t.erase()
 	}
 	err = t.root.Write(func(b *pebble.Batch) error { return record.DeleteRows(b, t.id) })
 	t.emptied = err == nil
 	return t.emptied, err
 }
 
-// expirePartitions forgets dropped partitions.
-func (e *Engine) expirePartitions(cutoffMs int64) error {
-	for _, p := range e.partitionsSorted() {
-		if err := e.expirePartition(p, cutoffMs); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (e *Engine) expirePartition(p *partition, cutoffMs int64) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.dropped {
+// addReplica moves the files of a removed replica to the trash, or notes them
+// if a reader holds the tablet.
+func (c *trashCollector) addReplica(t *tabletState) error {
+	files, err := t.root.FS.List(t.store.Dir())
+	if isNotExist(err) || err == nil && len(files) == 0 {
 		return nil
 	}
-	for _, h := range p.homes {
-		if h != nil && h.DroppedMs > cutoffMs {
-			return nil
-		}
+	if err != nil {
+		return err
 	}
-	for _, h := range p.homes {
-		if h == nil || h.root.Err() != nil {
-			continue
-		}
-		err := h.root.WriteSync(func(b *pebble.Batch) error {
-			return errors.Join(b.Delete(record.Key(record.KeyPartition, p.id), nil), record.DeleteRange(b, record.Key(record.KeyEntry, p.id)), e.forgetRemoved(b, p.id))
-		})
-		if err != nil {
-			return err
-		}
+	t.mu.Lock()
+	held := t.snapshots > 0
+	t.mu.Unlock()
+	c.mu.Lock()
+	held = held || slices.ContainsFunc(c.held, func(l heldFiles) bool { return l.state.id == t.id })
+	if held {
+		c.held = append(c.held, heldFiles{t, files})
 	}
-	e.mu.Lock()
-	delete(e.partitions, p.id)
-	for _, ids := range e.removed {
-		maps.DeleteFunc(ids, func(_, partitionID int64) bool { return partitionID == p.id })
+	c.mu.Unlock()
+	if held {
+		return nil
 	}
-	maps.DeleteFunc(e.removed, func(_ int64, ids map[int64]int64) bool { return len(ids) == 0 })
-	e.mu.Unlock()
-	return nil
+	return t.store.TrashDir("replica")
 }
 
-// forgetRemoved puts into a batch that no replica of a partition was ever here.
-func (e *Engine) forgetRemoved(b *pebble.Batch, partitionID int64) error {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+// collectHeld moves the files of removed replicas that no one holds any more.
+func (c *trashCollector) collectHeld() error {
+	c.mu.Lock()
+	list := slices.Clone(c.held)
+	c.mu.Unlock()
 	var errs []error
-	for tabletID, ids := range e.removed {
-		for replicaID, of := range ids {
-			if of == partitionID {
-				errs = append(errs, b.Delete(record.Key(record.KeyRemoved, tabletID, replicaID), nil))
+	for _, l := range list {
+		l.state.mu.Lock()
+		held := l.state.snapshots > 0
+		l.state.mu.Unlock()
+		if held || l.state.root.Err() != nil {
+			continue
+		}
+		for _, name := range l.files {
+			err := l.state.root.ToTrash(l.state.store.Dir(), name, "replica-"+strconv.FormatInt(l.state.id, 10))
+			if !isNotExist(err) {
+				errs = append(errs, err)
 			}
 		}
+		c.mu.Lock()
+		c.held = slices.DeleteFunc(c.held, func(o heldFiles) bool { return o.state == l.state })
+		c.mu.Unlock()
 	}
 	return errors.Join(errs...)
 }

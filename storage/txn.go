@@ -10,6 +10,7 @@ import (
 
 // txn is what this BE holds of an undecided transaction.
 type txn struct {
+	e  *Engine
 	id int64
 	mu sync.Mutex // guards what follows
 	// epoch is the highest owner epoch that was seen.
@@ -37,7 +38,7 @@ func (e *Engine) lockTxn(id int64) *txn {
 		e.mu.Lock()
 		tx := e.txns[id]
 		if tx == nil {
-			tx = &txn{id: id, rowsets: map[rowset.ID]*pendingRowset{}, fenced: map[*root]struct{}{}}
+			tx = &txn{e: e, id: id, rowsets: map[rowset.ID]*pendingRowset{}, fenced: map[*root]struct{}{}}
 			e.txns[id] = tx
 		}
 		e.mu.Unlock()
@@ -49,13 +50,13 @@ func (e *Engine) lockTxn(id int64) *txn {
 	}
 }
 
-// unlockTxn unlocks a transaction and forgets it if nothing of it is left.
-func (e *Engine) unlockTxn(tx *txn) {
+// unlock unlocks a transaction and forgets it if nothing of it is left.
+func (tx *txn) unlock() {
 	if len(tx.rowsets) == 0 && len(tx.fenced) == 0 {
 		tx.gone = true
-		e.mu.Lock()
-		delete(e.txns, tx.id)
-		e.mu.Unlock()
+		tx.e.mu.Lock()
+		delete(tx.e.txns, tx.id)
+		tx.e.mu.Unlock()
 	}
 	tx.mu.Unlock()
 }

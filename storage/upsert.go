@@ -60,7 +60,8 @@ type upsert struct {
 }
 
 // newCompletion shares Options.InlineBatchBytes with those of other tablets.
-func (u upserts) newCompletion(e *Engine, t *tabletState) *rowio.Completion {
+func (u upserts) newCompletion(t *tabletState) *rowio.Completion {
+	e := t.e
 	c := &rowio.Completion{
 		Store: t.store, Staged: t.root.DB.NewIndexedBatch(), NewID: e.newID, Columns: t.root.columns, Steps: e.steps,
 		InlineBytes: e.opts.InlineLimitBytes, Room: e.opts.InlineBatchBytes, MaxStepBytes: int(min(2*rowio.StepBytes, e.opts.FlushMaxBytes)),
@@ -100,27 +101,27 @@ func (u upserts) close() {
 }
 
 // uniqueRowsets are those that a publish enters into key indexes, by tablet. part.indexMu is held.
-func (e *Engine) uniqueRowsets(part *partition, p *Publish) (work [][]*pendingRowset) {
-	if p.Version != part.published.Load()+1 {
+func (p *publisher) uniqueRowsets() (work [][]*pendingRowset) {
+	if p.Version != p.part.published.Load()+1 {
 		return nil
 	}
-	tx := e.lockTxn(p.TxnID)
+	tx := p.e.lockTxn(p.TxnID)
 	for _, named := range p.Tablets {
 		rs := tx.rowsets[named.RowsetID]
-		if rs == nil || !pk.Unique(rs.Columns) || rs.PartitionID != part.id || !rs.tablet.takes(p.Version) {
+		if rs == nil || !pk.Unique(rs.Columns) || rs.PartitionID != p.part.id || !rs.tablet.takes(p.Version) {
 			continue
 		}
 		if rowsets, _ := tx.named(rs.tablet, p.Tablets); len(rowsets) > 0 && rowsets[0] == rs {
 			work = append(work, rowsets)
 		}
 	}
-	e.unlockTxn(tx)
+	tx.unlock()
 	return work
 }
 
 // decideEarly does a publish's lookups before it takes the partition's lock, which
 // writes and reports need meanwhile. part.indexMu is held.
-func (e *Engine) decideEarly(work [][]*pendingRowset, p *Publish, allowed *int) (upserts, error) {
+func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts, error) {
 	u, entry := upserts{}, p.entry(nil)
 	var beside errgroup.Group
 	beside.SetLimit(tabletsAtOnce)
@@ -129,14 +130,14 @@ func (e *Engine) decideEarly(work [][]*pendingRowset, p *Publish, allowed *int) 
 	for i := 0; i < len(work) && err == nil; i++ {
 		rowsets := work[i]
 		if slices.ContainsFunc(rowsets, func(rs *pendingRowset) bool { return heldBytes(rs) > 0 }) {
-			_, err = e.decide(u, rowsets, p.Version, &entry, allowed) // they share the publish's memory
+			_, err = u.decide(rowsets, p.Version, &entry, allowed) // they share the publish's memory
 			continue
 		}
 		own := upserts{}
 		apart = append(apart, own)
 		beside.Go(func() (err error) {
-			defer doriserr.Catch(e.opts.Logger, &err)
-			_, err = e.decide(own, rowsets, p.Version, &entry, nil)
+			defer doriserr.Catch(p.e.opts.Logger, &err)
+			_, err = own.decide(rowsets, p.Version, &entry, nil)
 			return err
 		})
 	}
@@ -164,7 +165,7 @@ func (t *tabletState) takes(version int64) bool {
 // decide adds to u what the rowsets of one tablet do to its index, unless u has that.
 // It reports false if one is damaged, so that the tablet lacks the version. The
 // partition's indexMu is held. allowed is rowio.Completion.Allowed.
-func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
+func (u upserts) decide(rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
@@ -172,7 +173,7 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget})
 	var whole *rowio.Completion
 	if rowsets[0].Partial() {
-		whole = u.newCompletion(e, t)
+		whole = u.newCompletion(t)
 		whole.Allowed = allowed
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
@@ -194,7 +195,7 @@ func (e *Engine) decide(u upserts, rowsets []*pendingRowset, version int64, entr
 		t.mu.Lock()
 		d.Rowset.Damaged = d.Rowset.Live() // an older one, which a partial update reads: heal takes it from here
 		t.mu.Unlock()
-		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
+		t.e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
 		return false, nil
 	}
 	if err != nil {

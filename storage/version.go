@@ -16,8 +16,8 @@ func (e *Engine) PublishedVersion(partitionID int64) int64 {
 	return 1
 }
 
-func (e *Engine) durableVersion(p *partition) int64 {
-	if !e.lockUnlessStuck(p) {
+func (p *partition) durableVersion() int64 {
+	if !p.lockUnlessStuck() {
 		return 1 // heartbeats must go on
 	}
 	defer p.mu.Unlock()
@@ -80,7 +80,7 @@ func (e *Engine) Partitions() []PartitionVersions {
 	var out []PartitionVersions
 	for _, p := range e.partitionsSorted() {
 		if v := p.published.Load(); v > 1 {
-			out = append(out, PartitionVersions{p.id, v, e.durableVersion(p)})
+			out = append(out, PartitionVersions{p.id, v, p.durableVersion()})
 		}
 	}
 	return out

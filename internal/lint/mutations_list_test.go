@@ -45,7 +45,7 @@ var mutations = []mutation{
 		if err := error(nil); err != nil {`, "txnmgr", "TestNothingIsPublishedWithoutItsRows"},
 	{"reconciling-partitions: what counts is decided once", "meta/txn/epoch.go", `p.reconciling == 0 || p.reconciledThrough != 0`, `p.reconciling == 0`, "meta/txn", "TestAPartitionIsReconciled"},
 	{"reconciling-partitions: a replica with more is not complete", "txnmgr/held.go", ` || has > p.through`, ``, "txnmgr", "TestReconcileOnce"},
-	{"reconciling-partitions: a clone keeps nothing that others lack", "storage/clonesource.go", `if tablet.Ended(rowsets, end) {`, `if end <= s.Version && !tablet.Straddled(rowsets, end) {`, "storage", "TestCloneOfAnotherHistory"},
+	{"reconciling-partitions: a clone keeps nothing that others lack", "storage/view.go", `if tablet.Ended(rowsets, end) {`, `if end <= s.Version && !tablet.Straddled(rowsets, end) {`, "storage", "TestCloneOfAnotherHistory"},
 	{"reconciling-partitions: nobody says what became of a transaction", "fe/rpc/server.go", `if st.Unreconciled(id) {`, `if false {`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
 	{"forgotten-groups: what was published does not begin again", "fe/rpc/takeover.go", `case found:`, `case false && found:`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
 	{"peer-handshake: another cluster is refused", "rpc/peer/hello.go", `h.Cluster != "" && there.Cluster != "" && h.Cluster != there.Cluster`, `false`, "rpc/peer", "TestWhoMaySpeakToWhom"},
@@ -80,7 +80,7 @@ var mutations = []mutation{
 	{"linearizable-reads: a later leader's index says nothing of these entries", "raftfsm/committed.go", `c.stored.Term < c.known.Term`, `false`, "raftfsm", "TestCommitNotices"},
 
 	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published))`, `(!small || published != nil)`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
-	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !e.readersAwait(part, &p)`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},
+	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !p.readersAwait()`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},
 	{"begun-ahead: a refused name ends the transaction", "meta/commit_ahead.go", `s.book.Discard(t)`, ``, "meta", "TestARefusedNameEndsTheTransaction"},
 	{"begun-ahead: a request has one transaction", "meta/txn/ahead.go", `b.ByRequest(n.RequestID) != nil`, `false`, "meta", "TestARefusedNameEndsTheTransaction"},
 	{"shared-entries: older builds get none", "meta/codec.go", `s.SmallCommits() && `, ``, "raftfsm", "TestCommandsShareEntries"},
@@ -146,7 +146,7 @@ var mutations = []mutation{
 	{"associative-aggregates: also if its rows arrive after the publish", "storage/holes.go", `version, entry.CountsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
 	{"associative-aggregates: and in a clone", "storage/clonetarget.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
 	{"associative-aggregates: so does a value in a merged file", "storage/rowfile/aggregate.go", `*gather(b.Col(rank), known)`, `*gather(b.Col(len(cols)), newest)`, "be", "TestAggregateModel"},
-	{"associative-aggregates: checksums leave out rounded sums", "storage/fold.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
+	{"associative-aggregates: checksums leave out rounded sums", "storage/rowio/checksum.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
 	{"associative-aggregates: a wider sum is rewritten", "meta/command_alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},
 	{"associative-aggregates: copied rows replace no later ones", "meta/commit_shadow.go", `table.Keys != DuplicateKeys`, `table.Keys == UniqueKeys`, "test/testcluster", "TestAggregateKey"},
 

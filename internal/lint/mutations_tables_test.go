@@ -8,7 +8,7 @@ var tableMutations = []mutation{
 	{"automatic-ids: the bound is in the log", "internal/autoid/counters.go", `if last > t.AutoReserved {`, `if false {`, "internal/autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
 	{"light-changes: old rows keep their default", "sql/ddl/alter_build.go", `was.Name, was.Initial,`, `was.Name, nil,`, "sql/ddl", "TestDefinitions"},
 	{"light-changes: the newest columns, not the last", "storage/tablet/schema.go", `if rs.SchemaVersion >= newest.SchemaVersion {`, `if true {`, "test/testcluster", "TestSchemaChangeModel"},
-	{"light-changes: checksums share their columns", "storage/checksum.go", `tablet.Newest(s.rowsets)`, `tablet.Newest(s.rowsets[:1])`, "test/testcluster", "TestSchemaChangeModel"},
+	{"light-changes: checksums share their columns", "storage/rowio/checksum.go", `tablet.Newest(s.Rowsets)`, `tablet.Newest(s.Rowsets[:1])`, "test/testcluster", "TestSchemaChangeModel"},
 	{"light-changes: a refused load begins again", "be/ingest/resolver.go", ` || now.SchemaVersion > t.SchemaVersion`, ``, "test/testcluster", "TestSchemaChangeInTheMiddle"},
 	{"light-changes: a read checks its columns", "query/plan/replicas.go", `t.SchemaVersion != ref.Table.SchemaVersion`, `false`, "query/plan", "TestSchemaChangesAfterTranslation"},
 	{"light-changes: a query knows the types of a file", "query/exec/search.go", `Columns: c.Columns, `, ``, "test/testcluster", "TestSchemaChangesChangeNoAnswer"},

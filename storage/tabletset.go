@@ -1,0 +1,226 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/record"
+)
+
+// tabletSet has the tablets of this BE, and remembers those that it had.
+type tabletSet struct {
+	// looks is the last ReplicaInfo.Sequence.
+	looks atomic.Uint64
+
+	mu   sync.Mutex
+	byID map[int64]*tabletState
+	// removed has the partition of each replica that was removed from this BE, by tablet and
+	// replica. Such a tablet had rows here, whatever is here now.
+	removed map[int64]map[int64]int64
+	lost    map[int64]lostTablet
+}
+
+// lostTablet is a tablet whose root went out of service in this incarnation, while it
+// is on no other root.
+type lostTablet struct {
+	partitionID int64
+	replica     int64
+	gen         uint32
+	root        string
+}
+
+// get finds a tablet, nil if this BE does not have it.
+func (s *tabletSet) get(id int64) *tabletState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byID[id]
+}
+
+// sorted are the tablets in order of their ids.
+func (s *tabletSet) sorted() []*tabletState {
+	s.mu.Lock()
+	ts := slices.Collect(maps.Values(s.byID))
+	s.mu.Unlock()
+	slices.SortFunc(ts, func(a, b *tabletState) int { return cmp.Compare(a.id, b.id) })
+	return ts
+}
+
+// add enters a new tablet, whose partition is published through a version, and notes what it lacks.
+func (s *tabletSet) add(t *tabletState, r TabletReplica, published int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	lost, isLost := s.lost[r.TabletID]
+	if isLost {
+		// A higher generation wins over the lost one, should that come back.
+		t.Gen = lost.gen + 1
+		if r.ReplicaID == 0 || r.ReplicaID == lost.replica {
+			t.Replica = lost.replica
+		}
+		delete(s.lost, r.TabletID)
+	}
+	if r.FromClone || isLost || len(s.removed[r.TabletID]) > 0 {
+		// Orders through what is published here did not name it, whatever rows
+		// those versions had.
+		t.Added, t.Hole, t.Base = true, 2, published
+	}
+	s.byID[r.TabletID] = t
+}
+
+func (s *tabletSet) forget(id int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byID, id)
+}
+
+// holes are those that replicas have now.
+func (s *tabletSet) holes(partitionID int64, replicas []TabletReplica) []Hole {
+	var out []Hole
+	for _, r := range replicas {
+		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2, Sequence: s.looks.Add(1)}
+		if t := s.get(r.TabletID); t != nil && t.isReplica(r.ReplicaID) {
+			t.mu.Lock()
+			h.ReplicaID, h.Version, h.Sequence = t.Replica, t.Hole, s.looks.Add(1)
+			t.mu.Unlock()
+		}
+		if h.Version != 0 {
+			out = append(out, h)
+		}
+	}
+	return out
+}
+
+// wasRemoved reports whether a replica was removed from this BE, any replica of
+// the tablet if no id is given; one that was lost with its root may come again
+// under its id.
+func (s *tabletSet) wasRemoved(tabletID, replicaID int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ids := s.removed[tabletID]
+	_, ok := ids[replicaID]
+	_, lost := s.lost[tabletID]
+	return ok || replicaID == 0 && (lost || len(ids) > 0)
+}
+
+// hasRemoval is wasRemoved for exactly this replica id, also if it is 0.
+func (s *tabletSet) hasRemoval(tabletID, replicaID int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, ok := s.removed[tabletID][replicaID]
+	return ok
+}
+
+func (s *tabletSet) noteRemoved(tabletID, replicaID, partitionID int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.addRemoved(tabletID, replicaID, partitionID)
+}
+
+func (s *tabletSet) addRemoved(tabletID, replicaID, partitionID int64) {
+	if s.removed[tabletID] == nil {
+		s.removed[tabletID] = map[int64]int64{}
+	}
+	s.removed[tabletID][replicaID] = partitionID
+}
+
+func (s *tabletSet) removedReplicas() []ReplicaInfo {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var out []ReplicaInfo
+	for tablet, replicas := range s.removed {
+		for id, partition := range replicas {
+			if _, lost := s.lost[tablet]; s.byID[tablet] == nil && !lost {
+				out = append(out, ReplicaInfo{PartitionID: partition, TabletID: tablet, ReplicaID: id, Hole: 2, Through: 1})
+			}
+		}
+	}
+	return out
+}
+
+// deleteRemovals puts into a batch that no replica of a partition was ever here.
+func (s *tabletSet) deleteRemovals(b *pebble.Batch, partitionID int64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var errs []error
+	for tabletID, ids := range s.removed {
+		for replicaID, of := range ids {
+			if of == partitionID {
+				errs = append(errs, b.Delete(record.Key(record.KeyRemoved, tabletID, replicaID), nil))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// forgetRemovals follows the batch of deleteRemovals.
+func (s *tabletSet) forgetRemovals(partitionID int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, ids := range s.removed {
+		maps.DeleteFunc(ids, func(_, of int64) bool { return of == partitionID })
+	}
+	maps.DeleteFunc(s.removed, func(_ int64, ids map[int64]int64) bool { return len(ids) == 0 })
+}
+
+// lose takes out a tablet whose root is out of service.
+func (s *tabletSet) lose(t *tabletState) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byID, t.id)
+	if t.DroppedMs == 0 {
+		s.lost[t.id] = lostTablet{t.PartitionID, t.Replica, t.Gen, t.root.Path}
+	}
+}
+
+// lostOf reports whether a tablet is lost with its root.
+func (s *tabletSet) lostOf(tabletID int64) (lostTablet, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l, ok := s.lost[tabletID]
+	return l, ok
+}
+
+// lostReplicas reports the replicas that are lost with their roots.
+func (s *tabletSet) lostReplicas() []ReplicaInfo {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out := make([]ReplicaInfo, 0, len(s.lost))
+	for id, l := range s.lost {
+		out = append(out, ReplicaInfo{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1, Sequence: s.looks.Add(1)})
+	}
+	return out
+}
+
+// forgetLost forgets lost tablets whose end was decided; that they were here stays
+// known in this incarnation.
+func (s *tabletSet) forgetLost(gone func(id int64, l lostTablet) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, l := range s.lost {
+		if !gone(id, l) {
+			continue
+		}
+		delete(s.lost, id)
+		s.addRemoved(id, l.replica, l.partitionID)
+	}
+}
+
+// entriesNeeded has, by partition, the first version whose entry a damaged tablet needs to heal.
+func (s *tabletSet) entriesNeeded() map[int64]int64 {
+	first := map[int64]int64{}
+	for _, t := range s.sorted() {
+		t.mu.Lock()
+		if v, old := t.resumeAt(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
+			first[t.PartitionID] = v
+		}
+		t.mu.Unlock()
+	}
+	return first
+}
