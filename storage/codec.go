@@ -31,6 +31,6 @@ func forPublish(ctx context.Context) context.Context {
 	return context.WithValue(ctx, publishKey{}, true)
 }
 
-// ForPublish reports whether a file is read or written to publish rows. They are committed and cannot
+// ForPublish reports whether a file is read to publish rows. They are committed and cannot
 // be refused any more, so the call should neither wait for other work nor fail for lack of memory.
 func ForPublish(ctx context.Context) bool { return ctx.Value(publishKey{}) != nil }

@@ -115,7 +115,7 @@ func (e *Engine) markPartition(partitionID int64) error {
 		return nil
 	}
 	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
-		r := e.roots.forPartition(partitionID)
+		r := e.roots.byID(partitionID)
 		p.homes[r.index] = newHome(r, 1)
 	}
 	now := e.opts.Now().UnixMilli()

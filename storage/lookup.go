@@ -74,6 +74,7 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 	if len(s.Rowsets) == 0 {
 		return a.Finish(ctx)
 	}
+	defer func() { err = s.NoteDamage(err) }() // after the slot below is free: it may wait for a publish
 	if !s.Unique() {
 		return nil, conflict("cannot read tablet %d by key: its table has no UNIQUE KEY", l.TabletID)
 	}
@@ -92,8 +93,7 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 			return nil, ctx.Err()
 		}
 	}
-	rows, err := a.Finish(ctx)
-	return rows, s.NoteDamage(err)
+	return a.Finish(ctx)
 }
 
 // maxFileLookups is how many lookups read files at a time. Each holds a row group in memory.

@@ -98,7 +98,7 @@ func (p *partition) abandonHome(r *root) error {
 	}
 	if alone && !p.dropped {
 		// Somebody has to know how far the partition is published.
-		o := p.e.roots.forPartition(p.id)
+		o := p.e.roots.byID(p.id)
 		h := newHome(o, p.published.Load())
 		if err := o.SetSync(record.Key(record.KeyPartition, p.id), h.Encode()); err != nil {
 			return err

@@ -232,7 +232,7 @@ func (w *pendingWrite) discardOlder(empty bool) {
 		fenced = fenced || len(p.add) > 0
 	}
 	if !fenced && len(w.parts) == 0 && (empty || w.tx.epoch > 0) {
-		w.part(w.e.roots.forPartition(w.tx.id)).fence = true
+		w.part(w.e.roots.byID(w.tx.id)).fence = true
 	}
 }
 

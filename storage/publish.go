@@ -47,8 +47,7 @@ type Publish struct {
 // history; doriserr.StaleEpoch that the partition was dropped, or that the version
 // is so far behind that its entry is no longer kept.
 func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
-	part := e.partition(order.PartitionID)
-	p := &publisher{order, e, part}
+	p := &publisher{Publish: order, e: e}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -57,6 +56,8 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 			return nil, conflict("version %d of partition %d names rowset %s twice", p.Version, p.PartitionID, t.RowsetID)
 		}
 	}
+	part := e.partition(p.PartitionID)
+	p.part = part
 	if err := part.checkWritable(); err != nil && !p.readersAwait() {
 		return nil, err
 	}
@@ -181,7 +182,7 @@ func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
 	}
 	if len(steps) == 0 && p.Version > published {
 		// The first publish of the partition here, without rows.
-		r := p.e.roots.forPartition(p.PartitionID)
+		r := p.e.roots.byID(p.PartitionID)
 		steps = append(steps, &publishStep{root: r, home: newHome(r, published), isNew: true, entry: p.entry(nil)})
 	}
 	return steps, known, nil

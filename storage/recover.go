@@ -80,6 +80,8 @@ func (rec *recovery) tablet(k, v []byte) error {
 		return corrupt("tablet %d is in root %s as well", id, other.root.Path)
 	}
 	state := rec.e.newTablet(id, rec.r, t)
+	_, missing := rec.r.FS.Stat(state.store.Dir())
+	state.store.DirDurable = missing == nil // the check of the files syncs its parent
 	state.recorded = true
 	state.durable.Store(true)
 	rec.e.tablets.byID[id] = state

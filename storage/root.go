@@ -107,9 +107,9 @@ func (roots rootSet) forTablet() (*root, error) {
 	return best, nil
 }
 
-// forPartition picks the root that keeps the entries of a partition without rows.
-func (roots rootSet) forPartition(partitionID int64) *root {
-	first := int(uint64(partitionID) % uint64(len(roots)))
+// byID picks a root for the records of a partition or transaction that has no rows here.
+func (roots rootSet) byID(id int64) *root {
+	first := int(uint64(id) % uint64(len(roots)))
 	for i := range roots {
 		if r := roots[(first+i)%len(roots)]; r.Err() == nil {
 			return r

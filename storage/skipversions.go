@@ -60,7 +60,7 @@ func (p *partition) jump(base int64, replicas []TabletReplica) error {
 		return err
 	}
 	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
-		r := p.e.roots.forPartition(p.id)
+		r := p.e.roots.byID(p.id)
 		p.homes[r.index] = newHome(r, p.published.Load())
 	}
 	p.e.dropMu.RLock()

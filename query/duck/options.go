@@ -24,9 +24,8 @@ type Options struct {
 	Threads int
 	// MaxConcurrent is how many queries may be open; later ones wait. 0 means 8.
 	MaxConcurrent int
-	// Reserved is for work that must not fail, and is cut into pieces of a bounded size.
-	// MemoryLimitBytes only sizes these: neither it nor CapProcess refuses anything. Threads
-	// must be 1.
+	// Reserved is for work that must not fail: neither MemoryLimitBytes nor CapProcess refuses
+	// anything. Threads must be 1.
 	Reserved bool
 	// Lazy leaves DuckDB unopened until a call needs it.
 	Lazy bool

@@ -24,7 +24,7 @@ const (
 	plainSumDigits = 28
 )
 
-// sumOf is the sum of a SUM column v. It never fails, or one key could stop all flushes and
+// sumOf is the sum of a SUM column v. It never fails, or one key could stop all
 // queries: exact numbers wrap around within their type, and others become infinite.
 func sumOf(v string, t value.Type, over string) string {
 	sumAll := func(x string) string { return "sum(" + x + ")" + over }

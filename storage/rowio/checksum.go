@@ -35,10 +35,26 @@ func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
 	} else {
 		err = s.eachBlock(ctx, cols, sum.adder(cols))
 	}
-	if err == nil && !s.aggregated() && s.Deletes == nil && sum.Rows != s.Rows() {
-		err = corrupt("tablet %d has %d rows, but %d were written", s.Store.TabletID, sum.Rows, s.Rows())
+	if err == nil && !s.aggregated() {
+		err = s.checkCount(ctx, sum.Rows)
 	}
 	return sum, s.noted(err)
+}
+
+// checkCount compares the number of live rows that were read with what the records say.
+func (s *Live) checkCount(ctx context.Context, read int64) error {
+	want := s.Rows()
+	for rs, predicates := range s.Deletes {
+		left, err := s.RowsLeft(ctx, rs, predicates)
+		if err != nil {
+			return err
+		}
+		want -= rs.Rows - left
+	}
+	if read != want {
+		return corrupt("tablet %d has %d rows, but %d were written", s.Store.TabletID, read, want)
+	}
+	return nil
 }
 
 // adder adds blocks of cols.

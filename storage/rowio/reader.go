@@ -239,11 +239,3 @@ func (r *Reader) decodeUndeleted(rs *tablet.Rowset, data []byte) (*block.Block, 
 	}
 	return b.Without(rs.Columns, r.Deletes[rs])
 }
-
-func decodeAs(data []byte, have, want []value.Column) (*block.Block, error) {
-	b := block.New(value.Types(have))
-	if _, err := block.DecodeAppend(b, data); err != nil {
-		return nil, err
-	}
-	return b.Project(have, want)
-}

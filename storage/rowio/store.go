@@ -1,9 +1,9 @@
 // Package rowio reads and writes the rows of one tablet's rowsets, whether they are inline in Pebble or in
-// Parquet files, and checks all that it reads. It takes none of the engine's locks: its caller chooses
+// Parquet files, and checks all that it reads. It knows nothing of the engine's locks: its caller chooses
 // the rowsets, keeps them from being removed, and records new ones.
 //
-// A Store has the tablet's files. A Reader reads some rowsets as they are stored, and merges them.
-// Live adds which rows are dead, and so gives what a query sees.
+// A Store has the tablet's files. A Reader reads some rowsets as they are stored.
+// Live adds which rows are dead, and so gives what a query sees and a merge keeps.
 package rowio
 
 import (
@@ -17,6 +17,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
@@ -47,8 +48,9 @@ type Store struct {
 	// KeepSums stores the sums that were computed for a file without any.
 	KeepSums func(rs *tablet.Rowset, sums []byte) error
 
-	dirMu      sync.Mutex
-	dirDurable bool
+	dirMu sync.Mutex
+	// DirDurable may be set before the first call, if the directory is known to survive a crash.
+	DirDurable bool
 }
 
 // FileSuffix ends the name of a rowset's file.
@@ -112,7 +114,9 @@ func (s *Store) WriteFile(ctx context.Context, rec *rowset.Record, spec *rowfile
 
 // WriteEncoded is WriteFile for rows in the block codec.
 func (s *Store) WriteEncoded(ctx context.Context, rec *rowset.Record, data []byte) ([]byte, error) {
-	return s.WriteFile(ctx, rec, &rowfile.Spec{Columns: rec.Columns, Blocks: rowfile.One(decodeAs(data, rec.Columns, rec.Columns))})
+	b := block.New(value.Types(rec.Columns))
+	_, err := block.DecodeAppend(b, data)
+	return s.WriteFile(ctx, rec, &rowfile.Spec{Columns: rec.Columns, Blocks: rowfile.One(b, err)})
 }
 
 // CopyFile is WriteFile for a finished file, which must match its record.
@@ -174,14 +178,14 @@ func (s *Store) makeFile(id rowset.ID, write func(tmp string) error) (err error)
 func (s *Store) makeDir() error {
 	s.dirMu.Lock()
 	defer s.dirMu.Unlock()
-	if s.dirDurable {
+	if s.DirDurable {
 		return nil
 	}
 	if err := s.Root.FS.MkdirAll(s.Dir(), 0o755); err != nil {
 		return err
 	}
 	err := fsutil.SyncDir(s.Root.FS, s.Root.DataDir())
-	s.dirDurable = err == nil
+	s.DirDurable = err == nil
 	return err
 }
 
@@ -189,7 +193,7 @@ func (s *Store) makeDir() error {
 func (s *Store) TrashDir(why string) error {
 	s.dirMu.Lock()
 	defer s.dirMu.Unlock()
-	s.dirDurable = false
+	s.DirDurable = false
 	if _, err := s.Root.FS.Stat(s.Dir()); err != nil {
 		return unlessMissing(err)
 	}
