@@ -27,6 +27,10 @@ type recursion struct {
 	cols []*sourceColumn
 	// reads are the mentions of those rows in the present step.
 	reads []*source
+	// starts are the literals that the columns begin with, "" for other values.
+	starts []string
+	// rounding tells of a column whose type may undo a step, and so keep the recursion from ending.
+	rounding string
 }
 
 // mentions reports whether a query reads a table or subquery of that name from outside.
@@ -115,6 +119,7 @@ func (t *translator) anchor(r *recursion, stmt syntax.Query, names []string, sc 
 		if q.items[i].null && c.typ.Kind == value.Invalid {
 			return "", r.invalid("takes the type of column '" + c.name + "' from a NULL: write CAST(NULL AS type)")
 		}
+		r.starts = append(r.starts, literalText(q.items[i].expr))
 		c.of, c.typ, list[i] = nil, growingType(q.items[i].expr), "s."+c.sql
 		if c.typ.Kind != value.Invalid {
 			list[i] = "CAST(" + list[i] + " AS " + c.typ.EngineName() + ")"
@@ -124,13 +129,14 @@ func (t *translator) anchor(r *recursion, stmt syntax.Query, names []string, sc 
 }
 
 // growingType is the type of a column that starts with x. An integer literal is a BIGINT, as in
-// MySQL, a fraction has room for all digits before its point, and a text has no length to outgrow.
+// MySQL, a fraction has room for more digits before its point, and a text has no length to outgrow.
 func growingType(x expr) value.Type {
 	switch c := x.class(); {
 	case c == integer && !x.declared:
 		return wider(x.typ, bigType)
 	case c == decimal && !x.declared:
-		return decimalType(value.MaxDecimalPrecision, int(x.typ.Scale))
+		// With all 38 digits, any product would lose some of its fraction.
+		return decimalType(max(narrowDigits, int(x.typ.Precision)+1), int(x.typ.Scale))
 	case c == text && !x.typ.IsJSON():
 		return stringType
 	}
@@ -176,9 +182,20 @@ func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, e
 	for i, c := range r.cols {
 		x := expr{sql: "s." + c.sql, typ: q.items[i].typ, null: q.items[i].null}
 		if c.typ == stringType && x.typ.Kind == value.DateTime {
+			if changesForm(r.starts[i], stmt) {
+				t.warn("column '" + c.name + "' is a text, and is compared as one, but its later values are not written like '" + r.starts[i] +
+					"': cast it to DATE, DATETIME or TIME in the first SELECT")
+			}
 			// A text such as '2024-02-28' is read as a DATETIME. Some days later it is still a date, as in MySQL.
 			wasDate := carry("strlen("+r.reads[0].sql+"."+c.sql+") <= "+itoa(len(time.DateOnly)), boolType)
 			x = expr{sql: expand("(CASE WHEN $1 AND $2 = $3 THEN $4 ELSE $5 END)", wasDate, x.sql, dateOf(x).sql, asText(dateOf(x)), asText(x)), typ: stringType}
+		}
+		if x.typ.Precision == value.MaxDecimalPrecision && x.typ.Scale < c.typ.Scale && !q.items[i].declared {
+			t.warn("the recursion computes column '" + c.name + "' with only " + itoa(int(x.typ.Scale)) + " digits of the fraction: cast it to DOUBLE or a narrower DECIMAL in the first SELECT")
+		}
+		if rounds(x, expr{typ: c.typ}) {
+			r.rounding = "the recursion rounds the values of column '" + c.name + "' to its type " + c.typ.String() + ": to keep more, cast it in the first SELECT"
+			t.warn(r.rounding)
 		}
 		sql, err := t.stored(x, c)
 		if err != nil {
@@ -188,6 +205,28 @@ func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, e
 	}
 	depth := carry(r.reads[0].sql+".depth", bigType)
 	return "SELECT " + strings.Join(list, ", ") + ", " + depth + " AS depth FROM (" + t.inside(q) + ") AS s", nil
+}
+
+// changesForm reports whether a step writes its dates in another form than the literal that they start from.
+func changesForm(start string, step syntax.Query) bool {
+	if _, err := time.Parse(time.DateOnly, start); err == nil {
+		return syntax.Contains(step, func(c *syntax.Call) bool {
+			return (c.Name == "date_add" || c.Name == "date_sub") && (c.Unit == "hour" || c.Unit == "minute" || c.Unit == "second")
+		})
+	}
+	_, err := time.Parse(time.DateTime, start)
+	return err != nil && start != ""
+}
+
+// rounds reports whether a column's type is coarser than that of a number or a time.
+func rounds(x, to expr) bool {
+	switch c := x.class(); {
+	case c.numeric():
+		return to.exact() && (c == float || x.typ.Scale > to.typ.Scale)
+	case c == date, c == clock:
+		return c == to.class() && x.typ.Scale > to.typ.Scale || x.typ.Kind == value.DateTime && to.typ.Kind == value.Date
+	}
+	return false
 }
 
 // stored converts the value of a step to its column's type. One that does not fit fails:
@@ -213,9 +252,6 @@ func (t *translator) stored(x expr, c *sourceColumn) (string, error) {
 	case x.class() == text && to.class() == integer: // a path such as 1.2 is not the number 1
 		fits = y.sql + " = " + t.number(x).sql
 	case x.class().numeric() && to.class().numeric(): // it is rounded
-		if to.class() != float && (x.class() == float || x.typ.Scale > c.typ.Scale) {
-			t.warn("the recursion rounds the values of column '" + c.name + "' to its type " + c.typ.String() + ": to keep fractions, cast it in the first SELECT")
-		}
 		if x.class() == float && to.class() == integer {
 			// The engine would round half to even. MySQL does not for a quotient, which is a DECIMAL there.
 			x.sql = "round(" + x.sql + ")"
@@ -247,6 +283,9 @@ func (t *translator) iterate(r *recursion, first, next string, distinct bool) st
 	}
 	most := cmp.Or(t.env.RecursionDepth, DefaultRecursionDepth)
 	aborted := fmt.Sprintf("Recursive query aborted after %d iterations. Try increasing @@cte_max_recursion_depth to a larger value.", most+1)
+	if r.rounding != "" {
+		aborted += " It may never end, since " + r.rounding
+	}
 	depth := fmt.Sprintf("CASE WHEN depth < %d THEN depth + 1 ELSE %s END", most, t.failure(quote(aborted)))
 	return "WITH RECURSIVE " + r.sql + " (" + cols + ", depth)" + key + " AS (" + word + first +
 		" UNION ALL " + word + cols + ", " + depth + " FROM (" + next + ") AS n" + unknown + ") SELECT " + cols + " FROM " + r.sql
