@@ -175,6 +175,8 @@ func wider(a, b value.Type) value.Type {
 	switch {
 	case a == variantType && (cb.numeric() || cb == boolean), b == variantType && (ca.numeric() || ca == boolean):
 		return variantType
+	case a.IsJSON() && (b.IsJSON() || cb == nested), b.IsJSON() && ca == nested:
+		return variantType
 	case a == jsonType && (cb == integer || cb == decimal), b == jsonType && (ca == integer || ca == decimal):
 		return jsonType
 	case ca == text && cb == text:
