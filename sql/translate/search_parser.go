@@ -3,6 +3,7 @@ package translate
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/fulltext"
@@ -14,7 +15,7 @@ import (
 
 // wording is how the texts of an expression are split into words.
 type wording struct {
-	// columns are those that the texts come from, nil if they are no single column's.
+	// columns are those that the texts come from, nil if no column decides their words.
 	columns []tableColumn
 	// analyzers are the distinct ones. sql is the String of a row's, if there are several.
 	analyzers []fulltext.Analyzer
@@ -33,27 +34,61 @@ type tableColumn struct {
 
 var defaultWording = wording{analyzers: []fulltext.Analyzer{fulltext.Default}}
 
-// wordingOf is that of the only column that an expression reads, or else the default. All paths of a
+// wordingOf is that of the only column that an expression reads, or else its sharedWording. All paths of a
 // VARIANT count as that column. sc may be nil for the expressions of a query that is finished.
 func (t *translator) wordingOf(sql string, sc *scope) wording {
 	only := defaultWording
 	for atom := range atoms(sql) {
-		c := t.columns[atom]
-		for in := sc; c == nil && in != nil; in = in.parent {
-			c = in.columnOf(atom)
-		}
+		c := t.searchedColumn(atom, sc)
 		if c == nil {
 			continue
 		}
-		if c.wording == nil {
-			c.wording = new(t.columnWording(c))
-		}
 		if c.wording.columns == nil || only.columns != nil && !slices.Equal(c.wording.columns, only.columns) {
-			return defaultWording
+			return t.sharedWording(sql, sc)
 		}
 		only = *c.wording
 	}
+	if only.columns == nil {
+		return t.sharedWording(sql, sc)
+	}
 	return only
+}
+
+// sharedWording is the one that all texts of an expression and its aggregates have, or else the default.
+// The parser none is not passed on: it would make one word of texts that were joined.
+func (t *translator) sharedWording(sql string, sc *scope) wording {
+	parts := []string{sql}
+	for atom := range atoms(sql) {
+		if kind, n := numberIn(atom); kind == aggregateKind {
+			parts = append(parts, t.aggregates[n].call)
+		}
+	}
+	var w wording
+	for atom := range atoms(strings.Join(unique(parts), "")) {
+		if c := t.searchedColumn(atom, sc); c != nil && c.typ.IsVar() {
+			w.add(*c.wording)
+		}
+	}
+	if w.err != nil || len(w.analyzers) != 1 || w.analyzers[0].Parser == fulltext.None {
+		return defaultWording
+	}
+	return w
+}
+
+func (w *wording) add(more wording) {
+	w.columns, w.analyzers, w.err = with(w.columns, more.columns), with(w.analyzers, more.analyzers), cmp.Or(w.err, more.err)
+}
+
+// searchedColumn is the column that an atom names, with its wording; nil if it names none.
+func (t *translator) searchedColumn(atom string, sc *scope) *sourceColumn {
+	c := t.columns[atom]
+	for in := sc; c == nil && in != nil; in = in.parent {
+		c = in.columnOf(atom)
+	}
+	if c != nil && c.wording == nil {
+		c.wording = new(t.columnWording(c))
+	}
+	return c
 }
 
 func (t *translator) columnWording(c *sourceColumn) wording {
@@ -100,8 +135,7 @@ func (t *translator) itemWording(q *query, i int) (w wording) {
 		if arm.arms == nil && arm.items[i].null {
 			continue
 		}
-		of := t.itemWording(arm, i)
-		w.columns, w.analyzers, w.err = with(w.columns, of.columns), with(w.analyzers, of.analyzers), cmp.Or(w.err, of.err)
+		w.add(t.itemWording(arm, i))
 	}
 	if w.analyzers == nil {
 		return defaultWording
