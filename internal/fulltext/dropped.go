@@ -2,6 +2,7 @@ package fulltext
 
 import (
 	"fmt"
+	"regexp"
 	"regexp/syntax"
 	"slices"
 	"strings"
@@ -12,6 +13,9 @@ import (
 // signs give a word another meaning, as in C++, $5 and err*, unless they join two words.
 const signs = "+#$%*<>=~^&|@"
 
+// operator finds the signs that do more than join two words, as in a<b, us*r, a!=b and x=-5.
+var operator = regexp.MustCompile(`[<>*]|!=|[=:,(]-$`)
+
 // dropped are the parts of a text that say something, and are in none of its words.
 func (a Analyzer) dropped(text string) (parts []string) {
 	s := Splitter{Analyzer: a}
@@ -19,15 +23,15 @@ func (a Analyzer) dropped(text string) (parts []string) {
 	from := 0
 	for edges := append(s.split(), int32(len(s.text)), 0); len(edges) > 0; edges = edges[2:] {
 		gap, before, after := string(s.text[from:edges[0]]), from > 0, len(edges) > 2
-		joins := before && after && !strings.ContainsFunc(gap, unicode.IsSpace)
+		joins := before && after && !strings.ContainsFunc(gap, unicode.IsSpace) && !operator.MatchString(gap)
 		parts = append(parts, strings.FieldsFunc(gap, func(r rune) bool {
 			if r < utf8.RuneSelf && !unicode.IsLetter(r) {
 				return joins || !strings.ContainsRune(signs, r)
 			}
 			return !unicode.In(r, unicode.L, unicode.N, unicode.M, unicode.S)
 		})...)
-		if after && strings.HasSuffix(gap, "-") && !strings.HasSuffix(gap, "--") && !joins {
-			parts = append(parts, "-")
+		if after && !joins && (strings.HasSuffix(gap, "!") || strings.HasSuffix(gap, "-") && !strings.HasSuffix(gap, "--")) {
+			parts = append(parts, gap[len(gap)-1:])
 		}
 		from = int(edges[1])
 	}

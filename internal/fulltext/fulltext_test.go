@@ -201,6 +201,7 @@ func TestDropped(t *testing.T) {
 		{english, All, "café ✅ ok", "é ✅"},
 		{english, Any, "C++ $5 err* -7 a != b", "++ $ * - ="},
 		{english, All, `GET /a?b=c, "don't" (x-y) - a@b.c: --force 1.5!`, ""},
+		{english, Phrase, "a>b x!=5 us*r t:-5 !ok", "> = * - !"},
 		{unicodes, All, "The user is NOT here，支付", "the is not"},
 		{unicodes, Phrase, "is not ❌", "❌"},
 		{Analyzer{Parser: None}, Any, "the C++ ✅", ""},
@@ -213,6 +214,21 @@ func TestDropped(t *testing.T) {
 		q, err := NewQuery(tc.a, tc.mode, tc.query)
 		if err != nil || strings.Join(q.dropped, " ") != tc.want || (q.Loss() == "") != (tc.want == "") {
 			t.Errorf("%s %q drops %q, want %q: %v", tc.mode, tc.query, q.dropped, tc.want, err)
+		}
+	}
+}
+
+// A pattern of letters and digits spares the splitting, and finds what it does in parentheses.
+func TestPlainPattern(t *testing.T) {
+	for _, a := range []Analyzer{english, unicodes, {Parser: None}, {Parser: Unicode, KeepCase: true}, {Parser: Unicode, KeepStopWords: true}} {
+		for _, pattern := range []string{"he", "HE", "Err", "a1", "s", "r_a"} {
+			plain, _ := NewQuery(a, Regexp, pattern)
+			grouped, _ := NewQuery(a, Regexp, "("+pattern+")")
+			for _, text := range []string{"the", "THE", "hello", "err_a1", "éErr中a1", "a 1", "ſ"} {
+				if got := plain.Matches([]byte(text)); got != grouped.Matches([]byte(text)) {
+					t.Errorf("%s: %q in %q is %v", a, pattern, text, got)
+				}
+			}
 		}
 	}
 }

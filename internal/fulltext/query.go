@@ -45,6 +45,8 @@ type Query struct {
 	pattern  *pattern
 	// literals are in every word that the pattern is found in.
 	literals [][]byte
+	// plain is the pattern if a text that has it anywhere must have it in a word.
+	plain []byte
 	// indexed is the analyzer of the filters, and dropped what Loss tells of.
 	indexed Analyzer
 	dropped []string
@@ -61,7 +63,11 @@ type hit struct {
 	prefixed     bool
 }
 
-var slopSuffix = regexp.MustCompile(` ~(\d{1,9})(\+?)$`)
+var (
+	slopSuffix = regexp.MustCompile(` ~(\d{1,9})(\+?)$`)
+	// unsplit matches what no parser cuts in two.
+	unsplit = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+)
 
 // NewQuery reads a query.
 func NewQuery(a Analyzer, mode Mode, text string) (_ *Query, err error) {
@@ -106,6 +112,12 @@ func (q *Query) readPattern(text string) error {
 		return fmt.Errorf("%s: %w", q.mode, err)
 	}
 	lowered := a.Parser != None && !a.KeepCase
+	if unsplit.MatchString(text) && (a.Parser != Unicode || a.KeepStopWords || !strings.Contains(stopList, strings.ToLower(text))) {
+		q.plain = []byte(text)
+		if lowered {
+			q.plain = bytes.ToLower(q.plain)
+		}
+	}
 	q.literals = literalsOf(re, lowered)
 	slices.SortStableFunc(q.literals, func(a, b []byte) int { return len(b) - len(a) })
 	if lowered {
@@ -132,6 +144,9 @@ func (q *Query) Matches(text []byte) bool {
 	q.splitter.normalize(text)
 	if !q.mayMatch(q.splitter.text) {
 		return false
+	}
+	if q.plain != nil && bytes.Contains(q.splitter.text, q.plain) {
+		return true
 	}
 	q.hits, q.position = q.hits[:0], 0
 	q.findHits()

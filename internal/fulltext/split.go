@@ -172,9 +172,12 @@ func (s *Splitter) segment() {
 	}
 }
 
-// stopWords are Lucene's for English, each as its bytes in a number, at its stopSlot.
+// stopList has Lucene's stop words for English.
+const stopList = "a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to was will with"
+
+// stopWords has each of them as its bytes in a number, at its stopSlot.
 var stopWords = func() (table [256]uint64) {
-	for word := range strings.FieldsSeq("a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to was will with") {
+	for word := range strings.FieldsSeq(stopList) {
 		var p [8]byte
 		copy(p[:], word)
 		w := binary.LittleEndian.Uint64(p[:])
