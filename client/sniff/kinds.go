@@ -127,6 +127,7 @@ var textKinds = []struct {
 	{first: regexp.MustCompile(`^version https://git-lfs\.`), what: "a pointer of Git LFS, and not the file itself: fetch that with git lfs pull"},
 	{first: regexp.MustCompile(`^(diff -|Index: )`), sign: regexp.MustCompile(`(?m)^@@ -\d`), what: "a patch" + chooseOne},
 	{first: regexp.MustCompile(`^(From|Received|Return-Path|Delivered-To|MIME-Version):? `), sign: regexp.MustCompile(`(?m)^Subject: `), what: "an email: save its attachment"},
+	{first: regexp.MustCompile(`^[\w:]+[{ ]`), sign: regexp.MustCompile(`(?m)^# TYPE [\w:]+ (counter|gauge|histogram|summary|untyped)\s*$`), what: "a page of Prometheus metrics" + convertIt},
 	{first: influxLine, lines: influxLine, what: "InfluxDB's line protocol: send it as a direct write"},
 	{first: regexp.MustCompile(`(?i)^<(!doctype html|html|head|body|table|div|meta)\b`), what: "an HTML page: save its table as CSV"},
 	{first: regexp.MustCompile(`^<(\?xml|!DOCTYPE|!--|[A-Za-z][\w:.-]*(\s|/?>|$))`), sign: regexp.MustCompile(`</[\w:.-]+>|/>`), what: "an XML document" + convertIt},

@@ -35,9 +35,9 @@ var (
 		`\d\d?:\d\d:\d\d(\.\d+|,\d{3}\b)?( ?[AP]M)?( \d{4})?( ?(Z|UTC|[A-Z]{2,3}T|[+-]\d\d:?\d\d)\b)?)`)
 	// afterStamp is text, where a table would have a separator.
 	afterStamp = regexp.MustCompile(`^(\]|:? +[^,;\t]*\pL)`)
-	// unstamped are the lines of web servers, those that begin with a level, logfmt's, and the heads of stack traces.
+	// unstamped are the lines of web servers, those that begin with a level or a terminal's colour, logfmt's, and the heads of stack traces.
 	unstamped = regexp.MustCompile(`^[^,;\t"]* \[\d\d/\w{3}/\d{4}:\d\d:|^\[?` + levels + `[]: ]|^(?i:` + levels + `): |^[\w.]+=("[^"]*"|[^\s,;]*) [\w.]+=|` +
-		`^(Exception in thread "|Caused by: |panic: |([a-z]\w*\.)+\w*(Exception|Error)(: |$))`)
+		`^\x1b\[[\d;]*m|^(Exception in thread "|Caused by: |panic: |([a-z]\w*\.)+\w*(Exception|Error)(: |$))`)
 	level = regexp.MustCompile(`\b` + levels + `\b`)
 )
 
