@@ -87,6 +87,9 @@ func (p *parser) atFullJoin() bool { return p.ahead("FULL", "JOIN") || p.ahead("
 func (p *parser) lateralViews() (views []*LateralView) {
 	for start := p.tok.Pos; p.accept("LATERAL"); start = p.tok.Pos {
 		p.expect("VIEW")
+		if p.is("OUTER") {
+			p.unsupported("LATERAL VIEW OUTER, in place of a function such as explode_outer,")
+		}
 		v := &LateralView{Call: p.call(), Alias: p.name()}
 		p.expect("AS")
 		v.Columns = []string{p.name()}
