@@ -238,6 +238,7 @@ func TestStored(t *testing.T) {
 		{"", joined, "id INT,name STRING,city STRING", "line 2 above it looks like a row"},
 		{"", "name,city\nAnn,Rome\n\nname,city,zip\nCy,Oslo,1\nDi,Bonn,2\n", "", "line 2 above it looks like a row"},
 		{"", "Ann,Rome\nBo,Oslo\nname,city,zip\nCy,Oslo,1\nDi,Bonn,2\nEd,Bonn,3\n", "", "line 1 above it looks like a row"},
+		{"", "sku,qty\nA-1,5\n\nid,name,city\n1,Cy,Oslo\n2,Di,Bonn\n3,Ed,Bonn\n", "", "line 2 above it looks like a row"},
 		{"", "id\n1\nid,name\n2,Bo\n3,Cy\n4,Di\n", "", "line 2 above it looks like a row"},
 		{"", "1,Ann\n{\"id\":2}\n", "", "line 1 looks like a row of another kind"},
 		{"", "Report,Sales\nFrom,2024-01-01\nTo,2024-02-01\n\nid,qty,name\n1,2,a\n2,3,b\n3,4,c\n", "", `as a title: 4 lines, from "Report,Sales" on line 1`},

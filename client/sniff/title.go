@@ -99,6 +99,7 @@ func (t title) firstOf(records []record, separator string, columns []column) int
 		case len(r.cells) == len(columns) && bad == 0 && (valued || 2*filled > len(columns)) && (good > 0 || filled == len(columns)):
 		case headed && t.isHeader(&records[i-1]):
 		case r.hasValue() && (run > 2 || run > 1 && (headed && (!apart || filled > 2) || valued || bad == 0 && good > 0)):
+		case headed && !prose && records[i-1].namesValuesOf(r):
 		case prose:
 			continue
 		case valued && filled > 1, bad == 0 && good > 0 && !apart && (filled > 1 || !isYear(r.raw)):
@@ -109,6 +110,16 @@ func (t title) firstOf(records []record, separator string, columns []column) int
 		return r.line
 	}
 	return 0
+}
+
+// namesValuesOf reports whether a record has a usual name of a column above a number or date of a row.
+func (r *record) namesValuesOf(row *record) bool {
+	for i, c := range row.cells {
+		if len(r.cells) > 1 && kindOfText(c.text) != anyText && isUsualName(r.cells[i].text) {
+			return true
+		}
+	}
+	return false
 }
 
 // maxPairs is how many lines such as "Author,Ann" a title may have.
