@@ -16,6 +16,8 @@ import (
 type binding struct {
 	name  string
 	value expr
+	// array is SQL for the argument whose members it takes.
+	array string
 }
 
 // mapping is what a lambda gives for each place in the lists of its call.
@@ -168,7 +170,7 @@ func (t *translator) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) (ex
 	}
 	m := mapping{param: "__x" + itoa(len(t.bindings))}
 	list, members := t.zip(e.Name, o.columns, m.param)
-	if m.value, err = t.lambdaBody(l, members, sc); err != nil {
+	if m.value, err = t.lambdaBody(l, args, members, sc); err != nil {
 		return expr{}, err
 	}
 	m.list, m.value.sql = list, o.capture(t.hoist(m.value.sql, l, o), sc)
@@ -197,7 +199,7 @@ func hasLambda(sql string) bool {
 }
 
 // lambdaBody translates the body with values for the parameters.
-func (t *translator) lambdaBody(l *syntax.Lambda, values []expr, sc *scope) (expr, error) {
+func (t *translator) lambdaBody(l *syntax.Lambda, args, values []expr, sc *scope) (expr, error) {
 	if len(l.Params) != len(values) {
 		return expr{}, doriserr.New(doriserr.Analysis, "the lambda %s must have %d parameter(s)", l.Brief(), len(values))
 	}
@@ -208,7 +210,7 @@ func (t *translator) lambdaBody(l *syntax.Lambda, values []expr, sc *scope) (exp
 	outer, draws := len(t.bindings), len(t.draws)
 	defer func() { t.lambdas, t.bindings = t.lambdas-1, t.bindings[:outer] }()
 	for i, name := range l.Params {
-		t.bindings = append(t.bindings, binding{name, values[i]})
+		t.bindings = append(t.bindings, binding{name, values[i], args[min(i, len(args)-1)].sql})
 	}
 	x, err := t.expr(l.Body, sc)
 	if len(t.draws) > draws { // all elements would get the same value
@@ -241,7 +243,7 @@ func (t *translator) sortWith(l *syntax.Lambda, args []expr, sc *scope) (expr, e
 		return expr{}, err
 	}
 	c, x, y := o.columns[0], "__x"+itoa(len(t.bindings)), "__y"+itoa(len(t.bindings))
-	order, err := t.lambdaBody(l, []expr{fromToken(x, c.typ), fromToken(y, c.typ)}, sc)
+	order, err := t.lambdaBody(l, args, []expr{fromToken(x, c.typ), fromToken(y, c.typ)}, sc)
 	if err != nil {
 		return expr{}, err
 	}

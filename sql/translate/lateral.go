@@ -65,6 +65,7 @@ func (t *translator) lateralView(v *syntax.LateralView, sc *scope) (string, erro
 			c.tokens = "COALESCE(nullif(" + c.tokens + ", []), ['null'])"
 		}
 		col := &sourceColumn{name: v.Columns[i], sql: quoteName(prefix + "_" + itoa(i)), typ: c.member().typ}
+		col.inherited = func() wording { return t.sharedWording(args[0].sql, sc) }
 		src.cols = append(src.cols, col)
 		members = append(members, "unnest("+c.values()+") AS "+col.sql)
 		lists = append(lists, c.values()+" AS l"+itoa(i))

@@ -49,6 +49,8 @@ type item struct {
 	from           *sourceColumn
 	// as is the type that a UNION wants; Invalid for the expression's own.
 	as value.Type
+	// inherited is sourceColumn.inherited, for the result of a recursion.
+	inherited func() wording
 }
 
 // closed reports whether a query needs parentheses as an arm.

@@ -69,7 +69,7 @@ func (t *translator) recursive(c *syntax.CTE, parent *scope) (*query, error) {
 	}
 	q.from = "(" + t.iterate(r, first, strings.Join(next, " UNION ALL "), !u.All) + ") AS " + r.sql
 	for _, col := range r.cols {
-		q.items = append(q.items, item{expr: expr{sql: r.sql + "." + col.sql, typ: col.typ, declared: true, times: col.times}, name: col.name, named: !col.generated})
+		q.items = append(q.items, item{expr: expr{sql: r.sql + "." + col.sql, typ: col.typ, declared: true, times: col.times}, name: col.name, named: !col.generated, inherited: col.inherited})
 	}
 	return q, nil
 }
@@ -120,6 +120,7 @@ func (t *translator) anchor(r *recursion, stmt syntax.Query, names []string, sc 
 			return "", r.invalid("takes the type of column '" + c.name + "' from a NULL: write CAST(NULL AS type)")
 		}
 		r.starts = append(r.starts, literalText(q.items[i].expr))
+		c.inherited = func() wording { return t.itemWording(q, i).passedOn() }
 		c.of, c.typ, list[i] = nil, growingType(q.items[i].expr), "s."+c.sql
 		if c.typ.Kind != value.Invalid {
 			list[i] = "CAST(" + list[i] + " AS " + c.typ.EngineName() + ")"

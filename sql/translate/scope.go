@@ -100,6 +100,8 @@ type sourceColumn struct {
 	generated bool
 	// times is expr.times.
 	times bool
+	// inherited finds the wording of a column that has neither ref nor of; nil for the default.
+	inherited func() wording
 	// hidden keeps the column out of * and NATURAL JOIN.
 	hidden bool
 	// members are the columns that were made of a VARIANT's, by key. One of a table has a path, and

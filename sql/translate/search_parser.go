@@ -54,10 +54,14 @@ func (t *translator) wordingOf(sql string, sc *scope) wording {
 	return only
 }
 
-// sharedWording is the one that all texts of an expression and its aggregates have, or else the default.
-// The parser none is not passed on: it would make one word of texts that were joined.
+// sharedWording is the one that all texts of an expression, its aggregates and its parameters' arrays have, or else the default.
 func (t *translator) sharedWording(sql string, sc *scope) wording {
 	parts := []string{sql}
+	for _, b := range slices.Backward(t.bindings) {
+		if strings.Contains(strings.Join(parts, ""), b.value.sql) {
+			parts = append(parts, b.array)
+		}
+	}
 	for atom := range atoms(sql) {
 		if kind, n := numberIn(atom); kind == aggregateKind {
 			parts = append(parts, t.aggregates[n].call)
@@ -69,6 +73,12 @@ func (t *translator) sharedWording(sql string, sc *scope) wording {
 			w.add(*c.wording)
 		}
 	}
+	return w.passedOn()
+}
+
+// passedOn is the wording of values that are made of these texts. It is never the parser none, which
+// would make one word of texts that were joined.
+func (w wording) passedOn() wording {
 	if w.err != nil || len(w.analyzers) != 1 || w.analyzers[0].Parser == fulltext.None {
 		return defaultWording
 	}
@@ -86,7 +96,10 @@ func (t *translator) searchedColumn(atom string, sc *scope) *sourceColumn {
 		c = in.columnOf(atom)
 	}
 	if c != nil && c.wording == nil {
+		outer := t.bindings
+		t.bindings = nil // a lambda in the column's definition may use the same names
 		c.wording = new(t.columnWording(c))
+		t.bindings = outer
 	}
 	return c
 }
@@ -97,6 +110,8 @@ func (t *translator) columnWording(c *sourceColumn) wording {
 		return tableColumn{c.ref, c.ref.paths[c.index].column}.wording()
 	case c.ref != nil:
 		return tableColumn{c.ref, c.index}.wording()
+	case c.inherited != nil:
+		return c.inherited()
 	case c.of == nil:
 		return defaultWording
 	}
@@ -128,6 +143,9 @@ func (c tableColumn) wording() wording {
 
 // itemWording is that of a query's column i.
 func (t *translator) itemWording(q *query, i int) (w wording) {
+	if q.arms == nil && q.items[i].inherited != nil {
+		return q.items[i].inherited()
+	}
 	if q.arms == nil {
 		w = t.wordingOf(q.items[i].sql, nil)
 	}
