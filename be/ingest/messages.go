@@ -130,7 +130,10 @@ func (l *Load) openMessages(ctx context.Context, m *load.Mapping, o load.RowOpti
 	o.Setting, o.Locate = propertyOf, d.locate
 	l.source.dec, l.source.rows = d, load.NewRows(m, o)
 	// The next attempt at a failed batch mostly finds the same bad rows, and must not keep them again.
-	l.bad.token = txn.Token{Key: txn.TokenKey("routine load", l.d.Messages.JobID)}
+	// Some of a partial update's have no offsets, so they cannot be told from those of other batches.
+	if l.spec.update == "" {
+		l.bad.token = txn.Token{Key: txn.TokenKey("routine load", l.d.Messages.JobID)}
+	}
 }
 
 // locate is load.RowOptions.Locate.
