@@ -20,8 +20,8 @@ const (
 	errorWindow = 10
 )
 
-// batch decides which messages go into one transaction. It ends at one of the job's limits, or when it is
-// due and has caught up.
+// batch decides which messages go into one transaction. It ends at one of the job's limits, when its table
+// changes, or when it is due and has caught up.
 type batch struct {
 	job               *job
 	reader            *reader
@@ -30,6 +30,8 @@ type batch struct {
 	bytes, messages, most int64
 	chunk                 []ingest.Message
 	last                  ingest.Message
+	// outdated reports whether the table has changed since the batch began.
+	outdated func() bool
 	// unread says that the reader has failed.
 	unread bool
 }
@@ -65,6 +67,11 @@ func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, err
 				return nil, err
 			}
 		}
+	}
+	// Later messages may need a new column or partition. And if the batch has made an old partition,
+	// it must commit before retention drops that.
+	if b.outdated() {
+		return nil, io.EOF
 	}
 	var size int64
 	b.chunk, size = b.reader.take(b.chunk[:0], min(chunkMessages, s.Rows-t.Total, b.most-b.messages), min(chunkBytes, s.Bytes-b.bytes))

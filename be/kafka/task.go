@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/sink"
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
@@ -112,6 +113,10 @@ func (t *task) load(ctx context.Context) error {
 			return err
 		}
 		b := newBatch(t.job, t.reader, last.Add(interval(table)))
+		b.outdated = func() bool {
+			now, ok := t.s.Tables.Catalog.TableByID(table.ID)
+			return !ok || now.ModIndex != table.ModIndex
+		}
 		if t.suspects > 0 {
 			b.most = (t.suspects + 1) / 2
 		}
@@ -134,8 +139,9 @@ var errNarrower = errors.New("a message has failed its batch")
 // narrow looks for the message behind a batch's error. A few rows are not filtered but fail their load,
 // such as one that no partition can be made for. To skip their whole batch would lose good messages.
 func (t *task) narrow(b *batch, err error) error {
-	switch {
-	case !doriserr.Is(err, doriserr.DataQuality) || b.unread || b.messages == 0:
+	_, full := errors.AsType[sink.PartitionLimitError](err)
+	switch ofRow := full || doriserr.Is(err, doriserr.DataQuality); {
+	case !ofRow || b.unread || b.messages == 0:
 		return err
 	case b.messages > 1:
 		t.suspects = b.messages

@@ -20,6 +20,12 @@ const (
 	coverTries = 5
 )
 
+// PartitionLimitError says that rows need more partitions than their table may have. Other errors
+// of its kind are not the rows' fault.
+type PartitionLimitError struct{ error }
+
+func (e PartitionLimitError) Unwrap() error { return e.error }
+
 // Cover returns t, or a later state of it, with a partition for each row. epoch is that of the
 // rows' transaction, or 0 for the epoch of the table returned. An error is definite.
 func (s *Sink) Cover(ctx context.Context, t *meta.Table, epoch uint64, rows *block.Block) (*meta.Table, error) {
@@ -34,7 +40,10 @@ func (s *Sink) Cover(ctx context.Context, t *meta.Table, epoch uint64, rows *blo
 		case try == coverTries:
 			return nil, doriserr.New(doriserr.SchemaChanged, "the partitions of table %s keep changing, or the table was dropped: load again", t.Name)
 		}
-		if t, err = s.withPartitions(ctx, t, &meta.AddPartitions{TableID: t.ID, Partitions: needed, IfFree: true}); err != nil {
+		t, err = s.withPartitions(ctx, t, &meta.AddPartitions{TableID: t.ID, Partitions: needed, IfFree: true})
+		if doriserr.Is(err, doriserr.ExceededLimit) {
+			return nil, PartitionLimitError{err}
+		} else if err != nil {
 			return nil, err
 		}
 	}
