@@ -19,8 +19,12 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// answerWait bounds a dial, and each question to the brokers.
-const answerWait = 10 * time.Second
+const (
+	// answerWait bounds a dial, and each question to the brokers.
+	answerWait = 10 * time.Second
+	// askNextAfter is how long one broker has to describe a topic before another is asked too.
+	askNextAfter = time.Second
+)
 
 // client is a connection to the brokers of a job.
 type client struct {
@@ -35,7 +39,7 @@ type DialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 func connect(source *routine.Source, whiteList string, dial DialFunc, more ...kgo.Opt) (*client, error) {
 	options := append([]kgo.Opt{
 		kgo.SeedBrokers(source.Brokers...), kgo.Dialer(guarded(source, whiteList, dial)), kgo.ClientID(source.ClientID),
-		kgo.DisableClientMetrics(), kgo.RequestRetries(2),
+		kgo.DisableClientMetrics(), kgo.RequestRetries(max(2, len(source.Brokers)-1)),
 		// A partition that has got another leader is not read until the next request for metadata.
 		kgo.MetadataMinAge(time.Second),
 	}, more...)
@@ -90,15 +94,15 @@ const (
 func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &c.source.Topic}}
-	reply, err := request.RequestWith(ctx, c)
+	reply, err := c.metadata(ctx)
 	switch {
 	case err != nil:
 	case len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) > routine.MostPartitions:
 		err = errors.New("the brokers do not describe it, or it has too many partitions")
-	default:
+	case reply.Topics[0].ErrorCode != 0:
 		err = kerr.ErrorForCode(reply.Topics[0].ErrorCode)
+	case len(reply.Topics[0].Partitions) == 0:
+		err = errors.New("it has no partitions")
 	}
 	if err != nil {
 		return nil, c.unavailable(err)
@@ -129,6 +133,31 @@ func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic,
 		}
 	}
 	return topic, nil
+}
+
+// metadata returns the first answer. The client asks the brokers in turn, and would spend all of ctx
+// on one that hangs or has lost power.
+func (c *client) metadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
+	type answer struct {
+		reply *kmsg.MetadataResponse
+		err   error
+	}
+	for answers := make(chan answer, 1); ; {
+		go func() {
+			request := kmsg.NewPtrMetadataRequest()
+			request.Topics = []kmsg.MetadataRequestTopic{{Topic: &c.source.Topic}}
+			reply, err := request.RequestWith(ctx, c)
+			select {
+			case answers <- answer{reply, err}:
+			default:
+			}
+		}()
+		select {
+		case a := <-answers:
+			return a.reply, a.err
+		case <-time.After(askNextAfter):
+		}
+	}
 }
 
 // offsetsAt has an offset or -1 for each partition, also after an error.
