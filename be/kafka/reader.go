@@ -186,6 +186,9 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 }
 
 func (r *reader) truncated(partition int32, end, read int64) error {
+	if at := r.partitions[partition]; at.From <= end && at.From < read { // nothing that is loaded was cut
+		return doriserr.New(doriserr.Conflict, "the log of partition %d was truncated during a batch, which is read again", partition)
+	}
 	return r.unsafe("the log of partition %d was truncated to offset %d, and the job has read up to %d: other messages may have taken the offsets in between", partition, end, read)
 }
 
