@@ -135,19 +135,21 @@ func (js *Jobs) Lead(ctx context.Context, _ uint64) {
 	}
 }
 
-// review starts a run for each new job, and ends the rounds whose job or backends have changed.
+// review starts a run for each new job, and ends the rounds whose job, privileges or backends have changed.
 func (js *Jobs) review(ctx context.Context, wg *sync.WaitGroup) {
 	js.mu.Lock()
 	defer js.mu.Unlock()
 	var jobs []*meta.RoutineLoad
 	var live []*meta.Backend
-	js.Node.View(func(st *meta.State) { jobs, live = st.RoutineLoadsOf(0), liveBackends(st) })
-	epochs := make(map[int64]uint64, len(jobs))
-	for _, j := range jobs {
-		epochs[j.ID] = j.Epoch
-	}
+	epochs, refused := map[int64]uint64{}, map[int64]bool{}
+	js.Node.View(func(st *meta.State) {
+		jobs, live = st.RoutineLoadsOf(0), liveBackends(st)
+		for _, j := range jobs {
+			epochs[j.ID], refused[j.ID] = j.Epoch, js.mayDial(st, j) != nil
+		}
+	})
 	for id, r := range js.runs {
-		if r.endRound != nil && (r.epoch != epochs[id] || !slices.Equal(r.backends, incarnations(r.usable(live)))) {
+		if r.endRound != nil && (r.epoch != epochs[id] || r.refused != refused[id] || !slices.Equal(r.backends, incarnations(r.usable(live)))) {
 			r.endRound()
 		}
 	}

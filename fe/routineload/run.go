@@ -23,6 +23,8 @@ const (
 	leastPause, mostPause = 100 * time.Millisecond, 15 * time.Second
 	// avoidFor is how long a job does without a backend on which its task has failed.
 	avoidFor = 10 * time.Minute
+	// stalledAfter is how much longer than max_batch_interval a partition's messages may wait.
+	stalledAfter = 2 * time.Minute
 	// watchEvery is how often the lag of a paused job is measured.
 	watchEvery = time.Minute
 	// proposeWait bounds a change of a job's state.
@@ -36,18 +38,27 @@ type run struct {
 	id      int64
 	backoff retry.Backoff
 
-	// The rest is guarded by Jobs.mu. epoch and backends are those of the present round.
+	// The rest is guarded by Jobs.mu. epoch, refused and backends are those of the present round.
 	epoch    uint64
+	refused  bool
 	backends []incarnation
 	endRound context.CancelFunc
 	tasks    []Task
 	avoided  map[incarnation]time.Time
+	// marks are by partition, of the present epoch.
+	marks map[int32]mark
 	// ends are by partition, of the topic topicID.
 	topicID                          [16]byte
 	ends                             []int64
 	warning, failure                 string
 	warnedAt, failingSince, failedAt time.Time
 	failures                         int64
+}
+
+// mark says since when a partition has had messages to load at an offset.
+type mark struct {
+	offset int64
+	since  time.Time
 }
 
 // noteFailure needs mu.
@@ -111,9 +122,9 @@ func (r *run) beginRound(ctx context.Context, end context.CancelFunc) (job *meta
 		r.topicID, r.ends = job.TopicID, nil
 	}
 	if r.epoch != job.Epoch && job.State == meta.RoutineRunning { // a user may have removed the cause
-		r.failingSince = time.Now()
+		r.failingSince, r.marks = time.Now(), map[int32]mark{}
 	}
-	r.epoch, r.backends, r.endRound, r.tasks = job.Epoch, incarnations(backends), end, nil
+	r.epoch, r.refused, r.backends, r.endRound, r.tasks = job.Epoch, refused != nil, incarnations(backends), end, nil
 	return job, backends, refused
 }
 
@@ -144,7 +155,9 @@ func (r *run) load(ctx context.Context, job *meta.RoutineLoad, backends []*meta.
 		for n := i; n < len(all); n += count {
 			task.Partitions = append(task.Partitions, all[n])
 		}
-		g.Go(func() error { return &taskError{be, doriserr.FromStatus(r.runTask(tasks, job, be, task, len(all)))} })
+		g.Go(func() error {
+			return &taskError{be, doriserr.FromStatus(r.runTask(tasks, job, be, task, len(all), settings.Interval))}
+		})
 	}
 	failed, _ := errors.AsType[*taskError](g.Wait())
 	if time.Since(began) > 2*mostPause {
@@ -156,7 +169,7 @@ func (r *run) load(ctx context.Context, job *meta.RoutineLoad, backends []*meta.
 }
 
 // runTask always ends with an error. dealt is how many partitions the round has.
-func (r *run) runTask(ctx context.Context, job *meta.RoutineLoad, be *meta.Backend, task Task, dealt int) error {
+func (r *run) runTask(ctx context.Context, job *meta.RoutineLoad, be *meta.Backend, task Task, dealt int, interval time.Duration) error {
 	own := *job
 	own.Cursors = nil
 	for _, n := range task.Partitions {
@@ -178,6 +191,7 @@ func (r *run) runTask(ctx context.Context, job *meta.RoutineLoad, be *meta.Backe
 		}
 		r.mu.Lock()
 		r.noteTopic(report.Topic)
+		r.noteStalls(task.Partitions, interval)
 		if report.Warning != "" {
 			r.warning, r.warnedAt = report.Warning, time.Now()
 		}
@@ -200,6 +214,24 @@ func (r *run) noteTopic(topic *bepb.KafkaTopic) {
 	r.ends = nil
 	for _, p := range topic.GetPartitions() {
 		r.ends = append(r.ends, p.End)
+	}
+}
+
+// noteStalls finds what fails too slowly for noteFailure, or in silence as a fetch that Kafka's client
+// repeats. interval is max_batch_interval. It needs mu.
+func (r *run) noteStalls(partitions []int32, interval time.Duration) {
+	var job *meta.RoutineLoad
+	r.Node.View(func(st *meta.State) { job = st.RoutineLoad(r.id) })
+	for _, n := range partitions {
+		switch m, marked := r.marks[n]; {
+		case job == nil || int(n) >= len(r.ends) || r.ends[n] <= job.Cursor(n).Next:
+			delete(r.marks, n)
+		case !marked || m.offset != job.Cursor(n).Next:
+			r.marks[n] = mark{job.Cursor(n).Next, time.Now()}
+		case time.Since(m.since) > interval+stalledAfter && time.Since(r.failedAt) > 2*mostPause: // a recent failure says more
+			r.noteFailure(fmt.Sprintf("partition %d has stood at offset %d for %s, although it has more messages: see the logs of the leader and the brokers",
+				n, m.offset, time.Since(m.since).Round(time.Second)))
+		}
 	}
 }
 
