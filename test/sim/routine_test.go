@@ -160,13 +160,7 @@ func TestAJobPausesWhereMessagesMayBeMissing(t *testing.T) {
 		k.produce(0, 1)
 		k.awaitLoaded(time.Minute)
 
-		// After an unclean election, the new leader's log ends at 8.
-		k.broker.ControlKey(kmsg.OffsetForLeaderEpoch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
-			reply := r.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
-			reply.Topics = []kmsg.OffsetForLeaderEpochResponseTopic{{Topic: topicName, Partitions: []kmsg.OffsetForLeaderEpochResponseTopicPartition{{EndOffset: 8}}}}
-			return reply, nil, true
-		})
-		k.broker.ShufflePartitionLeaders()
+		k.electUncleanly(8)
 		k.awaitState(meta.RoutineFailed, "was truncated to offset 8, and the job has read up to 16")
 		admin.mustExec(moveJob(0, 16))
 		admin.mustExec(resumeJob)
@@ -184,4 +178,68 @@ func TestAJobPausesWhereMessagesMayBeMissing(t *testing.T) {
 		admin.mustExec(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("kafka_default_offsets" = "OFFSET_BEGINNING")`)
 		admin.mustExec(resumeJob)
 	})
+}
+
+// Clients keep asking the brokers of kafka_broker_list in turn, also those that have left the cluster.
+func TestOneBrokerThatAnswersIsEnough(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		k, admin := c.feed(3, ""), c.client()
+		off, hung := c.newNode("off", 51), c.newNode("hung", 52)
+		c.cut(off, c.be...)
+		defer newIncarnation(hung).listen(kafkaPort).Close()
+		brokers := []string{off.addr(kafkaPort), hung.addr(kafkaPort), hung.addr(1), hung.addr(2), hung.addr(3), k.host.addr(kafkaPort)}
+		admin.mustExec(pauseJob)
+		admin.mustExec(fmt.Sprintf(`ALTER ROUTINE LOAD FOR d.feed FROM KAFKA ("kafka_broker_list" = %q)`, strings.Join(brokers, ",")))
+		admin.mustExec(resumeJob)
+		for n := range int32(3) {
+			k.produce(n, 1)
+			k.awaitLoaded(time.Minute)
+			time.Sleep(20 * time.Second)
+		}
+		if row, err := admin.query(showJob); row["OtherMsg"] != "" || !strings.Contains(row["Statistic"], `"abortedTaskNum":0`) {
+			t.Errorf("%v, %v", row, err)
+		}
+	})
+}
+
+// The client repeats such a fetch in silence.
+func TestAPartitionThatStandsStillIsAProblem(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		k, admin := c.feed(2, ""), c.client()
+		broken := k.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Partitions: []int32{1}, Err: kerr.KafkaStorageError, Count: -1})
+		time.Sleep(10 * time.Second)
+		k.produce(0, 1)
+		k.produce(1, 1)
+		time.Sleep(270 * time.Second)
+		if row, err := admin.query("SHOW PROC '/cluster_health/problems'"); !strings.Contains(row["Problem"], "partition 1 has stood at offset 0") {
+			t.Errorf("the problem is %v, %v", row, err)
+		}
+		broken.Remove()
+		k.awaitLoaded(time.Minute)
+	})
+}
+
+// A pause would have the user move the offset to the log's new end, past messages that are not loaded.
+func TestALogThatIsCutWithinAnOpenBatchIsReadAgain(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		k := c.feed(1, "")
+		c.client().mustExec(`ALTER TABLE d.fed SET ("group_commit_interval_ms" = "30000")`)
+		time.Sleep(time.Second)
+		k.produce(0, 2)
+		k.awaitLoaded(time.Minute)
+		k.produce(0, 8)
+		time.Sleep(time.Second)
+		k.electUncleanly(6)
+		k.awaitLoaded(20 * time.Second)
+	})
+}
+
+// electUncleanly has a new leader say once that the log of partition 0 was truncated.
+func (k *topic) electUncleanly(end int64) {
+	k.broker.ControlKey(kmsg.OffsetForLeaderEpoch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		reply := r.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
+		reply.Topics = []kmsg.OffsetForLeaderEpochResponseTopic{{Topic: topicName, Partitions: []kmsg.OffsetForLeaderEpochResponseTopicPartition{{EndOffset: end}}}}
+		return reply, nil, true
+	})
+	k.broker.ShufflePartitionLeaders()
 }

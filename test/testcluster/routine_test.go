@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/pem"
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dorisgo/be"
 	"dorisgo/fe"
@@ -147,7 +149,7 @@ func TestRoutineLoad(t *testing.T) {
 	t.Parallel()
 	backups := t.TempDir()
 	c := startWith(t, Options{
-		Frontends: 1, Backends: 2, DefaultLimits: admin.Limits{ReplicationNum: 1, IntervalMs: 10, DataBytes: 64 << 20, MaxBuckets: 8, MaxRoutineLoads: 100},
+		Frontends: 1, Backends: 2, DefaultLimits: admin.Limits{ReplicationNum: 1, IntervalMs: 10, DataBytes: 64 << 20, MaxBuckets: 8, MaxRoutineLoads: 100, MaxAutoPartitions: 3},
 		TuneBackend: func(c *be.Config) { c.UserFiles, c.MaxRowBytes = backups, func() int { return 1 << 20 } },
 	})
 	broker := startBroker(t)
@@ -176,7 +178,13 @@ func TestRoutineLoad(t *testing.T) {
 	run("refusals", plainTable, routineRefusals)
 	run("bad_rows", plainTable, routineBadRows)
 	run("many_bad_rows", keptTable, routineManyBadRows)
-	run("fatal_rows", `(k INT, v VARCHAR(2000) NOT NULL) DUPLICATE KEY(k) AUTO PARTITION BY LIST(v) () DISTRIBUTED BY HASH(k) BUCKETS 1`, routineFatalRow)
+	run("new_keys", keyTable+` PROPERTIES ("bad_rows_table" = "true")`, routineNewKeys)
+	run("open_batch", plainTable+` PROPERTIES ("group_commit_interval_ms" = "3600000")`, func(t *testing.T, f *feed) { routineOpenBatch(t, f, c) })
+	run("no_partitions", plainTable, routineNoPartitions)
+	const byValue = `(k INT, v VARCHAR(2000) NOT NULL) DUPLICATE KEY(k) AUTO PARTITION BY LIST(v) () DISTRIBUTED BY HASH(k) BUCKETS 1`
+	run("fatal_rows", byValue, routineFatalRow(strings.Repeat("x", 2000), "takes more than 1024 bytes"))
+	run("fatal_partitions", byValue, routineFatalRow("b\n3\tc\n3\td", "max_auto_partition_num"))
+	run("owners", plainTable, func(t *testing.T, f *feed) { routineOwners(t, f, c) })
 	run("transactions", plainTable, routineTransactions)
 	run("compaction", plainTable, routineCompaction)
 	run("tables", plainTable, func(t *testing.T, f *feed) { routineTables(t, f, c) })
@@ -216,6 +224,17 @@ func routineRefusals(t *testing.T, f *feed) {
 	}
 }
 
+func routineNoPartitions(t *testing.T, f *feed) {
+	f.broker = startBroker(t)
+	f.broker.ControlKey(kmsg.Metadata.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		f.broker.KeepControl()
+		reply := r.ResponseKind().(*kmsg.MetadataResponse)
+		reply.Topics = []kmsg.MetadataResponseTopic{{Topic: &f.topic}}
+		return reply, nil, true
+	})
+	f.refused(f.statement("", ""), "has no partitions")
+}
+
 func routineBadRows(t *testing.T, f *feed) {
 	f.produce(0, "1\ta", "", "one\tb")
 	f.exec(f.statement("", ""))
@@ -233,6 +252,16 @@ func routineBadRows(t *testing.T, f *feed) {
 	f.shows("Statistic", `"errorRows":3`, `"emptyMessages":1`, `"loadedRows":2`, `"totalRows":5`)
 }
 
+// These bad rows are found after their offsets are forgotten, and must not pass for repeats of each other.
+func routineNewKeys(_ *testing.T, f *feed) {
+	f.exec(f.statement(`COLUMNS(k, v) PROPERTIES ("partial_columns" = "true", "strict_mode" = "true")`, ""))
+	for i, message := range []string{"1\ta", "2\tb", "2\tc"} {
+		f.produce(0, message)
+		f.shows("Progress", fmt.Sprintf(`"0":"%d"`, i))
+	}
+	f.want("SELECT line FROM `t$rejected` ORDER BY 1", "key=[1]", "key=[2]", "key=[2]")
+}
+
 // A table keeps at most 10,000 bad rows of one load.
 func routineManyBadRows(_ *testing.T, f *feed) {
 	f.produce(0, strings.Fields(strings.Repeat("bad ", 10_500))...)
@@ -243,14 +272,16 @@ func routineManyBadRows(_ *testing.T, f *feed) {
 }
 
 // A row that fails its whole load is found among the others.
-func routineFatalRow(_ *testing.T, f *feed) {
-	f.produce(0, "0\ta", "1\ta", "2\ta", "3\t"+strings.Repeat("x", 2000), "4\ta")
-	f.exec(f.statement("", ""))
-	f.shows("ReasonOfStateChanged", "takes more than 1024 bytes", "offset 3 of fatal_rows[0]")
-	f.has("0,a", "1,a", "2,a")
-	f.exec(`ALTER ROUTINE LOAD FOR j FROM KAFKA ("kafka_partitions" = "0", "kafka_offsets" = "4")`)
-	f.exec("RESUME ROUTINE LOAD FOR j")
-	f.has("0,a", "1,a", "2,a", "4,a")
+func routineFatalRow(value, reason string) func(*testing.T, *feed) {
+	return func(_ *testing.T, f *feed) {
+		f.produce(0, "0\ta", "1\ta", "2\ta", "3\t"+value, "4\ta")
+		f.exec(f.statement("", ""))
+		f.shows("ReasonOfStateChanged", reason, "offset 3 of "+f.topic+"[0]")
+		f.has("0,a", "1,a", "2,a")
+		f.exec(`ALTER ROUTINE LOAD FOR j FROM KAFKA ("kafka_partitions" = "0", "kafka_offsets" = "4")`)
+		f.exec("RESUME ROUTINE LOAD FOR j")
+		f.has("0,a", "1,a", "2,a", "4,a")
+	}
 }
 
 // The log has gaps, and then a batch has only a tombstone.
@@ -316,12 +347,7 @@ func routineTables(t *testing.T, f *feed, c *Cluster) {
 	f.exec("RESUME ROUTINE LOAD FOR j")
 	f.shows("Progress", `"0":"5"`)
 	f.produce(0, `{"k":6}`)
-	if !poll(t, time.Minute, func() bool {
-		source, _ := f.column("SHOW TRANSACTION WHERE status = 'PREPARE'", "LoadJobSourceType")
-		return source == "ROUTINE_LOAD_TASK"
-	}) {
-		t.Fatal("no batch is open")
-	}
+	f.awaitBatch()
 	f.exec("TRUNCATE TABLE t")
 	f.produce(0, `{"k":7}`)
 	f.has("6,NULL,NULL", "7,NULL,NULL")
@@ -330,11 +356,7 @@ func routineTables(t *testing.T, f *feed, c *Cluster) {
 	f.exec("ALTER ROUTINE LOAD FOR j WHERE w > 0")
 	f.exec("RESUME ROUTINE LOAD FOR j")
 	f.exec("ALTER TABLE t DROP COLUMN w")
-	for _, b := range c.BEs {
-		if err := b.Node.Resolver.CatchUp(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
+	catchUpBackends(t, c)
 	f.produce(0, `{"k":8}`)
 	f.shows("ReasonOfStateChanged", "reference=w")
 
@@ -342,6 +364,37 @@ func routineTables(t *testing.T, f *feed, c *Cluster) {
 	f.want("SHOW ROUTINE LOAD")
 	f.shows("State", "CANCELLED")
 	f.shows("Progress", `"0":"7"`)
+}
+
+func (f *feed) awaitBatch() {
+	f.t.Helper()
+	if !poll(f.t, time.Minute, func() bool {
+		source, _ := f.column("SHOW TRANSACTION WHERE status = 'PREPARE'", "LoadJobSourceType")
+		return source == "ROUTINE_LOAD_TASK"
+	}) {
+		f.t.Fatal("no batch is open")
+	}
+}
+
+func catchUpBackends(t *testing.T, c *Cluster) {
+	for _, b := range c.BEs {
+		if err := b.Node.Resolver.CatchUp(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// A message that is sent after ADD COLUMN must not join a batch that lacks the column.
+func routineOpenBatch(t *testing.T, f *feed, c *Cluster) {
+	f.produce(0, `{"k":1}`)
+	f.exec(f.statement(`PROPERTIES ("format" = "json", "max_batch_rows" = "2")`, ""))
+	f.has("1,NULL")
+	f.produce(0, `{"k":2}`)
+	f.awaitBatch()
+	f.exec("ALTER TABLE t ADD COLUMN w INT")
+	catchUpBackends(t, c)
+	f.produce(0, `{"k":3,"w":3}`, `{"k":4,"w":4}`)
+	f.eventually(time.Minute, "SELECT w FROM t WHERE k = 3", "3")
 }
 
 func routineOffsets(t *testing.T, f *feed) {
@@ -407,6 +460,25 @@ func routineInflation(_ *testing.T, f *feed) {
 	f.exec(f.statement("", ""))
 	f.shows("ReasonOfStateChanged", "from offset 1 to 1 of partition 0 take more than 67108864 bytes unpacked")
 	f.has("1,a") // or else the ALTER that skips them would skip this one too
+}
+
+// Without kafka_broker_white_list, only administrators have jobs.
+func routineOwners(t *testing.T, f *feed, c *Cluster) {
+	f.exec("CREATE USER loader")
+	f.exec("GRANT LOAD_PRIV ON owners.t TO loader")
+	loader := connectAs(t, c, 0, "loader")
+	loader.exec("USE owners")
+	loader.refused(f.statement("", ""), "may only name brokers that are in kafka_broker_white_list")
+	f.exec("GRANT ADMIN_PRIV ON *.* TO loader")
+	loader.exec(f.statement("", ""))
+	f.shows("CurrentTaskNum", "2")
+	scrape := httptest.NewRecorder()
+	c.FEs[0].Node.Metrics().ServeHTTP(scrape, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+	if lag := `dorisgo_fe_routine_load_lag{db="owners",name="j"} 0`; !strings.Contains(scrape.Body.String(), lag) {
+		t.Errorf("the metrics lack %s", lag)
+	}
+	f.exec("REVOKE ADMIN_PRIV ON *.* FROM loader")
+	f.shows("ReasonOfStateChanged", "may only name brokers")
 }
 
 func routineBackup(t *testing.T, f *feed, dir string) {
