@@ -21,10 +21,11 @@ const (
 )
 
 // batch decides which messages go into one transaction. It ends at one of the job's limits, when its table
-// changes, or when it is due and has caught up.
+// changes, when other tasks have their turn, or when it is due and has caught up.
 type batch struct {
 	job               *job
 	reader            *reader
+	turn              *turn
 	began, due, ended time.Time
 	// most bounds messages.
 	bytes, messages, most int64
@@ -36,8 +37,8 @@ type batch struct {
 	unread bool
 }
 
-func newBatch(j *job, r *reader, due time.Time) *batch {
-	return &batch{job: j, reader: r, began: time.Now(), due: due, most: math.MaxInt64}
+func newBatch(j *job, r *reader, turn *turn, due time.Time) *batch {
+	return &batch{job: j, reader: r, turn: turn, began: time.Now(), due: due, most: math.MaxInt64}
 }
 
 // next is ingest.Messages.Next.
@@ -52,6 +53,9 @@ func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, err
 		return nil, io.EOF
 	}
 	if len(b.reader.fetched) == 0 {
+		if mayFetch := b.turn.renew(b.reader.behind()); !mayFetch {
+			return nil, io.EOF
+		}
 		until := b.due
 		if soon := time.Now().Add(fetchWait); b.reader.behind() && until.Before(soon) {
 			until = soon

@@ -9,7 +9,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
 
 	"dorisgo/be/inflight"
 	"dorisgo/be/ingest"
@@ -34,6 +37,8 @@ type Service struct {
 	Logger      *slog.Logger
 
 	tasks atomic.Int64
+	turns *semaphore.Weighted
+	once  sync.Once
 }
 
 // job is a meta.RoutineLoad whose texts have been read.
@@ -112,8 +117,9 @@ func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*be
 	if err := s.Tables.CatchUp(ctx); err != nil {
 		return err
 	}
-	t := &task{s: s, job: j, send: send}
-	for err = errNarrower; errors.Is(err, errNarrower); {
+	s.once.Do(func() { s.turns = semaphore.NewWeighted(max(leastTurns, s.Memory/memoryPerTurn)) })
+	t := &task{s: s, job: j, send: send, turn: turn{all: s.turns}}
+	for err = errAgain; errors.Is(err, errAgain); {
 		err = t.run(ctx)
 	}
 	return err

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -32,6 +33,7 @@ type task struct {
 	reader *reader
 	send   func(*bepb.TaskReport) error
 	cache  ingest.Cache
+	turn   turn
 	// suspects is how many of the next messages are left of a batch that one of them has failed.
 	suspects int64
 
@@ -45,6 +47,7 @@ func (t *task) run(ctx context.Context) (err error) {
 	if t.reader, err = openReader(t.job, t.s.Dial, func() int64 { return t.s.Memory / t.s.tasks.Load() }); err != nil {
 		return err
 	}
+	defer t.turn.release()
 	defer t.reader.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
@@ -58,9 +61,6 @@ func (t *task) run(ctx context.Context) (err error) {
 	g.Go(func() (err error) {
 		defer doriserr.Catch(t.s.Logger, &err)
 		topic, err := t.report(ctx)
-		if err == nil {
-			err = t.reader.start(topic)
-		}
 		if err != nil {
 			return err
 		}
@@ -71,9 +71,23 @@ func (t *task) run(ctx context.Context) (err error) {
 			}
 			return err
 		})
+		if t.isBehind(topic) {
+			if err := t.turn.await(ctx); err != nil {
+				return err
+			}
+		}
+		if err := t.reader.start(topic); err != nil {
+			return err
+		}
 		return t.load(ctx)
 	})
 	return g.Wait()
+}
+
+func (t *task) isBehind(topic *bepb.KafkaTopic) bool {
+	return slices.ContainsFunc(t.job.Cursors, func(c meta.Cursor) bool {
+		return int(c.Partition) < len(topic.Partitions) && c.Next < topic.Partitions[c.Partition].End
+	})
 }
 
 // report ends the task if no broker answers, since the client would try on in silence.
@@ -104,7 +118,7 @@ func (t *task) report(ctx context.Context) (*bepb.KafkaTopic, error) {
 func (t *task) load(ctx context.Context) error {
 	for last := (time.Time{}); ; {
 		for len(t.reader.fetched) == 0 && t.reader.missed == 0 {
-			if err := t.reader.poll(ctx, ctx); err != nil {
+			if err := t.awaitFetch(ctx); err != nil {
 				return err
 			}
 		}
@@ -112,7 +126,7 @@ func (t *task) load(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b := newBatch(t.job, t.reader, last.Add(interval(table)))
+		b := newBatch(t.job, t.reader, &t.turn, last.Add(interval(table)))
 		b.outdated = func() bool {
 			now, ok := t.s.Tables.Catalog.TableByID(table.ID)
 			return !ok || now.ModIndex != table.ModIndex
@@ -130,11 +144,30 @@ func (t *task) load(ctx context.Context) error {
 		if len(res.Warnings) > 0 {
 			t.warning.Store(new(strings.Join(res.Warnings[:min(len(res.Warnings), 2)], " ")))
 		}
+		if len(t.reader.fetched) == 0 {
+			if mayFetch := t.turn.renew(t.reader.behind()); !mayFetch {
+				return errAgain
+			}
+		}
 	}
 }
 
-// errNarrower has a task read a failed batch again, in halves.
-var errNarrower = errors.New("a message has failed its batch")
+// awaitFetch gives up the turn if nothing comes, as from a partition that has no leader.
+func (t *task) awaitFetch(ctx context.Context) error {
+	if !t.turn.held() {
+		return t.reader.poll(ctx, ctx)
+	}
+	wait, cancel := context.WithTimeout(ctx, answerWait)
+	defer cancel()
+	err := t.reader.poll(ctx, wait)
+	if wait.Err() != nil {
+		t.turn.release()
+	}
+	return err
+}
+
+// errAgain has a task drop what it has fetched: to read a failed batch in halves, or to wait for its turn.
+var errAgain = errors.New("the task starts again at its cursors")
 
 // narrow looks for the message behind a batch's error. A few rows are not filtered but fail their load,
 // such as one that no partition can be made for. To skip their whole batch would lose good messages.
@@ -145,7 +178,7 @@ func (t *task) narrow(b *batch, err error) error {
 		return err
 	case b.messages > 1:
 		t.suspects = b.messages
-		return errNarrower
+		return errAgain
 	}
 	return doriserr.New(doriserr.DataQuality, "cannot load the message at offset %d of %s[%d]: %s. RESUME tries it again, unless ALTER ROUTINE LOAD moves the offset past it",
 		b.last.Offset, t.reader.source.Topic, b.last.Partition, strings.TrimSuffix(err.Error(), "."))

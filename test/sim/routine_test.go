@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -242,4 +243,47 @@ func (k *topic) electUncleanly(end int64) {
 		return reply, nil, true
 	})
 	k.broker.ShufflePartitionLeaders()
+}
+
+// Jobs that all fetched at once would take a small backend past its memory.
+func TestJobsTakeTurnsToCatchUp(t *testing.T) {
+	const jobs, messages = 30, 16
+	small := looping
+	small.beKeys = append(slices.Clone(small.beKeys), "mem_limit=512M")
+	simulate(t, small, func(c *cluster) {
+		k, admin := c.feed(1, ""), c.client()
+		admin.mustExec("USE d")
+		admin.mustExec("STOP ROUTINE LOAD FOR feed")
+		for i := range jobs {
+			admin.mustExec(fmt.Sprintf(`CREATE ROUTINE LOAD j%d ON fed FROM KAFKA ("kafka_broker_list" = %q, "kafka_topic" = %q)`, i, k.host.addr(kafkaPort), topicName))
+		}
+		admin.mustExec("PAUSE ALL ROUTINE LOAD")
+		for range messages {
+			k.produce(0, 1)
+		}
+		k.want = slices.Repeat(k.want, jobs)
+		slices.SortFunc(k.want, func(a, b row) int { return slices.Compare(a[:], b[:]) })
+
+		// Each fetch brings one message, and takes a good part of a turn.
+		k.broker.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			r.(*kmsg.FetchRequest).MaxBytes = 1
+			return nil, nil, false
+		})
+		c.stall(200*time.Millisecond, k.host, c.nodes()...)
+		admin.mustExec("RESUME ALL ROUTINE LOAD")
+		var batches int64
+		c.until(5*time.Minute, "all jobs have caught up", func() bool {
+			var loaded int64
+			batches = 0
+			c.view(func(st *meta.State) {
+				for _, job := range st.RoutineLoads() {
+					loaded, batches = loaded+job.Counts.Loaded, batches+job.Counts.Batches
+				}
+			})
+			return loaded >= jobs*messages
+		})
+		if batches < jobs*3/2 {
+			t.Errorf("%d jobs needed only %d batches, so few have made way for others", jobs, batches)
+		}
+	})
 }
