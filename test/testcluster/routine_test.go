@@ -351,6 +351,11 @@ func routineTables(t *testing.T, f *feed, c *Cluster) {
 	f.exec("TRUNCATE TABLE t")
 	f.produce(0, `{"k":7}`)
 	f.has("6,NULL,NULL", "7,NULL,NULL")
+	f.produce(0, `{"k":16}`)
+	f.awaitBatch()
+	f.exec("INSERT OVERWRITE TABLE t (k) VALUES (15)")
+	f.produce(0, `{"k":17}`)
+	f.has("15,NULL,NULL", "16,NULL,NULL", "17,NULL,NULL")
 
 	f.exec("PAUSE ROUTINE LOAD FOR j")
 	f.exec("ALTER ROUTINE LOAD FOR j WHERE w > 0")
@@ -363,7 +368,7 @@ func routineTables(t *testing.T, f *feed, c *Cluster) {
 	f.exec("DROP TABLE t")
 	f.want("SHOW ROUTINE LOAD")
 	f.shows("State", "CANCELLED")
-	f.shows("Progress", `"0":"7"`)
+	f.shows("Progress", `"0":"9"`)
 }
 
 func (f *feed) awaitBatch() {
