@@ -42,7 +42,8 @@ func (e *Engine) compactSizes(ctx context.Context, tabletID int64, sizes tablet.
 	release := t.beginMerge(inputs, cancel)
 	t.mu.Unlock()
 	defer release()
-	if err = run(ctx, inputs); err != nil && t.isDropped() {
+	err = run(ctx, inputs)
+	if err != nil && t.isDropped() {
 		return false, nil
 	} else if err != nil {
 		err = fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), tabletID, err)

@@ -87,7 +87,8 @@ func (s *salvage) isDamaged(ctx context.Context, rs *tablet.Rowset) (bool, error
 	if !rowio.IsDamage(err) {
 		return false, err
 	}
-	if err = s.t.noteDamage(err); s.t.root.Err() != nil {
+	err = s.t.noteDamage(err)
+	if s.t.root.Err() != nil {
 		return true, err
 	}
 	return true, nil

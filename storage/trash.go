@@ -58,7 +58,8 @@ func (c *trashCollector) run(ctx context.Context) error {
 	var last time.Time
 	for wasShort := false; retry.Sleep(ctx, spaceEvery); {
 		short := slices.ContainsFunc(c.e.roots, (*root).Short)
-		if c.due.Swap(false) || short && !wasShort || time.Since(last) >= sweepInterval {
+		due := c.due.Swap(false)
+		if due || short && !wasShort || time.Since(last) >= sweepInterval {
 			last = time.Now()
 			if err := c.e.Trash(ctx); err != nil && ctx.Err() == nil {
 				c.e.opts.Logger.Warn("cannot remove dropped or expired files", "err", err)
