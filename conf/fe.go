@@ -7,63 +7,63 @@ type FE struct {
 
 	_ struct{} `section:"Addresses"`
 
-	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens; without cluster_token the ports between nodes listen on 127.0.0.1 only"`
-	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes and clients reach this node; empty chooses by priority_networks"`
+	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without cluster_token, the ports between nodes listen on 127.0.0.1 only"`
+	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes and clients reach this node. If empty, an address is chosen by priority_networks"`
 	Priority      Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
 	QueryPort     Int  `key:"query_port" default:"9030" range:"0..65535" doc:"port of the MySQL protocol"`
-	HTTPPort      Int  `key:"http_port" default:"8030" range:"0..65535" doc:"port of HTTP: Stream Load redirects, administration, metrics"`
-	HTTPSPort     Int  `key:"https_port" default:"8050" range:"0..65535" doc:"port of HTTPS, if enable_https is true"`
+	HTTPPort      Int  `key:"http_port" default:"8030" range:"0..65535" doc:"HTTP port, for Stream Load redirects, administration and metrics"`
+	HTTPSPort     Int  `key:"https_port" default:"8050" range:"0..65535" doc:"HTTPS port, used if enable_https is true"`
 	FlightPort    Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port of Arrow Flight SQL; -1 turns it off"`
-	RPCPort       Int  `key:"rpc_port" default:"9020" range:"0..65535" doc:"port of gRPC and messages between nodes"`
-	EditLogPort   Int  `key:"edit_log_port" default:"9010" range:"0..65535" doc:"port of raft between frontends"`
-	GossipPort    Int  `key:"fe_gossip_port" default:"9011" range:"0..65535" doc:"port of gossip, TCP and UDP"`
+	RPCPort       Int  `key:"rpc_port" default:"9020" range:"0..65535" doc:"port for gRPC and other messages between nodes"`
+	EditLogPort   Int  `key:"edit_log_port" default:"9010" range:"0..65535" doc:"port for Raft, by which frontends replicate the metadata"`
+	GossipPort    Int  `key:"fe_gossip_port" default:"9011" range:"0..65535" doc:"TCP and UDP port for gossip, by which nodes find each other"`
 
 	_ struct{} `section:"Node and cluster"`
 
-	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas and the same on each of them; empty is a cluster of one. A name may have several addresses"`
-	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"number of new frontends that begin a cluster together; 0 is the number of entries in frontends. Once there is a cluster, new frontends join it"`
-	Role         Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer, which serves clients and does not vote"`
-	MetaDir      Text `key:"meta_dir" default:"doris-meta" doc:"directory of the catalog: raft log, snapshots, identity"`
-	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"the node runs in a pod of a Kubernetes StatefulSet: when that is scaled in, the node leaves its cluster before it ends, and empties its directories. Its service account has to be allowed to get the StatefulSet"`
-	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, that help this one find the others"`
-	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file with tokens in place of cluster_token, one a line: all are accepted, the first is used" doc:"secret shared by all nodes of the cluster, 20 characters or more; without it the ports between nodes listen on 127.0.0.1 only"`
-	RootPassword Text `key:"initial_root_password" default:"" secret:"true" doc:"password of root and admin in a new cluster, as text or as the hash that IDENTIFIED BY PASSWORD takes; later only SQL changes it"`
-	PeerTLS      Text `key:"peer_tls" default:"off" choices:"off,prefer,require" doc:"TLS between nodes: off, prefer (encrypt, and take connections that are not) or require"`
-	PeerCert     Text `key:"peer_tls_cert" default:"" doc:"PEM file with this node's certificate for other nodes and its chain; empty makes one at each start"`
-	PeerKey      Text `key:"peer_tls_key" default:"" doc:"PEM file with the private key of peer_tls_cert; empty if that has it too"`
-	PeerCA       Text `key:"peer_tls_ca" default:"" doc:"PEM file with the authorities that other nodes' certificates have to come from; empty verifies none"`
+	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas. Give every frontend the same list; an empty list means a single frontend. A name may resolve to several addresses"`
+	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means the number of entries in the key frontends. Once the cluster exists, new frontends simply join it"`
+	Role         Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer. An observer serves clients, but does not vote"`
+	MetaDir      Text `key:"meta_dir" default:"doris-meta" doc:"directory for the metadata: the Raft log, its snapshots and the frontend's identity"`
+	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
+	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, through which this node finds the others"`
+	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. Without it, the ports between nodes listen on 127.0.0.1 only"`
+	RootPassword Text `key:"initial_root_password" default:"" secret:"true" doc:"password of root and admin in a new cluster, as text or as a hash for IDENTIFIED BY PASSWORD. Once the cluster exists, change passwords with SQL"`
+	PeerTLS      Text `key:"peer_tls" default:"off" choices:"off,prefer,require" doc:"TLS between nodes: off, prefer (encrypt, but also accept unencrypted connections) or require"`
+	PeerCert     Text `key:"peer_tls_cert" default:"" doc:"PEM file with the certificate and chain that this node shows to other nodes. If empty, the node generates a certificate at each start"`
+	PeerKey      Text `key:"peer_tls_key" default:"" doc:"PEM file with the private key of peer_tls_cert; leave it empty if the certificate's file contains the key"`
+	PeerCA       Text `key:"peer_tls_ca" default:"" doc:"PEM file with the certificate authorities that must have signed other nodes' certificates. If empty, certificates are not verified"`
 	Heartbeat    Int  `key:"heartbeat_interval_second" default:"1" range:"1..3600" doc:"pause between heartbeats to a backend, in seconds"`
 	HeartbeatTry Int  `key:"max_backend_heartbeat_failure_tolerance_count" default:"3" range:"1..1000" doc:"missed heartbeats after which a backend counts as dead"`
 	Election     Int  `key:"election_timeout_ms" default:"500" range:"500..5000" doc:"how long the leader may be silent before the frontends elect another, in milliseconds; set the same value on all. Raise it if machines or networks stall for longer. A failover takes up to three times as long"`
-	Snapshot     Int  `key:"edit_log_roll_num" default:"50000" range:"100..100000000" doc:"raft log entries between two snapshots of the catalog"`
+	Snapshot     Int  `key:"edit_log_roll_num" default:"50000" range:"100..100000000" doc:"number of Raft log entries between two snapshots of the metadata"`
 	HoldLevel    Bool `key:"hold_feature_level" default:"false" mutable:"cluster" doc:"do not raise the feature level after an upgrade, so that nodes can still go back to the older build"`
 	LevelAfter   Int  `key:"feature_level_delay_second" default:"600" range:"1..31536000" doc:"how long all nodes must have supported a new feature level before the cluster raises it, in seconds"`
-	Compare      Int  `key:"metadata_compare_interval_second" default:"3600" range:"1..31536000" doc:"how often the frontends compare their catalogs, in seconds; one that differs while the others agree stops"`
+	Compare      Int  `key:"metadata_compare_interval_second" default:"3600" range:"1..31536000" doc:"how often the frontends compare their metadata, in seconds. A frontend stops if its metadata differs while the others agree"`
 
 	_ struct{} `section:"Security"`
 
-	SSL           Bool `key:"enable_ssl" default:"false" doc:"let MySQL clients encrypt their connections by TLS"`
+	SSL           Bool `key:"enable_ssl" default:"false" doc:"let MySQL clients encrypt their connections with TLS"`
 	WebPage       Bool `key:"enable_web_page" default:"true" doc:"serve the [web page](page.md), with its SQL box, on the HTTP port"`
 	HTTPQuery     Bool `key:"enable_sql_over_http" default:"true" doc:"run statements that are sent to /api/query on the HTTP port; connectors change schemas this way"`
-	Iceberg       Bool `key:"enable_iceberg_catalog" default:"true" doc:"offer the tables to other engines, by an Iceberg REST catalog at /iceberg on the HTTP port"`
-	Tickets       Bool `key:"enable_redirect_ticket" default:"true" mutable:"true" doc:"put a short-lived [ticket](security.md#tickets) into the address to which a load is redirected, for clients that drop their login on the way"`
-	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse MySQL clients, users of the web page and the Iceberg catalog, and SQL over HTTP if they do not encrypt their connection"`
-	HTTPS         Bool `key:"enable_https" default:"false" doc:"serve HTTPS on https_port; http_port then redirects there, but for health and metrics. Set it alike on every node"`
-	Cert          Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate for clients and its chain"`
-	CertKey       Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; empty if that has it too"`
-	MySQLCert     Text `key:"mysql_ssl_default_server_certificate" default:"" doc:"file with the certificate and private key for MySQL clients, PKCS #12 or PEM; empty is ssl_certificate_path"`
-	MySQLCertPass Text `key:"mysql_ssl_default_server_certificate_password" default:"doris" secret:"true" doc:"password of that file if it is PKCS #12"`
-	MySQLCA       Text `key:"mysql_ssl_default_ca_certificate" default:"" doc:"file with the authorities of MySQL clients' certificates, PKCS #12 or PEM, for ssl_force_client_auth"`
-	MySQLCAPass   Text `key:"mysql_ssl_default_ca_certificate_password" default:"doris" secret:"true" doc:"password of that file if it is PKCS #12"`
-	ForceCert     Bool `key:"ssl_force_client_auth" default:"false" doc:"ask MySQL clients that encrypt their connection for a certificate too"`
+	Iceberg       Bool `key:"enable_iceberg_catalog" default:"true" doc:"offer the tables to other engines through an Iceberg REST catalog at /iceberg on the HTTP port"`
+	Tickets       Bool `key:"enable_redirect_ticket" default:"true" mutable:"true" doc:"put a short-lived [ticket](security.md#tickets) into the address to which a load is redirected, for clients that drop their login on a redirect"`
+	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse unencrypted connections to the MySQL port, the web page, the Iceberg catalog and SQL over HTTP"`
+	HTTPS         Bool `key:"enable_https" default:"false" doc:"serve HTTPS on https_port; http_port then redirects there, except for health checks and metrics. Set the same value on every node"`
+	Cert          Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate and chain that the node shows to clients"`
+	CertKey       Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; leave it empty if the certificate's file contains the key"`
+	MySQLCert     Text `key:"mysql_ssl_default_server_certificate" default:"" doc:"file with the certificate and private key for MySQL clients, PKCS #12 or PEM. If empty, ssl_certificate_path is used"`
+	MySQLCertPass Text `key:"mysql_ssl_default_server_certificate_password" default:"doris" secret:"true" doc:"password of mysql_ssl_default_server_certificate, if that is a PKCS #12 file"`
+	MySQLCA       Text `key:"mysql_ssl_default_ca_certificate" default:"" doc:"file with the certificate authorities against which ssl_force_client_auth verifies MySQL clients, PKCS #12 or PEM"`
+	MySQLCAPass   Text `key:"mysql_ssl_default_ca_certificate_password" default:"doris" secret:"true" doc:"password of mysql_ssl_default_ca_certificate, if that is a PKCS #12 file"`
+	ForceCert     Bool `key:"ssl_force_client_auth" default:"false" doc:"require a client certificate from MySQL clients that use TLS"`
 
 	AuthPlugin Text `key:"mysql_auth_plugin" default:"mysql_native_password" choices:"mysql_native_password,caching_sha2_password" doc:"authentication method that MySQL clients are offered first"`
 
 	_ struct{} `section:"MySQL connections and queries"`
 
-	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"MySQL connections at a time, without the spare ones of administrators"`
-	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"prepared statements of all connections at a time"`
-	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory of the statements of all MySQL connections, in bytes: packets over 16 KiB, prepared statements and open transactions; above it they are refused"`
+	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of MySQL connections, not counting the four that are reserved for administrators"`
+	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"maximum number of prepared statements, over all connections"`
+	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets over 16 KiB, prepared statements and open transactions, in bytes. Statements that need more are refused"`
 
 	Pollers Int `key:"mysql_pollers" default:"0" range:"-1..1024" doc:"has no effect: each connection has a goroutine of its own"`
 
@@ -71,66 +71,66 @@ type FE struct {
 
 	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it"`
 	DataBytes    Int  `key:"group_commit_data_bytes_default_value" default:"67108864" range:"1..2147483647" mutable:"true" doc:"group_commit_data_bytes of new tables that do not set it"`
-	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"have the backend behind a public or private endpoint pass group commit Stream Loads on to the one that takes those of their table; needs the key of the same name on backends"`
-	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers answer group commit Stream Loads in turn, whichever frontend they reach: login, checks and the choice of the backend"`
+	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"have a backend behind a public or private endpoint forward each group commit Stream Load to the backend that collects the table's groups. Set this key on the backends too"`
+	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers take turns to check and redirect group commit Stream Loads, whichever frontend receives them. This takes work off the leader"`
 	WaitInternal Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"make every group commit load wait until its group is visible"`
-	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token"`
-	MaxTokens    Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"tokens that the frontends remember, in about 45 bytes each; beyond it new loads with a token are refused"`
+	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token, in seconds"`
+	MaxTokens    Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"maximum number of load tokens that the frontends remember, at about 45 bytes each. Beyond it, new loads with a token are refused"`
 
 	_ struct{} `section:"Loads and transactions"`
 
 	StreamKeep     Int  `key:"streaming_label_keep_max_second" default:"43200" range:"1..2147483647" mutable:"cluster" doc:"how long labels of finished Stream Loads and INSERTs are remembered, in seconds; a group's label stays as long as its WAL"`
-	LabelNum       Int  `key:"label_num_threshold" default:"2000" range:"1..10000000" mutable:"cluster" doc:"finished labels that a database remembers: this many chosen by clients, and as many generated ones"`
-	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"transactions of a database that may run at a time; groups with a WAL do not count"`
+	LabelNum       Int  `key:"label_num_threshold" default:"2000" range:"1..10000000" mutable:"cluster" doc:"how many labels of finished loads a database remembers. Labels that clients chose and generated labels each have this limit"`
+	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"maximum number of running transactions in a database; groups with a WAL do not count"`
 	Precommit      Int  `key:"stream_load_default_precommit_timeout_second" default:"3600" range:"1..2147483647" mutable:"cluster" doc:"how long a Stream Load that was pre-committed with two_phase_commit waits for its second phase before it is aborted, in seconds"`
 	LostHeartbeat  Int  `key:"abort_txn_after_lost_heartbeat_time_second" default:"300" range:"1..86400" mutable:"cluster" doc:"how long a backend may be silent before its transactions without a WAL are aborted, in seconds"`
-	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"address of the backend to which Stream Loads are redirected if they have no header redirect-policy: empty, direct, random-be, public, private, public-private, same-host or proxy (docs/stream-load.md)"`
-	DrainBytes     Int  `key:"stream_load_redirect_bounded_drain_max_bytes" default:"1073741824" range:"0..1099511627776" mutable:"true" doc:"how much of a body to read and drop, in bytes, if a client sends it without waiting for the redirect; otherwise the client may not see the redirect. 0 turns this off; longer bodies are not read at all"`
-	DrainIdle      Int  `key:"stream_load_redirect_bounded_drain_max_idle_time_ms" default:"1000" range:"1..3600000" mutable:"true" doc:"how long such a client may pause before the frontend stops reading, in milliseconds"`
+	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"which of a backend's addresses a Stream Load is redirected to, unless it has the header redirect-policy: empty, direct, random-be, public, private, public-private, same-host or proxy (docs/stream-load.md)"`
+	DrainBytes     Int  `key:"stream_load_redirect_bounded_drain_max_bytes" default:"1073741824" range:"0..1099511627776" mutable:"true" doc:"if a client sends a body without waiting for the redirect, the frontend reads and discards up to this much, in bytes, so that the client sees the redirect. Longer bodies are not read at all. 0 turns this off"`
+	DrainIdle      Int  `key:"stream_load_redirect_bounded_drain_max_idle_time_ms" default:"1000" range:"1..3600000" mutable:"true" doc:"how long a client may pause while its body is being discarded before the frontend stops reading, in milliseconds"`
 	DisableLoad    Bool `key:"disable_load_job" default:"false" mutable:"cluster" doc:"refuse every load"`
 
 	_ struct{} `section:"Tables"`
 
-	Replicas     Int `key:"default_replication_num" default:"3" range:"1..7" mutable:"true" doc:"replication_num of new tables that do not set it; standalone has 1"`
-	MaxBuckets   Int `key:"max_bucket_num_per_partition" default:"768" range:"1..65536" mutable:"true" doc:"buckets that a partition may have"`
+	Replicas     Int `key:"default_replication_num" default:"3" range:"1..7" mutable:"true" doc:"replication_num of new tables that do not set it; in a standalone the default is 1"`
+	MaxBuckets   Int `key:"max_bucket_num_per_partition" default:"768" range:"1..65536" mutable:"true" doc:"maximum number of buckets in a partition"`
 	TrashSeconds Int `key:"catalog_trash_expire_second" default:"86400" range:"0..2147483647" mutable:"cluster" doc:"how long the data of dropped databases, tables and partitions is kept for RECOVER, in seconds"`
 
-	MaxAutoPartitions Int  `key:"max_auto_partition_num" default:"2000" range:"1..131072" mutable:"true" doc:"partitions beyond which loads add no more to a table"`
+	MaxAutoPartitions Int  `key:"max_auto_partition_num" default:"2000" range:"1..131072" mutable:"true" doc:"loads create no more automatic partitions once a table has this many partitions"`
 	DynamicPartitions Bool `key:"dynamic_partition_enable" default:"true" mutable:"true" doc:"whether the leader adds and drops partitions by time"`
 	DynamicSeconds    Int  `key:"dynamic_partition_check_interval_seconds" default:"60" range:"1..86400" mutable:"true" doc:"how often the leader checks for partitions to add or drop by time"`
 
-	MaxAutoDatabases Int `key:"max_auto_database_num" default:"100" range:"0..1000000" mutable:"true" doc:"databases beyond which direct writes create no more"`
-	MaxAutoTables    Int `key:"max_auto_table_num" default:"1000" range:"0..1000000" mutable:"true" doc:"tables beyond which direct writes create no more in a database"`
-	MaxAutoColumns   Int `key:"max_auto_column_num" default:"1000" range:"0..4096" mutable:"true" doc:"columns beyond which direct writes add no more to a table"`
+	MaxAutoDatabases Int `key:"max_auto_database_num" default:"100" range:"0..1000000" mutable:"true" doc:"direct writes create no more databases once the cluster has this many"`
+	MaxAutoTables    Int `key:"max_auto_table_num" default:"1000" range:"0..1000000" mutable:"true" doc:"direct writes create no more tables once a database has this many"`
+	MaxAutoColumns   Int `key:"max_auto_column_num" default:"1000" range:"0..4096" mutable:"true" doc:"direct writes add no more columns once a table has this many"`
 
 	OutfileToLocal Bool `key:"enable_outfile_to_local" default:"false" doc:"let every user write query results into user_files_secure_path of the backends with INTO OUTFILE"`
-	S3Endpoints    Text `key:"s3_load_endpoint_white_list" default:"" doc:"the only endpoints that s3() and INTO OUTFILE may use, as host or host:port, separated by commas; empty allows administrators any endpoint and other users none"`
+	S3Endpoints    Text `key:"s3_load_endpoint_white_list" default:"" doc:"the only endpoints that s3() and INTO OUTFILE may use, as host or host:port, separated by commas. If empty, administrators may use any endpoint, and other users none"`
 
-	MaxRoutineLoads Int  `key:"max_routine_load_job_num" default:"100" range:"0..10000" mutable:"true" doc:"Routine Load jobs that may be running or paused"`
-	KafkaBrokers    Text `key:"kafka_broker_white_list" default:"" doc:"the only brokers that Routine Load may connect to, as host or host:port, separated by commas; empty allows administrators any broker and other users none"`
+	MaxRoutineLoads Int  `key:"max_routine_load_job_num" default:"100" range:"0..10000" mutable:"true" doc:"maximum number of Routine Load jobs that are running or paused"`
+	KafkaBrokers    Text `key:"kafka_broker_white_list" default:"" doc:"the only brokers that Routine Load may connect to, as host or host:port, separated by commas. If empty, administrators may use any broker, and other users none"`
 
 	_ struct{} `section:"Replicas"`
 
 	RepairDelay      Int  `key:"tablet_repair_delay_factor_second" default:"60" range:"1..86400" mutable:"true" doc:"how long a backend may be away before its replicas are rebuilt on others, in seconds"`
-	CloneSlots       Int  `key:"schedule_slot_num_per_hdd_path" default:"4" range:"1..100" mutable:"true" doc:"replicas that are copied to a backend, or from one, at a time"`
-	MaxBalancing     Int  `key:"max_balancing_tablets" default:"100" range:"1..100000" mutable:"true" doc:"tablets that are moved to even out the backends at a time"`
+	CloneSlots       Int  `key:"schedule_slot_num_per_hdd_path" default:"4" range:"1..100" mutable:"true" doc:"maximum number of replicas that are copied to or from one backend at the same time"`
+	MaxBalancing     Int  `key:"max_balancing_tablets" default:"100" range:"1..100000" mutable:"true" doc:"maximum number of tablets that are moved at the same time to balance the backends"`
 	HighWatermark    Int  `key:"storage_high_watermark_usage_percent" default:"85" range:"1..100" mutable:"true" doc:"disk usage above which a backend gets no more replicas, in percent"`
 	DisableScheduler Bool `key:"disable_tablet_scheduler" default:"false" mutable:"true" doc:"neither repair nor move replicas"`
-	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to even out the backends"`
+	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to balance the backends"`
 	CheckStart       Int  `key:"consistency_check_start_time" default:"23" range:"0..23" mutable:"true" doc:"hour of the day, by the frontend's clock, from which the replicas of tablets are compared with each other"`
-	CheckEnd         Int  `key:"consistency_check_end_time" default:"4" range:"0..23" mutable:"true" doc:"hour of the day until which replicas are compared; the same hour as the start turns comparison off"`
-	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"versions of a partition that are remembered for a backend that is away; if it misses more, its replicas are copied from other backends"`
+	CheckEnd         Int  `key:"consistency_check_end_time" default:"4" range:"0..23" mutable:"true" doc:"hour of the day until which replicas are compared. To turn the comparison off, set it to consistency_check_start_time"`
+	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"how many versions of a partition are remembered for a backend that is down. If the backend misses more, its replicas are copied from other backends"`
 
 	_ struct{} `section:"Logs"`
 
 	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged"`
-	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"form of log lines"`
-	LogFile   Text `key:"sys_log_file" default:"" doc:"file for the log; empty is standard error"`
+	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"format of log lines"`
+	LogFile   Text `key:"sys_log_file" default:"" doc:"log file. If empty, the node logs to standard error"`
 	LogSizeMB Int  `key:"log_roll_size_mb" default:"1024" range:"1..1048576" doc:"size at which log files are rotated, in MB"`
-	LogNum    Int  `key:"sys_log_roll_num" default:"10" range:"1..10000" doc:"rotated log files to keep"`
-	Profiles  Bool `key:"enable_pprof" default:"false" doc:"serve profiles at /debug/pprof on the HTTP port, to users with ADMIN privilege"`
+	LogNum    Int  `key:"sys_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated log files to keep"`
+	Profiles  Bool `key:"enable_pprof" default:"false" doc:"serve profiles at /debug/pprof on the HTTP port, to users with ADMIN_PRIV"`
 	AuditFile Text `key:"audit_log_file" default:"" doc:"file for the audit log; empty turns it off"`
-	AuditNum  Int  `key:"audit_log_roll_num" default:"10" range:"1..10000" doc:"rotated audit log files to keep"`
+	AuditNum  Int  `key:"audit_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated audit log files to keep"`
 }
 
 // DefaultFE is the configuration of a frontend without a file.

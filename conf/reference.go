@@ -11,25 +11,27 @@ func Reference() string {
 	var b strings.Builder
 	b.WriteString(`# Configuration
 
+Set a key in the node's configuration file, ` + "`fe.conf`" + ` or ` + "`be.conf`" + `, and restart the node:
+
+    # Lines that start with # are comments.
+    query_port = 9031
+    meta_dir = ${HOME}/meta
+
+` + "`${NAME}`" + ` is replaced by that environment variable. Sizes are in bytes or end in K, M, G or T, and some keys also accept a percentage.
+An unknown key is ignored with a warning, but if it looks like a typo of a known key, the node does not start.
+
+An environment variable ` + "`DORISGO_<KEY>`" + `, such as ` + "`DORISGO_QUERY_PORT=9031`" + `, overrides the file. The flag ` + "`--set key=value`" + ` overrides both.
+
+To keep a secret in a file of its own, add ` + "`_file`" + ` to its key: ` + "`cluster_token_file`" + `, or ` + "`DORISGO_CLUSTER_TOKEN_FILE`" + `, names the file that
+holds ` + "`cluster_token`" + `. Secrets never appear in logs, SQL results or HTTP replies.
+
+Keys marked *mutable* can be changed while the node runs, with ` + "`ADMIN SET FRONTEND CONFIG (\"key\" = \"value\")`" + ` on a
+frontend or ` + "`POST /api/update_config?key=value`" + ` on a backend. The change lasts until the node restarts.
+
+Keys marked *cluster* have one value for all frontends. ` + "`fe.conf`" + ` sets them only when the cluster is created. To change one later, run
+` + "`ADMIN SET FRONTEND CONFIG`" + ` on any frontend; that change is permanent.
+
 This page is generated from package conf; ` + "`go test ./conf -update`" + ` updates it.
-
-Each key can be set in four places; later ones override earlier ones:
-
-1. the default below,
-2. the role's file (` + "`fe.conf`, `be.conf`" + `): lines of ` + "`key = value`" + `; lines that start with # are comments, ` + "`${NAME}`" + ` is
-   replaced by the environment variable. An unknown key is ignored with a warning, but a likely typo
-   of a known key prevents the start,
-3. the environment: ` + "`DORISGO_<KEY>`" + ` in upper case, for example ` + "`DORISGO_QUERY_PORT=9031`" + `,
-4. flags: ` + "`--set key=value`" + `.
-
-Secrets can be in files of their own, as container platforms mount them: ` + "`cluster_token_file`" + ` and
-` + "`DORISGO_CLUSTER_TOKEN_FILE`" + ` name the file of ` + "`cluster_token`" + `. No log, statement or HTTP interface shows secrets.
-
-Keys marked *mutable* can be changed while the node runs: ` + "`ADMIN SET FRONTEND CONFIG (\"key\" = \"value\")`" + ` for a
-frontend, ` + "`POST /api/update_config?key=value`" + ` for a backend. Sizes are in bytes or end in K, M, G or T; some keys also take a percentage.
-
-Keys marked *cluster* are the same on all frontends and mutable. ` + "`fe.conf`" + ` sets them for a new cluster; afterwards
-` + "`ADMIN SET FRONTEND CONFIG`" + ` alone changes them, on any frontend, for good.
 `)
 	fe := DefaultFE().Entries()
 	b.WriteString("\n## Frontend (fe.conf)\n")

@@ -27,11 +27,11 @@ var bulkRoutes = []Route{
 	{Doc: route.Doc{
 		Pattern: "/elasticsearch/{db}/_bulk", Does: "Stores the documents of [Elasticsearch's bulk API](direct-writes.md#elasticsearchs-bulk-api).",
 	}, protocol: bulkProtocol, describe: bulkWrite},
-	{Doc: route.Doc{Pattern: "/elasticsearch/{db}/{index}/_bulk", Does: "The same, with an index for the actions that name none."}, protocol: bulkProtocol, describe: bulkWrite},
-	{Doc: route.Doc{Pattern: "/elasticsearch/{db}", Does: "The version of Elasticsearch that shippers are to assume."}, protocol: bulkProtocol, probe: bulkProbe},
+	{Doc: route.Doc{Pattern: "/elasticsearch/{db}/{index}/_bulk", Does: "Also the bulk API, with `{index}` as the default for actions that name no index."}, protocol: bulkProtocol, describe: bulkWrite},
+	{Doc: route.Doc{Pattern: "/elasticsearch/{db}", Does: "Reports an Elasticsearch version, for log shippers that check it."}, protocol: bulkProtocol, probe: bulkProbe},
 	{Doc: route.Doc{
 		Pattern: "/elasticsearch/{db}/{path...}",
-		Does:    "What shippers ask when they start. Their templates, policies and pipelines are accepted and ignored. Other requests are refused.",
+		Does:    "Answers the requests that log shippers send when they start. Their templates, policies and pipelines are accepted and ignored. Other requests are refused.",
 	}, protocol: bulkProtocol, probe: bulkProbe},
 }
 

@@ -26,14 +26,14 @@ var influxProtocol = &Protocol{
 var influxRoutes = []Route{
 	{Doc: route.Doc{
 		Pattern: "POST /api/v2/write",
-		Does:    "Stores [Influx lines](direct-writes.md#influx-line-protocol) in the database `bucket`. `precision` is the unit of their timestamps.",
+		Does:    "Stores [Influx lines](direct-writes.md#influx-line-protocol) in the database that the parameter `bucket` names. The parameter `precision` is the unit of their timestamps.",
 	}, protocol: influxProtocol, describe: influxWrite("bucket")},
-	{Doc: route.Doc{Pattern: "POST /write", Does: "The same, in the database `db`."}, protocol: influxProtocol, describe: influxWrite("db")},
-	{Doc: route.Doc{Pattern: "GET /ping", Does: "Answers 204 to InfluxDB's clients."}, protocol: influxProtocol, probe: influxPing},
-	{Doc: route.Doc{Pattern: "GET /health", Does: "Answers `pass` to them."}, protocol: influxProtocol, probe: influxHealth},
+	{Doc: route.Doc{Pattern: "POST /write", Does: "Stores Influx lines in the database that the parameter `db` names."}, protocol: influxProtocol, describe: influxWrite("db")},
+	{Doc: route.Doc{Pattern: "GET /ping", Does: "InfluxDB's ping: answers with status 204."}, protocol: influxProtocol, probe: influxPing},
+	{Doc: route.Doc{Pattern: "GET /health", Does: "InfluxDB's health check: answers `pass`."}, protocol: influxProtocol, probe: influxHealth},
 	{Doc: route.Doc{
 		Pattern: "/query",
-		Does:    "Accepts InfluxQL's `CREATE DATABASE`, which some senders start with, and leaves the work to the first write. It refuses other statements.",
+		Does:    "Accepts InfluxQL's `CREATE DATABASE`, which some clients send first, but the database is created only by the first write. Other statements are refused.",
 	}, protocol: influxProtocol, probe: influxQuery},
 }
 

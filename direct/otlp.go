@@ -25,7 +25,7 @@ var otlpRoutes = []Route{
 	{Doc: route.Doc{
 		Pattern: "POST /v1/{signal}", Does: "Stores [OpenTelemetry's](direct-writes.md#opentelemetry) `logs`, `traces` or `metrics` in the database `otel`.",
 	}, protocol: otlpProtocol, describe: otlpWrite},
-	{Doc: route.Doc{Pattern: "POST /otlp/{db}/v1/{signal}", Does: "The same, in another database."}, protocol: otlpProtocol, describe: otlpWrite},
+	{Doc: route.Doc{Pattern: "POST /otlp/{db}/v1/{signal}", Does: "Stores OpenTelemetry's data in the database `{db}`."}, protocol: otlpProtocol, describe: otlpWrite},
 }
 
 // otlpWrite makes the option of the signal and the media type.

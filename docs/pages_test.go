@@ -62,7 +62,7 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 	for _, part := range []struct {
 		title string
 		list  metric.List
-	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"S3, on both", s3serve.Metrics}} {
+	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"S3, on frontends and backends", s3serve.Metrics}} {
 		fmt.Fprintf(&b, "\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", part.title)
 		for _, m := range part.list {
 			labels := ""
@@ -85,21 +85,21 @@ func httpPage() string {
 
 Frontends listen on port 8030, backends on 8040. Users log in with Basic authentication
 (` + "`curl -u user:password`" + `); ` + "`curl --location-trusted`" + ` sends the login along when a frontend redirects to a backend.
-[Stream Load](stream-load.md) has a guide. This page is generated; ` + "`go test ./docs -update`" + ` updates it.
+To load data, start with the [guide to Stream Load](stream-load.md). This page is generated; ` + "`go test ./docs -update`" + ` updates it.
 
-Both answer these health probes without a login, even while they are still starting:
+Frontends and backends answer these health probes without a login, even while they are still starting:
 
 | path | answers |
 |---|---|
-| ` + "`GET /api/health/ready`" + ` | 200 if clients should come here; otherwise 503 and a line that says what the node does or waits for |
-| ` + "`GET /api/health/live`" + ` | 200 while the node starts, waits or serves; one that hangs does not answer |
+| ` + "`GET /api/health/ready`" + ` | 200 if the node is ready for clients; otherwise 503 and a line that says what the node is doing or waiting for |
+| ` + "`GET /api/health/live`" + ` | 200 whether the node is starting, waiting or serving. A node that hangs does not answer |
 `)
 	for _, server := range []struct {
 		title, role, host, about string
 		routes                   []route.Doc
 	}{
-		{"Frontend", "FE", "db1:8030", "The HTTP status is nearly always 200, as in Doris: `code` is 0 for success, and otherwise `data` says what is wrong.", fehttp.Routes()},
-		{"Backend", "BE", "db1:8040", "Clients can send loads directly to a backend, which saves the redirect. Group commit then merges a table's loads only if all go to the same backend.", behttp.Routes()},
+		{"Frontend", "FE", "db1:8030", "The HTTP status is nearly always 200, as in Doris, so check `code` in the reply. It is 0 for success; otherwise `data` says what is wrong.", fehttp.Routes()},
+		{"Backend", "BE", "db1:8040", "Clients can send loads directly to a backend, which saves the redirect. Send all loads of a table to the same backend, or group commit cannot merge them.", behttp.Routes()},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n", server.title, server.about)
 		for _, r := range server.routes {

@@ -17,10 +17,10 @@ const sample = "1,Bob,90\n2,Alice,99\n"
 var paths = []path{
 	{route.Doc{
 		Pattern: "PUT /api/{db}/{table}/_stream_load",
-		Does: "Stream Load: stores the rows of the body. [Headers](#headers-of-a-stream-load) describe it. `Status` is\n" +
-			"`Success`; `Publish Timeout` (stored, visible in a moment); `Label Already Exists` (nothing stored now);\n" +
-			"`Fail` (nothing stored, `Message` has the reason); or `Unknown` (look up the label before you retry). The HTTP\n" +
-			"status is 200 for all of them. `ErrorURL` has the rows that were filtered out.",
+		Does: "Stream Load: stores the rows of the body. [Headers](#headers-of-a-stream-load) describe the body. The HTTP status is 200 even if the load fails, so check `Status` in the reply:\n\n" +
+			"- `Success`: the rows are stored.\n- `Publish Timeout`: the rows are stored, and will be visible in a moment.\n- `Label Already Exists`: an earlier load has this label, and this request stored nothing.\n" +
+			"- `Fail`: nothing was stored, and `Message` has the reason.\n- `Unknown`: the rows may be stored, so look up the label before you retry.\n\n" +
+			"`ErrorURL` links to the rows that were filtered out.",
 		Example: "/api/db/dt/_stream_load\ncolumn_separator: ,\nlabel: monday-1", Body: sample,
 		Answer: `{
     "TxnId": 18,
@@ -45,11 +45,11 @@ var paths = []path{
 	}, (*Server).streamLoad},
 	{route.Doc{
 		Pattern: "PUT /api/_http_stream",
-		Does:    "The same with a statement in header `sql`, which names the table and converts the fields. See [the guide](stream-load.md#compute-and-filter).",
+		Does:    "A Stream Load that is described by an INSERT statement in the header `sql`. The statement names the table and converts the fields. See [the guide](stream-load.md#compute-and-filter).",
 	}, (*Server).httpStream},
 	{route.Doc{
 		Pattern: "PUT /api/{db}/_stream_load_2pc",
-		Does:    "Commits or aborts a load that came with `two_phase_commit: true`. Headers: `txn_operation` (`commit` or `abort`), and `txn_id` or `label`.",
+		Does:    "Commits or aborts a load that was sent with `two_phase_commit: true`. Set the header `txn_operation` to `commit` or `abort`, and name the load with the header `txn_id` or `label`.",
 		Example: "/api/db/_stream_load_2pc\ntxn_id: 17\ntxn_operation: commit",
 		Answer: `{
     "status": "Success",
@@ -58,34 +58,34 @@ var paths = []path{
 	}, (*Server).twoPhase},
 	{route.Doc{
 		Pattern: "PUT /api/{db}/{table}/_stream_load_2pc",
-		Does:    "The same; the table does not matter.",
+		Does:    "Works like `/api/{db}/_stream_load_2pc`, and ignores the table in the path.",
 	}, (*Server).twoPhase},
 	{route.Doc{
 		Pattern: "PUT /api/{db}/{table}/_stream_load_forward",
-		Does:    "Passes a Stream Load on to the backend `forward_to=host:port`. Frontends redirect here where `enable_group_commit_streamload_be_forward` is on.",
+		Does:    "Forwards a Stream Load to the backend that `forward_to=host:port` names. Frontends redirect loads here if `enable_group_commit_streamload_be_forward` is on.",
 	}, (*Server).forward},
 	{route.Doc{
 		Pattern: "GET /api/_load_error_log",
-		Does:    "The rows that a load filtered out, and why. `ErrorURL` in the load's answer is the whole address.",
+		Does:    "Returns the rows that a load filtered out, with the reasons. Take the full URL from `ErrorURL` in the load's reply.",
 	}, (*Server).errorLog}, // HEAD too
 	{route.Doc{
 		Pattern: "GET /api/health",
-		Does:    "Whether this backend takes loads.",
+		Does:    "Reports whether this backend accepts loads.",
 		Example: "/api/health",
 		Answer:  `{"status": "OK","msg": "OK"}`,
 	}, (*Server).health},
-	{route.Doc{Pattern: "/dorisgo/", Does: "This backend's files of Iceberg tables, by S3's GET and HEAD with a key from the catalog."}, (*Server).s3},
+	{route.Doc{Pattern: "/dorisgo/", Does: "Serves this backend's files of Iceberg tables to S3's GET and HEAD requests, which must be signed with a key from the catalog."}, (*Server).s3},
 	{route.Doc{Pattern: "/dorisgo"}, (*Server).s3},
 	{route.Doc{Pattern: "GET /metrics", Does: "All [metrics](metrics.md), for Prometheus."}, (*Server).metrics},
 	{route.Doc{
 		Pattern: "GET /api/show_config",
-		Does:    "The configuration: key, type, value, and whether it can change while the node runs. `conf_item=key` asks for one.",
+		Does:    "Lists each configuration key with its type, its value, and whether it can be changed while the node runs. To get one key, add `conf_item=key`.",
 		Example: "/api/show_config?conf_item=enable_stream_load_record",
 		Answer:  `[["enable_stream_load_record","bool","true","true"]]`,
 	}, (*Server).showConfig},
 	{route.Doc{
 		Pattern: "POST /api/update_config",
-		Does:    "Changes [mutable keys](configuration.md) of this backend, until it restarts: `key=value`.",
+		Does:    "Changes [mutable keys](configuration.md) of this backend, until it restarts. Pass each as `key=value` in the URL.",
 		Example: "/api/update_config?enable_stream_load_record=false",
 		Answer: `[
     {
@@ -97,15 +97,15 @@ var paths = []path{
 	}, (*Server).updateConfig},
 	{route.Doc{
 		Pattern: "GET /api/orphans",
-		Does:    "For `dorisgo orphans list`: the partitions that this backend has and the metadata [forgot](troubleshooting.md#rows-that-the-metadata-forgot).",
+		Does:    "For `dorisgo orphans list`: lists the orphans, the partitions that this backend has and the metadata [forgot](troubleshooting.md#rows-that-the-metadata-forgot).",
 	}, (*Server).listOrphans},
 	{route.Doc{
 		Pattern: "GET /api/orphans/{partition}/{tablet}",
-		Does:    "For `dorisgo orphans export`: the rows of a tablet of such a partition, in an internal form.",
+		Does:    "For `dorisgo orphans export`: returns the rows of one tablet of an orphan, in an internal format.",
 	}, (*Server).exportOrphan},
 	{route.Doc{
 		Pattern: "DELETE /api/orphans/{partition}",
-		Does:    "For `dorisgo orphans drop`: erases such a partition on this backend.",
+		Does:    "For `dorisgo orphans drop`: erases an orphan on this backend.",
 	}, (*Server).dropOrphan},
 	{route.Doc{Pattern: "GET /debug/pprof/", Does: "Profiles of the process, for `go tool pprof`."}, (*Server).profiles},
 	{route.Doc{Pattern: "/"}, (*Server).notFound},

@@ -101,57 +101,57 @@ type headerRule struct {
 // Unknown headers are ignored, with a warning if they seem misnamed; a bad value of a known one
 // is refused with the header's name and the value.
 var headerRules = []headerRule{
-	{"group_commit", inStream | unsummed, "`async_mode`, `sync_mode` or `off_mode`, in place of the table's property", setMode},
-	{"label", identifies, "a name of your own, up to 128 letters, digits and `-_:`. Only one load per database can succeed under it: send a load whose outcome you do not know again with the same label", setLabel},
-	{"format", asProperty, "`csv` (default), `csv_with_names`, `csv_with_names_and_types` (the first lines are skipped), `json`, `parquet` or `arrow`", setFormat},
-	{"timeout", inStream | unsummed, "seconds for the whole load", setTimeout},
+	{"group_commit", inStream | unsummed, "`async_mode`, `sync_mode` or `off_mode`. Overrides the table's property", setMode},
+	{"label", identifies, "a name that you choose for the load, of up to 128 letters, digits and `-_:`. Only one load per database can succeed with a label, so if you do not know a load's outcome, send it again with the same label", setLabel},
+	{"format", asProperty, "`csv` (default), `csv_with_names`, `csv_with_names_and_types` (CSV whose header lines are skipped), `json`, `parquet` or `arrow`", setFormat},
+	{"timeout", inStream | unsummed, "time limit for the whole load, in seconds", setTimeout},
 	{"comment", identifies, "a text that comes back in the reply", text(func(h *spec) *string { return &h.comment })},
 	{"columns", 0, "the fields in their order, and computed columns: `a, b, day=to_date(a)`", func(h *spec, _, v string, _ Limits) (err error) {
 		h.columns, h.derived, err = load.ParseColumns(v)
 		return err
 	}},
-	{"column_separator", asProperty, "between fields, also in hexadecimal: `\\x01`. Default: a tab", func(h *spec, _, v string, _ Limits) (err error) { h.csv.Separator, err = csv.Separator(v); return err }},
-	{"line_delimiter", asProperty, "between rows. Default: a line feed", func(h *spec, _, v string, _ Limits) (err error) { h.csv.Delimiter, err = csv.Separator(v); return err }},
+	{"column_separator", asProperty, "the separator between fields, as text or in hexadecimal: `\\x01`. Default: a tab", func(h *spec, _, v string, _ Limits) (err error) { h.csv.Separator, err = csv.Separator(v); return err }},
+	{"line_delimiter", asProperty, "the separator between rows. Default: a line feed", func(h *spec, _, v string, _ Limits) (err error) { h.csv.Delimiter, err = csv.Separator(v); return err }},
 	{"enclose", asProperty, "one character, such as `\"`, around fields that contain separators", oneByte(func(h *spec) *byte { return &h.csv.Enclose })},
 	{"escape", asProperty, "one character that escapes `enclose`", oneByte(func(h *spec) *byte { return &h.csv.Escape })},
 	{"trim_double_quotes", asProperty, "`true` drops the quotes around a field", flag(func(h *spec) *bool { return &h.csv.TrimDoubleQuotes })},
-	{"skip_lines", asProperty, "lines to skip at the start", setSkipLines},
+	{"skip_lines", asProperty, "the number of lines to skip at the start", setSkipLines},
 	{"empty_field_as_null", asProperty, "`true` stores empty fields as NULL", flag(func(h *spec) *bool { return &h.csv.EmptyFieldAsNull })},
-	{"compress_type", asProperty | unsummed, "`gz`, `lz4`, `zstd` and others, of a compressed body", func(h *spec, _, v string, _ Limits) (err error) {
+	{"compress_type", asProperty | unsummed, "the compression of the body: `gz`, `lz4`, `zstd` and others", func(h *spec, _, v string, _ Limits) (err error) {
 		h.compress, err = load.ParseCompression(v)
 		return err
 	}},
 	{"Content-Encoding", inStream | unsummed, "", setEncoding},
 	{"max_filter_ratio", inStream | unsummed, "share of rows, from 0 to 1, that may be bad without failing the load. Default: 0, unless the table [keeps its bad rows](contract.md#bad-rows-are-kept)", setRatio},
-	{"strict_mode", inStream, "`true` treats a value that cannot be converted as a bad row, and not as NULL with a warning", setStrict},
-	{"timezone", inStream, "such as `+08:00` or `Europe/Paris`: for `now()`, and what times with a zone are converted to. Default: the global `time_zone`", setZone},
+	{"strict_mode", inStream, "`true` treats a value that cannot be converted as a bad row. Otherwise the value is stored as NULL, with a warning", setStrict},
+	{"timezone", inStream, "the load's time zone, such as `+08:00` or `Europe/Paris`. `now()` uses it, and times that have a zone are converted to it. Default: the global `time_zone`", setZone},
 	{"time_zone", inStream, "", setZone},
 	{"exec_mem_limit", inStream | unsummed, "", setMemLimit},
 	{"read_json_by_line", asProperty, "`true`: one object on each line (default)", setByLine},
 	{"strip_outer_array", asProperty, "`true`: the body is one array of objects", setStrip},
-	{"jsonpaths", asProperty, "where the fields are: `[\"$.id\", \"$.a.b\"]`. A path that no row has gives a warning", func(h *spec, _, v string, _ Limits) (err error) {
+	{"jsonpaths", asProperty, "the JSON path of each field: `[\"$.id\", \"$.a.b\"]`. A path that no row has gives a warning", func(h *spec, _, v string, _ Limits) (err error) {
 		h.jsonForm.Paths, err = json.ParsePaths(v)
 		return err
 	}},
-	{"json_root", asProperty, "where the objects are: `$.data`", func(h *spec, _, v string, _ Limits) (err error) { h.jsonForm.Root, err = json.ParsePath(v); return err }},
+	{"json_root", asProperty, "the JSON path of the objects to load: `$.data`", func(h *spec, _, v string, _ Limits) (err error) { h.jsonForm.Root, err = json.ParsePath(v); return err }},
 	{"num_as_string", asProperty, "", ignoredFlag}, // numbers are always read digit by digit
 	{"fuzzy_parse", asProperty, "", flag(func(h *spec) *bool { return &h.fuzzy })},
 	{"load_to_single_tablet", inStream, "", ignoredFlag},
-	{"partitions", 0, "of the table, that the rows may go to", setPartitions},
-	{"temporary_partitions", 0, "the same for [temporary partitions](partitions.md#replacing-rows)", setTemporary},
+	{"partitions", 0, "the only partitions of the table that the rows may go to", setPartitions},
+	{"temporary_partitions", 0, "like `partitions`, for [temporary partitions](partitions.md#replacing-rows)", setTemporary},
 	{"function_column.sequence_col", 0, "the field with the sequence value, for a table with `function_column.sequence_type`", text(func(h *spec) *string { return &h.sequenceCol })},
 	{"two_phase_commit", inStream, "`true`: the rows become visible when [`_stream_load_2pc`](stream-load.md#two-phase-commit) commits them", flag(func(h *spec) *bool { return &h.twoPhase })},
-	{tokenHeader, identifies, "up to 128 bytes that no other load into the table has. A [repeat with the same token](contract.md#retry-with-a-token) stores nothing", setToken},
+	{tokenHeader, identifies, "an id of up to 128 bytes that is unique among the loads into the table. A [repeat with the same token](contract.md#retry-with-a-token) stores nothing", setToken},
 	{"group_commit_token_number", identifies, "tells apart loads that share a token. Default: 1", setTokenNumber},
 	{"negative", 0, "`true` changes the sign of the `SUM` columns of an [AGGREGATE KEY table](table-models.md#aggregate-key)", flag(func(h *spec) *bool { return &h.negative })},
 	{"partial_columns", 0, "`true`: a [partial update](table-models.md#partial-updates) of the columns in `columns`", setPartial},
 	// Earlier releases ignore this one, and a repeat that reaches them must have the same checksum.
 	{partialUpdateHeader, unsummed, "StarRocks' name for `partial_columns`", setStarRocksPartial},
-	{"unique_key_update_mode", 0, "`UPSERT` (default), `UPDATE_FIXED_COLUMNS` (as `partial_columns`) or `UPDATE_FLEXIBLE_COLUMNS` (the fields of each JSON row)", setUpdateMode},
-	{"partial_update_new_key_behavior", 0, "`APPEND` (default) inserts a new key, `ERROR` fails the load", setNewKeyBehavior},
-	{"merge_type", 0, "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` decides by `delete`", setMergeType},
-	{"delete", 0, "a condition on the fields; rows that meet it delete their keys", text(func(h *spec) *string { return &h.deleteOn })},
-	{"where", 0, "a condition; other rows are left out", text(func(h *spec) *string { return &h.where })},
+	{"unique_key_update_mode", 0, "`UPSERT` (default), `UPDATE_FIXED_COLUMNS` (the same as `partial_columns`) or `UPDATE_FLEXIBLE_COLUMNS` (each JSON row updates only the fields that it has)", setUpdateMode},
+	{"partial_update_new_key_behavior", 0, "what a partial update does with a key that is not in the table: `APPEND` (default) inserts it, `ERROR` fails the load", setNewKeyBehavior},
+	{"merge_type", 0, "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` deletes the keys of rows that meet the header `delete` and stores the other rows", setMergeType},
+	{"delete", 0, "with `merge_type: MERGE`, a condition on the fields. Rows that meet it delete their keys", text(func(h *spec) *string { return &h.deleteOn })},
+	{"where", 0, "a condition. Only rows that meet it are loaded", text(func(h *spec) *string { return &h.where })},
 	{"hidden_columns", 0, "hidden columns that follow the other fields, such as `__DORIS_DELETE_SIGN__`", text(func(h *spec) *string { return &h.hiddenColumns })},
 }
 

@@ -10,7 +10,7 @@ var (
 	threads  = List.Gauge("doris_be_process_thread_num", "threads", "Threads of the process.")
 	fdsUsed  = List.Gauge("doris_be_process_fd_num_used", "files", "Open files and connections.")
 	fdsLimit = List.Gauge("doris_be_process_fd_num_limit_soft", "files", "The limit on open files and connections.")
-	cpu      = List.Counter("doris_be_cpu", "1/100 seconds", "What the machine's processors spent their time on.", "device", "mode")
+	cpu      = List.Counter("doris_be_cpu", "1/100 seconds", "Time that the machine's processors have spent in each mode.", "device", "mode")
 	received = List.Counter("doris_be_network_receive_bytes", "bytes", "Bytes that a network device received.", "device")
 	sent     = List.Counter("doris_be_network_send_bytes", "bytes", "Bytes that a network device sent.", "device")
 )

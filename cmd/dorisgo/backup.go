@@ -13,10 +13,10 @@ import (
 func backupCommand() *cobra.Command {
 	c := &cobra.Command{Use: "backup", Short: "Back up databases to a repository that CREATE REPOSITORY has set up, and restore them"}
 	c.AddCommand(backupJobCommand(&cobra.Command{
-		Use: "create REPOSITORY SNAPSHOT DATABASE [TABLE…]", Short: "Back up a database, or some of its tables, and wait for the end",
+		Use: "create REPOSITORY SNAPSHOT DATABASE [TABLE…]", Short: "Back up a database, or some of its tables, and wait until it is done",
 		Example: "  dorisgo backup create vault monday shop -H db1",
 	}, admin.BackupOrder{}), backupJobCommand(&cobra.Command{
-		Use: "restore REPOSITORY SNAPSHOT DATABASE [TABLE[=NEW_NAME]…]", Short: "Restore a snapshot, or some of its tables, into a database, and wait for the end",
+		Use: "restore REPOSITORY SNAPSHOT DATABASE [TABLE[=NEW_NAME]…]", Short: "Restore a snapshot, or some of its tables, into a database, and wait until it is done",
 		Example: "  dorisgo backup restore vault monday shop orders=old_orders -H db1",
 	}, admin.BackupOrder{Restore: true}), askCluster(&cobra.Command{
 		Use: "list REPOSITORY", Short: "List the snapshots of a repository, oldest first", Args: cobra.ExactArgs(1),
@@ -24,7 +24,7 @@ func backupCommand() *cobra.Command {
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.Snapshots(ctx, s, args[0]))
 	}, admin.Repositories), askCluster(&cobra.Command{
-		Use: "delete REPOSITORY SNAPSHOT", Short: "Delete a snapshot and the files that no other one needs, and list what is left", Args: cobra.ExactArgs(2),
+		Use: "delete REPOSITORY SNAPSHOT", Short: "Delete a snapshot and the files that no other snapshot needs, and list the remaining snapshots", Args: cobra.ExactArgs(2),
 		Example: "  dorisgo backup delete vault monday -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.DropSnapshot(ctx, s, args[0], args[1]))

@@ -42,8 +42,8 @@ func peerNames() (names []string) {
 
 func benchPeersCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "peers", Short: "Measure dorisgo beside the other servers that are installed, as a table in Markdown", Args: cobra.NoArgs,
-		Long: `Measure dorisgo beside the other servers that are installed, as a table in Markdown.
+		Use: "peers", Short: "Measure dorisgo beside the other installed servers, and print a Markdown table", Args: cobra.NoArgs,
+		Long: `Measure dorisgo beside the other installed servers, and print a Markdown table.
 
 Each measurement starts a new server in a temporary directory, on 127.0.0.1, sends it the
 same rows from the same client, counts them and removes the server. The floor is a Go

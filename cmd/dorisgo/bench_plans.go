@@ -268,7 +268,7 @@ func shapeNames() (names []string) {
 
 func benchOLTPCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "oltp", Short: "Measure sysbench's transactions on data of twice the backend's memory", Args: cobra.NoArgs,
+		Use: "oltp", Short: "Measure sysbench's transactions on data twice as large as the backend's memory", Args: cobra.NoArgs,
 		Example: `  dorisgo bench oltp --sysbench
   dorisgo bench oltp --memory 4GiB --tables 100 --table-size 800000 --shape read-point --connections 64`,
 	}

@@ -95,7 +95,7 @@ func frontendCommands() []*cobra.Command {
 func backendCommands() []*cobra.Command {
 	var wait, accept bool
 	decommission := &cobra.Command{
-		Use: "decommission HOST:HEARTBEAT_PORT", Short: "Move a backend's replicas to others, then remove it", Args: cobra.ExactArgs(1),
+		Use: "decommission HOST:HEARTBEAT_PORT", Short: "Move a backend's replicas to other backends, then remove it", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo be decommission db3:9050 --wait -H db1",
 	}
 	askCluster(decommission, func(ctx context.Context, s *client.Conn, args []string) (any, error) {

@@ -42,10 +42,10 @@ func recoverCommands() []*cobra.Command {
 			return found, errors.Join(err, o.Close())
 		})
 	}
-	inspect := command("inspect --conf fe.conf", "Show what a stopped frontend has in its meta_dir", func(_ context.Context, _ *conf.FE, o *raftfsm.Offline) (any, error) {
+	inspect := command("inspect --conf fe.conf", "Show the state of the metadata in a stopped frontend's meta_dir", func(_ context.Context, _ *conf.FE, o *raftfsm.Offline) (any, error) {
 		return describe(o), nil
 	})
-	recover := command("recover --conf fe.conf", "Make a stopped frontend the only one of its cluster, when a majority is lost for good", func(ctx context.Context, c *conf.FE, o *raftfsm.Offline) (any, error) {
+	recover := command("recover --conf fe.conf", "Make a stopped frontend its cluster's only frontend, after a majority is lost for good", func(ctx context.Context, c *conf.FE, o *raftfsm.Offline) (any, error) {
 		return recoverFE(ctx, c, o, accept)
 	})
 	recover.Flags().BoolVar(&accept, "accept-loss", false, "give up what the other frontends have and this one lacks")

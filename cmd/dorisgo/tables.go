@@ -54,7 +54,7 @@ func tabletCommand() *cobra.Command {
 	})
 	list.Flags().BoolVar(&unhealthy, "unhealthy", false, "only those that are missing or incomplete")
 	c.AddCommand(list, askCluster(&cobra.Command{
-		Use: "show TABLET_ID", Short: "Show where a tablet belongs, and its replicas", Args: cobra.ExactArgs(1),
+		Use: "show TABLET_ID", Short: "Show a tablet's table, bucket and replicas", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo tablet show 10007 -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		ids, err := tabletIDs(args)
@@ -63,7 +63,7 @@ func tabletCommand() *cobra.Command {
 		}
 		return found(admin.FindTablet(ctx, s, ids[0]))
 	}), askCluster(&cobra.Command{
-		Use: "check TABLET_ID…", Short: "Start checking the files of tablets and comparing their replicas; damaged or differing ones are copied again", Args: cobra.MinimumNArgs(1),
+		Use: "check TABLET_ID…", Short: "Start checking the files of tablets and comparing their replicas; damaged or differing replicas are copied again", Args: cobra.MinimumNArgs(1),
 		Example: "  dorisgo tablet check 10007 10011 -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		ids, err := tabletIDs(args)

@@ -17,12 +17,12 @@ func walCommand() *cobra.Command {
 	c := &cobra.Command{Use: "wal", Short: "Look into write-ahead log files, and save what damaged ones have"}
 	var accept bool
 	salvage := output.Result(&cobra.Command{
-		Use: "salvage FILE", Short: "Show which loads of a quarantined file can be saved, and replay them", Args: cobra.ExactArgs(1),
+		Use: "salvage FILE", Short: "Show which loads of a quarantined WAL file can be saved, and replay them", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo wal salvage /data/be/wal/tmp/10002_10003_….damaged",
 	}, func(_ *cobra.Command, files []string) (any, error) { return salvageWAL(files[0], accept) })
 	salvage.Flags().BoolVar(&accept, "accept-loss", false, "give up what is lost, and let the backend commit the rest")
 	c.AddCommand(walListCommand(), walExportCommand(), output.Result(&cobra.Command{
-		Use: "inspect FILE…", Short: "Print header, frames and records as docs/internals/format/wal.md describes them", Args: cobra.MinimumNArgs(1),
+		Use: "inspect FILE…", Short: "Print a WAL file's header, frames and records, as docs/internals/format/wal.md describes them", Args: cobra.MinimumNArgs(1),
 		Example: "  dorisgo wal inspect /data/be/wal/tmp/*.damaged",
 	}, func(_ *cobra.Command, files []string) (any, error) { return inspectWALs(files) }), salvage)
 	return c

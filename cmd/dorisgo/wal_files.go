@@ -45,7 +45,7 @@ type walCount struct {
 func walListCommand() *cobra.Command {
 	var l login
 	c := &cobra.Command{
-		Use: "list [DIR…]", Short: "List the files of WAL directories, or how many each backend of a running cluster has",
+		Use: "list [DIR…]", Short: "List the files of WAL directories, or count the WAL files on each backend of a running cluster",
 		Long: `List the files of WAL directories with their loads and rows, also while a backend uses
 them. Without a directory, ask a running cluster how many files each backend has.
 
