@@ -163,7 +163,7 @@ var usualSeparators = []string{"\t", ",", ";", "|", "\x01"}
 
 // lineDialect reads each line as one field.
 func (f *File) lineDialect() (dialect, error) {
-	d := dialect{separator: noSeparator, eol: "\n"}
+	d := dialect{separator: csv.NoSeparator, eol: "\n"}
 	lf, cr := bytes.Count(f.sample, []byte("\n")), bytes.Count(f.sample, []byte("\r"))
 	if text := f.o.Headers["line_delimiter"]; text != "" {
 		eol, err := csv.Separator(text)

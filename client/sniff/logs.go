@@ -9,13 +9,11 @@ import (
 	"strings"
 
 	"dorisgo/client/streamload"
+	"dorisgo/load/csv"
 )
 
 // linesFormat is what the header format says for one row of each line. It is not sent.
 const linesFormat = "lines"
-
-// noSeparator lets Stream Load read a line as one field, so that a log is sent as it is.
-const noSeparator = "\x1f\x00\x1e\x00"
 
 // logColumn is the only column of a table that is made for logs.
 var logColumn = streamload.Column{Name: "message", Type: "STRING"}
@@ -35,10 +33,13 @@ var (
 		`\d\d?:\d\d:\d\d(\.\d+|,\d{3}\b)?( ?[AP]M)?( \d{4})?( ?(Z|UTC|[A-Z]{2,3}T|[+-]\d\d:?\d\d)\b)?)`)
 	// afterStamp is text, where a table would have a separator.
 	afterStamp = regexp.MustCompile(`^(\]|:? +[^,;\t]*\pL)`)
-	// unstamped are the lines of web servers, those that begin with a level or a terminal's colour, logfmt's, and the heads of stack traces.
+	// unstamped are the lines of web servers, those that begin with a level, a tag or a terminal's colour, logfmt's, logcat's, Compose's, and the heads of stack traces.
 	unstamped = regexp.MustCompile(`^[^,;\t"]* \[\d\d/\w{3}/\d{4}:\d\d:|^\[?` + levels + `[]: ]|^(?i:` + levels + `): |^[\w.]+=("[^"]*"|[^\s,;]*) [\w.]+=|` +
+		`^(GET|HEAD|POST|PUT|PATCH|DELETE) /\S* |^\[\pL[\w.:/-]*\] \S|^[VDIWEF]/[\w.-]+ *(\( *\d+\))?: |^[\w.-]+[_-]\d+ +\| [^|]*$|` +
 		`^\x1b\[[\d;]*m|^(Exception in thread "|Caused by: |panic: |([a-z]\w*\.)+\w*(Exception|Error)(: |$))`)
 	level = regexp.MustCompile(`\b` + levels + `\b`)
+	// event finds what programs report of their work, before any separator.
+	event = regexp.MustCompile(`(?i)^[^,;|\t"]*\b((start|stopp|load|listen|(dis|re)?connect|initiali[sz]|open|clos|runn|wait|fail|finish|complet|sav|build|compil|process|receiv|retry)(ing|ed)|done|ready)\b`)
 )
 
 func isLogLine(line string) bool {
@@ -66,15 +67,16 @@ func (f *File) isLog() bool {
 	name := filepath.Base(f.source.Name)
 	named := logName.MatchString(name)
 	// Stack traces are indented.
-	all := slices.DeleteFunc(f.firstLines(), func(line string) bool { return line[0] == '#' })
+	all := slices.DeleteFunc(f.firstLines(), func(line string) bool { return line[0] == '#' || strings.Trim(line, "=-*") == "" })
 	lines := slices.DeleteFunc(slices.Clone(all), func(line string) bool { return isSpace(line[0]) })
 	most := func(test func(string) bool) bool { return 2*count(lines, test) > len(lines) }
 	if objects := count(lines, func(line string) bool { return strings.HasPrefix(line, `{"`) }); f.looksLikeJSON(&table{}) {
 		return named && objects > 0 && slices.ContainsFunc(lines, func(line string) bool { return !strings.ContainsAny(line[:1], "{}[]/`") || isLogLine(line) })
 	}
 	stamped, levelled := most(isLogLine), most(level.MatchString)
+	eventful := len(lines) > 0 && event.MatchString(lines[0]) || most(func(line string) bool { return strings.Contains(line, " ") && event.MatchString(line) })
 	wordy := len(lines) > 0 && 2*count(all, func(line string) bool { return len(strings.Fields(line)) > 2 && line[0] != '"' }) >= len(all)
-	if !named && !stamped && (sheetName.MatchString(name) || !wordy && !levelled) {
+	if !named && !stamped && (sheetName.MatchString(name) || !wordy && !levelled && !eventful) {
 		return false
 	}
 	g := f.glance()
@@ -83,7 +85,7 @@ func (f *File) isLog() bool {
 		return !g.headed || !g.even
 	case g.headed:
 		return false
-	case stamped, levelled && !g.even:
+	case stamped, levelled && (!g.even || wordy && !g.typed), eventful && (g.width < 2 && !g.listed || g.spaced):
 		return true
 	case g.width < 2:
 		return strings.Contains(strings.TrimSpace(lines[0]), " ") && !isUsualName(lines[0]) && !g.listed
@@ -191,7 +193,7 @@ func (f *File) layLines(t *table) (text, error) {
 		p.headers["columns"] = strings.TrimSuffix(Quoted(c.name)+","+p.headers["columns"], ",")
 	}
 	p.fields = []*field{{name: c.name, column: c.name}}
-	p.headers["column_separator"] = fmt.Sprintf(`\x%x`, noSeparator)
+	p.headers["column_separator"] = fmt.Sprintf(`\x%x`, csv.NoSeparator)
 	p.find("a log, one row for each line")
 	if d.eol == "\r" {
 		p.headers["line_delimiter"] = `\r`

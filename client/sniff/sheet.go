@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"dorisgo/load/csv"
 )
 
 var (
@@ -169,7 +171,7 @@ func (s *sheet) walk(r io.Reader, visit func(line int, values []item) bool) erro
 		}
 		values = values[:0]
 		for i, c := range r.cells {
-			values = append(values, item{field: s.rows.fields[i], text: c.text, enclosed: c.quoted, null: c.raw == `\N`})
+			values = append(values, item{field: s.rows.fields[i], text: c.text, enclosed: c.quoted, null: c.raw == `\N` && s.separator != csv.NoSeparator})
 		}
 		return visit(r.line, values)
 	})

@@ -2,6 +2,7 @@ package sniff
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -82,6 +83,8 @@ func (t title) firstRow() int {
 
 // firstOf is firstRow for the records of one separator.
 func (t title) firstOf(records []record, separator string, columns []column) int {
+	// lone is the first line of several cells that nothing shows to be a part of a title.
+	captioned, lone := slices.ContainsFunc(records, record.isCaption), 0
 	records = slices.DeleteFunc(records, func(r record) bool { return r.isLabel() || r.filled() == 0 })
 	for i := range records {
 		r, filled := &records[i], records[i].filled()
@@ -91,7 +94,7 @@ func (t title) firstOf(records []record, separator string, columns []column) int
 		}
 		bad, good := misfits(r, columns)
 		// A sentence has a blank after its comma, and a title an empty line below it.
-		prose := strings.Contains(r.raw, separator+" ") && !strings.Contains(t.below.raw, separator+" ")
+		prose := len(r.cells) > 1 && strings.HasPrefix(r.cells[1].raw, " ") && !strings.Contains(t.below.raw, separator+" ")
 		apart := records[i+run-1].last+1 < t.below.line
 		headed := i > 0 && len(records[i-1].cells) == len(r.cells) && records[i-1].last+1 == r.line && !records[i-1].hasValue()
 		valued := kindOfText(r.cells[0].text) != anyText
@@ -105,11 +108,22 @@ func (t title) firstOf(records []record, separator string, columns []column) int
 		case valued && filled > 1, bad == 0 && good > 0 && !apart && (filled > 1 || !isYear(r.raw)):
 		case !r.hasValue() && filled > 1 && run > 1 && (filled > 2 || run > maxPairs || !apart):
 		default:
+			if lone == 0 && filled > 1 && !r.isCaption() && (!apart || !captioned) {
+				lone = r.line
+			}
 			continue
 		}
 		return r.line
 	}
-	return 0
+	return lone
+}
+
+// captionWord finds what the first cell of a title's line may say.
+var captionWord = regexp.MustCompile(`(?i)\b(report|export|list|summary|statement|sales|title|source|author|account|period|date|from|to|generated|created|printed|updated|version)(s|ed)?\b`)
+
+// isCaption reports whether a record of several cells speaks of the file, as "Author,Ann" does.
+func (r record) isCaption() bool {
+	return r.filled() > 1 && (r.isLabel() || captionWord.MatchString(r.cells[0].text))
 }
 
 // namesValuesOf reports whether a record has a usual name of a column above a number or date of a row.

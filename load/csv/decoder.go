@@ -32,6 +32,10 @@ type Options struct {
 	AnyWidth bool
 }
 
+// NoSeparator is the separator for a text that has no fields, such as a log. Each line is
+// one value, and \N is a text like any other.
+const NoSeparator = "\x1f\x00\x1e\x00"
+
 // Decoder reads a CSV body. It implements load.Decoder.
 type Decoder struct {
 	in   *load.Input
@@ -289,7 +293,7 @@ func (d *Decoder) split(line []byte) {
 
 // plain is the value of a field that is not enclosed: nil for NULL.
 func (d *Decoder) plain(f []byte) []byte {
-	if len(f) == 2 && f[0] == '\\' && f[1] == 'N' || d.isNullWord(f) {
+	if len(f) == 2 && f[0] == '\\' && f[1] == 'N' && d.o.Separator != NoSeparator || d.isNullWord(f) {
 		return nil
 	}
 	if d.o.TrimDoubleQuotes && len(f) >= 2 && f[0] == '"' && f[len(f)-1] == '"' {

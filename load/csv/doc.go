@@ -7,7 +7,7 @@
 //   - Bytes after the last delimiter are a row. Blank lines are skipped.
 //   - Separators of several bytes match from left to right without overlap.
 //   - The field \N is NULL; an empty field is the empty string, or NULL with
-//     empty_field_as_null. A field in quotes is never NULL.
+//     empty_field_as_null. A field in quotes is never NULL, nor is a line with NoSeparator.
 //   - With enclose, a field that starts with that byte ends at the next one;
 //     between them everything is data and a doubled enclose byte means one. The
 //     escape byte makes an enclose or escape byte after it data. If more text
