@@ -65,9 +65,18 @@ func (q *Query) Condition(column int32) *Condition {
 	name := Field{column, q.indexed}.Name()
 	var conds []*Condition
 	for _, w := range q.words {
-		if q.indexed.Parser != Unicode || q.indexed.KeepStopWords || !isStopWord(w) { // which a phrase has, and no filter
-			conds = append(conds, &Condition{Column: column, Filter: name, Word: w})
+		if q.indexed.Parser == Unicode && !q.indexed.KeepStopWords && isStopWord(w) { // which a phrase has, and no filter
+			continue
 		}
+		written := [][]byte{w}
+		if q.splitter.folding {
+			written = spellings(w)
+		}
+		var either []*Condition
+		for _, word := range written {
+			either = append(either, &Condition{Column: column, Filter: name, Word: word})
+		}
+		conds = append(conds, joined(either, true))
 	}
 	if q.mode == Any {
 		return AnyOf(conds...)

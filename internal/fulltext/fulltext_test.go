@@ -182,6 +182,36 @@ func TestPhrasesKeepStopWords(t *testing.T) {
 	}
 }
 
+// Spellings that have the same capitals find each other, also through filters, which have each as it was written.
+func TestCaseIsFolded(t *testing.T) {
+	for _, spellings := range [][]string{
+		{"οδος", "ΟΔΟΣ", "οδοσ"}, {"ο σεισμος ηρθε", "Ο ΣΕΙΣΜΟΣ ΗΡΘΕ"}, {"straße", "STRASSE", "STRAẞE"}, {"maßstab", "MASSSTAB"}, {"5µs", "5μs", "5ΜS"},
+		{"İzmir", "izmir"}, {strings.Repeat("ς", 40), strings.Repeat("Σ", 40)},
+	} {
+		for _, text := range spellings {
+			stored := unicodes.Words(text)
+			for _, query := range spellings {
+				for _, mode := range []Mode{Any, All, Phrase, PhrasePrefix} {
+					q, _ := NewQuery(unicodes, mode, query)
+					if !q.Matches([]byte(text)) || !q.MatchesTogether(slices.Values([][]byte{[]byte(text)})) {
+						t.Errorf("%q %s %q is false", text, mode, query)
+					}
+					c := q.Condition(1)
+					if c != nil && !(c.Holds(func(c *Condition) bool { return slices.Contains(stored, string(c.Word)) }) &&
+						NewSieve(c, []int32{1}).Passes(func(int) []byte { return []byte(text) })) {
+						t.Errorf("%q %s %q: the filter rules it out", text, mode, query)
+					}
+				}
+			}
+		}
+	}
+	for _, a := range []Analyzer{{Parser: None}, {Parser: Unicode, KeepCase: true}, english} {
+		if q, _ := NewQuery(a, Any, "strasse"); q.Matches([]byte("straße")) || q.Condition(1).Operands != nil {
+			t.Errorf("%s folds", a)
+		}
+	}
+}
+
 func TestPhrasesLieInOneElement(t *testing.T) {
 	elements := slices.Values([][]byte{[]byte("low disk"), []byte("full moon")})
 	for query, want := range map[string]bool{"disk full": false, "disk full ~999999999": false, "moon disk ~9+": false, "moon full ~1": true} {
@@ -275,6 +305,53 @@ func TestRandomPatterns(t *testing.T) {
 		check(text(7, "a", "b", "é", ".", "[^a]", "*", "+?", "{2}", "|", "^", "$", `\b`, `\B`, "(a|b)", "(?i)", "(?m)", "(?-s)", `\z`), 20, 7)
 	}
 	check("a.{14}$", 500, 100) // with more states than are kept
+}
+
+// The scout misses no word, whatever the parser makes of the signs around it.
+func TestRandomPatternsInTexts(t *testing.T) {
+	r := rand.New(rand.NewPCG(6, 6))
+	text := func(n int, parts ...string) (s string) {
+		for range r.IntN(n) {
+			s += parts[r.IntN(len(parts))]
+		}
+		return s
+	}
+	analyzers := []Analyzer{
+		english, unicodes, {Parser: Unicode, KeepCase: true}, {Parser: English, KeepCase: true},
+		{Parser: Unicode, Replaced: ".B", Replacement: ' '}, {Parser: Unicode, Replaced: "-", Replacement: 'B'}, {Parser: English, Replaced: " ", Replacement: 'a'},
+	}
+	for i := range 3000 {
+		a := analyzers[i%len(analyzers)]
+		pattern := text(6, "a", "b", "i", "k", "я", "1", ".", "[^a]", `\.`, "*", "+", "{2}", "|", "^", "^", "$", "$", `\b`, `\B`, "(?m)")
+		flags := "(?si)"
+		if a.KeepCase {
+			flags = "(?s)"
+		}
+		want, err := regexp.Compile(flags + pattern)
+		q, bad := NewQuery(a, Regexp, pattern)
+		if err != nil || bad != nil || pattern == "" {
+			continue
+		}
+		for range 20 {
+			line := text(9, "a", "a", "b", "B", "1", "Я", "中", "İ", "\u212a", "א", " ", " ", " ", ".", ",", "_", "-", `"`, "\n", "\xff", "\u0301", "\uff9e", "\u200dℹ")
+			if want := slices.ContainsFunc(a.Words(line), want.MatchString); q.Matches([]byte(line)) != want {
+				t.Fatalf("%s: %q in %q: want %t", a, pattern, line, want)
+			}
+		}
+	}
+}
+
+// What the scout assumes of characters holds for all of them.
+func TestScoutKnowsCharacters(t *testing.T) {
+	a := Analyzer{Parser: Unicode, KeepCase: true}
+	for r := rune(0x80); r < 0x1f000; r++ {
+		if word := "b" + string(r) + "b"; a.sticks(r) && !slices.Equal(a.Words(word), []string{word}) {
+			t.Errorf("%U does not stick", r)
+		}
+		if words := a.Words(" " + string(r)); words != nil && words[0][0] == ' ' && !strings.ContainsRune(mayJoinSigns, r) {
+			t.Errorf("%U joins a blank", r)
+		}
+	}
 }
 
 // The texts that a pattern needs are looked for first, which must not lose a word of another case.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // Mode is how a query is compared with the words of a text. It is spelled as its operator.
@@ -42,9 +43,11 @@ type Query struct {
 	// slop is how many other words may stand among those of a phrase.
 	slop     int
 	anyOrder bool
-	pattern  *pattern
-	// literals are in every word that the pattern is found in.
-	literals [][]byte
+	// pattern is for a word, and scout finds the places in a text where it is worth a try.
+	pattern, scout *pattern
+	// literals are in every word that the pattern is found in. asciiLiterals are the parts of them
+	// that are there already after normalizeASCII.
+	literals, asciiLiterals [][]byte
 	// plain is the pattern if a text that has it anywhere must have it in a word.
 	plain []byte
 	// indexed is the analyzer of the filters, and dropped what Loss tells of.
@@ -58,7 +61,7 @@ type Query struct {
 }
 
 type hit struct {
-	// id is -1 for a word that only has the prefix, or matches the pattern.
+	// id is -1 for a word that only has the prefix.
 	id, position int
 	prefixed     bool
 }
@@ -84,7 +87,11 @@ func NewQuery(a Analyzer, mode Mode, text string) (_ *Query, err error) {
 	default:
 		return nil, fmt.Errorf("%q is no operator of text search", mode)
 	}
-	words := q.splitter.Analyzer.Words(text)
+	q.splitter.folding = a.Parser == Unicode && !a.KeepCase
+	var words []string
+	for word := range q.splitter.Words([]byte(text)) {
+		words = append(words, string(word))
+	}
 	q.dropped = q.splitter.dropped(text)
 	if len(words) > MaxWords {
 		return nil, fmt.Errorf("%s takes at most %d words, not %d", mode, MaxWords, len(words))
@@ -120,14 +127,23 @@ func (q *Query) readPattern(text string) error {
 	}
 	q.literals = literalsOf(re, lowered)
 	slices.SortStableFunc(q.literals, func(a, b []byte) int { return len(b) - len(a) })
+	// Capitals outside ASCII may become i or k: İ and the sign for kelvin.
+	q.asciiLiterals = bytes.FieldsFunc(bytes.Join(q.literals, []byte(" ")), func(r rune) bool { return r >= utf8.RuneSelf || strings.ContainsRune(" ik", r) })
 	if lowered {
 		re, err = syntax.Parse(text, flags|syntax.FoldCase)
 	}
-	if err == nil {
-		q.dropped = a.unmatchable(re, true)
-		q.pattern, err = newPattern(re)
+	if err != nil {
+		return err
 	}
-	return err
+	prog, err := syntax.Compile(re.Simplify())
+	if err != nil {
+		return err
+	}
+	q.dropped, q.pattern = a.unmatchable(re, true), newPattern(prog, nil)
+	if a.Parser != None && !strings.Contains(a.Replaced, " ") {
+		q.scout = newPattern(prog, &a)
+	}
+	return nil
 }
 
 // Empty reports whether the query has no word, and so matches nothing.
@@ -135,18 +151,18 @@ func (q *Query) Empty() bool { return q.words == nil && q.prefix == nil && q.pat
 
 // Rest lets go of the last text, and reports whether the query is small enough to be kept.
 func (q *Query) Rest() bool {
-	q.splitter, q.hits = Splitter{Analyzer: q.splitter.Analyzer}, nil
+	q.splitter, q.hits = Splitter{Analyzer: q.splitter.Analyzer, folding: q.splitter.folding}, nil
 	return q.pattern == nil || len(q.pattern.prog.Inst) <= 1<<15
 }
 
 // Matches reports whether a text matches.
 func (q *Query) Matches(text []byte) bool {
+	if q.pattern != nil {
+		return q.hasPattern(text)
+	}
 	q.splitter.normalize(text)
 	if !q.mayMatch(q.splitter.text) {
 		return false
-	}
-	if q.plain != nil && bytes.Contains(q.splitter.text, q.plain) {
-		return true
 	}
 	q.hits, q.position = q.hits[:0], 0
 	q.findHits()
@@ -157,11 +173,66 @@ func (q *Query) Matches(text []byte) bool {
 func (q *Query) MatchesTogether(texts iter.Seq[[]byte]) bool {
 	q.hits, q.position = q.hits[:0], 0
 	for text := range texts {
-		q.splitter.normalize(text)
-		q.findHits()
-		q.position += MaxWords + q.slop
+		if q.pattern == nil {
+			q.splitter.normalize(text)
+			q.findHits()
+			q.position += MaxWords + q.slop
+		} else if q.hasPattern(text) {
+			return true
+		}
 	}
 	return q.decide()
+}
+
+// hasPattern reports whether the pattern is found in a word. Splitting costs several times as much
+// as the scout's search, so only what lies between the blanks around its finds is split.
+func (q *Query) hasPattern(text []byte) bool {
+	from := 0 // no word that ends before it has all literals
+	if q.literals != nil {
+		literals, whole := q.asciiLiterals, q.splitter.normalizeASCII(text)
+		if whole {
+			literals = q.literals
+		}
+		for _, literal := range literals[:min(len(literals), fewWords)] {
+			at := bytes.Index(q.splitter.text, literal)
+			if at < 0 {
+				return false
+			}
+			from = max(from, at)
+		}
+		if q.plain != nil && bytes.Contains(q.splitter.text, q.plain) {
+			return true
+		}
+	}
+	if q.scout == nil {
+		return q.anyWordHasPattern(text)
+	}
+	for rest := text[bytes.LastIndexByte(text[:from], ' ')+1:]; len(rest) > 0; rest = bytes.TrimLeft(rest, " ") {
+		at := q.scout.find(rest)
+		if at < 0 {
+			break
+		}
+		start := bytes.LastIndexByte(text[:len(text)-len(rest)+at], ' ') + 1
+		start = len(bytes.TrimRight(text[:start], " ")) // see mayJoinSigns
+		if blank := bytes.IndexByte(rest[at:], ' '); blank >= 0 {
+			rest = rest[at+blank:]
+		} else {
+			rest = nil
+		}
+		if q.anyWordHasPattern(text[start : len(text)-len(rest)]) {
+			return true
+		}
+	}
+	return false
+}
+
+func (q *Query) anyWordHasPattern(text []byte) bool {
+	for word := range q.splitter.Words(text) {
+		if q.pattern.find(word) >= 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // mayMatch spares most texts the splitting: a word is a part of its normalized text.
@@ -169,11 +240,7 @@ func (q *Query) mayMatch(text []byte) bool {
 	if q.mode == Any {
 		return len(q.words) > fewWords || slices.ContainsFunc(q.words, func(w []byte) bool { return bytes.Contains(text, w) })
 	}
-	all := q.words
-	if q.mode == Regexp {
-		all = q.literals
-	}
-	for _, w := range all[:min(len(all), fewWords)] {
+	for _, w := range q.words[:min(len(q.words), fewWords)] {
 		if !bytes.Contains(text, w) {
 			return false
 		}
@@ -184,13 +251,6 @@ func (q *Query) mayMatch(text []byte) bool {
 func (q *Query) findHits() {
 	for edges := q.splitter.split(); len(edges) > 0; edges = edges[2:] {
 		word := q.splitter.text[edges[0]:edges[1]]
-		if q.pattern != nil {
-			if q.pattern.matches(word) {
-				q.hits = append(q.hits, hit{id: -1})
-				return
-			}
-			continue
-		}
 		h := hit{id: q.idOf(word), position: q.position, prefixed: q.prefix != nil && bytes.HasPrefix(word, q.prefix)}
 		if q.position++; h.id >= 0 || h.prefixed {
 			q.hits = append(q.hits, h)
@@ -212,7 +272,7 @@ func (q *Query) decide() bool {
 	switch {
 	case len(q.hits) == 0:
 		return false
-	case q.mode == Any, q.mode == Regexp:
+	case q.mode == Any:
 		return true
 	case q.mode == All:
 		return q.hasAll()

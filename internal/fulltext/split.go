@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/clipperhouse/uax29/v2/words"
 )
@@ -18,6 +19,8 @@ import (
 // time, and with few branches that depend on the text.
 type Splitter struct {
 	Analyzer
+	// folding is for searches: filters and tokenize have the words without it.
+	folding bool
 	// text is the last one with its characters replaced and in lower case. slack zeros follow it.
 	text  []byte
 	ascii bool
@@ -57,8 +60,48 @@ func (s *Splitter) set(text []byte) {
 func (s *Splitter) load(at int) uint64 { return binary.LittleEndian.Uint64(s.text[at : at+8]) }
 
 func (s *Splitter) normalize(text []byte) {
-	if s.set(text); s.Parser == None {
+	if s.normalizeASCII(text) {
 		return
+	}
+	s.lower()
+	if s.folding {
+		fold(s.text)
+	}
+}
+
+// lowerCase has the characters of two bytes, those of most alphabets.
+var lowerCase = func() (table [0x800]uint16) {
+	for r := range table {
+		table[r] = uint16(unicode.ToLower(rune(r)))
+	}
+	return table
+}()
+
+// lower is bytes.ToLower, in place while no character changes its size.
+func (s *Splitter) lower() {
+	for i, n := 0, 0; i < len(s.text); i += n {
+		var r rune
+		r, n = utf8.DecodeRune(s.text[i:])
+		switch {
+		case r < utf8.RuneSelf:
+			continue
+		case n == 2:
+			r = rune(lowerCase[r])
+		default:
+			r = unicode.ToLower(r)
+		}
+		if utf8.RuneLen(r) != n {
+			s.set(bytes.ToLower(s.text))
+			return
+		}
+		utf8.EncodeRune(s.text[i:], r)
+	}
+}
+
+// normalizeASCII is the part of normalize that is fast. It reports whether that is all.
+func (s *Splitter) normalizeASCII(text []byte) bool {
+	if s.set(text); s.Parser == None {
+		return true
 	}
 	for i := range len(s.Replaced) {
 		for rest := s.text; ; {
@@ -78,9 +121,8 @@ func (s *Splitter) normalize(text []byte) {
 		binary.LittleEndian.PutUint64(p, w|(between(w&^highs, 'A', 'Z')&^w&lowers)>>2)
 		all |= w
 	}
-	if s.ascii = all&highs == 0; !s.ascii && s.Parser == Unicode && !s.KeepCase {
-		s.set(bytes.ToLower(s.text))
-	}
+	s.ascii = all&highs == 0
+	return s.ascii || s.Parser != Unicode || s.KeepCase
 }
 
 // split returns the edges of the normalized text.
