@@ -115,6 +115,8 @@ func asText(x expr) string {
 		case x.typ.Kind == value.Date:
 			// DuckDB's cast writes the year 0 as 1 BC.
 			return "strftime(" + x.sql + ", '%Y-%m-%d')"
+		case x.typ.Scale == 0 && x.dateOnly != "":
+			return "replace(" + asText(expr{sql: x.sql, typ: x.typ}) + ", CASE WHEN " + x.dateOnly + " THEN ' 00:00:00' ELSE '' END, '')"
 		case x.typ.Scale == 0:
 			return "strftime(" + x.sql + ", '%Y-%m-%d %H:%M:%S')"
 		}
@@ -177,6 +179,7 @@ func dateOf(x expr) expr {
 
 func stampOf(x expr) expr {
 	if x.typ.Kind == value.DateTime {
+		x.dateOnly = ""
 		return x
 	}
 	return expr{sql: "CAST(" + x.sql + " AS TIMESTAMP)", typ: datetimeType}

@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/syntax"
+	"dorisgo/value"
 )
 
 // expr translates an expression. The SQL that it returns may stand anywhere:
@@ -220,9 +221,13 @@ func (t *translator) choose(conds []string, vals []expr) expr {
 func unify(vals []expr) expr {
 	typ, named := common(vals), declared(vals...)
 	allNull := true
+	var dateOnly []string
 	for i, v := range vals {
 		if v.null {
 			continue
+		}
+		if v.dateOnly != "" && typ.Kind == value.DateTime {
+			dateOnly = append(dateOnly, v.dateOnly)
 		}
 		allNull = false
 		if typ.Kind == 0 {
@@ -235,7 +240,7 @@ func unify(vals []expr) expr {
 	if allNull {
 		return nullExpr
 	}
-	return expr{typ: typ, declared: named}
+	return expr{typ: typ, declared: named, dateOnly: strings.Join(dateOnly, " OR ")}
 }
 
 // with is the same type and other SQL.
@@ -243,5 +248,5 @@ func (e expr) with(sql string) expr {
 	if e.null {
 		return expr{sql: sql}
 	}
-	return expr{sql: sql, typ: e.typ, declared: e.declared}
+	return expr{sql: sql, typ: e.typ, declared: e.declared, dateOnly: e.dateOnly}
 }

@@ -381,7 +381,11 @@ func (t *translator) addInterval(d, n expr, unit string, sub bool) (out expr, _ 
 	if m.class() == unknown {
 		typ = value.Type{}
 	}
-	return result(typ, "in_calendar(", stampOf(m).sql, op, iv, ")")
+	out = expr{sql: "in_calendar(" + stampOf(m).sql + op + iv + ")", typ: typ}
+	if f.days {
+		out.dateOnly = t.daysLater(d)
+	}
+	return out, nil
 }
 
 // unitsBetween counts whole units from a to b.

@@ -183,7 +183,8 @@ func structElement(_ *translator, a []expr) (expr, error) {
 
 func size(_ *translator, a []expr) (expr, error) {
 	if a[0].typ.IsJSON() {
-		return result(bigType, "len(", variantElements(a[0]).tokens, ")")
+		members := expr{sql: expand("(CASE WHEN left($1, 1) IN ('[', '{') THEN $1 END)", asVariant(a[0]).sql), typ: stringType}
+		return result(bigType, "len(", tokensOf(members, "values"), ")")
 	}
 	if k := a[0].typ.Kind; k != value.Array && k != value.Map && !a[0].null {
 		return expr{}, wrongType(a[0], "an ARRAY or a MAP")

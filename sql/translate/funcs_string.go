@@ -216,24 +216,37 @@ func formatted(t *translator, a []expr) (expr, error) {
 	return expr{sql: "CAST(" + sql + " AS VARCHAR)", typ: stringType}, err
 }
 
-// reverse turns an ARRAY or a text around.
+// reverse turns an ARRAY or a text around. A document may hold either, and gives NULL for an object.
 func reverse(t *translator, a []expr) (expr, error) {
-	if a[0].typ.Kind != value.Array {
-		return result(stringType, "reverse(", t.text(a[0]), ")")
+	x := a[0]
+	if x.typ.Kind != value.Array && !x.typ.IsJSON() || x.null {
+		return expr{sql: "reverse(" + t.text(x) + ")", typ: stringType}, scalars("reverse", x)
 	}
-	c, _ := elements.of(a[0])
+	c, _ := elements.of(x)
 	c.tokens = "list_reverse(" + c.tokens + ")"
-	return c.array()
+	if !x.typ.IsJSON() {
+		return c.array()
+	}
+	array, err := c.arrayOnce()
+	x = asVariant(x)
+	text := tokenOf(expr{sql: "reverse(" + asText(x) + ")", typ: stringType}, variantType)
+	return expr{sql: "(CASE left(" + x.sql + ", 1) WHEN '[' THEN " + asVariant(array).sql + " WHEN '{' THEN NULL ELSE " + text + " END)", typ: variantType}, err
 }
 
-// concatWith is concat_ws, which joins the elements of an ARRAY like arguments.
+// concatWith is concat_ws, which joins the elements of an array like arguments, also of one in a
+// VARIANT. JSON is a text here, as in MySQL.
 func concatWith(t *translator, a []expr) (expr, error) {
-	if !slices.ContainsFunc(a[1:], func(x expr) bool { return x.typ.Kind == value.Array }) {
+	mayBeArray := func(x expr) bool { return x.typ.Kind == value.Array || x.isVariant() }
+	if !slices.ContainsFunc(a[1:], mayBeArray) {
 		return plain("concat_ws", stringType, textArg)(t, a)
 	}
 	lists := make([]string, len(a)-1)
 	for i, x := range a[1:] {
-		if lists[i] = texts([]expr{x}); x.typ.Kind == value.Array {
+		lists[i] = texts([]expr{x})
+		if x.isVariant() {
+			c := variantElements(x)
+			lists[i] = "COALESCE(" + c.each(asText(c.member())) + ", " + lists[i] + ")"
+		} else if mayBeArray(x) {
 			c, _ := elements.of(x)
 			lists[i] = c.each("nested_plain(__e)")
 		}

@@ -112,11 +112,13 @@ func (t *translator) query(stmt syntax.Query, parent *scope) (q *query, err erro
 		return nil, err
 	}
 	defer t.leave()
-	defer func(before int) {
+	defer func(before int, outer syntax.Query) {
+		t.present = outer
 		if err == nil {
 			q.volatile = t.volatile != before
 		}
-	}(t.volatile)
+	}(t.volatile, t.present)
+	t.present = stmt
 	switch s := stmt.(type) {
 	case *syntax.Select:
 		return t.selectQuery(s, parent)

@@ -158,8 +158,10 @@ func (t *translator) previous(r *recursion, alias string, sc *scope) (string, er
 // step returns a SELECT of the rows that a step makes, with the depth of those they come from.
 // MySQL's restrictions make sure that each comes from exactly one.
 func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, error) {
-	r.reads = nil
+	outer := t.presentStep
+	r.reads, t.presentStep = nil, stmt
 	q, err := t.query(stmt, sc)
+	t.presentStep = outer
 	switch {
 	case err != nil:
 		return "", err
@@ -188,7 +190,7 @@ func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, e
 					"': cast it to DATE, DATETIME or TIME in the first SELECT")
 			}
 			// A text such as '2024-02-28' is read as a DATETIME. Some days later it is still a date, as in MySQL.
-			wasDate := carry("strlen("+r.reads[0].sql+"."+c.sql+") <= "+itoa(len(time.DateOnly)), boolType)
+			wasDate := carry(cmp.Or(q.items[i].dateOnly, lacksTime(r.reads[0].sql+"."+c.sql)), boolType)
 			x = expr{sql: expand("(CASE WHEN $1 AND $2 = $3 THEN $4 ELSE $5 END)", wasDate, x.sql, dateOf(x).sql, asText(dateOf(x)), asText(x)), typ: stringType}
 		}
 		if x.typ.Precision == value.MaxDecimalPrecision && x.typ.Scale < c.typ.Scale && !q.items[i].declared {
@@ -206,6 +208,17 @@ func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, e
 	}
 	depth := carry(r.reads[0].sql+".depth", bigType)
 	return "SELECT " + strings.Join(list, ", ") + ", " + depth + " AS depth FROM (" + t.inside(q) + ") AS s", nil
+}
+
+// lacksTime is SQL that says whether the text of a date is too short to have a time.
+func lacksTime(text string) string { return "strlen(" + text + ") <= " + itoa(len(time.DateOnly)) }
+
+// daysLater is the dateOnly of a moment that lies whole days from x.
+func (t *translator) daysLater(x expr) string {
+	if x.class() == text && t.presentStep != nil && t.present == t.presentStep {
+		return lacksTime(unquoted(x).sql)
+	}
+	return x.dateOnly
 }
 
 // changesForm reports whether a step writes its dates in another form than the literal that they start from.

@@ -307,6 +307,8 @@ type translator struct {
 	calls map[*syntax.TableFunc]*FileCall
 	// subqueries are those around the present expression.
 	subqueries int
+	// present is the innermost query under way, and presentStep the innermost that is a step of WITH RECURSIVE.
+	present, presentStep syntax.Query
 	// lambdas counts those around it, and bindings are their parameters.
 	lambdas  int
 	bindings []binding

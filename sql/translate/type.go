@@ -58,6 +58,9 @@ type expr struct {
 	declared bool
 	// times says that a column of texts comes from a literal such as '09:00:00', as a series by WITH RECURSIVE may.
 	times bool
+	// dateOnly is SQL that says whether a DATETIME is written without its time, "" for never. In a step
+	// of WITH RECURSIVE, as in MySQL, a text such as '2024-02-28' plus some days has none.
+	dateOnly string
 	// equal are the sides of a comparison with a literal by =.
 	equal *[2]expr
 	// digits is SQL for the hexadecimal digits of a text that may be no UTF-8. The text

@@ -74,8 +74,13 @@ func asVariant(x expr) expr {
 }
 
 // variantMember is x[which]: a number chooses an element of an array, anything else a member of
-// an object.
+// an object. A part of a document does either.
 func (t *translator) variantMember(x, which expr) expr {
+	if which.typ.IsJSON() && !which.null {
+		which = asVariant(which)
+		element, member := t.variantMember(x, t.number(which)), t.variantMember(x, expr{sql: asText(which), typ: stringType})
+		return expr{sql: "COALESCE(" + element.sql + ", " + member.sql + ")", typ: variantType}
+	}
 	if which.class().numeric() && which.lit == nil { // the list can be made once for many positions
 		tokens := t.derivedList(variantElements(x).tokens, x.sql)
 		return fromToken("list_extract("+tokens+", "+t.count(which)+")", variantType)
