@@ -33,13 +33,14 @@ var (
 		`\d\d?:\d\d:\d\d(\.\d+|,\d{3}\b)?( ?[AP]M)?( \d{4})?( ?(Z|UTC|[A-Z]{2,3}T|[+-]\d\d:?\d\d)\b)?)`)
 	// afterStamp is text, where a table would have a separator.
 	afterStamp = regexp.MustCompile(`^(\]|:? +[^,;\t]*\pL)`)
-	// unstamped are the lines of web servers, those that begin with a level, a tag or a terminal's colour, logfmt's, logcat's, Compose's, and the heads of stack traces.
+	// unstamped are the lines of web servers, those that begin with a level or a terminal's colour, logfmt's, and the heads of stack traces.
 	unstamped = regexp.MustCompile(`^[^,;\t"]* \[\d\d/\w{3}/\d{4}:\d\d:|^\[?` + levels + `[]: ]|^(?i:` + levels + `): |^[\w.]+=("[^"]*"|[^\s,;]*) [\w.]+=|` +
-		`^(GET|HEAD|POST|PUT|PATCH|DELETE) /\S* |^\[\pL[\w.:/-]*\] \S|^[VDIWEF]/[\w.-]+ *(\( *\d+\))?: |^[\w.-]+[_-]\d+ +\| [^|]*$|` +
 		`^\x1b\[[\d;]*m|^(Exception in thread "|Caused by: |panic: |([a-z]\w*\.)+\w*(Exception|Error)(: |$))`)
 	level = regexp.MustCompile(`\b` + levels + `\b`)
+	// tagged are requests, and the lines that begin with a tag, as logcat's and Compose's do. A table may have them too.
+	tagged = regexp.MustCompile(`^(GET|HEAD|POST|PUT|PATCH|DELETE) /\S* |^\[\pL[\w.:/-]*\] \S|^[VDIWEF]/[\w.-]+ *(\( *\d+\))?: |^[\w.-]+[_-]\d+ +\| [^|]*$`)
 	// event finds what programs report of their work, before any separator.
-	event = regexp.MustCompile(`(?i)^[^,;|\t"]*\b((start|stopp|load|listen|(dis|re)?connect|initiali[sz]|open|clos|runn|wait|fail|finish|complet|sav|build|compil|process|receiv|retry)(ing|ed)|done|ready)\b`)
+	event = regexp.MustCompile(`(?i)^[^,;|\t"]*\b((start|stopp|load|listen|(dis|re)?connect|initiali[sz]|open|clos|runn|wait|fail|finish|complet|sav|compil|process|receiv|retry)(ing|ed)|done|ready)\b`)
 )
 
 func isLogLine(line string) bool {
@@ -73,8 +74,9 @@ func (f *File) isLog() bool {
 	if objects := count(lines, func(line string) bool { return strings.HasPrefix(line, `{"`) }); f.looksLikeJSON(&table{}) {
 		return named && objects > 0 && slices.ContainsFunc(lines, func(line string) bool { return !strings.ContainsAny(line[:1], "{}[]/`") || isLogLine(line) })
 	}
-	stamped, levelled := most(isLogLine), most(level.MatchString)
-	eventful := len(lines) > 0 && event.MatchString(lines[0]) || most(func(line string) bool { return strings.Contains(line, " ") && event.MatchString(line) })
+	stamped, levelled := most(isLogLine) || most(tagged.MatchString) && !sheetName.MatchString(name), most(level.MatchString)
+	phrase := func(line string) bool { return strings.Contains(line, " ") || strings.HasSuffix(line, "...") }
+	eventful := most(phrase) && (event.MatchString(lines[0]) || most(event.MatchString))
 	wordy := len(lines) > 0 && 2*count(all, func(line string) bool { return len(strings.Fields(line)) > 2 && line[0] != '"' }) >= len(all)
 	if !named && !stamped && (sheetName.MatchString(name) || !wordy && !levelled && !eventful) {
 		return false
