@@ -230,7 +230,7 @@ func (m *aggregateModel) repair(i int) {
 	}
 	m.load(true)
 	m.away = nil
-	target, err := to.BeginClone(ctx, 1, m.version, storage.TabletReplica{TabletID: 1, ReplicaID: 1})
+	target, err := clone.Begin(ctx, to, 1, m.version, storage.TabletReplica{TabletID: 1, ReplicaID: 1})
 	m.must(err)
 	source, err := clone.Open(ctx, from, 1, 1, target.Ends(), m.version)
 	m.must(err)

@@ -196,7 +196,7 @@ func TestFilesAreForEveryEngine(t *testing.T) {
 
 // cloneTablet fills a replica of one engine from another engine.
 func cloneTablet(ctx context.Context, to, from *storage.Engine, partition, tablet int64) (err error) {
-	c, err := to.BeginClone(ctx, partition, 1, storage.TabletReplica{TabletID: tablet, ReplicaID: 1, FromClone: true})
+	c, err := clone.Begin(ctx, to, partition, 1, storage.TabletReplica{TabletID: tablet, ReplicaID: 1, FromClone: true})
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 
 // cloneFrom clones what a replica lacks from another engine, as two BEs do.
 func cloneFrom(ctx context.Context, from, to *storage.Engine, base int64, r storage.TabletReplica, least int64) (through int64, err error) {
-	c, err := to.BeginClone(ctx, part, base, r)
+	c, err := clone.Begin(ctx, to, part, base, r)
 	if err != nil {
 		return 0, err
 	}
@@ -36,7 +36,7 @@ func cloneFrom(ctx context.Context, from, to *storage.Engine, base int64, r stor
 	return c.Finish(ctx, src.Keep, src.Through)
 }
 
-func fetch(ctx context.Context, src *clone.Source, c *storage.CloneTarget) error {
+func fetch(ctx context.Context, src *clone.Source, c *clone.Target) error {
 	for i, rs := range src.Rowsets {
 		r, err := src.Read(ctx, i)
 		if err != nil {
@@ -146,7 +146,7 @@ func TestCloneTakesNothingBack(t *testing.T) {
 	if err := to.Distrust(t.Context(), part, r); err != nil {
 		t.Fatal(err)
 	}
-	c, err := to.BeginClone(t.Context(), part, 1, r)
+	c, err := clone.Begin(t.Context(), to, part, 1, r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,11 +238,11 @@ func TestCloneFills(t *testing.T) {
 		wantHoles(t, to, order(v, v, rs...), map[int64]int64{11: 2})
 	}
 	wantHoles(t, to, order(4, 4, ofReplica(9, true, rows(4, 4, 11, 4))...), map[int64]int64{11: 2})
-	c, err := to.BeginClone(t.Context(), part, 2, replica)
+	c, err := clone.Begin(t.Context(), to, part, 2, replica)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := to.BeginClone(t.Context(), part, 2, replica); !doriserr.Is(err, doriserr.Blocked) {
+	if _, err := clone.Begin(t.Context(), to, part, 2, replica); !doriserr.Is(err, doriserr.Blocked) {
 		t.Errorf("two clones at a time: %v", err)
 	}
 	if err := fetch(t.Context(), from3, c); err != nil {
@@ -282,15 +282,15 @@ func TestCloneRefuses(t *testing.T) {
 			t.Errorf("source of tablet %d: %v", tablet, err)
 		}
 	}
-	begin := func(r storage.TabletReplica, base int64) *storage.CloneTarget {
+	begin := func(r storage.TabletReplica, base int64) *clone.Target {
 		t.Helper()
-		c, err := to.BeginClone(t.Context(), part, base, r)
+		c, err := clone.Begin(t.Context(), to, part, base, r)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return c
 	}
-	finish := func(c *storage.CloneTarget, keep, through int64, want doriserr.Kind) {
+	finish := func(c *clone.Target, keep, through int64, want doriserr.Kind) {
 		t.Helper()
 		if _, err := c.Finish(t.Context(), keep, through); !doriserr.Is(err, want) {
 			t.Errorf("finish with %d to %d: %v", keep, through, err)
@@ -302,7 +302,7 @@ func TestCloneRefuses(t *testing.T) {
 	r11 := storage.TabletReplica{TabletID: 11, ReplicaID: 9, FromClone: true}
 	finish(begin(r11, 3), 1, 2, doriserr.VersionGone) // below the floor
 	finish(begin(r11, 3), 3, 3, doriserr.VersionGone) // keeps what is not here
-	if _, err := to.BeginClone(t.Context(), part, 3, storage.TabletReplica{TabletID: 11, ReplicaID: 8}); !doriserr.Is(err, doriserr.Conflict) {
+	if _, err := clone.Begin(t.Context(), to, part, 3, storage.TabletReplica{TabletID: 11, ReplicaID: 8}); !doriserr.Is(err, doriserr.Conflict) {
 		t.Errorf("another replica: %v", err)
 	}
 	// A replica that is added when the entries have moved on does not know what they say.

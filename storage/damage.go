@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowio"
+	"dorisgo/storage/tablet"
 )
 
 // noteDamage checks whether an error says that a rowset of a tablet is damaged.
@@ -16,39 +16,31 @@ import (
 // the rowset's first version on, durably: it has a hole there, is not read at or
 // above it, and a clone replaces what is there, unless it heals. It returns the error, which is
 // then a *BehindError too. No lock is held.
-func (t *tabletState) noteDamage(err error) error {
+func (e *Engine) noteDamage(t *replica.Replica, err error) error {
 	d, ok := errors.AsType[*rowio.DamageError](err)
 	if _, noted := errors.AsType[*BehindError](err); !ok || noted {
 		return err
 	}
-	part := t.e.partition(t.PartitionID)
+	part := e.partition(t.PartitionID)
 	part.mu.Lock()
 	defer part.mu.Unlock()
-	t.e.dropMu.RLock()
-	defer t.e.dropMu.RUnlock()
-	t.mu.Lock()
-	live, hole, version := d.Rowset.Live() && t.DroppedMs == 0, t.Hole, d.Rowset.Start
-	d.Rowset.Damaged = d.Rowset.Damaged || live
-	t.mu.Unlock()
-	if !live || t.e.tablets.get(t.id) != t {
+	e.dropMu.RLock()
+	defer e.dropMu.RUnlock()
+	live := t.MarkDamaged(d.Rowset)
+	if !live || t.Detached.Load() {
 		return err
 	}
-	if hole == 0 || version < hole {
-		t.mu.Lock()
-		t.damageFrom(version, part.throughOn(t.root))
-		rec := t.Tablet
-		t.mu.Unlock()
-		err = errors.Join(err, t.root.WriteSync(func(b *pebble.Batch) error { return b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil) }))
-		t.e.opts.Logger.Error("tablet is out of service on this backend: a rowset is damaged",
-			"tablet_id", t.id, "rowset", d.Rowset.ID.String(), "version", version, "root", t.root.Path, "err", err)
+	stopped := t.StopAt(d.Rowset, part.throughOn(t.Root))
+	if stopped {
+		err = errors.Join(err, t.Root.WriteSync(func(b *record.Batch) { t.Save(b, true) }))
+		logDamage(t, d.Rowset, "err", err)
 	}
-	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.id, Version: d.Rowset.End, Hole: version}, err)
+	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.TabletID, Version: d.Rowset.End, Hole: d.Rowset.Start}, err)
 }
 
-// damageFrom moves the hole down to a damaged rowset, in a partition that is published through a
-// version. The base keeps how far the tablet had come, for resumeAt. t.mu is held.
-func (t *tabletState) damageFrom(version, published int64) {
-	t.Base, t.Hole = max(t.Base, t.gapFree(published)), version
+func logDamage(t *replica.Replica, rs *tablet.Rowset, args ...any) {
+	t.Root.Log.With("tablet_id", t.TabletID, "rowset", rs.ID.String(), "version", rs.Start, "root", t.Root.Path).
+		Error("tablet is out of service on this backend: a rowset is damaged", args...)
 }
 
 // Distrust takes a replica out of service as a whole, durably, because most
@@ -66,20 +58,25 @@ func (e *Engine) Distrust(_ context.Context, partitionID int64, r TabletReplica)
 	e.dropMu.RLock()
 	defer e.dropMu.RUnlock()
 	t := e.tablets.get(r.TabletID)
-	if t == nil || t.isDropped() {
-		return errDropped("tablet", r.TabletID)
+	if t == nil || t.Dropped() {
+		return replica.ErrDropped("tablet", r.TabletID)
 	}
-	err := t.root.WriteSync(func(b *pebble.Batch) error {
-		return t.record(b, func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })
+	err := t.Root.WriteSync(func(b *record.Batch) {
+		t.Change(b, func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })
 	})
 	if err != nil {
 		return err
 	}
-	t.setHole(2)
-	t.mu.Lock()
-	t.Added = true
-	t.mu.Unlock()
 	e.opts.Logger.Error("tablet is out of service on this backend: its rows differ from the other replicas",
-		"tablet_id", t.id, "replica_id", r.ReplicaID, "root", t.root.Path)
+		"tablet_id", t.TabletID, "replica_id", r.ReplicaID, "root", t.Root.Path)
 	return nil
+}
+
+// GiveUpDamaged is Distrust for a replica that is out of service, after another one was salvaged:
+// it must not keep rows that the other has lost.
+func (e *Engine) GiveUpDamaged(ctx context.Context, partitionID int64, r TabletReplica) error {
+	if t := e.tablets.get(r.TabletID); t != nil && t.Hole() == 0 {
+		return conflict("this backend's replica of tablet %d is in service", r.TabletID)
+	}
+	return e.Distrust(ctx, partitionID, r)
 }

@@ -6,9 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 )
 
 // DropTablets drops tablets by a decision that is in the metadata log. They
@@ -48,8 +47,8 @@ func (e *Engine) DropPartitions(ctx context.Context, partitions map[int64]Dispos
 	var ids []int64
 	for _, t := range e.tablets.sorted() {
 		if how, meant := partitions[t.PartitionID]; meant {
-			t.erased.Store(how == Erase)
-			ids = append(ids, t.id)
+			t.SkipTrash.Store(how == Erase)
+			ids = append(ids, t.TabletID)
 		}
 	}
 	e.tablets.forgetLost(func(_ int64, l lostTablet) bool {
@@ -68,8 +67,8 @@ func (e *Engine) dropUnrecorded(partitions map[int64]Disposal) error {
 		}
 		refuse := r.WritesWait() // whoever waits may hold dropMu
 		for _, t := range e.tablets.sorted() {
-			if _, meant := partitions[t.PartitionID]; meant && t.root == r {
-				refuse, errs = true, append(errs, t.store.RemoveDir())
+			if _, meant := partitions[t.PartitionID]; meant && t.Root == r {
+				refuse, errs = true, append(errs, t.Store.RemoveDir())
 			}
 		}
 		if refuse {
@@ -96,9 +95,7 @@ func (e *Engine) LivePartitions() (ids []int64) {
 
 // Dropped reports whether a partition was dropped here, as long as that is remembered.
 func (e *Engine) Dropped(partitionID int64) bool {
-	e.mu.Lock()
-	p := e.partitions[partitionID]
-	e.mu.Unlock()
+	p := e.knownPartition(partitionID)
 	if p == nil {
 		return false
 	}
@@ -114,10 +111,7 @@ func (e *Engine) markPartition(partitionID int64) error {
 	if p.dropped {
 		return nil
 	}
-	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
-		r := e.roots.byID(partitionID)
-		p.homes[r.index] = newHome(r, 1)
-	}
+	p.needHome()
 	now := e.opts.Now().UnixMilli()
 	for _, h := range p.homes {
 		if h == nil {
@@ -138,39 +132,24 @@ func (e *Engine) markPartition(partitionID int64) error {
 func (e *Engine) markDropped(tabletIDs []int64) error {
 	e.dropMu.Lock()
 	defer e.dropMu.Unlock()
+	byRoot := make([][]*replica.Replica, len(e.roots))
+	for _, id := range tabletIDs {
+		if t := e.tablets.get(id); t != nil && !t.Dropped() {
+			byRoot[t.Root.Index] = append(byRoot[t.Root.Index], t)
+		}
+	}
 	now := e.opts.Now().UnixMilli()
-	for _, r := range e.roots {
-		if r.abandoned.Load() {
+	for i, r := range e.roots {
+		if len(byRoot[i]) == 0 || r.Abandoned.Load() {
 			continue
 		}
-		var dropped []*tabletState
-		b := r.DB.NewBatch()
-		var errs []error
-		for _, id := range tabletIDs {
-			t := e.tablets.get(id)
-			if t == nil || t.root != r || t.isDropped() {
-				continue
+		err := r.WriteSync(func(b *record.Batch) {
+			for _, t := range byRoot[i] {
+				t.Change(b, func(rec *record.Tablet) { rec.DroppedMs = now })
 			}
-			t.mu.Lock()
-			rec := t.Tablet
-			t.mu.Unlock()
-			rec.DroppedMs = now
-			errs = append(errs, b.Set(record.Key(record.KeyTablet, id), rec.Encode(), nil))
-			dropped = append(dropped, t)
-		}
-		if len(dropped) > 0 {
-			errs = append(errs, r.ApplySync(b))
-		}
-		if err := errors.Join(append(errs, b.Close())...); err != nil {
+		})
+		if err != nil {
 			return err
-		}
-		for _, t := range dropped {
-			t.mu.Lock()
-			t.DroppedMs, t.recorded = now, true
-			for _, cancel := range t.merges {
-				cancel()
-			}
-			t.mu.Unlock()
 		}
 	}
 	e.trash.due.Store(true)
@@ -196,21 +175,11 @@ func (e *Engine) dropPendingOf(txnID int64) error {
 	defer tx.unlock()
 	var gone []*pendingRowset
 	for _, rs := range tx.rowsets {
-		if rs.tablet.isDropped() {
+		if rs.tablet.Dropped() {
 			gone = append(gone, rs)
 		}
 	}
 	return tx.remove(gone, len(gone) == len(tx.rowsets) && len(gone) > 0)
-}
-
-// erase removes what Pebble has of a dropped tablet.
-func (t *tabletState) erase() error {
-	if err := t.root.WriteSync(func(b *pebble.Batch) error { return record.DeleteTablet(b, t.id) }); err != nil {
-		return err
-	}
-	t.e.tablets.forget(t.id)
-	t.root.tablets.Add(-1)
-	return nil
 }
 
 func (p *partition) expire(cutoffMs int64) error {
@@ -228,8 +197,10 @@ func (p *partition) expire(cutoffMs int64) error {
 		if h == nil || h.root.Err() != nil {
 			continue
 		}
-		err := h.root.WriteSync(func(b *pebble.Batch) error {
-			return errors.Join(b.Delete(record.Key(record.KeyPartition, p.id), nil), record.DeleteRange(b, record.Key(record.KeyEntry, p.id)), p.e.tablets.deleteRemovals(b, p.id))
+		err := h.root.WriteSync(func(b *record.Batch) {
+			b.Remove(record.Key(record.KeyPartition, p.id))
+			b.RemovePrefix(record.Key(record.KeyEntry, p.id))
+			p.e.tablets.deleteRemovals(b, p.id)
 		})
 		if err != nil {
 			return err

@@ -15,18 +15,19 @@ import (
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
+	"dorisgo/storage/replica"
 )
 
 // Engine is the storage of one BE. All methods may be called at the same time.
 //
-// Locks are taken in this order: tabletState.flushMu, tabletState.compactMu, partition.indexMu,
-// partition.mu, txn.mu, dropMu, tabletState.mu. All others, such as mu, guard a map or a
-// field, and are taken under any of these.
+// Locks are taken in this order: partition.indexMu, partition.mu, txn.mu, dropMu. A replica's record changes
+// only under partition.mu and a shared dropMu, or under dropMu alone, so that no write overtakes a later one.
+// All other locks guard a map or a field, and may be taken under any of these.
 type Engine struct {
 	opts  Options
-	codec Codec
+	env   replica.Env
 	cache *pebble.Cache
-	roots rootSet
+	roots disk.Set
 
 	tablets tabletSet
 	trash   trashCollector
@@ -41,10 +42,10 @@ type Engine struct {
 	// flush and compact are the tablets that are due for it.
 	flush    *compaction.Queue
 	compact  *compaction.Scheduler
-	policy   compaction.Policy
 	throttle compaction.Throttle
-	stats    stats
-	failures failures
+	// slowedDown is Stats.SlowedDown.
+	slowedDown atomic.Int64
+	failures   failures
 	// fileLookups has room for the lookups that read files.
 	fileLookups chan struct{}
 	// steps has room for the large steps of partial updates.
@@ -60,19 +61,6 @@ type Engine struct {
 	ending atomic.Bool
 	// returned are the roots, by UUID, that were out of service before this start, while the others went on.
 	returned map[disk.UUID]record.Lost
-}
-
-// RootInfo describes a storage root.
-type RootInfo struct {
-	UUID disk.UUID
-	Path string
-	// BootEpoch is the last one that was recorded, 0 if none was.
-	BootEpoch uint64
-	// Repaired says that the root lost a part of what it had, as an older copy of it would.
-	// It holds until LossReported.
-	Repaired bool
-	// Err is why the root is out of service, nil if it is in service.
-	Err error
 }
 
 // Open opens the storage roots, formats those that are empty directories, and
@@ -98,31 +86,42 @@ func Open(ctx context.Context, opts Options) (*Engine, error) {
 func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 	// Damage that one try meets is mended or noted for the next.
 	for range 2*len(opts.Roots) + 1 {
-		if e, err = openOnce(ctx, opts); !errors.Is(err, disk.ErrDamaged) && !pebble.IsCorruptionError(err) {
+		e, err = openOnce(ctx, opts)
+		if !errors.Is(err, disk.ErrDamaged) && !pebble.IsCorruptionError(err) {
 			break
 		}
 	}
 	return e, err
 }
 
-func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
-	e = &Engine{
-		opts: opts, codec: opts.Files, cache: pebble.NewCache(opts.CacheBytes),
+func newEngine(opts Options) *Engine {
+	e := &Engine{
+		opts: opts, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1),
-		tablets: tabletSet{byID: map[int64]*tabletState{}, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}},
-		flush:   compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
+		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes),
 	}
+	e.tablets = tabletSet{env: &e.env, byID: map[int64]*replica.Replica{}, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}}
 	e.trash.e = e
-	e.policy = compaction.Policy{MinFiles: opts.CompactMinFiles, MaxRowsets: opts.MaxVersions, MaxBytes: opts.CompactMaxBytes, GroupBytes: int64(opts.Files.GroupBytes)}
 	e.compact = compaction.NewScheduler(backlogs{e}, opts.MaxVersions, opts.Logger)
 	e.throttle = compaction.Throttle{
 		Tablets: backlogs{e}, FlushRowsets: opts.FlushRowsets, MaxRowsets: opts.MaxVersions,
 		Records: pace.New(opts.RowsetMemory/keptRowsetBytes, opts.StaleSweep),
 	}
-	if opts.WrapCodec != nil {
-		e.codec = opts.WrapCodec(e.codec)
+	e.env = replica.Env{
+		Codec: opts.Files, FieldsOf: opts.FieldsOf, TimeSeries: opts.TimeSeries, Now: opts.Now, Rand: opts.Rand,
+		Policy:       compaction.Policy{MinFiles: opts.CompactMinFiles, MaxRowsets: opts.MaxVersions, MaxBytes: opts.CompactMaxBytes, GroupBytes: int64(opts.Files.GroupBytes)},
+		FlushRowsets: opts.FlushRowsets, FlushBytes: opts.FlushBytes, FlushMaxBytes: opts.FlushMaxBytes, StaleSweep: opts.StaleSweep,
+		Versions: e.versions, WantFlush: e.flush.Want, WantCompaction: e.compact.Want, NoteDamage: e.noteDamage, Erased: e.tablets.forget,
 	}
+	if opts.WrapCodec != nil {
+		e.env.Codec = opts.WrapCodec(opts.Files)
+	}
+	return e
+}
+
+func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
+	e = newEngine(opts)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, e.Close())
@@ -132,23 +131,23 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	defer e.endWith(ctx)()
 	e.SetTrashExpire(opts.TrashExpire)
 	e.healthy.Store(int64(len(opts.Roots)))
-	var disks []*disk.Root
 	for i, ro := range opts.Roots {
-		r, err := e.openRoot(ctx, i, ro.Path)
+		r, err := e.openRoot(ctx, ro.Path)
 		if err != nil {
 			return e, err
 		}
-		e.roots, disks = append(e.roots, r), append(disks, r.Root)
+		r.Index, e.roots = i, append(e.roots, r)
 		for _, other := range e.roots[:i] {
 			if other.UUID == r.UUID {
 				return e, corrupt("storage roots %s and %s have the same UUID %s: one is a copy", other.Path, r.Path, r.UUID)
 			}
 		}
 	}
-	if e.returned, err = repair.LostRoots(ctx, disks); err != nil {
+	e.returned, err = repair.LostRoots(ctx, e.roots)
+	if err != nil {
 		return e, err
 	}
-	if err := repair.ResolveClaims(ctx, disks, e.returned); err != nil {
+	if err := repair.ResolveClaims(ctx, e.roots, e.returned); err != nil {
 		return e, err
 	}
 	for _, r := range e.roots {
@@ -160,7 +159,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 		return e, err
 	}
 	e.open.Store(true)
-	return e, e.roots.damageErr()
+	return e, e.roots.DamageErr()
 }
 
 // Close makes publishes durable and closes the roots. Nothing may be running,
@@ -177,27 +176,4 @@ func (e *Engine) Close() error {
 	e.roots = nil
 	e.cache.Unref()
 	return errors.Join(errs...)
-}
-
-// Roots describes the storage roots, in the order of Options.
-func (e *Engine) Roots() []RootInfo {
-	infos := make([]RootInfo, len(e.roots))
-	for i, r := range e.roots {
-		infos[i] = RootInfo{UUID: r.UUID, Path: r.Path, BootEpoch: r.BootEpoch(), Repaired: r.Repaired(), Err: r.Err()}
-	}
-	return infos
-}
-
-// SetBootEpoch records, durably in every root that was not abandoned, the boot epoch that
-// this BE registered with, or to which it has counted on since. It refuses to go back.
-func (e *Engine) SetBootEpoch(_ context.Context, epoch uint64) error {
-	for _, r := range e.roots {
-		if r.abandoned.Load() {
-			continue
-		}
-		if err := r.SetBootEpoch(epoch); err != nil {
-			return err
-		}
-	}
-	return nil
 }

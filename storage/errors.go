@@ -1,11 +1,10 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/replica"
 )
 
 // HoleError answers a publish whose predecessor was not published here.
@@ -34,30 +33,6 @@ func (e *NotYetError) Error() string {
 		e.Version, e.PartitionID, e.Have)
 }
 
-// BehindError answers a read at a version that a tablet lacks here, though its
-// partition is published through it: another replica may have it. Its kind is
-// doriserr.VersionGone.
-type BehindError struct {
-	TabletID, Version int64
-	// Hole is the first version that lacks.
-	Hole int64
-	// Root is the storage root that the tablet was lost with, empty if it was not.
-	Root string
-}
-
-// Error says what lacks.
-func (e *BehindError) Error() string {
-	if e.Root != "" {
-		return fmt.Sprintf("cannot read tablet %d on this backend: storage root %s is out of service; read another replica",
-			e.TabletID, e.Root)
-	}
-	return fmt.Sprintf("cannot read tablet %d at version %d on this backend: version %d is missing; read another replica",
-		e.TabletID, e.Version, e.Hole)
-}
-
-// Unwrap makes it doriserr.VersionGone.
-func (e *BehindError) Unwrap() error { return doriserr.New(doriserr.VersionGone, "%s", e.Error()) }
-
 func conflict(format string, args ...any) error {
 	return doriserr.New(doriserr.Conflict, format, args...)
 }
@@ -66,8 +41,10 @@ func corrupt(format string, args ...any) error {
 	return doriserr.New(doriserr.Corrupt, format, args...)
 }
 
-func errDropped(what string, id int64) error {
-	return doriserr.New(doriserr.StaleEpoch, "%s %d was dropped on this backend", what, id)
+func errOtherReplica(tabletID, replicaID int64) error {
+	return conflict("this backend's replica of tablet %d is not replica %d", tabletID, replicaID)
 }
 
-func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }
+func errOtherPartition(t *replica.Replica, partitionID int64) error {
+	return conflict("tablet %d belongs to partition %d, not to partition %d", t.TabletID, t.PartitionID, partitionID)
+}

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"dorisgo/storage/disk"
 	"dorisgo/storage/mend"
@@ -14,17 +15,17 @@ import (
 // version, as a disk may.
 func SpoilInline(e *Engine, tabletID, version int64) error {
 	t := e.tablets.get(tabletID)
-	for rs := range t.graph.Live() {
+	for _, rs := range t.Live() {
 		if rs.Start != version {
 			continue
 		}
 		k := record.DataKey(tabletID, rs.TxnID, rs.ID)
-		data, err := t.root.Get(k)
+		data, err := t.Root.Get(k)
 		if err != nil {
 			return err
 		}
 		data[len(data)/2] ^= 1
-		if err := t.root.SetSync(k, data); err != nil {
+		if err := t.Root.SetSync(k, data); err != nil {
 			return err
 		}
 	}
@@ -34,7 +35,7 @@ func SpoilInline(e *Engine, tabletID, version int64) error {
 // AbandonRoots abandons the roots that are out of service, as Run does.
 func AbandonRoots(ctx context.Context, e *Engine) error {
 	for _, r := range e.roots {
-		if r.Err() != nil && !r.abandoned.Load() {
+		if r.Err() != nil && !r.Abandoned.Load() {
 			if err := e.abandonRoot(ctx, r); err != nil {
 				return err
 			}
@@ -54,7 +55,7 @@ func PollSpace(e *Engine) {
 func TabletsOn(e *Engine) []int64 {
 	var out []int64
 	for _, r := range e.roots {
-		out = append(out, r.tablets.Load())
+		out = append(out, r.Tablets.Load())
 	}
 	return out
 }
@@ -62,7 +63,7 @@ func TabletsOn(e *Engine) []int64 {
 // Marks are the rows of a tablet that died in some versions.
 func Marks(e *Engine, tabletID, first, last int64) (rows []pk.Row, err error) {
 	t := e.tablets.get(tabletID)
-	err = t.index(t.indexGen).Dead(t.root.DB, first, last, func(row pk.Row, _ int64) { rows = append(rows, row) })
+	err = t.Index().Dead(t.Root.DB, first, last, func(row pk.Row, _ int64) { rows = append(rows, row) })
 	return rows, err
 }
 
@@ -87,8 +88,8 @@ func FlushPebble(e *Engine, compact bool) error {
 }
 
 func indexRange(e *Engine, tabletID int64, from, to string) mend.Gap {
-	gen := e.tablets.get(tabletID).indexGen
-	return mend.Gap{From: append(record.Key(record.KeyIndex, tabletID, gen), from...), To: append(record.Key(record.KeyIndex, tabletID, gen), to...)}
+	prefix := e.tablets.get(tabletID).Index().Prefix
+	return mend.Gap{From: slices.Concat(prefix, []byte(from)), To: slices.Concat(prefix, []byte(to))}
 }
 
 // LoseIndexKeys has the next start find a gap in a key index.
@@ -114,9 +115,7 @@ func FirstTable(e *Engine) (string, error) {
 
 // DurableVersion is PartitionVersions.Durable of one partition.
 func (e *Engine) DurableVersion(partitionID int64) int64 {
-	e.mu.Lock()
-	p := e.partitions[partitionID]
-	e.mu.Unlock()
+	p := e.knownPartition(partitionID)
 	if p == nil {
 		return 1
 	}
@@ -132,7 +131,7 @@ func HasInlineRows(e *Engine) bool {
 
 // Heal is one round of what Run does for a damaged tablet.
 func Heal(ctx context.Context, e *Engine, tabletID int64) error {
-	return e.tablets.get(tabletID).heal(ctx)
+	return e.heal(ctx, e.tablets.get(tabletID))
 }
 
 // ForgetSums makes the files of a tablet without inline rowsets those of an earlier release.

@@ -66,10 +66,6 @@ func (f *failures) note(ctx context.Context, k failureKey, err error) {
 	f.all[k] = Failure{k.work, k.partitionID, k.tabletID, cmp.Or(f.all[k].Since, now), err, now}
 }
 
-func (t *tabletState) noteWork(ctx context.Context, w Work, above int64, err error) {
-	t.e.failures.note(ctx, failureKey{w, t.PartitionID, t.id, above}, err)
-}
-
 // NotePublish records how an order ended for a partition. Publish cannot: a repeated order
 // begins with versions that succeed again.
 func (e *Engine) NotePublish(ctx context.Context, partitionID int64, err error) {

@@ -24,7 +24,7 @@ func (e *Engine) endWith(ctx context.Context) (stop func() bool) {
 // checkWritable refuses to change a partition that lies on a full root. It does not wait for the
 // partition's lock, whose holder may be waiting for room.
 func (p *partition) checkWritable() error {
-	first := slices.IndexFunc(p.e.roots, (*root).Full)
+	first := slices.IndexFunc(p.e.roots, (*disk.Root).Full)
 	if first < 0 {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (p *partition) checkWritable() error {
 
 // lockUnlessStuck takes p.mu, unless it is held while writes wait for room.
 func (p *partition) lockUnlessStuck() bool {
-	if p.e.roots.writesWait() {
+	if p.e.roots.WritesWait() {
 		return p.mu.TryLock()
 	}
 	p.mu.Lock()
@@ -63,10 +63,10 @@ func (e *Engine) Disks() []disk.Info {
 
 // Stalled reports whether Pebble holds back writes until its own compactions have caught up.
 // Those writes hold locks meanwhile, so Partitions and Replicas may wait for seconds.
-func (e *Engine) Stalled() bool { return slices.ContainsFunc(e.roots, (*root).Stalled) }
+func (e *Engine) Stalled() bool { return slices.ContainsFunc(e.roots, (*disk.Root).Stalled) }
 
 // runSpace maintains the ballast files, and ends with ErrRoom.
-func (roots rootSet) runSpace(ctx context.Context) error {
+func runSpace(ctx context.Context, roots disk.Set) error {
 	for live := true; live; live = retry.Sleep(ctx, spaceEvery) {
 		for _, r := range roots {
 			if r.MayReopen() {

@@ -11,6 +11,7 @@ import (
 	"dorisgo/internal/filesum"
 	"dorisgo/storage"
 	"dorisgo/storage/rowio"
+	"dorisgo/storage/salvage"
 	"dorisgo/storage/storagetest"
 )
 
@@ -91,7 +92,7 @@ func TestSalvageUnique(t *testing.T) {
 			}
 			all := files(t, r.Engine, uniqueTablet, last)
 			rewrite(t, fs, all[int(seed)%len(all)].Path, flip)
-			salvage := func(accept bool) []storage.LostRowset {
+			salvage := func(accept bool) []salvage.LostRowset {
 				lost, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, last, accept)
 				noError(t, err)
 				return lost

@@ -51,11 +51,6 @@ func (e *Engine) PublishedTxns(partitionID, after int64) (from int64, txns []Pub
 	return from, txns, nil
 }
 
-// has reports whether there is an entry of a version.
-func (h *home) has(version int64) bool {
-	return h != nil && h.Floor < version && version <= h.through
-}
-
 // Written are rowsets that a transaction brought to a tablet here.
 type Written struct {
 	TxnID, TabletID int64

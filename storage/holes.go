@@ -3,8 +3,11 @@ package storage
 import (
 	"errors"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 )
 
 // fillWritten publishes what a write that came late brought to tablets that
@@ -12,29 +15,25 @@ import (
 func (e *Engine) fillWritten(rowsets []PendingRowset) error {
 	for i := range rowsets {
 		t := e.tablets.get(rowsets[i].TabletID)
-		if t == nil || t.holeNow() == 0 {
+		if t == nil || t.Hole() == 0 {
 			continue
 		}
-		if err := t.fill(); err != nil {
+		if err := e.partition(t.PartitionID).lockAndFill(t); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *tabletState) fill() error {
-	part := t.e.partition(t.PartitionID)
-	part.mu.Lock()
-	running := part.filling == t
-	part.mu.Unlock()
+func (p *partition) lockAndFill(t *replica.Replica) error {
+	p.mu.Lock()
+	running := p.filling == t
+	p.mu.Unlock()
 	if running {
 		return nil // it finds what was written until now
 	}
-	part.indexMu.Lock()
-	defer part.indexMu.Unlock()
-	part.mu.Lock()
-	defer part.mu.Unlock()
-	return part.fill(t)
+	defer p.lockAll()()
+	return p.fill(t)
 }
 
 // fill publishes into a tablet, in order, the versions from its hole up whose
@@ -43,8 +42,8 @@ func (t *tabletState) fill() error {
 // return; what a crash takes back is done again at the start. Versions whose
 // entries are not kept can only be cloned. p.indexMu and p.mu are held;
 // p.mu is released during lookups in a key index.
-func (p *partition) fill(t *tabletState) error {
-	version, h := fillFrom(p, t), p.homes[t.root.index]
+func (p *partition) fill(t *replica.Replica) error {
+	version, h := fillFrom(p, t), p.homes[t.Root.Index]
 	if version == 0 {
 		return nil
 	}
@@ -60,38 +59,34 @@ func (p *partition) fill(t *tabletState) error {
 			return p.fill(t)
 		}
 		if err != nil || !filled {
-			return errors.Join(err, t.moveHole(version))
+			return errors.Join(err, p.moveHole(t, version))
 		}
 	}
-	return t.moveHole(0)
+	return p.moveHole(t, 0)
 }
 
 // fillFrom is the tablet's hole if a fill can begin there, else 0. part.mu is held.
-func fillFrom(part *partition, t *tabletState) int64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	h := part.homes[t.root.index]
-	// Rowsets at or above the hole are there if it is a damaged one's.
-	stuck := t.Added || t.DroppedMs != 0 || t.graph.Last() >= t.Hole
-	if stuck || h == nil || part.dropped || t.Hole <= max(h.Floor, t.Base) {
+func fillFrom(part *partition, t *replica.Replica) int64 {
+	h, hole := part.homes[t.Root.Index], t.FillableHole()
+	if h == nil || part.dropped || hole <= h.Floor {
 		return 0
 	}
-	return t.Hole
+	return hole
 }
 
 var errHoleChanged = errors.New("the hole has changed")
 
 // decideLate is decideEarly for a fill: it releases p.mu during the lookups.
-func (p *partition) decideLate(u upserts, t *tabletState, version int64, entry *record.Entry) error {
+func (p *partition) decideLate(u upserts, t *replica.Replica, version int64, entry *record.Entry) error {
 	tx := p.e.lockTxn(entry.TxnID)
 	rowsets, ok := tx.named(t, entry.Rowsets)
 	tx.unlock()
 	if !ok || !pk.Unique(rowsets[0].Columns) {
 		return nil
 	}
-	hole := t.holeNow()
+	hole := t.Hole()
 	p.mu.Unlock()
-	_, err := u.decide(rowsets, version, entry, nil)
+	_, err := u.decide(p.e, rowsets, version, entry, nil)
 	p.mu.Lock()
 	if fillFrom(p, t) != hole {
 		return errHoleChanged
@@ -100,8 +95,8 @@ func (p *partition) decideLate(u upserts, t *tabletState, version int64, entry *
 }
 
 // fillVersion publishes one version into a tablet; false if the tablet lacks its rowsets.
-func (p *partition) fillVersion(t *tabletState, version int64, entry *record.Entry) (bool, error) {
-	if !entry.Names(t.id) {
+func (p *partition) fillVersion(t *replica.Replica, version int64, entry *record.Entry) (bool, error) {
+	if !entry.Names(t.TabletID) {
 		return true, nil
 	}
 	u := upserts{}
@@ -114,39 +109,44 @@ func (p *partition) fillVersion(t *tabletState, version int64, entry *record.Ent
 	p.e.dropMu.RLock()
 	defer p.e.dropMu.RUnlock()
 	rowsets, ok := tx.named(t, entry.Rowsets)
-	if !ok || t.isDropped() {
+	if !ok || t.Dropped() {
 		return false, nil
 	}
-	if intact, err := u.decide(rowsets, version, entry, nil); !intact {
+	if intact, err := u.decide(p.e, rowsets, version, entry, nil); !intact {
 		return false, err
 	}
-	b := t.root.DB.NewBatch()
-	defer b.Close()
-	nodes, err := publishRowsets(b, rowsets, version, entry.CountsAs, u)
-	err = errors.Join(err, t.record(b, func(r *record.Tablet) { r.Hole = version + 1 }))
-	if err == nil {
-		err = t.root.Apply(b)
-	}
-	if err != nil {
-		return false, err
-	}
-	if err := tx.published(rowsets, nodes); err != nil {
-		return false, err
-	}
-	t.setHole(version + 1) // after the rowsets: a read below it finds them
-	return true, nil
+	err := t.Root.Write(func(b *record.Batch) {
+		tx.publish(b, rowsets, version, entry.CountsAs, u)
+		t.SetHole(b, version+1) // after the rowsets: a read below it finds them
+	})
+	return err == nil, err
 }
 
-// moveHole notes the first version that a tablet lacks, 0 for none.
-func (t *tabletState) moveHole(version int64) error {
-	t.e.dropMu.RLock()
-	defer t.e.dropMu.RUnlock()
-	if t.holeNow() == version || t.isDropped() {
+// moveHole notes the first version that a tablet lacks, 0 for none. p.mu is held.
+func (p *partition) moveHole(t *replica.Replica, version int64) error {
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
+	if t.Hole() == version || t.Dropped() {
 		return nil
 	}
-	if err := t.storeHole(version, t.root.Write, nil); err != nil {
+	if err := t.Root.Write(func(b *record.Batch) { t.SetHole(b, version) }); err != nil {
 		return err
 	}
-	t.e.opts.Logger.Info("tablet received missing versions", "tablet_id", t.id, "hole", version)
+	p.e.opts.Logger.Info("tablet received missing versions", "tablet_id", t.TabletID, "hole", version)
 	return nil
+}
+
+// setHoleSync moves a hole durably, in one batch with another change unless that is nil. p.mu is held.
+func (p *partition) setHoleSync(t *replica.Replica, hole int64, also func(*pebble.Batch) error) error {
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
+	if t.Dropped() {
+		return replica.ErrDropped("tablet", t.TabletID)
+	}
+	return t.Root.WriteSync(func(b *record.Batch) {
+		if also != nil {
+			b.Check(also(b.Batch))
+		}
+		t.SetHole(b, hole)
+	})
 }

@@ -2,13 +2,11 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 )
 
 // waiting reports whether a hole waits for a rowset that a publish named. A
@@ -17,9 +15,8 @@ func (rs *pendingRowset) waiting() bool {
 	if rs.waits == 0 {
 		return false
 	}
-	rs.tablet.mu.Lock()
-	defer rs.tablet.mu.Unlock()
-	return rs.tablet.Hole != 0 && rs.tablet.Hole <= rs.waits && rs.tablet.DroppedMs == 0
+	rec := rs.tablet.Record()
+	return rec.Hole != 0 && rec.Hole <= rs.waits && !rec.Dropped()
 }
 
 // removeLeftovers removes the transaction's rowsets in a partition that were not
@@ -96,8 +93,8 @@ func (p *partition) dropLeftovers(txnID int64) error {
 // findWaits looks for the entry that published the transaction while a tablet
 // had the hole that it has, after a start or a late write. p.mu and tx.mu
 // are held.
-func (p *partition) findWaits(tx *txn, t *tabletState) error {
-	h, hole := p.homes[t.root.index], t.holeNow()
+func (p *partition) findWaits(tx *txn, t *replica.Replica) error {
+	h, hole := p.homes[t.Root.Index], t.Hole()
 	if h == nil || hole == 0 {
 		return nil
 	}
@@ -132,25 +129,24 @@ func (e *Engine) Abort(_ context.Context, txnID int64) error {
 // its owner records if all is set; tx.mu is held.
 func (tx *txn) remove(gone []*pendingRowset, all bool) error {
 	for _, r := range tx.e.roots {
-		here := slices.DeleteFunc(slices.Clone(gone), func(rs *pendingRowset) bool { return rs.tablet.root != r })
+		here := slices.DeleteFunc(slices.Clone(gone), func(rs *pendingRowset) bool { return rs.tablet.Root != r })
 		_, fenced := tx.fenced[r]
 		if len(here) == 0 && !(fenced && all) {
 			continue
 		}
-		err := r.Write(func(b *pebble.Batch) (err error) {
+		err := r.Write(func(b *record.Batch) {
 			for _, rs := range here {
-				err = errors.Join(err, deletePending(b, rs))
+				rs.remove(b)
 			}
 			if fenced && all {
-				err = errors.Join(err, b.Delete(record.Key(record.KeyOwner, tx.id), nil))
+				b.Remove(record.Key(record.KeyOwner, tx.id))
 			}
-			return err
 		})
 		if err != nil {
 			return err
 		}
 		for _, rs := range here {
-			rs.tablet.store.RemoveOnceDurable(&rs.Record)
+			rs.tablet.Store.RemoveOnceDurable(&rs.Record)
 			delete(tx.rowsets, rs.ID)
 		}
 		if all {

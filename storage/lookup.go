@@ -114,15 +114,11 @@ func (e *Engine) lookupStored(ctx context.Context, l Lookup, search func(*pk.Vie
 }
 
 func (e *Engine) newestView(ctx context.Context, l Lookup) (*pk.View, error) {
-	t, err := e.lockForRead(ctx, l.PartitionID, l.TabletID, l.Version)
+	t, err := e.forRead(ctx, l.PartitionID, l.TabletID, l.Version)
 	if t == nil {
 		return nil, cmp.Or(err, rowio.ErrNeedsRowsets)
 	}
-	defer t.mu.Unlock()
-	if !t.graph.Unique() || l.Version < t.graph.Last() {
-		return nil, rowio.ErrNeedsRowsets
-	}
-	return t.index(t.indexGen).View(t.root.DB, t.graph.Last())
+	return t.NewestIndex(l.Version)
 }
 
 // maxAnswerBytes bounds the rows of one lookup.

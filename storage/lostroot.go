@@ -32,14 +32,14 @@ func (e *Engine) wakeRoots() {
 func (e *Engine) runRoots(ctx context.Context) error {
 	for {
 		for _, r := range e.roots {
-			if r.Err() == nil || r.abandoned.Load() || errors.Is(r.Err(), disk.ErrDamaged) {
+			if r.Err() == nil || r.Abandoned.Load() || errors.Is(r.Err(), disk.ErrDamaged) {
 				continue
 			}
 			if err := e.abandonRoot(ctx, r); err != nil && ctx.Err() == nil {
 				e.opts.Logger.Error("cannot abandon a failed storage root yet", "root", r.Path, "err", err)
 			}
 		}
-		if err := e.roots.err(); err != nil {
+		if err := e.roots.Err(); err != nil {
 			return err
 		}
 		select {
@@ -55,17 +55,17 @@ func (e *Engine) runRoots(ctx context.Context) error {
 // clone, on another root. The other roots note it first, with how far each
 // partition was published on it, so that what it claims is judged when it comes
 // back (rejoinRoots). What it had is not touched.
-func (e *Engine) abandonRoot(ctx context.Context, r *root) error {
+func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	parts := e.partitionsSorted()
 	note := record.Lost{AtMs: e.opts.Now().UnixMilli()}
 	for _, p := range parts {
 		p.mu.Lock()
-		if h := p.homes[r.index]; h != nil {
+		if h := p.homes[r.Index]; h != nil {
 			note.Partitions = append(note.Partitions, record.Published{PartitionID: p.id, Version: h.through})
 		}
 		p.mu.Unlock()
 	}
-	if err := e.roots.noteLost(r.UUID, note); err != nil {
+	if err := e.roots.NoteLost(r.UUID, note); err != nil {
 		return err
 	}
 	for _, p := range parts {
@@ -75,39 +75,39 @@ func (e *Engine) abandonRoot(ctx context.Context, r *root) error {
 	}
 	for _, id := range e.PendingTxns() {
 		tx := e.lockTxn(id)
-		maps.DeleteFunc(tx.rowsets, func(_ RowsetID, rs *pendingRowset) bool { return rs.tablet.root == r })
+		maps.DeleteFunc(tx.rowsets, func(_ RowsetID, rs *pendingRowset) bool { return rs.tablet.Root == r })
 		delete(tx.fenced, r)
 		tx.unlock()
 	}
-	r.abandoned.Store(true)
+	r.Abandoned.Store(true)
 	e.opts.Logger.Error("storage root offline, continuing with the remaining roots; its tablets must be cloned from other backends",
-		"root", r.Path, "tablets", r.tablets.Load(), "err", r.Err())
+		"root", r.Path, "tablets", r.Tablets.Load(), "err", r.Err())
 	return ctx.Err()
 }
 
 // abandonHome takes a root's part of a partition and its tablets out of memory.
-func (p *partition) abandonHome(r *root) error {
+func (p *partition) abandonHome(r *disk.Root) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.homes[r.index] == nil {
+	if p.homes[r.Index] == nil {
 		return nil
 	}
 	alone := true
 	for i, h := range p.homes {
-		alone = alone && (h == nil || i == r.index)
+		alone = alone && (h == nil || i == r.Index)
 	}
 	if alone && !p.dropped {
 		// Somebody has to know how far the partition is published.
-		o := p.e.roots.byID(p.id)
+		o := p.e.roots.ByID(p.id)
 		h := newHome(o, p.published.Load())
 		if err := o.SetSync(record.Key(record.KeyPartition, p.id), h.Encode()); err != nil {
 			return err
 		}
-		p.homes[o.index] = h
+		p.homes[o.Index] = h
 	}
-	p.homes[r.index] = nil
+	p.homes[r.Index] = nil
 	for _, t := range p.e.tablets.sorted() {
-		if t.root == r && t.PartitionID == p.id {
+		if t.Root == r && t.PartitionID == p.id {
 			p.e.tablets.lose(t)
 		}
 	}
@@ -120,10 +120,10 @@ func (p *partition) abandonHome(r *root) error {
 // claims counts against what was rebuilt.
 func (e *Engine) GiveUp(ctx context.Context, ids []disk.UUID) error {
 	for _, id := range ids {
-		if slices.ContainsFunc(e.roots, func(r *root) bool { return r.UUID == id }) {
+		if slices.ContainsFunc(e.roots, func(r *disk.Root) bool { return r.UUID == id }) {
 			continue
 		}
-		if err := errors.Join(ctx.Err(), e.roots.noteLost(id, record.Lost{AtMs: e.opts.Now().UnixMilli()})); err != nil {
+		if err := errors.Join(ctx.Err(), e.roots.NoteLost(id, record.Lost{AtMs: e.opts.Now().UnixMilli()})); err != nil {
 			return err
 		}
 	}

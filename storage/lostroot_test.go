@@ -44,7 +44,7 @@ func loseRoot(t *testing.T, e *storage.Engine, b *breaker) {
 // cloneTablet fills a tablet of e from another engine.
 func cloneTablet(t *testing.T, e, from *storage.Engine, tablet, replicaID int64) {
 	t.Helper()
-	c, err := e.BeginClone(t.Context(), part, 1, storage.TabletReplica{TabletID: tablet, ReplicaID: replicaID})
+	c, err := clone.Begin(t.Context(), e, part, 1, storage.TabletReplica{TabletID: tablet, ReplicaID: replicaID})
 	if err != nil {
 		t.Fatal(err)
 	}

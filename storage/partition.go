@@ -7,7 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"dorisgo/storage/record"
+	"dorisgo/storage/disk"
+	"dorisgo/storage/replica"
 )
 
 // partition orders the publishes of one partition on this BE.
@@ -33,15 +34,7 @@ type partition struct {
 	changed chan struct{}
 	dropped bool
 	// filling is the tablet whose hole is being filled, if any; guarded by mu.
-	filling *tabletState
-}
-
-// home is the part of a partition that lies on one root.
-type home struct {
-	root *root
-	record.Partition
-	through int64
-	durable atomic.Int64
+	filling *replica.Replica
 }
 
 // partition finds a partition or makes it, as one that has only the version of
@@ -57,6 +50,31 @@ func (e *Engine) partition(id int64) *partition {
 		e.partitions[id] = p
 	}
 	return p
+}
+
+// knownPartition finds a partition, nil if this BE knows nothing of it.
+func (e *Engine) knownPartition(id int64) *partition {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.partitions[id]
+}
+
+// lockAll takes p.indexMu and p.mu, until unlock is called.
+func (p *partition) lockAll() (unlock func()) {
+	p.indexMu.Lock()
+	p.mu.Lock()
+	return func() {
+		p.mu.Unlock()
+		p.indexMu.Unlock()
+	}
+}
+
+// needHome gives a partition without rows here a root for its records. p.mu is held.
+func (p *partition) needHome() {
+	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
+		r := p.e.roots.ByID(p.id)
+		p.homes[r.Index] = newHome(r, p.published.Load())
+	}
 }
 
 // partitionsSorted are the partitions in order of their ids.
@@ -81,7 +99,7 @@ func (e *Engine) Visible(versions map[int64]int64) {
 	}
 	for _, t := range e.tablets.sorted() {
 		if grown[t.PartitionID] {
-			t.wantMerges()
+			t.WantMerges()
 		}
 	}
 }
@@ -102,57 +120,10 @@ func raise(n *atomic.Int64, to int64) bool {
 	}
 }
 
-// newHome is a part of a partition on a root that had no rows of it through
-// base, as the entries of the other parts say.
-func newHome(r *root, base int64) *home {
-	h := &home{root: r, Partition: record.Partition{Base: base, Floor: base}, through: base}
-	h.durable.Store(base)
-	return h
-}
-
-// findTablets makes the tablets of rowsets and the homes of their partitions. A
-// home is there before the first rowset on its root, and durable with it: after
-// a crash all roots that could have rows of a version are asked for it.
-// doriserr.Conflict says that this BE has another replica of a tablet.
-func (e *Engine) findTablets(rowsets []PendingRowset) error {
-	byPart := map[int64][]TabletReplica{}
-	for i := range rowsets {
-		rs := &rowsets[i]
-		byPart[rs.PartitionID] = append(byPart[rs.PartitionID], TabletReplica{TabletID: rs.TabletID, ReplicaID: rs.ReplicaID, FromClone: rs.FromClone})
-	}
-	for id, replicas := range byPart {
-		if err := e.partition(id).findTablets(replicas); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *partition) findTablets(replicas []TabletReplica) error {
-	if err := p.checkWritable(); err != nil {
-		return err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.dropped {
-		return errDropped("partition", p.id)
-	}
-	for _, r := range replicas {
-		switch t := p.e.tablets.get(r.TabletID); {
-		case t == nil || t.isReplica(r.ReplicaID):
-		case t.isDropped():
-			return errDropped("tablet", r.TabletID)
-		default:
-			return conflict("this backend's replica of tablet %d is not replica %d", r.TabletID, r.ReplicaID)
-		}
-	}
-	return p.place(replicas, false)
-}
-
 // throughOn is the version through which a root has the partition's entries,
 // or will have none if it has no part of it yet; p.mu is held.
-func (p *partition) throughOn(r *root) int64 {
-	if h := p.homes[r.index]; h != nil {
+func (p *partition) throughOn(r *disk.Root) int64 {
+	if h := p.homes[r.Index]; h != nil {
 		return h.through
 	}
 	return p.published.Load()
@@ -181,6 +152,3 @@ func (p *partition) wake(dropped bool) {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
-
-// reached raises the durable version.
-func (h *home) reached(version int64) { raise(&h.durable, version) }

@@ -6,11 +6,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -80,10 +81,10 @@ func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint6
 	if ownerEpoch < tx.epoch {
 		return doriserr.New(doriserr.StaleEpoch, "owner epoch %[3]d is outdated: transaction %[1]d has %[2]d", txnID, tx.epoch, ownerEpoch)
 	}
-	w := &pendingWrite{e: e, tx: tx, epoch: ownerEpoch, reserve: reserve, parts: map[*root]*pendingPart{}}
+	w := &pendingWrite{e: e, tx: tx, epoch: ownerEpoch, reserve: reserve, parts: map[*disk.Root]*pendingPart{}}
 	defer func() {
 		for _, rs := range w.made {
-			rs.tablet.store.Remove(rs.ID)
+			rs.tablet.Store.Remove(rs.ID)
 		}
 	}()
 	for i := range rowsets {
@@ -115,7 +116,7 @@ type pendingWrite struct {
 	tx      *txn
 	epoch   uint64
 	reserve bool
-	parts   map[*root]*pendingPart
+	parts   map[*disk.Root]*pendingPart
 	made    []*pendingRowset // those whose files go unless the call gets to its commit
 
 	// The columns that were encoded last: those of all rowsets of a call are
@@ -139,20 +140,19 @@ func (w *pendingWrite) encodeColumns(columns []value.Column) ([]byte, rowset.Col
 
 // pendingPart is what a call does on one root. err is how it ended.
 type pendingPart struct {
-	root    *root
+	root    *disk.Root
 	add     []*pendingRowset
 	data    [][]byte
 	older   []*pendingRowset
-	columns map[rowset.ColumnsID][]byte
-	decoded map[rowset.ColumnsID][]value.Column
+	columns disk.NewColumns
 	fence   bool
 	err     error
 }
 
-func (w *pendingWrite) part(r *root) *pendingPart {
+func (w *pendingWrite) part(r *disk.Root) *pendingPart {
 	p := w.parts[r]
 	if p == nil {
-		p = &pendingPart{root: r, columns: map[rowset.ColumnsID][]byte{}, decoded: map[rowset.ColumnsID][]value.Column{}}
+		p = &pendingPart{root: r, columns: disk.NewColumns{}}
 		w.parts[r] = p
 	}
 	return p
@@ -165,27 +165,25 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 		if l, ok := w.e.tablets.lostOf(rs.TabletID); ok {
 			return doriserr.New(doriserr.Internal, "tablet %d was lost with storage root %s, which is out of service", rs.TabletID, l.root)
 		}
-		return errDropped("tablet", rs.TabletID) // since findTablets
+		return replica.ErrDropped("tablet", rs.TabletID) // since findTablets
 	}
-	t.mu.Lock()
-	dropped, known, versions := t.DroppedMs != 0, t.graph.Get(rs.ID) != nil, t.graph.Len()
-	t.mu.Unlock()
-	if dropped {
-		return errDropped("tablet", rs.TabletID)
+	if t.Dropped() {
+		return replica.ErrDropped("tablet", rs.TabletID)
 	}
-	if old := w.tx.rowsets[rs.ID]; known || old != nil && old.OwnerEpoch == w.epoch && !old.damaged {
+	if old := w.tx.rowsets[rs.ID]; t.Has(rs.ID) || old != nil && old.OwnerEpoch == w.epoch && !old.damaged {
 		return nil // a repeated call
 	} else if old != nil && old.OwnerEpoch != w.epoch {
 		return conflict("rowset %s of transaction %d was written by an earlier owner", rs.ID, rs.TxnID)
 	}
-	if err := t.refuseIfDamaged(); err != nil {
-		return err
+	// No other replica could make the rows visible. The frontends refuse them too, but only a heartbeat later.
+	if only := w.e.opts.OnlyReplica; t.ResumeAt() != 0 && only != nil && only(t.TabletID) {
+		return corrupt("the only replica of tablet %d is damaged, and takes no rows until it is repaired: see dorisgo cluster status", t.TabletID)
 	}
-	if versions >= w.e.opts.MaxVersions && !w.reserve {
+	if versions, _ := t.Rowsets(); versions >= w.e.opts.MaxVersions && !w.reserve {
 		return doriserr.New(doriserr.TooManyVersions, "failed to init rowset builder. version count: %d, exceed limit: %d, tablet: %d. Please reduce the frequency of loading data or adjust the max_tablet_version_num in be.conf to a larger value.",
-			versions, w.e.opts.MaxVersions, t.id)
+			versions, w.e.opts.MaxVersions, t.TabletID)
 	}
-	p := w.part(t.root)
+	p := w.part(t.Root)
 	if slices.ContainsFunc(p.add, func(other *pendingRowset) bool { return other.ID == rs.ID }) {
 		return conflict("rowset %s of transaction %d appears twice", rs.ID, rs.TxnID)
 	}
@@ -194,19 +192,11 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 	if rs.File {
 		rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.File, int64(len(rs.Data)), rs.Checksum
 	}
-	if cols, ok := t.root.columns(rec.ColumnsID); ok {
-		rec.Columns = cols
-	} else if cols, ok := p.decoded[rec.ColumnsID]; ok {
-		rec.Columns = cols
-	} else {
-		// As a restart reads them, and not the caller's slice.
-		cols, err := rowset.DecodeColumns(encoded)
-		if err != nil {
-			return err
-		}
-		rec.Columns = cols
-		p.columns[rec.ColumnsID], p.decoded[rec.ColumnsID] = encoded, rec.Columns
+	cols, err := p.columns.Need(t.Root, id, encoded)
+	if err != nil {
+		return err
 	}
+	rec.Columns = cols
 	p.add = append(p.add, &pendingRowset{Record: rec, tablet: t})
 	p.data = append(p.data, rs.Data)
 	return nil
@@ -220,7 +210,7 @@ func (w *pendingWrite) discardOlder(empty bool) {
 	}
 	for _, old := range w.tx.rowsets {
 		if old.OwnerEpoch < w.epoch {
-			p := w.part(old.tablet.root)
+			p := w.part(old.tablet.Root)
 			p.older = append(p.older, old)
 		}
 	}
@@ -232,7 +222,7 @@ func (w *pendingWrite) discardOlder(empty bool) {
 		fenced = fenced || len(p.add) > 0
 	}
 	if !fenced && len(w.parts) == 0 && (empty || w.tx.epoch > 0) {
-		w.part(w.e.roots.byID(w.tx.id)).fence = true
+		w.part(w.e.roots.ByID(w.tx.id)).fence = true
 	}
 }
 
@@ -267,9 +257,9 @@ func (w *pendingWrite) writeFiles(ctx context.Context) error {
 
 func (w *pendingWrite) writeFile(ctx context.Context, rs *pendingRowset, data []byte) (sums []byte, err error) {
 	if rs.Kind == rowset.File {
-		sums, err = rs.tablet.store.CopyFile(ctx, &rs.Record, bytes.NewReader(data))
+		sums, err = rs.tablet.Store.CopyFile(ctx, &rs.Record, bytes.NewReader(data))
 	} else {
-		sums, err = rs.tablet.store.WriteEncoded(ctx, &rs.Record, data)
+		sums, err = rs.tablet.Store.WriteEncoded(ctx, &rs.Record, data)
 	}
 	if err != nil {
 		return nil, err
@@ -308,49 +298,29 @@ func (w *pendingWrite) commit() error {
 }
 
 func (p *pendingPart) commit(w *pendingWrite) error {
-	b := p.root.DB.NewBatch()
-	defer b.Close()
-	var errs []error
-	set := func(k, v []byte) { errs = append(errs, b.Set(k, v, nil)) }
-	for id, encoded := range p.columns {
-		set(record.ColumnsKey(id), encoded)
-	}
-	for _, old := range p.older {
-		errs = append(errs, deletePending(b, old))
-	}
-	if p.fence {
-		set(record.Key(record.KeyOwner, w.tx.id), record.EncodeOwner(w.epoch))
-	}
-	var buf []byte
-	for i, rs := range p.add {
-		rs.tablet.mu.Lock()
-		if rs.tablet.DroppedMs != 0 {
-			errs = append(errs, errDropped("tablet", rs.TabletID))
+	return p.root.WriteSync(func(b *record.Batch) {
+		p.columns.Put(p.root, b)
+		for _, old := range p.older {
+			old.remove(b)
 		}
-		rs.tablet.mu.Unlock()
-		buf = rowset.AppendRecord(buf[:0], &rs.Record)
-		set(record.PendingKey(rs.TxnID, rs.TabletID, rs.ID), buf)
-		set(record.DataKey(rs.TabletID, rs.TxnID, rs.ID), p.data[i])
-	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	return p.root.ApplySync(b)
-}
-
-func deletePending(b *pebble.Batch, rs *pendingRowset) error {
-	return errors.Join(b.Delete(record.PendingKey(rs.TxnID, rs.TabletID, rs.ID), nil), b.Delete(record.DataKey(rs.TabletID, rs.TxnID, rs.ID), nil))
+		if p.fence {
+			b.Put(record.Key(record.KeyOwner, w.tx.id), record.EncodeOwner(w.epoch))
+		}
+		for i, rs := range p.add {
+			if rs.tablet.Dropped() {
+				b.Check(replica.ErrDropped("tablet", rs.TabletID))
+			}
+			b.PutPending(&rs.Record, p.data[i])
+		}
+	})
 }
 
 // done takes a durable part into memory.
 func (p *pendingPart) done(tx *txn) {
-	for id, cols := range p.decoded {
-		p.root.addColumns(id, cols)
-	}
 	for _, old := range p.older {
 		delete(tx.rowsets, old.ID)
 		if old.Kind == rowset.File {
-			old.tablet.store.Remove(old.ID)
+			old.tablet.Store.Remove(old.ID)
 		}
 	}
 	if p.fence {

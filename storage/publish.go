@@ -2,13 +2,11 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
+	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
-	"dorisgo/storage/rowset"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/tablet"
 )
 
@@ -72,7 +70,7 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {
-		return nil, errDropped("partition", p.PartitionID)
+		return nil, replica.ErrDropped("partition", p.PartitionID)
 	}
 	part.sawVisible(p.Visible)
 	steps, known, err := p.plan()
@@ -121,7 +119,7 @@ func (p *publisher) apply(steps []*publishStep, u upserts) error {
 	}
 	p.part.advance()
 	for t := range u {
-		t.wantMerges() // they stop at the published version
+		t.WantMerges() // they stop at the published version
 	}
 	return p.removeLeftovers(tx)
 }
@@ -145,14 +143,14 @@ func (p *Publish) replicas() []TabletReplica {
 
 // publishStep is a publish on one root.
 type publishStep struct {
-	root  *root
+	root  *disk.Root
 	home  *home
 	isNew bool // the home is made by this publish, which has no rows
 	entry record.Entry
 	// rowsets are published, and holed are the tablets that the version makes a
 	// hole in.
 	rowsets []*pendingRowset
-	holed   []*tabletState
+	holed   []*replica.Replica
 }
 
 // plan makes the tablets that the order is the first to name, finds the
@@ -182,7 +180,7 @@ func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
 	}
 	if len(steps) == 0 && p.Version > published {
 		// The first publish of the partition here, without rows.
-		r := p.e.roots.byID(p.PartitionID)
+		r := p.e.roots.ByID(p.PartitionID)
 		steps = append(steps, &publishStep{root: r, home: newHome(r, published), isNew: true, entry: p.entry(nil)})
 	}
 	return steps, known, nil
@@ -199,7 +197,7 @@ func (p *publisher) placeNamed() error {
 		switch {
 		case t == nil && !next && !r.FromClone:
 		case t == nil && r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID):
-		case t != nil && !t.isReplica(r.ReplicaID):
+		case t != nil && !t.Record().Is(r.ReplicaID):
 		default:
 			replicas = append(replicas, r)
 		}
@@ -214,7 +212,7 @@ func (p *publisher) byRoot() [][]PublishTablet {
 	lists := make([][]PublishTablet, len(p.e.roots))
 	for _, t := range p.Tablets {
 		if state := p.e.tablets.get(t.TabletID); state != nil && state.PartitionID == p.PartitionID {
-			i := state.root.index
+			i := state.Root.Index
 			lists[i] = append(lists[i], PublishTablet{TabletID: t.TabletID, RowsetID: t.RowsetID})
 		}
 	}
@@ -226,18 +224,18 @@ func (p *publisher) byRoot() [][]PublishTablet {
 func (p *publisher) findRowsets(s *publishStep, tx *txn, u upserts) error {
 	for _, t := range p.replicas() {
 		state := p.e.tablets.get(t.TabletID)
-		if state == nil || state.root != s.root || state.PartitionID != p.PartitionID {
+		if state == nil || state.Root != s.root || state.PartitionID != p.PartitionID {
 			continue
 		}
-		if !state.takes(p.Version) {
+		if !state.Record().Takes(p.Version) {
 			continue
 		}
 		rowsets, ok := tx.named(state, s.entry.Rowsets)
-		intact, err := u.decide(rowsets, p.Version, &s.entry, nil)
+		intact, err := u.decide(p.e, rowsets, p.Version, &s.entry, nil)
 		if err != nil {
 			return err
 		}
-		if ok && intact && state.isReplica(t.ReplicaID) {
+		if ok && intact && state.Record().Is(t.ReplicaID) {
 			s.rowsets = append(s.rowsets, rowsets...)
 		} else {
 			s.holed = append(s.holed, state)
@@ -248,42 +246,29 @@ func (p *publisher) findRowsets(s *publishStep, tx *txn, u upserts) error {
 
 // applyOn commits one root's part in one batch without an fsync.
 func (p *publisher) applyOn(s *publishStep, tx *txn, u upserts) error {
-	b := s.root.DB.NewBatchWithSize(u.batchBytes(s.root))
-	defer b.Close()
-	var errs []error
-	if s.isNew {
-		errs = append(errs, b.Set(record.Key(record.KeyPartition, p.PartitionID), s.home.Encode(), nil))
-	}
-	errs = append(errs, b.Set(record.Key(record.KeyEntry, p.PartitionID, p.Version), s.entry.Encode(), nil))
-	for _, t := range s.holed {
-		errs = append(errs, t.record(b, func(r *record.Tablet) { r.Hole = p.Version }))
-	}
-	nodes, err := publishRowsets(b, s.rowsets, p.Version, p.CountsAs, u)
-	if err := errors.Join(append(errs, err)...); err != nil {
-		return err
-	}
-	if err := s.root.Apply(b); err != nil {
-		return err
-	}
-	for _, t := range s.holed {
-		t.setHole(p.Version)
-	}
-	if err := tx.published(s.rowsets, nodes); err != nil {
-		return err
-	}
 	h, version := s.home, p.Version
+	err := s.root.WriteSized(u.batchBytes(s.root), func(b *record.Batch) {
+		if s.isNew {
+			b.PutPartition(p.PartitionID, h.Partition)
+		}
+		b.PutEntry(p.PartitionID, version, s.entry)
+		for _, t := range s.holed {
+			t.SetHole(b, version)
+		}
+		tx.publish(b, s.rowsets, version, p.CountsAs, u)
+	})
+	if err != nil {
+		return err
+	}
 	h.through = version
-	p.part.homes[s.root.index] = h
+	p.part.homes[s.root.Index] = h
 	s.root.AfterDurable(func() { h.reached(version) })
 	return nil
 }
 
-// publishRowsets puts into a batch that rowsets become live at a version. Those
-// of a tablet are next to each other.
-func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs int64, u upserts) ([]*tablet.Rowset, error) {
-	var errs []error
+// publish adds to a batch that rowsets become live at a version. Those of a tablet are next to each other.
+func (tx *txn) publish(b *record.Batch, rowsets []*pendingRowset, version, countsAs int64, u upserts) {
 	nodes := make([]*tablet.Rowset, len(rowsets))
-	var buf []byte
 	for i, rs := range rowsets {
 		node := &tablet.Rowset{Record: rs.Record}
 		node.Start, node.End, node.Seq = version, version, uint32(i)
@@ -295,23 +280,21 @@ func publishRowsets(b *pebble.Batch, rowsets []*pendingRowset, version, countsAs
 			node.Seq = nodes[i-1].Seq + 1
 		} else if p != nil {
 			node.Seq = 0
-			errs = append(errs, p.Finish(b))
+			b.Check(p.Finish(b.Batch))
 		}
 		if rs.Partial() {
 			whole := u[rs.tablet].whole
 			node = whole.Parts[node.Seq]
 			if node.Seq == 0 {
-				errs = append(errs, whole.Commit(b))
+				b.Check(whole.Commit(b.Batch))
 			}
-			errs = append(errs, deletePending(b, rs))
+			b.RemoveData(&rs.Record)
 		}
 		nodes[i] = node
-		buf = rowset.AppendRecord(buf[:0], &node.Record)
-		errs = append(errs,
-			b.Delete(record.PendingKey(rs.TxnID, rs.TabletID, rs.ID), nil),
-			b.Set(record.LiveKey(rs.TabletID, rs.tablet.Gen, node.End, node.Seq), buf, nil))
+		b.RemovePending(&rs.Record)
+		b.PutLive(rs.tablet.Record().Gen, &node.Record)
 	}
-	return nodes, errors.Join(errs...)
+	b.Then(func() { b.Check(tx.published(rowsets, nodes)) })
 }
 
 // published takes rowsets whose publish was applied into their tablets.
@@ -319,28 +302,12 @@ func (tx *txn) published(rowsets []*pendingRowset, nodes []*tablet.Rowset) error
 	for i, rs := range rowsets {
 		delete(tx.rowsets, rs.ID)
 		if rs.Partial() {
-			rs.tablet.store.RemoveOnceDurable(&rs.Record)
+			rs.tablet.Store.RemoveOnceDurable(&rs.Record)
 		}
 		last := i+1 == len(rowsets) || rowsets[i+1].tablet != rs.tablet
-		if err := rs.tablet.addLive(nodes[i], last); err != nil {
-			return rs.tablet.root.Fail(err.Error())
+		if err := rs.tablet.Add(nodes[i], last); err != nil {
+			return rs.tablet.Root.Fail(err.Error())
 		}
 	}
 	return nil
-}
-
-// addLive takes a published rowset into its tablet; last says that it completes its version.
-func (t *tabletState) addLive(rs *tablet.Rowset, last bool) error {
-	t.mu.Lock()
-	err := t.graph.Add(rs)
-	t.count(rs)
-	if err == nil && last {
-		err = t.countDead(rs.End, rs.End)
-	}
-	t.mu.Unlock()
-	t.wantFlush()
-	if rs.Kind == rowset.File {
-		t.e.compact.Want(t.id)
-	}
-	return err
 }

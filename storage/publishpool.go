@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowio"
@@ -85,10 +84,8 @@ func heldBytes(rs *pendingRowset) int64 {
 		return 0 // only keys, a block at a time
 	}
 	perRow := int64(changeBytes)
-	if t := rs.tablet; rs.Partial() {
-		t.mu.Lock()
-		perRow += int64(rowio.StepBytes / rowio.FirstStep(slices.Collect(t.graph.Live())))
-		t.mu.Unlock()
+	if rs.Partial() {
+		perRow += int64(rowio.StepBytes / rowio.FirstStep(rs.tablet.Live()))
 	}
 	return rs.Bytes + rs.Rows*perRow
 }

@@ -4,17 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
 
 // recover takes what a root holds into memory. All of it is durable: Pebble
 // has written what it found in its log to tables before it opened.
-func (e *Engine) recover(ctx context.Context, r *root) error {
+func (e *Engine) recover(ctx context.Context, r *disk.Root) error {
 	rec := &recovery{e: e, r: r, damage: r.Damage(), named: repair.Inventory{Dirs: map[string]bool{}, Files: map[string]repair.File{}}}
 	for _, s := range []struct {
 		letter byte
@@ -38,7 +40,7 @@ func (e *Engine) recover(ctx context.Context, r *root) error {
 	if err := rec.dropReplaced(); err != nil {
 		return err
 	}
-	if err := rec.named.Check(r.Root); err != nil {
+	if err := rec.named.Check(r); err != nil {
 		return err
 	}
 	return rec.holes()
@@ -46,7 +48,7 @@ func (e *Engine) recover(ctx context.Context, r *root) error {
 
 type recovery struct {
 	e        *Engine
-	r        *root
+	r        *disk.Root
 	damage   disk.Damage
 	replaced []replacedRowset
 	named    repair.Inventory
@@ -54,7 +56,7 @@ type recovery struct {
 
 type replacedRowset struct {
 	rowset.Record
-	tablet *tabletState
+	tablet *replica.Replica
 }
 
 func (rec *recovery) column(k, v []byte) error {
@@ -66,7 +68,7 @@ func (rec *recovery) column(k, v []byte) error {
 	if rowset.HashColumns(v) != id {
 		return corrupt("column list %s is damaged", id)
 	}
-	rec.r.addColumns(id, cols)
+	rec.r.NoteColumns(id, cols)
 	return nil
 }
 
@@ -77,24 +79,21 @@ func (rec *recovery) tablet(k, v []byte) error {
 	}
 	id := record.KeyNum(k, 0)
 	if other := rec.e.tablets.get(id); other != nil {
-		return corrupt("tablet %d is in root %s as well", id, other.root.Path)
+		return corrupt("tablet %d is in root %s as well", id, other.Root.Path)
 	}
-	state := rec.e.newTablet(id, rec.r, t)
-	_, missing := rec.r.FS.Stat(state.store.Dir())
-	state.store.DirDurable = missing == nil // the check of the files syncs its parent
-	state.recorded = true
-	state.durable.Store(true)
+	state := replica.Stored(&rec.e.env, rec.r, id, t)
 	rec.e.tablets.byID[id] = state
-	rec.named.Dirs[state.store.Dir()] = t.DroppedMs == 0 // Trash moves a dropped one as a whole
+	rec.named.Dirs[state.Store.Dir()] = t.DroppedMs == 0 // Trash moves a dropped one as a whole
 	return nil
 }
 
-func (rec *recovery) indexGen(k, v []byte) (err error) {
+func (rec *recovery) indexGen(k, v []byte) error {
 	t := rec.e.tablets.get(record.KeyNum(k, 0))
-	if t == nil || t.root != rec.r {
+	if t == nil || t.Root != rec.r {
 		return corrupt("the key index of tablet %d has no tablet record", record.KeyNum(k, 0))
 	}
-	t.indexGen, err = record.DecodeIndexGen(v)
+	gen, err := record.DecodeIndexGen(v)
+	t.SetStoredIndex(gen)
 	return err
 }
 
@@ -114,14 +113,14 @@ func (rec *recovery) partition(k, v []byte) error {
 	part := rec.e.partition(record.KeyNum(k, 0))
 	h := newHome(rec.r, p.Floor)
 	h.Partition = p
-	part.homes[rec.r.index] = h
+	part.homes[rec.r.Index] = h
 	part.dropped = part.dropped || p.DroppedMs != 0
 	return nil
 }
 
 func (rec *recovery) entry(k, v []byte) error {
 	id, version := record.KeyNum(k, 0), record.KeyNum(k, 1)
-	h := rec.e.partition(id).homes[rec.r.index]
+	h := rec.e.partition(id).homes[rec.r.Index]
 	if h == nil || version != h.through+1 {
 		return corrupt("the publish entries of partition %d have a hole before version %d", id, version)
 	}
@@ -135,18 +134,18 @@ func (rec *recovery) entry(k, v []byte) error {
 
 // record decodes a rowset record and finds its tablet, nil if the tablet was
 // dropped.
-func (rec *recovery) record(v []byte) (r rowset.Record, t *tabletState, err error) {
+func (rec *recovery) record(v []byte) (r rowset.Record, t *replica.Replica, err error) {
 	r, err = rowset.DecodeRecord(v)
 	if err != nil {
 		return r, nil, err
 	}
 	t = rec.e.tablets.get(r.TabletID)
-	cols, ok := rec.r.columns(r.ColumnsID)
-	if t == nil || t.root != rec.r || !ok {
+	cols, ok := rec.r.Columns(r.ColumnsID)
+	if t == nil || t.Root != rec.r || !ok {
 		return r, nil, corrupt("rowset %s has no tablet record or no columns", r.ID)
 	}
 	r.Columns = cols
-	if t.DroppedMs != 0 {
+	if t.Dropped() {
 		t = nil
 	}
 	return r, t, nil
@@ -159,14 +158,14 @@ func (rec *recovery) live(_, v []byte) error {
 	}
 	node := &tablet.Rowset{Record: r}
 	rec.name(t, &r, &node.Damaged)
-	return errors.Join(rec.checkInline(&r, &node.Damaged), t.graph.Add(node))
+	return errors.Join(rec.checkInline(&r, &node.Damaged), t.AddStored(node))
 }
 
 // name notes that a file is known; damaged is set if the file is missing or has
 // another length.
-func (rec *recovery) name(t *tabletState, r *rowset.Record, damaged *bool) {
+func (rec *recovery) name(t *replica.Replica, r *rowset.Record, damaged *bool) {
 	if r.Kind == rowset.File {
-		rec.named.Files[t.store.Path(r.ID)] = repair.File{Bytes: r.FileBytes, Damaged: damaged}
+		rec.named.Files[t.Store.Path(r.ID)] = repair.File{Bytes: r.FileBytes, Damaged: damaged}
 	}
 }
 
@@ -216,20 +215,18 @@ func (rec *recovery) dropReplaced() error {
 	if len(rec.replaced) == 0 || rec.r.ReadOnly {
 		return nil
 	}
-	b := rec.r.DB.NewBatch()
-	defer b.Close()
-	for i := range rec.replaced {
-		if err := deleteReplaced(b, rec.replaced[i].tablet.Gen, &rec.replaced[i].Record); err != nil {
-			return err
+	err := rec.r.WriteSync(func(b *record.Batch) {
+		for _, old := range rec.replaced {
+			b.RemoveReplaced(old.tablet.Record().Gen, &old.Record)
 		}
-	}
-	if err := rec.r.ApplySync(b); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	for i := range rec.replaced {
 		if old := &rec.replaced[i]; old.Kind == rowset.File {
-			old.tablet.store.Remove(old.ID)
-			delete(rec.named.Files, old.tablet.store.Path(old.ID))
+			old.tablet.Store.Remove(old.ID)
+			delete(rec.named.Files, old.tablet.Store.Path(old.ID))
 		}
 	}
 	return nil
@@ -246,53 +243,46 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		p.mu.Unlock()
 	}
 	for _, t := range e.tablets.sorted() {
-		if t.isDropped() && t.beingRemoved() {
-			if err := e.RemoveReplica(ctx, t.id, t.Replica); err != nil && !t.root.ReadOnly {
+		if t.Dropped() && e.tablets.beingRemoved(t) {
+			if err := e.RemoveReplica(ctx, t.TabletID, t.Record().Replica); err != nil && !t.Root.ReadOnly {
 				return err
 			}
 			continue
 		}
-		t.mu.Lock()
-		err := t.countDead(0, t.graph.Last())
-		t.mu.Unlock()
-		if err != nil {
-			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.id, err)
+		if err := t.CountDead(); err != nil {
+			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.TabletID, err)
 		}
-		if err := t.fill(); err != nil && !t.root.ReadOnly {
-			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.id, err)
+		if err := e.partition(t.PartitionID).lockAndFill(t); err != nil && !t.Root.ReadOnly {
+			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.TabletID, err)
 		}
-		t.mu.Lock()
-		t.recount()
-		t.mu.Unlock()
-		t.wantMerges()
+		t.WantMerges()
 	}
 	return nil
 }
 
 // holes takes tablets out of service from their first damaged rowset on.
 func (rec *recovery) holes() error {
-	b := rec.r.DB.NewBatch()
-	defer b.Close()
+	var changed []*replica.Replica
 	for _, t := range rec.e.tablets.sorted() {
-		if t.root != rec.r || t.DroppedMs != 0 {
+		live := t.Live()
+		i := slices.IndexFunc(live, func(rs *tablet.Rowset) bool { return rs.Damaged })
+		if t.Root != rec.r || i < 0 {
 			continue
 		}
-		for rs := range t.graph.Live() {
-			if !rs.Damaged || t.Hole != 0 && t.Hole <= rs.Start {
-				continue
-			}
-			t.damageFrom(rs.Start, rec.e.partition(t.PartitionID).throughOn(rec.r))
-			if err := b.Set(record.Key(record.KeyTablet, t.id), t.Encode(), nil); err != nil {
-				return err
-			}
-			rec.r.Log.Error("tablet is out of service on this backend: a rowset is damaged",
-				"tablet_id", t.id, "rowset", rs.ID.String(), "version", rs.Start, "root", rec.r.Path)
+		stopped := t.StopAt(live[i], rec.e.partition(t.PartitionID).throughOn(rec.r))
+		if stopped {
+			changed = append(changed, t)
+			logDamage(t, live[i])
 		}
 	}
-	if b.Empty() || rec.r.ReadOnly { // the next start finds them again
+	if len(changed) == 0 || rec.r.ReadOnly { // the next start finds them again
 		return nil
 	}
-	return rec.r.ApplySync(b)
+	return rec.r.WriteSync(func(b *record.Batch) {
+		for _, t := range changed {
+			t.Save(b, true)
+		}
+	})
 }
 
 // checkInline notes that an inline rowset has lost its rows in a gap.

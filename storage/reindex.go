@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,8 +9,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/storage/disk"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/tablet"
 )
 
@@ -17,23 +20,11 @@ import (
 // A clone restores all of it; RebuildIndex is for those that have no other replica.
 func (e *Engine) LostIndexes() (ids []int64) {
 	for _, t := range e.tablets.sorted() {
-		if loss, _, _ := t.indexLoss(); loss != nil {
-			ids = append(ids, t.id)
+		if loss, _ := t.IndexLoss(); loss != nil {
+			ids = append(ids, t.TabletID)
 		}
 	}
 	return ids
-}
-
-// indexLoss is nil unless the index is all that keeps the tablet out of service.
-func (t *tabletState) indexLoss() (*pk.Loss, pk.Index, error) {
-	t.mu.Lock()
-	x, suspect := t.index(t.indexGen), t.Hole == 2 && !t.Added && t.DroppedMs == 0 && t.graph.Unique()
-	t.mu.Unlock()
-	if !suspect {
-		return nil, x, nil
-	}
-	loss, err := x.Loss()
-	return loss, x, err
 }
 
 // RebuildIndex makes a lost key index of the tablet's rowsets, and publishes what has come
@@ -48,13 +39,13 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 	part := e.partition(t.PartitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
-	loss, x, err := t.indexLoss()
+	loss, err := t.IndexLoss()
 	if loss == nil || err != nil {
 		return err
 	}
-	s := t.viewLive()
+	s := t.ViewLive()
 	defer func() { err = errors.Join(err, s.Close()) }()
-	entries, err := keptEntries(part, t.root)
+	entries, err := keptEntries(part, t.Root)
 	if err != nil {
 		return err
 	}
@@ -69,20 +60,20 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 		err = corrupt("it is no longer known which of its rows were replaced or deleted")
 	}
 	if err == nil {
-		err = part.resume(t, x, loss.Resume)
+		err = part.resume(t, loss.Resume)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot rebuild the key index of tablet %d: %w", t.id, err)
+		return fmt.Errorf("cannot rebuild the key index of tablet %d: %w", t.TabletID, err)
 	}
-	e.opts.Logger.Warn("the key index of a tablet was rebuilt from its rows", "tablet_id", t.id, "remembers_all_deletes", exact)
+	e.opts.Logger.Warn("the key index of a tablet was rebuilt from its rows", "tablet_id", t.TabletID, "remembers_all_deletes", exact)
 	return nil
 }
 
 // keptEntries are the publish entries that a root has of a partition, by version.
-func keptEntries(part *partition, r *root) (map[int64]*record.Entry, error) {
+func keptEntries(part *partition, r *disk.Root) (map[int64]*record.Entry, error) {
 	part.mu.Lock()
 	defer part.mu.Unlock()
-	entries, h := map[int64]*record.Entry{}, part.homes[r.index]
+	entries, h := map[int64]*record.Entry{}, part.homes[r.Index]
 	if h == nil {
 		return entries, nil
 	}
@@ -97,48 +88,32 @@ func keptEntries(part *partition, r *root) (map[int64]*record.Entry, error) {
 }
 
 // resume puts a tablet back into service whose index is complete again; the partition's indexMu is held.
-func (p *partition) resume(t *tabletState, x pk.Index, hole int64) error {
+func (p *partition) resume(t *replica.Replica, hole int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t.mu.Lock()
-	for rs := range t.graph.Live() {
-		rs.Dead = 0
-	}
-	err, distrusted := t.countDead(0, t.graph.Last()), t.Added
-	t.mu.Unlock()
-	if err != nil || distrusted {
+	if err := t.CountDead(); err != nil || t.Record().Added {
 		return err
 	}
-	if err := t.setHoleWith(hole, x.Found); err != nil {
+	if err := p.setHoleSync(t, hole, t.Index().Found); err != nil {
 		return err
 	}
-	defer t.wantMerges()
+	defer t.WantMerges()
 	return p.fill(t)
 }
 
-// loseIndex takes a tablet out of service whose index is wrong.
-func (t *tabletState) loseIndex(gen int64) error {
-	part := t.e.partition(t.PartitionID)
-	part.indexMu.Lock()
-	defer part.indexMu.Unlock()
-	part.mu.Lock()
-	defer part.mu.Unlock()
-	t.mu.Lock()
-	stale, resume := t.indexGen != gen || t.Hole == 2, t.gapFree(part.throughOn(t.root))+1
-	t.mu.Unlock()
-	if stale {
-		return nil
-	}
-	t.e.opts.Logger.Error("tablet is out of service on this backend: its key index does not match its rows", "tablet_id", t.id, "root", t.root.Path)
-	x := t.index(gen)
-	return t.setHoleWith(2, func(b *pebble.Batch) error { return x.Distrust(b, resume) })
-}
-
 // auditIndex takes the tablet out of service if its key index does not match its rows.
-func (s *Snapshot) auditIndex(ctx context.Context) error {
+func (e *Engine) auditIndex(ctx context.Context, s *Snapshot) error {
 	err := s.AuditIndex(ctx)
-	if t := s.view.t; errors.Is(err, pk.ErrDiffers) {
-		return errors.Join(err, t.loseIndex(s.view.indexGen))
+	if !errors.Is(err, pk.ErrDiffers) {
+		return err
 	}
-	return err
+	part := e.partition(s.PartitionID)
+	defer part.lockAll()()
+	t := s.replica
+	if t.Hole() == 2 || !bytes.Equal(t.Index().Prefix, s.Index.Prefix) { // or a clone has replaced the index
+		return err
+	}
+	e.opts.Logger.Error("tablet is out of service on this backend: its key index does not match its rows", "tablet_id", t.TabletID, "root", t.Root.Path)
+	resume := t.Record().GapFree(part.throughOn(t.Root)) + 1
+	return errors.Join(err, part.setHoleSync(t, 2, func(b *pebble.Batch) error { return s.Index.Distrust(b, resume) }))
 }

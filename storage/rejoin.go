@@ -2,11 +2,9 @@ package storage
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
+	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 )
 
@@ -15,7 +13,7 @@ import (
 // named by no version since, or else it would have been rebuilt: so only what
 // its own root lost of the time before is a hole.
 func (e *Engine) rejoinRoots() error {
-	newest := slices.MaxFunc(e.roots, func(a, b *root) int { return cmp.Compare(a.BootEpoch(), b.BootEpoch()) }).BootEpoch()
+	newest := slices.MaxFunc(e.roots, func(a, b *disk.Root) int { return cmp.Compare(a.BootEpoch(), b.BootEpoch()) }).BootEpoch()
 	for _, r := range e.roots {
 		note, ok := e.returned[r.UUID]
 		if !ok {
@@ -31,7 +29,7 @@ func (e *Engine) rejoinRoots() error {
 			return err
 		}
 		for _, o := range e.roots {
-			if err := o.WriteSync(func(b *pebble.Batch) error { return b.Delete(record.LostKey(r.UUID), nil) }); err != nil {
+			if err := o.WriteSync(func(b *record.Batch) { b.Remove(record.LostKey(r.UUID)) }); err != nil {
 				return err
 			}
 		}
@@ -42,10 +40,10 @@ func (e *Engine) rejoinRoots() error {
 
 // catchUp gives a returned root the entries that it missed of a partition, none
 // of which brought it rows.
-func (p *partition) catchUp(r *root, note record.Lost) error {
+func (p *partition) catchUp(r *disk.Root, note record.Lost) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	h := p.homes[r.index]
+	h := p.homes[r.Index]
 	var from *home
 	for _, o := range p.homes {
 		if o == nil || o == h {
@@ -72,28 +70,17 @@ func (p *partition) catchUp(r *root, note record.Lost) error {
 			return err
 		}
 	}
-	b := r.DB.NewBatch()
-	defer b.Close()
-	rec := h.Partition
-	first := h.through + 1
-	if from.Floor > h.through {
-		rec.Floor, first = from.Floor, from.Floor+1
-		if err := b.DeleteRange(record.Key(record.KeyEntry, p.id, h.Floor+1), record.Key(record.KeyEntry, p.id, h.through+1), nil); err != nil {
-			return err
+	return r.WriteSync(func(b *record.Batch) {
+		floor := h.Floor
+		if from.Floor > h.through {
+			floor = from.Floor
 		}
-	}
-	errs := []error{b.Set(record.Key(record.KeyPartition, p.id), rec.Encode(), nil)}
-	for v := first; v <= from.through; v++ {
-		entry, err := from.entry(p.id, v)
-		errs = append(errs, err, b.Set(record.Key(record.KeyEntry, p.id, v), record.Entry{TxnID: entry.TxnID}.Encode(), nil))
-	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	if err := r.ApplySync(b); err != nil {
-		return err
-	}
-	h.Partition, h.through = rec, from.through
-	h.reached(from.through)
-	return nil
+		for v := max(floor, h.through) + 1; v <= from.through; v++ {
+			entry, err := from.entry(p.id, v)
+			b.Check(err)
+			b.PutEntry(p.id, v, record.Entry{TxnID: entry.TxnID})
+		}
+		h.raiseFloor(b, p.id, floor)
+		h.skipTo(b, from.through)
+	})
 }

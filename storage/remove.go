@@ -1,12 +1,11 @@
 package storage
 
 import (
+	"cmp"
 	"context"
-	"errors"
-
-	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 )
 
 // RemoveReplica removes a replica by a decision that is in the metadata log. It
@@ -24,83 +23,40 @@ func (e *Engine) RemoveReplica(ctx context.Context, tabletID, replicaID int64) e
 		e.tablets.forgetLost(func(id int64, l lostTablet) bool { return id == tabletID && l.replica == replicaID })
 		return nil
 	}
-	removed, err := t.markRemoved(replicaID)
+	removed, err := e.markRemoved(t, replicaID)
 	if err != nil || !removed {
 		return err
 	}
 	if err := e.dropPending(ctx); err != nil {
 		return err
 	}
-	return t.finishRemove()
+	return t.Erase(e.trash.addReplica)
 }
 
 // markRemoved makes the decision durable; false if another replica is here, or
 // the tablet was dropped as a whole.
-func (t *tabletState) markRemoved(replicaID int64) (bool, error) {
-	if t.e.roots.writesWait() {
-		return false, t.root.ErrFull() // the wait for dropMu would stop the publishes of all roots
+func (e *Engine) markRemoved(t *replica.Replica, replicaID int64) (bool, error) {
+	if e.roots.WritesWait() {
+		return false, t.Root.ErrFull() // the wait for dropMu would stop the publishes of all roots
 	}
-	t.e.dropMu.Lock()
-	defer t.e.dropMu.Unlock()
-	if t.isDropped() {
-		return t.beingRemoved(), nil
+	e.dropMu.Lock()
+	defer e.dropMu.Unlock()
+	if t.Dropped() {
+		return e.tablets.beingRemoved(t), nil
 	}
-	if !t.isReplica(replicaID) {
+	rec, now := t.Record(), e.opts.Now().UnixMilli()
+	if !rec.Is(replicaID) {
 		return false, nil
 	}
-	t.mu.Lock()
-	rec := t.Tablet
-	t.mu.Unlock()
-	rec.DroppedMs = t.e.opts.Now().UnixMilli()
-	if rec.Replica == 0 {
-		rec.Replica = replicaID
-	}
-	err := t.root.WriteSync(func(b *pebble.Batch) error {
-		return errors.Join(
-			b.Set(record.Key(record.KeyTablet, t.id), rec.Encode(), nil),
-			b.Set(record.Key(record.KeyRemoved, t.id, rec.Replica), record.EncodeRemoved(t.PartitionID), nil))
+	replicaID = cmp.Or(rec.Replica, replicaID)
+	err := t.Root.WriteSync(func(b *record.Batch) {
+		t.Change(b, func(rec *record.Tablet) { rec.DroppedMs, rec.Replica = now, replicaID })
+		b.Put(record.Key(record.KeyRemoved, t.TabletID, replicaID), record.EncodeRemoved(t.PartitionID))
+		b.Then(func() { e.tablets.noteRemoved(t.TabletID, replicaID, t.PartitionID) })
 	})
-	if err != nil {
-		return false, err
-	}
-	t.mu.Lock()
-	t.DroppedMs, t.Replica, t.recorded = rec.DroppedMs, rec.Replica, true
-	t.mu.Unlock()
-	t.e.tablets.noteRemoved(t.id, rec.Replica, t.PartitionID)
-	return true, nil
-}
-
-// beingRemoved reports whether a dropped tablet is a replica whose removal was
-// cut off.
-func (t *tabletState) beingRemoved() bool {
-	t.mu.Lock()
-	replica := t.Replica
-	t.mu.Unlock()
-	return t.e.tablets.hasRemoval(t.id, replica)
+	return err == nil, err
 }
 
 // Removed reports the tablets whose replicas were removed from here and that did not come
 // again.
 func (e *Engine) Removed() []ReplicaInfo { return e.tablets.removedReplicas() }
-
-// finishRemove does the rest once the decision is durable and nothing pending
-// is left.
-func (t *tabletState) finishRemove() error {
-	t.mu.Lock()
-	for _, cancel := range t.merges {
-		cancel()
-	}
-	t.mu.Unlock()
-	t.flushMu.Lock()
-	defer t.flushMu.Unlock()
-	t.compactMu.Lock()
-	defer t.compactMu.Unlock()
-	if t.e.tablets.get(t.id) != t {
-		return nil // another call was faster
-	}
-	// The files go before the tablet may come again: the directory is the same.
-	if err := t.e.trash.addReplica(t); err != nil {
-		return err
-	}
-	return t.erase()
-}

@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/clone"
 )
 
 // ofReplica makes rowsets those of a replica.
@@ -323,7 +324,7 @@ func TestHoleOfNewTablet(t *testing.T) {
 	for name, before := range map[string]func(t *testing.T, e *storage.Engine){
 		"first named by the order": func(*testing.T, *storage.Engine) {},
 		"named by a clone": func(t *testing.T, e *storage.Engine) {
-			c, err := e.BeginClone(t.Context(), part, 1, storage.TabletReplica{TabletID: 12})
+			c, err := clone.Begin(t.Context(), e, part, 1, storage.TabletReplica{TabletID: 12})
 			if err == nil {
 				err = c.Close()
 			}

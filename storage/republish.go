@@ -2,10 +2,10 @@ package storage
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 )
 
@@ -13,7 +13,7 @@ import (
 // for tablets that are not here or of which the entries of that time say
 // nothing.
 func (p *publisher) verify(h *home) error {
-	want := p.e.comparable(h.root, p.Version, p.byRoot()[h.root.index])
+	want := p.e.comparable(h.root, p.Version, p.byRoot()[h.root.Index])
 	if p.Version <= h.Base {
 		if len(want) > 0 {
 			return conflict("version %d of partition %d has no rows in root %s, but names rowset %s",
@@ -44,29 +44,16 @@ func (p *publisher) verify(h *home) error {
 	return p.amend(h, have, added)
 }
 
-// entry reads what a version brought to the root.
-func (h *home) entry(partitionID, version int64) (record.Entry, error) {
-	v, err := h.root.Get(record.Key(record.KeyEntry, partitionID, version))
-	if err != nil {
-		return record.Entry{}, err
-	}
-	if v == nil {
-		return record.Entry{}, corrupt("the entry of version %d of partition %d is missing in root %s", version, partitionID, h.root.Path)
-	}
-	return record.DecodeEntry(v)
-}
-
 // comparable are the rowsets of tablets of a root that the entry of a version
 // must name, in a fixed order.
-func (e *Engine) comparable(r *root, version int64, list []PublishTablet) []PublishTablet {
+func (e *Engine) comparable(r *disk.Root, version int64, list []PublishTablet) []PublishTablet {
 	list = slices.DeleteFunc(slices.Clone(list), func(t PublishTablet) bool {
 		state := e.tablets.get(t.TabletID)
-		if state == nil || state.root != r {
+		if state == nil || state.Root != r {
 			return true
 		}
-		state.mu.Lock()
-		defer state.mu.Unlock()
-		return state.DroppedMs != 0 || version <= state.Base || version <= state.Cloned
+		rec := state.Record()
+		return rec.Dropped() || version <= rec.Base || version <= rec.Cloned
 	})
 	slices.SortFunc(list, func(x, y PublishTablet) int {
 		return cmp.Or(cmp.Compare(x.TabletID, y.TabletID), slices.Compare(x.RowsetID[:], y.RowsetID[:]))
@@ -93,25 +80,12 @@ func (p *publisher) amend(h *home, entry record.Entry, added []PublishTablet) er
 	p.e.dropMu.RLock()
 	defer p.e.dropMu.RUnlock()
 	entry.Rowsets = append(entry.Rowsets, added...)
-	b := h.root.DB.NewBatch()
-	defer b.Close()
-	errs := []error{b.Set(record.Key(record.KeyEntry, p.PartitionID, p.Version), entry.Encode(), nil)}
-	var holed []*tabletState
-	for _, a := range added {
-		t := p.e.tablets.get(a.TabletID)
-		if hole := t.holeNow(); (hole == 0 || hole > p.Version) && !slices.Contains(holed, t) {
-			errs = append(errs, t.record(b, func(r *record.Tablet) { r.Hole = p.Version }))
-			holed = append(holed, t)
+	return h.root.WriteSync(func(b *record.Batch) {
+		b.PutEntry(p.PartitionID, p.Version, entry)
+		for _, a := range added {
+			if t := p.e.tablets.get(a.TabletID); t.Hole() == 0 || t.Hole() > p.Version {
+				t.SetHole(b, p.Version)
+			}
 		}
-	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	if err := h.root.ApplySync(b); err != nil {
-		return err
-	}
-	for _, t := range holed {
-		t.setHole(p.Version)
-	}
-	return nil
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/internal/retry"
+	"dorisgo/storage/disk"
 )
 
 // Run does the background work until ctx ends: it makes publishes durable soon
@@ -21,7 +22,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	e.ending.Store(false)
 	defer e.endWith(ctx)()
 	g.Go(func() error { return e.runRoots(ctx) })
-	g.Go(func() error { return e.roots.runSpace(ctx) })
+	g.Go(func() error { return runSpace(ctx, e.roots) })
 	for _, r := range e.roots {
 		g.Go(func() error { return e.runSync(ctx, r) })
 		g.Go(func() error {
@@ -39,7 +40,7 @@ func (e *Engine) Run(ctx context.Context) error {
 }
 
 // runSync syncs a root's publishes SyncInterval after the first of them.
-func (e *Engine) runSync(ctx context.Context, r *root) error {
+func (e *Engine) runSync(ctx context.Context, r *disk.Root) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -50,7 +51,7 @@ func (e *Engine) runSync(ctx context.Context, r *root) error {
 			return nil
 		}
 		if r.Sync() != nil {
-			return e.roots.err()
+			return e.roots.Err()
 		}
 	}
 }

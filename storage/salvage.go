@@ -4,142 +4,53 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
-	"dorisgo/storage/rowio"
+	"dorisgo/block"
+	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/salvage"
 	"dorisgo/storage/tablet"
+	"dorisgo/value"
 )
 
-// Salvage reads all data of a replica, which must be published through a version, and says which
-// rows are lost with those that are damaged. With accept it gives them up: empty rowsets take their
-// place, their files go to a directory of the trash that does not expire, and the replica is in
-// service again. In a UNIQUE tablet their keys then count as deleted, so that no older row comes back.
-//
-// doriserr.Corrupt says that the replica lacks more than that, doriserr.Conflict that this BE has
-// another one. A call that was cut off can be repeated.
-func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica, version int64, accept bool) ([]LostRowset, error) {
+// Salvage is salvage.Run for a replica, which must be published through a version.
+// doriserr.Conflict says that this BE has another one.
+func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica, version int64, accept bool) ([]salvage.LostRowset, error) {
 	if have := e.PublishedVersion(partitionID); have < version {
 		return nil, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
 	}
 	t := e.tablets.get(r.TabletID)
 	switch {
 	case t == nil && e.tablets.wasRemoved(r.TabletID, 0):
-		return nil, errLacksMore(r.TabletID, "all of its rows")
+		return nil, salvage.ErrLacksMore(r.TabletID, "all of its rows")
 	case t == nil:
 		return nil, nil
-	case t.PartitionID != partitionID || !t.isReplica(r.ReplicaID):
-		return nil, conflict("this backend's replica of tablet %d is not replica %d", r.TabletID, r.ReplicaID)
-	case t.root.Err() != nil:
-		return nil, t.root.Err()
+	case t.PartitionID != partitionID || !t.Record().Is(r.ReplicaID):
+		return nil, errOtherReplica(r.TabletID, r.ReplicaID)
+	case t.Root.Err() != nil:
+		return nil, t.Root.Err()
 	}
-	s := &salvage{e: e, t: t, part: e.partition(partitionID), dir: t.root.TrashPath(t.root.KeptName())}
-	defer s.close()
-	if err := s.findLive(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.findPending(ctx); err != nil {
-		return nil, err
-	}
-	lost, err := s.describe(ctx, accept)
-	if err == nil && accept {
-		err = s.giveUp(ctx)
-	}
-	if err == nil && (accept || len(lost) == 0) {
-		err = s.resume(ctx)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot salvage tablet %d: %w", t.id, err)
-	}
-	return lost, nil
+	return salvage.Run(ctx, salvaged{e, e.partition(partitionID), t}, t, accept)
 }
 
-// GiveUpDamaged is Distrust for a replica that is out of service, after another one was salvaged:
-// it must not keep rows that the other has lost.
-func (e *Engine) GiveUpDamaged(ctx context.Context, partitionID int64, r TabletReplica) error {
-	if t := e.tablets.get(r.TabletID); t != nil && t.holeNow() == 0 {
-		return conflict("this backend's replica of tablet %d is in service", r.TabletID)
-	}
-	return e.Distrust(ctx, partitionID, r)
-}
-
-func errLacksMore(tabletID int64, what string) error {
-	return corrupt("the replica of tablet %d has lost %s, which no salvage makes up for: restore the table from a backup, or give it up with TRUNCATE TABLE", tabletID, what)
-}
-
-// salvage is one call of Salvage.
-type salvage struct {
+// salvaged is the engine as package salvage sees it.
+type salvaged struct {
 	e    *Engine
-	t    *tabletState
 	part *partition
-	// dir takes what is set aside.
-	dir string
-	// held are the live rowsets that were checked, and live the damaged ones among them.
-	held, live []*tablet.Rowset
-	// pending are copies of the damaged rowsets that wait for the hole, with their versions.
-	pending []*tablet.Rowset
+	t    *replica.Replica
 }
 
-func (s *salvage) close() { s.t.unref(s.held) }
-
-// isDamaged reads a rowset's data.
-func (s *salvage) isDamaged(ctx context.Context, rs *tablet.Rowset) (bool, error) {
-	err := s.t.reader().Check(ctx, rs)
-	if !rowio.IsDamage(err) {
-		return false, err
-	}
-	err = s.t.noteDamage(err)
-	if s.t.root.Err() != nil {
-		return true, err
-	}
-	return true, nil
+func (s salvaged) lacks(version int64) error {
+	return salvage.ErrLacksMore(s.t.TabletID, fmt.Sprintf("version %d", version))
 }
 
-func (s *salvage) findLive(ctx context.Context) error {
-	t := s.t
-	t.mu.Lock()
-	s.held = slices.Collect(t.graph.Live())
-	t.ref(s.held)
-	added := t.Added
-	t.mu.Unlock()
-	if added {
-		return errLacksMore(t.id, "its list of files")
-	}
-	if loss, _, err := t.indexLoss(); err != nil || loss != nil && loss.Marks {
-		return cmp.Or(err, errLacksMore(t.id, "its list of replaced rows"))
-	}
-	for _, rs := range s.held {
-		bad, err := s.isDamaged(ctx, rs)
-		if err != nil {
-			return err
-		}
-		if bad {
-			s.live = append(s.live, rs)
-		}
-	}
-	return nil
-}
-
-// findPending checks the rowsets of the versions that were not published into the tablet.
-func (s *salvage) findPending(ctx context.Context) error {
-	waiting, err := s.waiting()
-	for i := 0; i < len(waiting) && err == nil; i++ {
-		var bad bool
-		if bad, err = s.isDamaged(ctx, waiting[i]); bad {
-			s.pending = append(s.pending, waiting[i])
-		}
-	}
-	return err
-}
-
-// waiting copies the rowsets that wait for the hole.
-func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
+// Waiting implements salvage.Engine.
+func (s salvaged) Waiting() (list []*tablet.Rowset, _ error) {
 	s.part.mu.Lock()
 	defer s.part.mu.Unlock()
-	t := s.t
-	loss, _, err := t.indexLoss()
-	t.mu.Lock()
-	h, first := s.part.homes[t.root.index], cmp.Or(t.resumeAt(), t.Hole)
-	t.mu.Unlock()
+	loss, err := s.t.IndexLoss()
+	h, first := s.part.homes[s.t.Root.Index], cmp.Or(s.t.ResumeAt(), s.t.Hole())
 	if first == 0 || err != nil {
 		return nil, err
 	}
@@ -147,7 +58,7 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 		first = max(first, loss.Resume)
 	}
 	if h == nil || first <= h.Floor {
-		return nil, errLacksMore(t.id, fmt.Sprintf("version %d", first))
+		return nil, s.lacks(first)
 	}
 	for v := first; v <= h.through; v++ {
 		entry, err := h.entry(s.part.id, v)
@@ -155,12 +66,12 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 			return nil, err
 		}
 		for _, named := range entry.Rowsets {
-			if named.TabletID != t.id {
+			if named.TabletID != s.t.TabletID {
 				continue
 			}
 			rs := s.copyPending(entry.TxnID, named.RowsetID)
 			if rs == nil {
-				return nil, errLacksMore(t.id, fmt.Sprintf("version %d", v))
+				return nil, s.lacks(v)
 			}
 			rs.Start, rs.End, list = v, v, append(list, rs)
 		}
@@ -168,7 +79,7 @@ func (s *salvage) waiting() (list []*tablet.Rowset, _ error) {
 	return list, nil
 }
 
-func (s *salvage) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
+func (s salvaged) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
 	tx := s.e.lockTxn(txnID)
 	defer tx.unlock()
 	if rs := tx.rowsets[id]; rs != nil {
@@ -177,20 +88,51 @@ func (s *salvage) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
 	return nil
 }
 
-// resume puts a tablet without damaged rowsets back into service.
-func (s *salvage) resume(ctx context.Context) error {
-	t := s.t
-	if err := s.e.RebuildIndex(ctx, t.id); err != nil {
+// EmptyWaiting implements salvage.Engine. The rowset keeps the id that its version names.
+func (s salvaged) EmptyWaiting(was *tablet.Rowset, setAside func() error) error {
+	s.part.indexMu.Lock()
+	defer s.part.indexMu.Unlock()
+	tx := s.e.lockTxn(was.TxnID)
+	defer tx.unlock()
+	s.e.dropMu.RLock()
+	defer s.e.dropMu.RUnlock()
+	rs := tx.rowsets[was.ID]
+	if rs == nil || s.t.Dropped() {
+		return s.t.ErrChanged()
+	}
+	if err := setAside(); err != nil {
 		return err
 	}
-	if err := t.heal(ctx); err != nil {
+	rec, data := rs.Record, block.AppendEncoded(nil, block.New(value.Types(rs.Columns)))
+	rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.Inline, 0, 0
+	rec.Rows, rec.Bytes, rec.Checksum = 0, int64(len(data)), rowset.Checksum(data)
+	return s.t.Root.WriteSync(func(b *record.Batch) {
+		b.PutPending(&rec, data)
+		b.Then(func() { rs.Record, rs.damaged = rec, false })
+	})
+}
+
+// EmptyLive implements salvage.Engine.
+func (s salvaged) EmptyLive(ctx context.Context, rs *tablet.Rowset, setAside func() error) error {
+	defer s.part.lockAll()()
+	s.e.dropMu.RLock()
+	defer s.e.dropMu.RUnlock()
+	return s.t.Empty(ctx, rs, setAside)
+}
+
+// Resume implements salvage.Engine.
+func (s salvaged) Resume(ctx context.Context) error {
+	if err := s.e.RebuildIndex(ctx, s.t.TabletID); err != nil {
 		return err
 	}
-	if err := t.fill(); err != nil {
+	if err := s.e.heal(ctx, s.t); err != nil {
 		return err
 	}
-	if hole := t.holeNow(); hole != 0 {
-		return errLacksMore(t.id, fmt.Sprintf("version %d", hole))
+	if err := s.part.lockAndFill(s.t); err != nil {
+		return err
 	}
-	return t.root.Sync()
+	if hole := s.t.Hole(); hole != 0 {
+		return s.lacks(hole)
+	}
+	return s.t.Root.Sync()
 }

@@ -2,10 +2,10 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 )
 
 // Jump tells this BE where the list of a partition's versions begins that can
@@ -30,7 +30,7 @@ func (e *Engine) Jump(ctx context.Context, partitionID, base int64, replicas []T
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {
-		return nil, errDropped("partition", partitionID)
+		return nil, replica.ErrDropped("partition", partitionID)
 	}
 	if err := part.jump(base, replicas); err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (p *partition) jump(base int64, replicas []TabletReplica) error {
 		switch {
 		case t == nil && r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID):
 		case t == nil && !jumps && !r.FromClone:
-		case t != nil && !t.isReplica(r.ReplicaID):
+		case t != nil && !t.Record().Is(r.ReplicaID):
 		default:
 			here = append(here, r)
 		}
@@ -59,10 +59,7 @@ func (p *partition) jump(base int64, replicas []TabletReplica) error {
 	if err := p.place(here, true); err != nil || !jumps {
 		return err
 	}
-	if !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil }) {
-		r := p.e.roots.byID(p.id)
-		p.homes[r.index] = newHome(r, p.published.Load())
-	}
+	p.needHome()
 	p.e.dropMu.RLock()
 	defer p.e.dropMu.RUnlock()
 	for _, h := range p.homes {
@@ -79,36 +76,14 @@ func (p *partition) jump(base int64, replicas []TabletReplica) error {
 // jumpOn moves one root's part of a partition in one synced batch; dropMu is
 // held.
 func (p *partition) jumpOn(h *home, base int64, replicas []TabletReplica) error {
-	rec := h.Partition
-	rec.Floor = base
-	b := h.root.DB.NewBatch()
-	defer b.Close()
-	errs := []error{
-		b.Set(record.Key(record.KeyPartition, p.id), rec.Encode(), nil),
-		b.DeleteRange(record.Key(record.KeyEntry, p.id, h.Floor+1), record.Key(record.KeyEntry, p.id, h.through+1), nil),
-	}
-	holed := map[*tabletState]int64{}
-	for _, t := range p.e.tablets.sorted() {
-		t.mu.Lock()
-		complete := slices.ContainsFunc(replicas, func(r TabletReplica) bool { return r.TabletID == t.id && r.Complete })
-		lacks := !complete && t.PartitionID == p.id && t.root == h.root && t.DroppedMs == 0 && t.Hole == 0 && t.Cloned < base
-		hole := max(h.through, t.Cloned) + 1
-		t.mu.Unlock()
-		if lacks {
-			holed[t] = hole
-			errs = append(errs, t.record(b, func(r *record.Tablet) { r.Hole = hole }))
+	return h.root.WriteSync(func(b *record.Batch) {
+		for _, t := range p.e.tablets.sorted() {
+			complete := slices.ContainsFunc(replicas, func(r TabletReplica) bool { return r.TabletID == t.TabletID && r.Complete })
+			if rec := t.Record(); !complete && t.PartitionID == p.id && t.Root == h.root && rec.Takes(base) {
+				t.SetHole(b, rec.GapFree(h.through)+1)
+			}
 		}
-	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	if err := h.root.ApplySync(b); err != nil {
-		return err
-	}
-	for t, hole := range holed {
-		t.setHole(hole)
-	}
-	h.Partition, h.through = rec, base
-	h.reached(base)
-	return nil
+		h.raiseFloor(b, p.id, base)
+		h.skipTo(b, base)
+	})
 }

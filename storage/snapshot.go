@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowio"
 )
 
@@ -15,7 +16,9 @@ import (
 type Snapshot struct {
 	*rowio.Live
 	TabletID, PartitionID int64
-	view                  *View
+	// replica is nil for a tablet that never had rows here.
+	replica *replica.Replica
+	view    *View
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -23,7 +26,7 @@ type Snapshot struct {
 // doriserr.VersionGone that it cannot be read any more, so that the query is
 // planned again. A tablet that never had rows here is empty.
 func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
-	v, err := e.View(ctx, partitionID, tabletID, version)
+	t, v, err := e.view(ctx, partitionID, tabletID, version)
 	if err != nil {
 		return nil, err
 	}
@@ -31,44 +34,45 @@ func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version in
 	if err != nil {
 		return nil, errors.Join(err, v.Close())
 	}
-	return &Snapshot{live, tabletID, partitionID, v}, nil
+	return &Snapshot{live, tabletID, partitionID, t, v}, nil
 }
 
-// lockForRead returns a tablet with its lock held if it has a version, or nil if it is empty.
-func (e *Engine) lockForRead(ctx context.Context, partitionID, tabletID, version int64) (_ *tabletState, err error) {
+// View is Snapshot for those who copy a tablet: it has the dead rows too, and reads no marks.
+func (e *Engine) View(ctx context.Context, partitionID, tabletID, version int64) (*View, error) {
+	_, v, err := e.view(ctx, partitionID, tabletID, version)
+	return v, err
+}
+
+func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64) (*replica.Replica, *View, error) {
+	t, err := e.forRead(ctx, partitionID, tabletID, version)
+	if t == nil {
+		return nil, replica.EmptyView(version), err
+	}
+	v, err := t.View(version)
+	return t, v, err
+}
+
+// forRead returns the replica to read a published version from, or nil if the tablet is empty.
+func (e *Engine) forRead(ctx context.Context, partitionID, tabletID, version int64) (*replica.Replica, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	if have := e.PublishedVersion(partitionID); version > have {
 		return nil, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
 	}
-	t := e.tablets.get(tabletID)
-	if t == nil && e.tablets.wasRemoved(tabletID, 0) {
+	switch t := e.tablets.get(tabletID); {
+	case t == nil && e.tablets.wasRemoved(tabletID, 0):
 		l, _ := e.tablets.lostOf(tabletID)
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: l.root}
-	}
-	if t == nil {
+	case t == nil:
 		return nil, nil // no version brought it rows
-	}
-	if t.root.Err() != nil {
-		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.root.Path}
-	}
-	t.mu.Lock()
-	defer func() {
-		if err != nil {
-			t.mu.Unlock()
-		}
-	}()
-	switch {
-	case t.DroppedMs != 0:
-		return nil, errDropped("tablet", tabletID)
+	case t.Root.Err() != nil:
+		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.Root.Path}
 	case t.PartitionID != partitionID:
-		return nil, conflict("tablet %d belongs to partition %d, not to partition %d", tabletID, t.PartitionID, partitionID)
+		return nil, errOtherPartition(t, partitionID)
+	default:
+		return t, nil
 	}
-	if t.Hole != 0 && version >= t.Hole {
-		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: t.Hole}
-	}
-	return t, nil
 }
 
 // Damage is nil unless a reader's error says that one of the snapshot's files is damaged. Then the

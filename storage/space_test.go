@@ -206,7 +206,7 @@ func TestCloneNeedsSpace(t *testing.T) {
 	o.MinFreeBytes, o.BallastBytes = 8<<20, -1
 	e, from := opened(t, o), opened(t, options(vfs.NewMem()))
 	load(t, from, 2, 1, rows(1, 1, 11, 1))
-	c, err := e.BeginClone(t.Context(), part, 1, storage.TabletReplica{TabletID: 11, ReplicaID: 111, FromClone: true})
+	c, err := clone.Begin(t.Context(), e, part, 1, storage.TabletReplica{TabletID: 11, ReplicaID: 111, FromClone: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,24 +2,21 @@ package storage
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 
-	"github.com/cockroachdb/pebble/v2"
-
+	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 )
 
 // tabletSet has the tablets of this BE, and remembers those that it had.
 type tabletSet struct {
-	// looks is the last ReplicaInfo.Sequence.
-	looks atomic.Uint64
+	env *replica.Env
 
 	mu   sync.Mutex
-	byID map[int64]*tabletState
+	byID map[int64]*replica.Replica
 	// removed has the partition of each replica that was removed from this BE, by tablet and
 	// replica. Such a tablet had rows here, whatever is here now.
 	removed map[int64]map[int64]int64
@@ -36,57 +33,59 @@ type lostTablet struct {
 }
 
 // get finds a tablet, nil if this BE does not have it.
-func (s *tabletSet) get(id int64) *tabletState {
+func (s *tabletSet) get(id int64) *replica.Replica {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.byID[id]
 }
 
 // sorted are the tablets in order of their ids.
-func (s *tabletSet) sorted() []*tabletState {
+func (s *tabletSet) sorted() []*replica.Replica {
 	s.mu.Lock()
 	ts := slices.Collect(maps.Values(s.byID))
 	s.mu.Unlock()
-	slices.SortFunc(ts, func(a, b *tabletState) int { return cmp.Compare(a.id, b.id) })
+	slices.SortFunc(ts, func(a, b *replica.Replica) int { return cmp.Compare(a.TabletID, b.TabletID) })
 	return ts
 }
 
-// add enters a new tablet, whose partition is published through a version, and notes what it lacks.
-func (s *tabletSet) add(t *tabletState, r TabletReplica, published int64) {
+// add makes a replica on a root where its partition is published through a version, and notes what it lacks.
+func (s *tabletSet) add(root *disk.Root, partitionID int64, r TabletReplica, published int64) *replica.Replica {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	rec := record.Tablet{PartitionID: partitionID, Base: 1}
 	lost, isLost := s.lost[r.TabletID]
 	if isLost {
 		// A higher generation wins over the lost one, should that come back.
-		t.Gen = lost.gen + 1
+		rec.Gen = lost.gen + 1
 		if r.ReplicaID == 0 || r.ReplicaID == lost.replica {
-			t.Replica = lost.replica
+			rec.Replica = lost.replica
 		}
 		delete(s.lost, r.TabletID)
 	}
 	if r.FromClone || isLost || len(s.removed[r.TabletID]) > 0 {
 		// Orders through what is published here did not name it, whatever rows
 		// those versions had.
-		t.Added, t.Hole, t.Base = true, 2, published
+		rec.Added, rec.Hole, rec.Base = true, 2, published
 	}
-	s.byID[r.TabletID] = t
+	s.byID[r.TabletID] = replica.New(s.env, root, r.TabletID, rec)
+	return s.byID[r.TabletID]
 }
 
-func (s *tabletSet) forget(id int64) {
+func (s *tabletSet) forget(t *replica.Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.byID, id)
+	t.Detached.Store(true)
+	delete(s.byID, t.TabletID)
 }
 
 // holes are those that replicas have now.
 func (s *tabletSet) holes(partitionID int64, replicas []TabletReplica) []Hole {
 	var out []Hole
 	for _, r := range replicas {
-		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2, Sequence: s.looks.Add(1)}
-		if t := s.get(r.TabletID); t != nil && t.isReplica(r.ReplicaID) {
-			t.mu.Lock()
-			h.ReplicaID, h.Version, h.Sequence = t.Replica, t.Hole, s.looks.Add(1)
-			t.mu.Unlock()
+		h := Hole{PartitionID: partitionID, TabletID: r.TabletID, ReplicaID: r.ReplicaID, Version: 2, Sequence: s.env.Sequence.Add(1)}
+		if t := s.get(r.TabletID); t != nil && t.Record().Is(r.ReplicaID) {
+			rec, sequence := t.Report()
+			h.ReplicaID, h.Version, h.Sequence = rec.Replica, rec.Hole, sequence
 		}
 		if h.Version != 0 {
 			out = append(out, h)
@@ -107,11 +106,12 @@ func (s *tabletSet) wasRemoved(tabletID, replicaID int64) bool {
 	return ok || replicaID == 0 && (lost || len(ids) > 0)
 }
 
-// hasRemoval is wasRemoved for exactly this replica id, also if it is 0.
-func (s *tabletSet) hasRemoval(tabletID, replicaID int64) bool {
+// beingRemoved reports whether a dropped tablet is a replica whose removal was cut off.
+func (s *tabletSet) beingRemoved(t *replica.Replica) bool {
+	id := t.Record().Replica
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, ok := s.removed[tabletID][replicaID]
+	_, ok := s.removed[t.TabletID][id]
 	return ok
 }
 
@@ -143,18 +143,16 @@ func (s *tabletSet) removedReplicas() []ReplicaInfo {
 }
 
 // deleteRemovals puts into a batch that no replica of a partition was ever here.
-func (s *tabletSet) deleteRemovals(b *pebble.Batch, partitionID int64) error {
+func (s *tabletSet) deleteRemovals(b *record.Batch, partitionID int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var errs []error
 	for tabletID, ids := range s.removed {
 		for replicaID, of := range ids {
 			if of == partitionID {
-				errs = append(errs, b.Delete(record.Key(record.KeyRemoved, tabletID, replicaID), nil))
+				b.Remove(record.Key(record.KeyRemoved, tabletID, replicaID))
 			}
 		}
 	}
-	return errors.Join(errs...)
 }
 
 // forgetRemovals follows the batch of deleteRemovals.
@@ -168,14 +166,14 @@ func (s *tabletSet) forgetRemovals(partitionID int64) {
 }
 
 // lose takes out a tablet whose root is out of service.
-func (s *tabletSet) lose(t *tabletState) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (s *tabletSet) lose(t *replica.Replica) {
+	rec := t.Record()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.byID, t.id)
-	if t.DroppedMs == 0 {
-		s.lost[t.id] = lostTablet{t.PartitionID, t.Replica, t.Gen, t.root.Path}
+	t.Detached.Store(true)
+	delete(s.byID, t.TabletID)
+	if !rec.Dropped() {
+		s.lost[t.TabletID] = lostTablet{t.PartitionID, rec.Replica, rec.Gen, t.Root.Path}
 	}
 }
 
@@ -193,7 +191,7 @@ func (s *tabletSet) lostReplicas() []ReplicaInfo {
 	defer s.mu.Unlock()
 	out := make([]ReplicaInfo, 0, len(s.lost))
 	for id, l := range s.lost {
-		out = append(out, ReplicaInfo{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1, Sequence: s.looks.Add(1)})
+		out = append(out, ReplicaInfo{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1, Sequence: s.env.Sequence.Add(1)})
 	}
 	return out
 }
@@ -216,11 +214,9 @@ func (s *tabletSet) forgetLost(gone func(id int64, l lostTablet) bool) {
 func (s *tabletSet) entriesNeeded() map[int64]int64 {
 	first := map[int64]int64{}
 	for _, t := range s.sorted() {
-		t.mu.Lock()
-		if v, old := t.resumeAt(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
+		if v, old := t.ResumeAt(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
 			first[t.PartitionID] = v
 		}
-		t.mu.Unlock()
 	}
 	return first
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"math"
 	"slices"
 	"strconv"
@@ -10,10 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/internal/retry"
-	"dorisgo/storage/record"
+	"dorisgo/storage/disk"
+	"dorisgo/storage/replica"
 )
 
 // rememberDropped is the least time for which a dropped tablet is known as such. Once it is
@@ -49,7 +49,7 @@ type trashCollector struct {
 
 // heldFiles are files of a removed replica that readers held.
 type heldFiles struct {
-	state *tabletState
+	state *replica.Replica
 	files []string
 }
 
@@ -57,7 +57,7 @@ type heldFiles struct {
 func (c *trashCollector) run(ctx context.Context) error {
 	var last time.Time
 	for wasShort := false; retry.Sleep(ctx, spaceEvery); {
-		short := slices.ContainsFunc(c.e.roots, (*root).Short)
+		short := slices.ContainsFunc(c.e.roots, (*disk.Root).Short)
 		due := c.due.Swap(false)
 		if due || short && !wasShort || time.Since(last) >= sweepInterval {
 			last = time.Now()
@@ -83,7 +83,7 @@ func (c *trashCollector) collect(ctx context.Context, age time.Duration) error {
 		}
 		errs = append(errs, r.ExpireTrash(cutoff))
 	}
-	if slices.ContainsFunc(c.e.roots, (*root).Exhausted) {
+	if slices.ContainsFunc(c.e.roots, (*disk.Root).Exhausted) {
 		c.due.Store(true)
 		return errors.Join(errs...)
 	}
@@ -94,15 +94,19 @@ func (c *trashCollector) collect(ctx context.Context, age time.Duration) error {
 }
 
 // collectRoot looks after the dropped tablets of a root. Their rows in Pebble count as trash too.
-func (c *trashCollector) collectRoot(r *root, cutoffMs, forgetMs int64) error {
+func (c *trashCollector) collectRoot(r *disk.Root, cutoffMs, forgetMs int64) error {
 	if r.Short() {
 		cutoffMs = math.MaxInt64
 	}
 	var errs []error
 	var freed bool
 	for _, t := range c.e.tablets.sorted() {
-		if t.root == r && t.isDropped() {
-			did, err := c.collectTablet(t, cutoffMs, forgetMs)
+		if t.Root == r && t.Dropped() {
+			did, err := t.Discard(cutoffMs, forgetMs)
+			if errors.Is(err, replica.ErrInUse) {
+				c.due.Store(true)
+				continue
+			}
 			freed, errs = freed || did, append(errs, err)
 		}
 	}
@@ -114,59 +118,19 @@ func (c *trashCollector) collectRoot(r *root, cutoffMs, forgetMs int64) error {
 	return errors.Join(errs...)
 }
 
-// collectTablet reports whether it has deleted the tablet's rows in Pebble.
-func (c *trashCollector) collectTablet(t *tabletState, cutoffMs, forgetMs int64) (bool, error) {
-	if !t.flushMu.TryLock() {
-		c.due.Store(true)
-		return false, nil // a flush is about to notice
-	}
-	defer t.flushMu.Unlock()
-	if c.e.tablets.get(t.id) != t {
-		return false, nil // it was removed, and may be here again in the same directory
-	}
-	t.mu.Lock()
-	held, droppedMs := t.snapshots > 0, t.DroppedMs
-	t.mu.Unlock()
-	if held {
-		c.due.Store(true)
-		return false, nil
-	}
-	if t.emptied && droppedMs > forgetMs {
-		return false, nil
-	}
-	erased := t.erased.Load()
-	var err error
-	if erased {
-		err = t.store.RemoveDir()
-	} else {
-		err = t.store.TrashDir("tablet")
-	}
-	switch {
-	case err != nil || !erased && droppedMs > cutoffMs:
-		return false, err
-	case droppedMs <= forgetMs:
-		return !t.emptied, t.erase()
-	}
-	err = t.root.Write(func(b *pebble.Batch) error { return record.DeleteRows(b, t.id) })
-	t.emptied = err == nil
-	return t.emptied, err
-}
-
 // addReplica moves the files of a removed replica to the trash, or notes them
 // if a reader holds the tablet.
-func (c *trashCollector) addReplica(t *tabletState) error {
-	files, err := t.root.FS.List(t.store.Dir())
-	if isNotExist(err) || err == nil && len(files) == 0 {
+func (c *trashCollector) addReplica(t *replica.Replica) error {
+	files, err := t.Root.FS.List(t.Store.Dir())
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(files) == 0 {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	t.mu.Lock()
-	held := t.snapshots > 0
-	t.mu.Unlock()
+	held := t.InUse()
 	c.mu.Lock()
-	held = held || slices.ContainsFunc(c.held, func(l heldFiles) bool { return l.state.id == t.id })
+	held = held || slices.ContainsFunc(c.held, func(l heldFiles) bool { return l.state.TabletID == t.TabletID })
 	if held {
 		c.held = append(c.held, heldFiles{t, files})
 	}
@@ -174,7 +138,7 @@ func (c *trashCollector) addReplica(t *tabletState) error {
 	if held {
 		return nil
 	}
-	return t.store.TrashDir("replica")
+	return t.Store.TrashDir("replica")
 }
 
 // collectHeld moves the files of removed replicas that no one holds any more.
@@ -184,15 +148,12 @@ func (c *trashCollector) collectHeld() error {
 	c.mu.Unlock()
 	var errs []error
 	for _, l := range list {
-		l.state.mu.Lock()
-		held := l.state.snapshots > 0
-		l.state.mu.Unlock()
-		if held || l.state.root.Err() != nil {
+		if l.state.InUse() || l.state.Root.Err() != nil {
 			continue
 		}
 		for _, name := range l.files {
-			err := l.state.root.ToTrash(l.state.store.Dir(), name, "replica-"+strconv.FormatInt(l.state.id, 10))
-			if !isNotExist(err) {
+			err := l.state.Root.ToTrash(l.state.Store.Dir(), name, "replica-"+strconv.FormatInt(l.state.TabletID, 10))
+			if !errors.Is(err, fs.ErrNotExist) {
 				errs = append(errs, err)
 			}
 		}

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"sync"
 
+	"dorisgo/storage/disk"
+	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 )
 
@@ -17,19 +20,25 @@ type txn struct {
 	epoch   uint64
 	rowsets map[rowset.ID]*pendingRowset
 	// fenced are the roots that have an owner record.
-	fenced map[*root]struct{}
+	fenced map[*disk.Root]struct{}
 	// gone says that the map of transactions does not have it any more.
 	gone bool
 }
 
 type pendingRowset struct {
 	rowset.Record
-	tablet *tabletState
+	tablet *replica.Replica
 	// damaged says that its file was missing at the start.
 	damaged bool
 	// waits is the version of the publish that named the rowset while its tablet
 	// had a hole, 0 if none did since the start. It waits for the hole.
 	waits int64
+}
+
+// remove adds to a batch that the rowset and its data go.
+func (rs *pendingRowset) remove(b *record.Batch) {
+	b.RemovePending(&rs.Record)
+	b.RemoveData(&rs.Record)
 }
 
 // lockTxn finds or makes a transaction and locks it.
@@ -38,7 +47,7 @@ func (e *Engine) lockTxn(id int64) *txn {
 		e.mu.Lock()
 		tx := e.txns[id]
 		if tx == nil {
-			tx = &txn{e: e, id: id, rowsets: map[rowset.ID]*pendingRowset{}, fenced: map[*root]struct{}{}}
+			tx = &txn{e: e, id: id, rowsets: map[rowset.ID]*pendingRowset{}, fenced: map[*disk.Root]struct{}{}}
 			e.txns[id] = tx
 		}
 		e.mu.Unlock()
@@ -63,9 +72,9 @@ func (tx *txn) unlock() {
 
 // named finds the rowsets of a tablet that a list names; false if one is not
 // here or lost its file. tx.mu is held.
-func (tx *txn) named(t *tabletState, list []PublishTablet) (rowsets []*pendingRowset, ok bool) {
+func (tx *txn) named(t *replica.Replica, list []PublishTablet) (rowsets []*pendingRowset, ok bool) {
 	for _, n := range list {
-		if n.TabletID != t.id {
+		if n.TabletID != t.TabletID {
 			continue
 		}
 		rs := tx.rowsets[n.RowsetID]

@@ -8,29 +8,17 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/disk"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
-
-// index is a generation of the tablet's key index. Writing to it takes t.mu, so that
-// nothing arrives after the tablet was erased or the generation replaced.
-func (t *tabletState) index(gen int64) pk.Index {
-	return pk.Index{DB: t.root.DB, Prefix: record.Key(record.KeyIndex, t.id, gen), Apply: func(b *pebble.Batch) error {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if t.DroppedMs != 0 || gen < t.indexGen {
-			return nil
-		}
-		return t.root.Apply(b)
-	}}
-}
 
 // indexBytes estimates what publishing a rowset adds to the index.
 func indexBytes(rs *rowset.Record) int64 {
@@ -51,7 +39,7 @@ func indexBytes(rs *rowset.Record) int64 {
 }
 
 // upserts are what one version does to the indexes of UNIQUE tablets.
-type upserts map[*tabletState]*upsert
+type upserts map[*replica.Replica]*upsert
 
 type upsert struct {
 	*pk.Publish
@@ -60,10 +48,9 @@ type upsert struct {
 }
 
 // newCompletion shares Options.InlineBatchBytes with those of other tablets.
-func (u upserts) newCompletion(t *tabletState) *rowio.Completion {
-	e := t.e
+func (u upserts) newCompletion(e *Engine, t *replica.Replica) *rowio.Completion {
 	c := &rowio.Completion{
-		Store: t.store, Staged: t.root.DB.NewIndexedBatch(), NewID: e.newID, Columns: t.root.columns, Steps: e.steps,
+		Store: t.Store, Staged: t.Root.DB.NewIndexedBatch(), NewID: e.env.NewID, Steps: e.steps,
 		InlineBytes: e.opts.InlineLimitBytes, Room: e.opts.InlineBatchBytes, MaxStepBytes: int(min(2*rowio.StepBytes, e.opts.FlushMaxBytes)),
 	}
 	for _, other := range u {
@@ -83,9 +70,9 @@ func (u upserts) rowBytes() (n int) {
 }
 
 // batchBytes estimates what they add to the batch of a root.
-func (u upserts) batchBytes(r *root) (n int) {
+func (u upserts) batchBytes(r *disk.Root) (n int) {
 	for t, p := range u {
-		if t.root == r {
+		if t.Root == r {
 			n += p.BatchBytes()
 		}
 	}
@@ -108,7 +95,7 @@ func (p *publisher) uniqueRowsets() (work [][]*pendingRowset) {
 	tx := p.e.lockTxn(p.TxnID)
 	for _, named := range p.Tablets {
 		rs := tx.rowsets[named.RowsetID]
-		if rs == nil || !pk.Unique(rs.Columns) || rs.PartitionID != p.part.id || !rs.tablet.takes(p.Version) {
+		if rs == nil || !pk.Unique(rs.Columns) || rs.PartitionID != p.part.id || !rs.tablet.Record().Takes(p.Version) {
 			continue
 		}
 		if rowsets, _ := tx.named(rs.tablet, p.Tablets); len(rowsets) > 0 && rowsets[0] == rs {
@@ -130,14 +117,14 @@ func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts,
 	for i := 0; i < len(work) && err == nil; i++ {
 		rowsets := work[i]
 		if slices.ContainsFunc(rowsets, func(rs *pendingRowset) bool { return heldBytes(rs) > 0 }) {
-			_, err = u.decide(rowsets, p.Version, &entry, allowed) // they share the publish's memory
+			_, err = u.decide(p.e, rowsets, p.Version, &entry, allowed) // they share the publish's memory
 			continue
 		}
 		own := upserts{}
 		apart = append(apart, own)
 		beside.Go(func() (err error) {
 			defer doriserr.Catch(p.e.opts.Logger, &err)
-			_, err = own.decide(rowsets, p.Version, &entry, nil)
+			_, err = own.decide(p.e, rowsets, p.Version, &entry, nil)
 			return err
 		})
 	}
@@ -155,34 +142,27 @@ func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts,
 // fifth of the work for a row, so one after the other they would hold a table to five cores.
 const tabletsAtOnce = 4
 
-// takes reports whether the partition's next version is published into the tablet.
-func (t *tabletState) takes(version int64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.DroppedMs == 0 && t.Hole == 0 && version > t.Cloned
-}
-
 // decide adds to u what the rowsets of one tablet do to its index, unless u has that.
 // It reports false if one is damaged, so that the tablet lacks the version. The
 // partition's indexMu is held. allowed is rowio.Completion.Allowed.
-func (u upserts) decide(rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
+func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
 	t := rowsets[0].tablet
-	p, err := t.index(t.indexGen).Publish(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget})
+	p, err := t.Index().Publish(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget})
 	var whole *rowio.Completion
 	if rowsets[0].Partial() {
-		whole = u.newCompletion(t)
+		whole = u.newCompletion(e, t)
 		whole.Allowed = allowed
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
 		if ctx, rs := forPublish(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
-			before := t.viewLive()
+			before := t.ViewLive()
 			err = errors.Join(whole.Add(ctx, p, before.Reader, rs, version), before.Close())
 		} else {
-			err = t.reader().AddToIndex(ctx, p, rs)
+			err = t.Reader().AddToIndex(ctx, p, rs)
 		}
 	}
 	if err == nil && u.rowBytes()+p.RowBytes() > rowio.StepBytes {
@@ -192,23 +172,23 @@ func (u upserts) decide(rowsets []*pendingRowset, version int64, entry *record.E
 		whole.Close()
 	}
 	if d, ok := errors.AsType[*rowio.DamageError](err); ok {
-		t.mu.Lock()
-		d.Rowset.Damaged = d.Rowset.Live() // an older one, which a partial update reads: heal takes it from here
-		t.mu.Unlock()
-		t.e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.id, "version", version, "err", err)
+		t.MarkDamaged(d.Rowset) // if it is an older one, which a partial update reads, heal takes it from here
+		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.TabletID, "version", version, "err", err)
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.id, err)
+		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.TabletID, err)
 	}
 	u[t] = &upsert{p, whole}
 	return true, nil
 }
 
-// countDead counts the rows that died in some versions; t.mu is held.
-func (t *tabletState) countDead(first, last int64) error {
-	if !t.graph.Unique() {
-		return nil
-	}
-	return t.index(t.indexGen).Dead(t.root.DB, first, last, t.graph.CountDead)
+type publishKey struct{}
+
+func forPublish(ctx context.Context) context.Context {
+	return context.WithValue(ctx, publishKey{}, true)
 }
+
+// ForPublish reports whether a file is read to publish rows. They are committed and cannot
+// be refused any more, so the call should neither wait for other work nor fail for lack of memory.
+func ForPublish(ctx context.Context) bool { return ctx.Value(publishKey{}) != nil }

@@ -3,17 +3,23 @@ package storage
 import (
 	"context"
 	"errors"
+
+	"dorisgo/storage/replica"
 )
 
 // PublishedVersion is the version through which a partition can be read here;
 // 1, the version of creation, for one that this BE knows nothing of.
 func (e *Engine) PublishedVersion(partitionID int64) int64 {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if p := e.partitions[partitionID]; p != nil {
-		return p.published.Load()
+	published, _ := e.versions(partitionID)
+	return published
+}
+
+// versions is replica.Env.Versions.
+func (e *Engine) versions(partitionID int64) (published, visible int64) {
+	if p := e.knownPartition(partitionID); p != nil {
+		return p.published.Load(), p.visible.Load()
 	}
-	return 1
+	return 1, 1
 }
 
 func (p *partition) durableVersion() int64 {
@@ -38,7 +44,7 @@ func (p *partition) durableLocked() int64 {
 func (e *Engine) SyncPublished(ctx context.Context) error {
 	var errs []error
 	for _, r := range e.roots {
-		if !r.abandoned.Load() {
+		if !r.Abandoned.Load() {
 			errs = append(errs, ctx.Err(), r.Sync())
 		}
 	}
@@ -53,7 +59,7 @@ func (e *Engine) WaitPublished(ctx context.Context, partitionID, version int64) 
 		changed, dropped := p.changed, p.dropped
 		p.waitMu.Unlock()
 		if dropped {
-			return errDropped("partition", partitionID)
+			return replica.ErrDropped("partition", partitionID)
 		}
 		if p.published.Load() >= version {
 			return nil

@@ -120,9 +120,9 @@ func (r Repository) Restore(ctx context.Context, e *storage.Engine, q *bepb.Rest
 	if sum := sha256.Sum256(data); string(sum[:]) != string(q.Saved.Objects[0].Id) || proto.Unmarshal(data, plan) != nil {
 		return doriserr.New(doriserr.Corrupt, "%s is damaged: its checksum differs", names[0])
 	}
-	var rowsets []storage.CloneRowset
+	var rowsets []clone.Rowset
 	for _, rs := range plan.Rowsets {
-		rowsets = append(rowsets, storage.CloneRowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes})
+		rowsets = append(rowsets, clone.Rowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes})
 	}
 	in := &joined{ctx: ctx, store: r.Store, name: names[0], names: names[1:]}
 	defer in.close()

@@ -8,6 +8,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
 	"dorisgo/storage/rowio"
+	"dorisgo/storage/salvage"
 )
 
 // CheckTablet implements bepb.BackendServer.
@@ -41,7 +42,7 @@ func (s *Server) Salvage(ctx context.Context, r *bepb.SalvageRequest) (*bepb.Sal
 	if r.Step == bepb.SalvageRequest_GIVE_UP {
 		return reply, doriserr.ToStatus(s.Engine.GiveUpDamaged(ctx, r.PartitionId, replica))
 	}
-	lost, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() ([]storage.LostRowset, error) {
+	lost, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() ([]salvage.LostRowset, error) {
 		return s.Engine.Salvage(ctx, r.PartitionId, replica, r.Version, r.Step == bepb.SalvageRequest_ACCEPT_LOSS)
 	})
 	for _, l := range lost {

@@ -46,13 +46,13 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 		return nil, err
 	}
 	replica := tabletReplicas([]*bepb.TabletReplica{r.Replica})[0]
-	target, err := s.Engine.BeginClone(ctx, partition, base, replica)
+	target, err := clone.Begin(ctx, s.Engine, partition, base, replica)
 	if doriserr.Is(err, doriserr.Conflict) {
 		// The order is of a replica that the log added after it had dropped ours.
 		if removed := s.removeEarlier(ctx, replica); removed != nil {
 			return nil, errors.Join(err, removed)
 		}
-		target, err = s.Engine.BeginClone(ctx, partition, base, replica)
+		target, err = clone.Begin(ctx, s.Engine, partition, base, replica)
 	}
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 	}
 	reply = &bepb.CloneTabletReply{Rowsets: int64(len(plan.Rowsets))}
 	for _, rs := range plan.Rowsets {
-		data := storage.CloneRowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes}
+		data := clone.Rowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes}
 		if err := target.Add(ctx, data, io.LimitReader(in, rs.Bytes)); err != nil {
 			return nil, err
 		}
@@ -88,7 +88,7 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 }
 
 // cloned adds to a reply what the replica has now.
-func cloned(target *storage.CloneTarget, reply *bepb.CloneTabletReply) *bepb.CloneTabletReply {
+func cloned(target *clone.Target, reply *bepb.CloneTabletReply) *bepb.CloneTabletReply {
 	now := target.Replica()
 	reply.Through, reply.Sequence = now.Through, now.Sequence
 	return reply

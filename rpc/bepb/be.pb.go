@@ -9,11 +9,12 @@
 package bepb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -3927,7 +3928,7 @@ func (x *SalvageReply) GetLost() []*LostRowset {
 	return nil
 }
 
-// LostRowset is storage.LostRowset.
+// LostRowset is salvage.LostRowset.
 type LostRowset struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`

@@ -42,7 +42,7 @@ func (p *Pinned) Close() error { return p.view.Close() }
 
 // Export describes the tablet as a full clone of exactly its version. Each file is a piece,
 // and so are each run of inline rowsets and the key index.
-func (p *Pinned) Export() (rowsets []storage.CloneRowset, pieces []Piece, err error) {
+func (p *Pinned) Export() (rowsets []Rowset, pieces []Piece, err error) {
 	v := p.view
 	for left := v.Rowsets; len(left) > 0; {
 		n := 1
@@ -69,7 +69,7 @@ func (p *Pinned) Export() (rowsets []storage.CloneRowset, pieces []Piece, err er
 	}}
 	index.Bytes, err = v.Index.ExportAt(v.DB, version, id)
 	id.Sum(index.ID[:0])
-	return append(rowsets, storage.CloneRowset{Bytes: index.Bytes}), append(pieces, index), err
+	return append(rowsets, Rowset{Bytes: index.Bytes}), append(pieces, index), err
 }
 
 func writeAll(ctx context.Context, w io.Writer, v *storage.View, rowsets []*tablet.Rowset) error {
@@ -89,10 +89,10 @@ func writeAll(ctx context.Context, w io.Writer, v *storage.View, rowsets []*tabl
 // Restore fills a replica of a new tablet, durably or not at all, with what Export gave of
 // another one. The version stays the same, since row addresses contain versions.
 func Restore(ctx context.Context, e *storage.Engine, partitionID int64, r storage.TabletReplica, version int64,
-	rowsets []storage.CloneRowset, data io.Reader,
+	rowsets []Rowset, data io.Reader,
 ) (err error) {
 	r.FromClone = true
-	c, err := e.BeginClone(ctx, partitionID, version, r)
+	c, err := Begin(ctx, e, partitionID, version, r)
 	if err != nil {
 		return err
 	}

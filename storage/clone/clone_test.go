@@ -51,8 +51,8 @@ func filled(t *testing.T, fs vfs.FS) (e *storage.Engine, version int64) {
 }
 
 // streams are the two ways out of a tablet. Both give what Restore takes.
-var streams = map[string]func(t *testing.T, e *storage.Engine, version int64, w io.Writer) ([]storage.CloneRowset, error){
-	"clone": func(t *testing.T, e *storage.Engine, version int64, w io.Writer) ([]storage.CloneRowset, error) {
+var streams = map[string]func(t *testing.T, e *storage.Engine, version int64, w io.Writer) ([]clone.Rowset, error){
+	"clone": func(t *testing.T, e *storage.Engine, version int64, w io.Writer) ([]clone.Rowset, error) {
 		s, err := clone.Open(t.Context(), e, 1, 1, []int64{1}, version)
 		must(t, err)
 		defer s.Close()
@@ -66,7 +66,7 @@ var streams = map[string]func(t *testing.T, e *storage.Engine, version int64, w 
 		}
 		return s.Rowsets, nil
 	},
-	"backup": func(t *testing.T, e *storage.Engine, version int64, w io.Writer) ([]storage.CloneRowset, error) {
+	"backup": func(t *testing.T, e *storage.Engine, version int64, w io.Writer) ([]clone.Rowset, error) {
 		p, err := clone.Pin(t.Context(), e, 1, 1, version)
 		must(t, err)
 		defer p.Close()

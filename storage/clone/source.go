@@ -1,5 +1,5 @@
-// Package clone turns a tablet into streams of bytes that are checked on their way out: for another
-// backend that lacks versions of it, or for a backup. A storage.CloneTarget takes them in.
+// Package clone copies a tablet to another backend that lacks versions of it, or to a backup and back.
+// A Source turns it into streams of bytes and a Target takes them in; both check all data on the way.
 package clone
 
 import (
@@ -17,13 +17,23 @@ import (
 	"dorisgo/storage/tablet"
 )
 
+// Rowset is a rowset on its way to another BE. One without a Record is the key
+// index of a UNIQUE tablet, with its delete marks; it comes last.
+type Rowset struct {
+	// Record is the source's record and Columns its column list, both as
+	// docs/internals/format/rowset.md has them.
+	Record, Columns []byte
+	// Bytes is the length of the data: rows in the block codec, or the file.
+	Bytes int64
+}
+
 // Source is what another BE lacks of a tablet. It may be read by several goroutines; Close is
 // called once, when they are done.
 type Source struct {
 	// Keep is the version through which the other BE's rowsets stay, Through the
 	// one through which it is gap-free with Rowsets, published or not.
 	Keep, Through int64
-	Rowsets       []storage.CloneRowset
+	Rowsets       []Rowset
 
 	view *storage.View
 }
@@ -45,15 +55,15 @@ func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, e
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	s.Rowsets = append(s.Rowsets, storage.CloneRowset{Bytes: size})
+	s.Rowsets = append(s.Rowsets, Rowset{Bytes: size})
 	return s, nil
 }
 
 // describe gives the same bytes for a rowset whenever it was replaced.
-func describe(v *storage.View, rs *tablet.Rowset) storage.CloneRowset {
+func describe(v *storage.View, rs *tablet.Rowset) Rowset {
 	rec := v.Record(rs)
 	rec.ReplacedAtMs = 0
-	return storage.CloneRowset{Record: rowset.AppendRecord(nil, &rec), Columns: rowset.AppendColumns(nil, rec.Columns), Bytes: rec.DiskBytes()}
+	return Rowset{Record: rowset.AppendRecord(nil, &rec), Columns: rowset.AppendColumns(nil, rec.Columns), Bytes: rec.DiskBytes()}
 }
 
 // Close releases what is pinned.

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/fsutil"
+	"dorisgo/storage/record"
 )
 
 // sizedDisk has as much free space as it is told, less the ballast.
@@ -49,7 +50,7 @@ func TestOnlySyncedWritesSurvive(t *testing.T) {
 	must(t, err)
 	defer r.Close()
 	must(t, r.SetBootEpoch(7))
-	must(t, r.Write(func(b *pebble.Batch) error { return b.Set([]byte("a"), []byte("1"), nil) }))
+	must(t, r.Write(func(b *record.Batch) { b.Put([]byte("a"), []byte("1")) }))
 	durable := false
 	r.AfterDurable(func() { durable = true })
 	for _, want := range []string{"", "1"} {

@@ -1,6 +1,7 @@
 // Package disk keeps one storage root: a directory with an identity, a lock, a Pebble, a trash and
 // a ballast file. It knows whether writes are durable, whether there is room for more, and whether
-// the disk has failed. It knows nothing of tablets. docs/internals/format/storage.md has the layout.
+// the disk has failed. Of tablets it knows only their number and column lists.
+// docs/internals/format/storage.md has the layout.
 //
 // Start at Open.
 package disk
@@ -56,6 +57,13 @@ type Root struct {
 	// Neither changes after Open.
 	ReadOnly  bool
 	openBytes int64
+	// Index is its place in its Set.
+	Index int
+	// Tablets counts those that live here. Abandoned says that the backend continues without the root.
+	Tablets   atomic.Int64
+	Abandoned atomic.Bool
+	// columns has the column lists in Pebble, by rowset.ColumnsID.
+	columns sync.Map
 
 	opts Options
 	// patientFS is FS for what must not fail for lack of space: it takes the ballast, and then waits.
@@ -116,24 +124,33 @@ func (r *Root) ApplySync(b *pebble.Batch) error {
 	return nil
 }
 
-// Write is Apply for the batch that fill makes, unless fill fails.
-func (r *Root) Write(fill func(*pebble.Batch) error) error { return r.withBatch(fill, r.Apply) }
+// Write is Apply for the batch that fill makes, unless that has an error. Afterwards it runs the
+// functions of record.Batch.Then.
+func (r *Root) Write(fill func(*record.Batch)) error { return r.WriteSized(0, fill) }
+
+// WriteSized is Write for a batch of about so many bytes.
+func (r *Root) WriteSized(bytes int, fill func(*record.Batch)) error {
+	return write(r.DB.NewBatchWithSize(bytes), fill, r.Apply)
+}
 
 // WriteSync is Write with ApplySync.
-func (r *Root) WriteSync(fill func(*pebble.Batch) error) error { return r.withBatch(fill, r.ApplySync) }
+func (r *Root) WriteSync(fill func(*record.Batch)) error {
+	return write(r.DB.NewBatch(), fill, r.ApplySync)
+}
 
-func (r *Root) withBatch(fill, apply func(*pebble.Batch) error) error {
-	b := r.DB.NewBatch()
+func write(empty *pebble.Batch, fill func(*record.Batch), apply func(*pebble.Batch) error) error {
+	b := &record.Batch{Batch: empty}
 	defer b.Close()
-	if err := fill(b); err != nil {
-		return err
+	fill(b)
+	if b.Err == nil {
+		b.Err = apply(b.Batch)
 	}
-	return apply(b)
+	return b.Committed()
 }
 
 // SetSync stores one key durably.
 func (r *Root) SetSync(k, v []byte) error {
-	return r.WriteSync(func(b *pebble.Batch) error { return b.Set(k, v, nil) })
+	return r.WriteSync(func(b *record.Batch) { b.Put(k, v) })
 }
 
 func (r *Root) commit(b *pebble.Batch, o *pebble.WriteOptions) error {
@@ -155,7 +172,7 @@ func (r *Root) Sync() error {
 	if !r.dur.waiting() {
 		return r.Err()
 	}
-	return r.WriteSync(func(b *pebble.Batch) error { return b.LogData([]byte{0}, nil) })
+	return r.WriteSync(func(b *record.Batch) { b.Check(b.LogData([]byte{0}, nil)) })
 }
 
 // Get copies a value out of Pebble; nil if there is none.

@@ -25,6 +25,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -117,7 +118,7 @@ type Exporter struct {
 	indexBytes atomic.Int64
 
 	mu     sync.Mutex
-	caches map[storage.Tablet]*cache
+	caches map[replica.Handle]*cache
 	dirs   map[*disk.Root]*derivedDir
 }
 
@@ -130,7 +131,7 @@ func New(s Storage, o Options) *Exporter {
 	}
 	return &Exporter{
 		storage: s, opts: o, longTurns: make(chan struct{}, maxLargeWork), shortTurns: make(chan struct{}, maxLargeWork),
-		caches: map[storage.Tablet]*cache{}, dirs: map[*disk.Root]*derivedDir{},
+		caches: map[replica.Handle]*cache{}, dirs: map[*disk.Root]*derivedDir{},
 	}
 }
 
@@ -185,13 +186,13 @@ func (e *Exporter) Files(ctx context.Context, req Request) ([]File, error) {
 func (e *Exporter) start(ctx context.Context, s *storage.View, req Request) (_ *job, started bool, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	c := e.caches[s.Tablet]
+	c := e.caches[s.Handle]
 	if c == nil {
 		if e.dirs[s.Root()] == nil {
 			e.dirs[s.Root()] = &derivedDir{root: s.Root()}
 		}
 		c = &cache{dir: e.dirs[s.Root()], keep: keepFiles}
-		e.caches[s.Tablet] = c
+		e.caches[s.Handle] = c
 	}
 	err, c.failed = c.failed, nil
 	if err != nil || c.running != nil {
@@ -247,7 +248,7 @@ func (e *Exporter) Sweep() {
 }
 
 // forget removes a tablet's cache if it has no job and is due. With stop, it cancels a job.
-func (e *Exporter) forget(t storage.Tablet, stop bool, due func(*cache) bool) {
+func (e *Exporter) forget(t replica.Handle, stop bool, due func(*cache) bool) {
 	e.mu.Lock()
 	c := e.caches[t]
 	if c != nil && c.running != nil && stop {

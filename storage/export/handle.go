@@ -64,7 +64,7 @@ func (h *Handle) Retired() bool { return h.root.Err() != nil || h.retired() }
 // rowsetHandle is for a piece that is a rowset's file. It keeps a hard link, since a reference to
 // the rowset would also keep all that is merged with it, and all that comes of that.
 func (j *job) rowsetHandle(p *piece) *Handle {
-	t, rs := j.Tablet, p.sources[0]
+	t, rs := j.Handle, p.sources[0]
 	file := j.Store.File(rs)
 	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
 	h := &Handle{

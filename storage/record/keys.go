@@ -2,9 +2,7 @@ package record
 
 import (
 	"encoding/binary"
-	"errors"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/google/uuid"
 
 	"dorisgo/storage/rowset"
@@ -93,22 +91,3 @@ func PrefixEnd(p []byte) []byte {
 
 // LostKey is that of the note that the other roots continued without one.
 func LostKey(id uuid.UUID) []byte { return append(Key(KeyLost), id[:]...) }
-
-// DeleteRange puts into a batch that all keys with a prefix go.
-func DeleteRange(b *pebble.Batch, prefix []byte) error {
-	return b.DeleteRange(prefix, PrefixEnd(prefix), nil)
-}
-
-// DeleteTablet puts into a batch that all keys of a tablet go, but for its pending rowsets.
-func DeleteTablet(b *pebble.Batch, id int64) error {
-	return errors.Join(b.Delete(Key(KeyTablet, id), nil), DeleteRows(b, id))
-}
-
-// DeleteRows is DeleteTablet, but leaves the tablet's own record.
-func DeleteRows(b *pebble.Batch, id int64) error {
-	var errs []error
-	for _, letter := range TabletLetters {
-		errs = append(errs, DeleteRange(b, Key(letter, id)))
-	}
-	return errors.Join(errs...)
-}

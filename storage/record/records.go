@@ -42,6 +42,27 @@ type Tablet struct {
 	Added bool
 }
 
+// Dropped reports whether the tablet was dropped, or its replica removed.
+func (r Tablet) Dropped() bool { return r.DroppedMs != 0 }
+
+// Is reports whether the tablet may be the replica that a call names: an unknown id matches any.
+// A dropped tablet is no longer a replica.
+func (r Tablet) Is(replicaID int64) bool {
+	return !r.Dropped() && (r.Replica == 0 || replicaID == 0 || r.Replica == replicaID)
+}
+
+// Takes reports whether its partition's next version is published into the tablet.
+func (r Tablet) Takes(version int64) bool { return !r.Dropped() && r.Hole == 0 && version > r.Cloned }
+
+// GapFree is the version through which the tablet lacks nothing. The partition's published version must
+// be read before the record: a publish sets a hole first, so this order never misses one.
+func (r Tablet) GapFree(published int64) int64 {
+	if r.Hole != 0 {
+		return r.Hole - 1
+	}
+	return max(published, r.Cloned)
+}
+
 // Encode returns the stored form.
 func (r Tablet) Encode() []byte {
 	b := encodeNumbers(tabletVersion, r.PartitionID, r.Base, int64(r.Gen), r.DroppedMs, r.Replica, r.Hole, r.Cloned)

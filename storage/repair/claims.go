@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"dorisgo/doriserr"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
@@ -117,13 +115,13 @@ func discard(ctx context.Context, r *disk.Root, id int64) error {
 	if err := (&rowio.Store{Root: r, TabletID: id}).TrashDir("returned"); err != nil {
 		return err
 	}
-	return r.WriteSync(func(b *pebble.Batch) error {
-		err := r.Scan(ctx, record.KeyPending, func(k, _ []byte) error {
-			if record.KeyNum(k, 1) != id {
-				return nil
+	return r.WriteSync(func(b *record.Batch) {
+		b.Check(r.Scan(ctx, record.KeyPending, func(k, _ []byte) error {
+			if record.KeyNum(k, 1) == id {
+				b.Remove(k)
 			}
-			return b.Delete(k, nil)
-		})
-		return errors.Join(err, record.DeleteTablet(b, id))
+			return nil
+		}))
+		b.RemoveTablet(id)
 	})
 }

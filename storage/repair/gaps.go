@@ -6,7 +6,6 @@ package repair
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -24,7 +23,7 @@ import (
 type gapCloser struct {
 	r    *disk.Root
 	gaps mend.Gaps
-	b    *pebble.Batch
+	b    *record.Batch
 
 	tablets map[int64]*gapTablet
 	columns map[rowset.ColumnsID]bool // whether they are those of a UNIQUE table
@@ -57,11 +56,17 @@ func CloseGaps(ctx context.Context, r *disk.Root) error {
 	if done, err := r.Get(record.Key(record.KeyRepaired)); err != nil || bytes.Equal(done, mark) {
 		return err
 	}
-	c := &gapCloser{
-		r: r, gaps: damage.Gaps, b: r.DB.NewBatch(), tablets: map[int64]*gapTablet{},
-		columns: map[rowset.ColumnsID]bool{}, live: map[rowset.ID]bool{}, parts: map[int64]*gapPartition{},
-	}
-	defer c.b.Close()
+	return r.WriteSync(func(b *record.Batch) {
+		c := &gapCloser{
+			r: r, gaps: damage.Gaps, b: b, tablets: map[int64]*gapTablet{},
+			columns: map[rowset.ColumnsID]bool{}, live: map[rowset.ID]bool{}, parts: map[int64]*gapPartition{},
+		}
+		b.Put(record.Key(record.KeyRepaired), mark)
+		b.Check(c.closeAll(ctx))
+	})
+}
+
+func (c *gapCloser) closeAll(ctx context.Context) error {
 	for _, s := range []struct {
 		letter byte
 		visit  func(k, v []byte) error
@@ -69,27 +74,23 @@ func CloseGaps(ctx context.Context, r *disk.Root) error {
 		{record.KeyColumns, c.column}, {record.KeyTablet, c.tablet}, {record.KeyIndexGen, c.indexGen}, {record.KeyPartition, c.partition}, {record.KeyEntry, c.entry},
 		{record.KeyLive, c.liveRowset}, {record.KeyReplaced, c.otherRowset}, {record.KeyPending, c.otherRowset},
 	} {
-		if err := r.Scan(ctx, s.letter, s.visit); err != nil {
+		if err := c.r.Scan(ctx, s.letter, s.visit); err != nil {
 			return err
 		}
 	}
-	errs := []error{c.b.Set(record.Key(record.KeyRepaired), mark, nil)}
 	if c.gaps.Touch(record.Key(record.KeyIdentity)) {
-		errs = append(errs, c.b.Set(record.Key(record.KeyIdentity), record.Root{Format: disk.FormatVersion, UUID: r.UUID}.Encode(), nil))
+		c.b.Put(record.Key(record.KeyIdentity), record.Root{Format: disk.FormatVersion, UUID: c.r.UUID}.Encode())
 	}
 	for id, p := range c.parts {
-		errs = append(errs, c.closePartition(id, p))
+		c.closePartition(id, p)
 	}
 	for id, t := range c.tablets {
-		errs = append(errs, c.closeTablet(id, t))
+		c.closeTablet(id, t)
 	}
 	for _, letter := range record.TabletLetters {
-		errs = append(errs, c.dropOrphans(letter))
+		c.b.Check(c.dropOrphans(letter))
 	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	return r.ApplySync(c.b)
+	return nil
 }
 
 func (c *gapCloser) column(k, v []byte) error {
@@ -174,50 +175,50 @@ func (c *gapCloser) otherRowset(k, v []byte) error {
 
 // closePartition raises the floor above the entries that are lost. The partition may go back
 // to an earlier version, but not below one that brought rows to a tablet that stays.
-func (c *gapCloser) closePartition(id int64, p *gapPartition) error {
+func (c *gapCloser) closePartition(id int64, p *gapPartition) {
 	if !c.gaps.Touch(record.Key(record.KeyPartition, id)) && !c.gaps.Touch(record.Key(record.KeyEntry, id)) {
-		return nil
+		return
 	}
 	if p.last == p.through {
 		p.Floor = max(p.Floor, p.first-1)
 	} else {
 		p.Floor = p.through
 	}
-	return errors.Join(
-		c.b.Set(record.Key(record.KeyPartition, id), p.Encode(), nil),
-		c.b.DeleteRange(record.Key(record.KeyEntry, id), record.Key(record.KeyEntry, id, p.Floor+1), nil))
+	c.b.PutPartition(id, p.Partition)
+	c.b.RemoveEntries(id, 0, p.Floor)
 }
 
 // closeTablet takes a tablet out of service that has lost rowset records or a part of its index.
-func (c *gapCloser) closeTablet(id int64, t *gapTablet) error {
+func (c *gapCloser) closeTablet(id int64, t *gapTablet) {
 	// Only a clone changes the generation.
 	genLost := t.Cloned != 0 && c.gaps.Touch(record.Key(record.KeyIndexGen, id))
 	x := pk.Index{DB: c.r.DB, Prefix: record.Key(record.KeyIndex, id, t.indexGen)}
-	var err error
 	switch {
 	case t.emptied:
 		t.Added = true
 	case !genLost && !c.gaps.Touch(x.Prefix):
-		return nil
+		return
 	case !t.unique:
-		return record.DeleteRange(c.b, record.Key(record.KeyIndex, id))
+		c.b.RemovePrefix(record.Key(record.KeyIndex, id))
+		return
 	default:
 		gaps := c.gaps
 		if genLost {
-			gaps, err = mend.Gaps{mend.Everything}, record.DeleteRange(c.b, record.Key(record.KeyIndex, id))
+			gaps = mend.Gaps{mend.Everything}
+			c.b.RemovePrefix(record.Key(record.KeyIndex, id))
 		}
 		resume := t.Hole
 		if resume == 0 {
 			resume = max(c.parts[t.PartitionID].through, t.Cloned) + 1
 		}
-		err = errors.Join(err, x.Lose(c.b, gaps, resume))
+		c.b.Check(x.Lose(c.b.Batch, gaps, resume))
 	}
 	t.Hole = 2
 	if t.DroppedMs == 0 {
 		c.r.Log.Error("tablet is out of service on this backend: the key-value store has lost a part of it",
 			"tablet_id", id, "only_key_index", !t.emptied, "root", c.r.Path)
 	}
-	return errors.Join(err, c.b.Set(record.Key(record.KeyTablet, id), t.Encode(), nil))
+	c.b.PutTablet(id, t.Tablet)
 }
 
 // dropOrphans removes the keys of a letter whose tablets are forgotten or emptied.
@@ -226,12 +227,12 @@ func (c *gapCloser) dropOrphans(letter byte) error {
 	if err != nil {
 		return err
 	}
-	for it.First(); it.Valid() && err == nil; {
+	for it.First(); it.Valid(); {
 		id := record.KeyNum(it.Key(), 0)
 		if t := c.tablets[id]; t == nil || t.emptied {
-			err = record.DeleteRange(c.b, record.Key(letter, id))
+			c.b.RemovePrefix(record.Key(letter, id))
 		}
 		it.SeekGE(record.Key(letter, id+1))
 	}
-	return errors.Join(err, it.Close())
+	return it.Close()
 }

@@ -26,9 +26,8 @@ type Completion struct {
 	Store *Store
 	// Staged is an indexed batch, which takes the data of the whole rowsets.
 	Staged *pebble.Batch
-	// NewID names a rowset, and Columns finds a column list that the root has stored.
-	NewID   func(*rowset.ID) error
-	Columns func(rowset.ColumnsID) ([]value.Column, bool)
+	// NewID names a rowset.
+	NewID func(*rowset.ID) error
 	// A rowset stays inline if it is smaller than InlineBytes and than Room, which it then reduces.
 	InlineBytes, Room int64
 	// MaxStepBytes bounds the old rows of a step that has several keys.
@@ -144,7 +143,7 @@ func (c *Completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Ro
 		return nil, err
 	}
 	var known bool
-	out.Columns, known = c.Columns(out.ColumnsID)
+	out.Columns, known = c.Store.Root.Columns(out.ColumnsID)
 	if known {
 		return out, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -23,6 +24,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/pk"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -117,6 +119,19 @@ func (s *Store) WriteEncoded(ctx context.Context, rec *rowset.Record, data []byt
 	b := block.New(value.Types(rec.Columns))
 	_, err := block.DecodeAppend(b, data)
 	return s.WriteFile(ctx, rec, &rowfile.Spec{Columns: rec.Columns, Blocks: rowfile.One(b, err)})
+}
+
+// WriteEmpty is WriteFile for a merged file without rows.
+func (s *Store) WriteEmpty(ctx context.Context, rec *rowset.Record) ([]byte, error) {
+	rec.Rows, rec.Bytes = 0, 0
+	spec := &rowfile.Spec{Columns: rec.Columns, Blocks: func(func(*block.Block, error) bool) {}}
+	switch {
+	case pk.Unique(rec.Columns):
+		spec.Columns = slices.Concat(rec.Columns, rowfile.AddressColumns)
+	case value.Aggregated(rec.Columns):
+		spec.Blocks, spec.Runs = nil, []rowfile.Run{{Rows: block.New(value.Types(rec.Columns)), Columns: rec.Columns}}
+	}
+	return s.WriteFile(ctx, rec, spec)
 }
 
 // CopyFile is WriteFile for a finished file, which must match its record.

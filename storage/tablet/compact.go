@@ -121,13 +121,3 @@ func (g *Graph) InlineAmongFiles() bool {
 
 // Len is the number of live rowsets.
 func (g *Graph) Len() int { return len(g.live) }
-
-// Count is the number of live rowsets, Files that of the files among them.
-func (g *Graph) Count() (all, files int) {
-	for _, rs := range g.live {
-		if rs.Kind == rowset.File {
-			files++
-		}
-	}
-	return len(g.live), files
-}

@@ -1,4 +1,4 @@
-package storage
+package replica
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -13,23 +14,19 @@ import (
 // rewritePoll is how often RewriteFiles looks again at files that cannot be merged yet.
 const rewritePoll = 100 * time.Millisecond
 
-// RewriteFiles merges each of a tablet's present files by itself if it is outdated, so that it
-// is written as it would be now. It waits for files that are being merged, or are not visible
-// yet. A tablet that is not here is not an error.
-func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func(File) (bool, error)) error {
-	t := e.tablets.get(tabletID)
-	if t == nil {
-		return nil
-	}
+// RewriteFiles merges each of the replica's present files by itself if it is outdated, so that it
+// is written as it would be now. It waits for files that are being merged, or are not visible yet.
+func (t *Replica) RewriteFiles(ctx context.Context, outdated func(rowfile.File) (bool, error)) error {
 	t.mu.Lock()
 	r := &fileRewrite{t: t, outdated: outdated, last: t.graph.Last(), done: map[[3]int64]bool{}}
 	t.mu.Unlock()
 	for {
-		switch did, waits, err := r.step(ctx); {
-		case t.isDropped():
+		did, waits, err := r.step(ctx)
+		switch {
+		case t.Dropped():
 			return nil
 		case err != nil:
-			return fmt.Errorf("cannot rewrite the files of tablet %d: %w", tabletID, err)
+			return fmt.Errorf("cannot rewrite the files of tablet %d: %w", t.TabletID, err)
 		case did:
 		case !waits:
 			return nil
@@ -41,11 +38,11 @@ func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func
 
 // fileRewrite is one call of RewriteFiles.
 type fileRewrite struct {
-	t        *tabletState
-	outdated func(File) (bool, error)
-	// last is the newest version that it cares for.
+	t        *Replica
+	outdated func(rowfile.File) (bool, error)
+	// last is the newest version at the start. Later files are up to date.
 	last int64
-	// done has the placeOf files that were looked at, which is also that of their successors.
+	// done has the placeOf each file that was visited. Its rewritten form has the same place.
 	done map[[3]int64]bool
 }
 
@@ -56,8 +53,6 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 	t := r.t
 	t.compactMu.RLock()
 	defer t.compactMu.RUnlock()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	t.mu.Lock()
 	rs, waits, err := r.next()
 	if rs == nil {
@@ -65,13 +60,13 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 		return false, waits, err
 	}
 	inputs := []*tablet.Rowset{rs}
-	release := t.beginMerge(inputs, cancel)
+	ctx, release := t.beginMerge(ctx, inputs)
 	t.mu.Unlock()
 	defer release()
 	r.done[placeOf(rs)] = true
-	old, err := r.outdated(t.store.File(rs))
+	old, err := r.outdated(t.Store.File(rs))
 	if err != nil || !old {
-		return true, false, t.noteDamage(err)
+		return true, false, t.NoteDamage(err)
 	}
 	return true, false, t.compactRun(ctx, inputs)
 }
@@ -79,11 +74,8 @@ func (r *fileRewrite) step(ctx context.Context) (did, waits bool, err error) {
 // next is the file to look at. t.mu is held.
 func (r *fileRewrite) next() (_ *tablet.Rowset, waits bool, _ error) {
 	t := r.t
-	if t.DroppedMs != 0 {
-		return nil, false, nil
-	}
-	if t.Hole != 0 && t.Hole <= r.last {
-		return nil, false, &BehindError{TabletID: t.id, Version: r.last, Hole: t.Hole}
+	if err := t.checkReadable(r.last); err != nil {
+		return nil, false, err
 	}
 	limit := t.mergeLimit()
 	for rs := range t.graph.Live() {

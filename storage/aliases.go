@@ -1,9 +1,8 @@
 package storage
 
 import (
-	"context"
-
 	"dorisgo/storage/compaction"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
@@ -23,14 +22,10 @@ type (
 	Codec = rowio.Codec
 	// TimeSeries is a policy of compaction.
 	TimeSeries = compaction.TimeSeries
+	// ReplicaInfo is a replica as a BE reports it.
+	ReplicaInfo = replica.Info
+	// BehindError answers a read at a version that this replica lacks.
+	BehindError = replica.BehindError
+	// View is a tablet at one version, for those who copy it.
+	View = replica.View
 )
-
-type publishKey struct{}
-
-func forPublish(ctx context.Context) context.Context {
-	return context.WithValue(ctx, publishKey{}, true)
-}
-
-// ForPublish reports whether a file is read to publish rows. They are committed and cannot
-// be refused any more, so the call should neither wait for other work nor fail for lack of memory.
-func ForPublish(ctx context.Context) bool { return ctx.Value(publishKey{}) != nil }

@@ -1,4 +1,4 @@
-package storage
+package salvage
 
 import (
 	"bufio"
@@ -37,10 +37,10 @@ type LostRowset struct {
 
 // describe names what is lost. With accept the paths are those in s.dir.
 func (s *salvage) describe(ctx context.Context, accept bool) (list []LostRowset, err error) {
-	for i, rs := range slices.Concat(s.live, s.pending) {
+	for i, rs := range slices.Concat(s.live, s.waiting) {
 		l := LostRowset{Start: rs.Start, End: rs.End, Rows: rs.Rows, Unpublished: i >= len(s.live)}
 		if s.hasFile(rs) {
-			l.Path = s.t.store.Path(rs.ID)
+			l.Path = s.t.Store.Path(rs.ID)
 			if accept {
 				l.Path = s.keptPath(rs)
 			}
@@ -66,7 +66,7 @@ func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, l
 	if rs.Kind != rowset.File {
 		return "", ""
 	}
-	file, r, err := rowfile.Open(ctx, s.t.store.File(rs))
+	file, r, err := rowfile.Open(ctx, s.t.Store.File(rs))
 	if err != nil {
 		return "", ""
 	}
@@ -84,7 +84,7 @@ func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, l
 
 // saveKeys is listKeys into a file beside the one that is set aside.
 func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset) error {
-	fs := s.t.root.FS
+	fs := s.t.Root.FS
 	if err := fs.MkdirAll(s.dir, 0o755); err != nil {
 		return err
 	}
@@ -98,18 +98,17 @@ func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset
 }
 
 // listKeys writes the keys whose live rows a rowset of a UNIQUE tablet has, and counts them in l.
-func (s *salvage) listKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset, w io.Writer) error {
-	t := s.t
-	t.mu.Lock()
-	v, err := t.index(t.indexGen).View(t.root.DB, t.graph.Last())
-	t.mu.Unlock()
+func (s *salvage) listKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset, w io.Writer) (err error) {
+	now := s.t.ViewLive() // versions may have been published until the damage was noted
+	defer func() { err = errors.Join(err, now.Close()) }()
+	v, err := now.IndexView()
 	if err != nil {
 		return err
 	}
-	text := keyText(tablet.Newest(s.held).Columns)
+	text := keyText(tablet.Newest(s.view.Rowsets).Columns)
 	l.Rows = 0
 	err = v.Walk(pk.Range{}, func() bool { return ctx.Err() == nil }, func(hit pk.Hit) error {
-		if tablet.Covering(s.held, hit.Row) != rs {
+		if tablet.Covering(s.view.Rowsets, hit.Row) != rs {
 			return nil
 		}
 		l.Rows, l.LastKey = l.Rows+1, text(hit.Key)

@@ -1,0 +1,98 @@
+package storage
+
+import (
+	"context"
+
+	"dorisgo/storage/replica"
+)
+
+// ViewForClone is replica.Replica.ViewForClone. doriserr.VersionGone also says that the tablet cannot be
+// told apart from one whose rows are lost, so that another source is needed.
+func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (_ *View, keep int64, _ error) {
+	part := e.partition(partitionID)
+	part.indexMu.Lock()
+	defer part.indexMu.Unlock()
+	published, t := part.published.Load(), e.tablets.get(tabletID)
+	switch {
+	case ctx.Err() != nil:
+		return nil, 0, ctx.Err()
+	case t == nil && (published < least || e.tablets.wasRemoved(tabletID, 0)):
+		return nil, 0, replica.ErrNoSource(tabletID, published, least)
+	case t == nil:
+		return replica.EmptyView(published), 1, nil // no version brought it rows
+	case t.Root.Err() != nil:
+		return nil, 0, t.Root.Err()
+	case t.PartitionID != partitionID:
+		return nil, 0, errOtherPartition(t, partitionID)
+	}
+	return t.ViewForClone(published, ends, least)
+}
+
+// Clone is a clone into a replica of this BE. A clone.Target fills it.
+type Clone struct {
+	*replica.Clone
+	// InlineBytes bounds the rows that wait in memory for Finish.
+	InlineBytes int64
+
+	part      *partition
+	replicaID int64
+}
+
+// BeginClone calls Jump for a replica, and begins a clone into it. At most one clone of a tablet runs at
+// a time: another is doriserr.Blocked. doriserr.Conflict says that this BE has another replica of the tablet.
+func (e *Engine) BeginClone(ctx context.Context, partitionID, base int64, r TabletReplica) (*Clone, error) {
+	if _, err := e.Jump(ctx, partitionID, base, []TabletReplica{r}); err != nil {
+		return nil, err
+	}
+	// A replica that never had rows may be behind anyway.
+	part := e.partition(partitionID)
+	if err := part.findTablets([]TabletReplica{r}); err != nil {
+		return nil, err
+	}
+	t := e.tablets.get(r.TabletID)
+	if t == nil {
+		return nil, replica.ErrDropped("tablet", r.TabletID)
+	}
+	c, err := t.BeginClone()
+	if err != nil {
+		return nil, err
+	}
+	return &Clone{c, e.opts.InlineBatchBytes, part, r.ReplicaID}, nil
+}
+
+// Finish switches what has arrived into the replica, durably and in one batch. The rowsets after the
+// version keep, one of Ends, go; the new ones take their place and reach the version through. What
+// came meanwhile and was not cloned is then published. It returns the version through which the replica
+// is gap-free now. That may be above what is published: publishes through it have nothing to add.
+//
+// It changes nothing and fails with doriserr.VersionGone, so that the clone is tried again, if keep no
+// longer ends a rowset or through is of no use here. A tablet that was dropped, or is another replica
+// now, is doriserr.StaleEpoch.
+func (c *Clone) Finish(ctx context.Context, keep, through int64) (int64, error) {
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	p := c.part
+	defer p.lockAll()()
+	if p.dropped {
+		return 0, replica.ErrDropped("partition", p.id)
+	}
+	switched, err := c.switchIn(keep, through)
+	if switched {
+		err = p.fill(c.Replica)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return c.Replica.Record().GapFree(p.published.Load()), nil
+}
+
+func (c *Clone) switchIn(keep, through int64) (bool, error) {
+	c.part.e.dropMu.RLock()
+	defer c.part.e.dropMu.RUnlock()
+	t, h := c.Replica, c.part.homes[c.Replica.Root.Index]
+	if h == nil || t.Detached.Load() || !t.Record().Is(c.replicaID) {
+		return false, replica.ErrDropped("replica of tablet", t.TabletID)
+	}
+	return c.Switch(keep, through, h.Floor, h.through)
+}

@@ -1,0 +1,186 @@
+package replica
+
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/storage/disk"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+)
+
+// ViewForClone pins what another backend lacks of the tablet, whose partition is published through a
+// version here. That backend's rowsets can be cut after any of the versions ends, which are ascending and
+// begin with 1. It keeps as many as it can: those through keep, which ends a rowset here as well, since
+// after a rollback of the metadata it may have versions that no other replica has.
+//
+// The view goes as far as the replica is gap-free, visible or not. doriserr.VersionGone says that this
+// is less than least. A UNIQUE tablet is cloned whole: the other backend may hold dead rows whose marks
+// were swept here.
+func (t *Replica) ViewForClone(published int64, ends []int64, least int64) (_ *View, keep int64, _ error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.rec.Dropped() {
+		return nil, 0, ErrDropped("tablet", t.TabletID)
+	}
+	through := t.rec.GapFree(published)
+	rowsets, ok := t.graph.Capture(through)
+	if through < least || !ok {
+		return nil, 0, ErrNoSource(t.TabletID, through, least)
+	}
+	if t.graph.Unique() {
+		if last := t.graph.Last(); last > through {
+			return nil, 0, ErrNoSource(t.TabletID, through, last) // the index cannot go back
+		}
+		ends = nil
+	}
+	keep = 1
+	for _, end := range ends {
+		if tablet.Ended(rowsets, end) {
+			keep = max(keep, end)
+		}
+	}
+	rowsets = slices.DeleteFunc(rowsets, func(rs *tablet.Rowset) bool { return rs.Start <= keep })
+	return t.view(rowsets, through), keep, nil
+}
+
+// ErrNoSource says that this backend has too few versions to be the source of a clone.
+func ErrNoSource(tabletID, through, least int64) error {
+	return doriserr.New(doriserr.VersionGone, "cannot clone tablet %d from this backend: it has versions up to %d, not %d",
+		tabletID, through, least)
+}
+
+// Clone is a clone into a replica: what the replica had at the start, and what has arrived since.
+// It belongs to one goroutine.
+type Clone struct {
+	Replica *Replica
+	// Hole and Through are as in Info, and Last is the last version that brought the replica rows.
+	Hole, Through, Last int64
+	// Ends are the versions, ascending, after which the source's rowsets can begin.
+	Ends []int64
+
+	// Rowsets have arrived, in order. Data has the rows of the inline ones and the sums of the files.
+	Rowsets []*tablet.Rowset
+	Data    map[rowset.ID][]byte
+	Columns disk.NewColumns
+	// Index is the next generation of the key index. HasIndex says that all of it has arrived.
+	Index    pk.Index
+	HasIndex bool
+	// Committed says that records may name all this, so that it must not be removed.
+	Committed bool
+}
+
+// BeginClone stops the replica's flushes and compactions until End. A second clone at the same
+// time is doriserr.Blocked.
+func (t *Replica) BeginClone() (*Clone, error) {
+	published, _ := t.env.Versions(t.PartitionID)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.cloning {
+		return nil, doriserr.New(doriserr.Blocked, "tablet %d is already being cloned", t.TabletID)
+	}
+	t.cloning = true
+	through := t.rec.GapFree(published)
+	return &Clone{
+		Replica: t, Hole: t.rec.Hole, Through: through, Last: t.graph.Last(), Ends: t.graph.Ends(through),
+		Data: map[rowset.ID][]byte{}, Columns: disk.NewColumns{}, Index: t.index(t.indexGen + 1),
+	}, nil
+}
+
+// NewID is Env.NewID.
+func (c *Clone) NewID(id *rowset.ID) error { return c.Replica.env.NewID(id) }
+
+// End lets the replica merge again.
+func (c *Clone) End() {
+	t := c.Replica
+	t.mu.Lock()
+	t.cloning = false
+	t.mu.Unlock()
+	t.WantMerges()
+}
+
+// Switch replaces the replica's rowsets after the version keep by those that have arrived, which reach
+// the version through, in one synced batch. The root has the partition's entries above floor and
+// through logged. It reports false if the replica lacks nothing any more. The engine's locks for a
+// change of the record and the key index are held.
+func (c *Clone) Switch(keep, through, floor, logged int64) (bool, error) {
+	t := c.Replica
+	published, _ := t.env.Versions(t.PartitionID)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	have := t.rec.GapFree(published)
+	if t.rec.Hole == 0 && have >= through {
+		return false, nil
+	}
+	old, ok := t.graph.After(keep)
+	if !ok || keep > have {
+		return false, doriserr.New(doriserr.VersionGone, "tablet %d has changed: version %d no longer begins a rowset", t.TabletID, keep)
+	}
+	if err := c.check(keep, through, have, max(floor, t.rec.Base)); err != nil {
+		return false, err
+	}
+	rec, now := t.rec, t.env.Now().UnixMilli()
+	rec.Cloned, rec.Hole, rec.Added = through, 0, false
+	if through < logged {
+		rec.Hole = through + 1 // the engine checks whether it lacks that version
+	}
+	c.Committed = true // a batch that fails may be durable
+	err := t.Root.WriteSync(func(b *record.Batch) { c.put(b, rec, old, now) })
+	if err != nil {
+		return false, err
+	}
+	t.graph.Switch(keep, c.Rowsets, now)
+	t.rec, t.recorded = rec, true
+	t.recount()
+	if c.HasIndex {
+		t.indexGen++
+		t.marksSwept = false
+		if err := t.countDead(0, through); err != nil {
+			return false, t.Root.Fail(err.Error())
+		}
+	}
+	return true, nil
+}
+
+// check refuses a clone that does not fit, before anything is committed. The replica is gap-free
+// through have, and only a clone can bring it the versions through least.
+func (c *Clone) check(keep, through, have, least int64) error {
+	id, graph := c.Replica.TabletID, &c.Replica.graph
+	switch {
+	case through < have:
+		return doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d is useless: it already has version %d", id, through, have)
+	case through < graph.Last():
+		return doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would drop version %d", id, through, graph.Last())
+	case through < least:
+		return doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would leave a gap: it must reach version %d", id, through, least)
+	case len(c.Rowsets) > 0 && c.Rowsets[len(c.Rowsets)-1].End > through:
+		return corrupt("a clone of tablet %d up to version %d has rowsets above that version", id, through)
+	case len(c.Rowsets) > 0 && pk.Unique(c.Rowsets[0].Columns) && (!c.HasIndex || keep != 1):
+		return corrupt("a clone of tablet %d lacks its key index or its first rowsets", id)
+	}
+	if err := graph.CheckSwitch(keep, c.Rowsets); err != nil {
+		return corrupt("cannot switch to the clone of tablet %d: %v", id, err)
+	}
+	return nil
+}
+
+func (c *Clone) put(b *record.Batch, rec record.Tablet, old []*tablet.Rowset, nowMs int64) {
+	t := c.Replica
+	b.PutTablet(t.TabletID, rec)
+	if c.HasIndex || t.graph.Unique() { // no index arrives if the source never had rows
+		b.Check(t.index(t.indexGen).Clear(b.Batch))
+	}
+	if c.HasIndex {
+		b.Put(record.Key(record.KeyIndexGen, t.TabletID), record.EncodeIndexGen(t.indexGen+1))
+	}
+	c.Columns.Put(t.Root, b)
+	for _, rs := range old {
+		b.Replace(rec.Gen, rs.Record, rowset.ID{}, nowMs)
+	}
+	for _, rs := range c.Rowsets {
+		b.PutLive(rec.Gen, &rs.Record)
+		b.PutData(&rs.Record, c.Data[rs.ID])
+	}
+}

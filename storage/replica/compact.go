@@ -1,0 +1,182 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"math"
+
+	"dorisgo/storage/compaction"
+	"dorisgo/storage/tablet"
+)
+
+// Compact merges one run of neighbouring files into one file of some sizes, and reports whether one
+// was due. Versions that lie within the run stay readable for Env.StaleSweep, and as long as a view
+// holds them. Flushes, publishes and other compactions continue meanwhile. It may use the reserve
+// below the floor of free space, since it frees more than it takes.
+func (t *Replica) Compact(ctx context.Context, sizes tablet.Sizes) (bool, error) {
+	t.compactMu.RLock()
+	defer t.compactMu.RUnlock()
+	room := t.mergeRoom(sizes)
+	policy, series := t.timeSeries()
+	t.mu.Lock()
+	inputs, run := t.nextMerge(policy, series, sizes)
+	if inputs == nil || !compaction.Small.Has(inputs) && fileBytes(inputs) > room {
+		t.mu.Unlock()
+		return false, nil
+	}
+	ctx, release := t.beginMerge(ctx, inputs)
+	t.mu.Unlock()
+	defer release()
+	err := run(ctx, inputs)
+	if err == nil || t.Dropped() {
+		return err == nil, nil
+	}
+	return false, fmt.Errorf("cannot compact %d files of tablet %d: %w", len(inputs), t.TabletID, err)
+}
+
+// nextMerge returns the inputs of the merge that is due, if any, and what does it. t.mu is held.
+func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tablet.Sizes) (inputs []*tablet.Rowset, run func(context.Context, []*tablet.Rowset) error) {
+	if t.rec.Dropped() || t.cloning {
+		return nil, nil
+	}
+	p := t.env.Policy.BySize(&t.graph)
+	p.UpTo, p.Sizes = t.mergeLimit(), sizes
+	if t.graph.Waiting(p) >= p.MinFiles && !series && t.graph.InlineAmongFiles() {
+		t.env.WantFlush(t.TabletID)
+	}
+	if series {
+		inputs = t.env.Policy.SeriesRun(&t.graph, policy, p, t.env.Now(), &t.waitsSince)
+	} else {
+		inputs = t.graph.CompactRun(p)
+	}
+	for _, inputs := range [][]*tablet.Rowset{inputs, t.graph.PurgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
+		if inputs != nil && sizes.Has(inputs) {
+			return inputs, t.compactRun
+		}
+	}
+	rs := t.graph.Unclean(p.UpTo)
+	if file := []*tablet.Rowset{rs}; rs != nil && sizes.Has(file) {
+		return file, t.applyDeletes
+	}
+	if rs == nil && t.graph.Deletes(p.UpTo).Last() != 0 {
+		t.env.WantFlush(t.TabletID) // it drops the DELETEs
+	}
+	return nil, nil
+}
+
+// beginMerge pins the inputs, so that they stay whatever replaces them meanwhile. The context ends
+// when the replica is dropped. t.mu is held, but not for release.
+func (t *Replica) beginMerge(ctx context.Context, inputs []*tablet.Rowset) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	unpin := t.pin(inputs)
+	for _, in := range inputs {
+		in.Merging = true
+	}
+	if t.merges == nil {
+		t.merges = map[*tablet.Rowset]context.CancelFunc{}
+	}
+	t.merges[inputs[0]] = cancel
+	return ctx, func() {
+		cancel()
+		unpin()
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		delete(t.merges, inputs[0])
+		for _, in := range inputs {
+			in.Merging = false
+		}
+	}
+}
+
+// mergeRoom is how large the files of a merge that is not small may be. Such a merge can wait, so
+// it leaves half of the space above the floor to loads. One of several passes takes twice the
+// space of its files.
+func (t *Replica) mergeRoom(sizes tablet.Sizes) int64 {
+	spare, limited := t.Root.Spare()
+	if sizes == compaction.Small || !limited {
+		return math.MaxInt64
+	}
+	return spare / 4
+}
+
+func fileBytes(rowsets []*tablet.Rowset) (n int64) {
+	for _, rs := range rowsets {
+		n += rs.FileBytes
+	}
+	return n
+}
+
+func (t *Replica) compactRun(ctx context.Context, inputs []*tablet.Rowset) error {
+	out, err := t.mergeOutput(inputs)
+	if err != nil {
+		return err
+	}
+	for _, in := range inputs {
+		out.Merges = max(out.Merges, in.Merges+1)
+	}
+	if len(inputs) == 1 {
+		out.Merges-- // a time series still has to merge it
+	}
+	if err := t.Root.CheckSpace(fileBytes(inputs), true); err != nil {
+		return err
+	}
+	replaced, err := t.merge(ctx, inputs, out)
+	if replaced {
+		t.env.Compactions.Add(1)
+		t.env.CompactedBytes.Add(fileBytes(inputs))
+	}
+	return err
+}
+
+// applyDeletes rewrites a file without the rows that DELETEs hide, or notes that it has none.
+//
+// A DELETE in a DUPLICATE or AGGREGATE tablet is an inline rowset with a predicate and no rows.
+// Readers and merges apply it to older rowsets. Compaction visits each older file for it,
+// and then a flush drops it.
+func (t *Replica) applyDeletes(ctx context.Context, file []*tablet.Rowset) error {
+	rs := file[0]
+	t.mu.Lock()
+	d := t.graph.Deletes(t.mergeLimit())
+	predicates := d.For(rs)
+	t.mu.Unlock()
+	left, err := t.Reader().RowsLeft(ctx, rs, predicates)
+	if err != nil {
+		return t.NoteDamage(err)
+	}
+	if left < rs.Rows {
+		return t.compactRun(ctx, file)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rs.Clean = max(rs.Clean, d.Last())
+	return nil
+}
+
+// timeSeries is the tablet's time-series policy; false if it has none.
+func (t *Replica) timeSeries() (compaction.TimeSeries, bool) {
+	if t.env.TimeSeries == nil {
+		return compaction.TimeSeries{}, false
+	}
+	return t.env.TimeSeries(t.PartitionID)
+}
+
+// Backlog is compaction.Tablets.Backlog. A time series has none: its files wait on purpose.
+func (t *Replica) Backlog() int {
+	if _, series := t.timeSeries(); series {
+		return -1
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.env.Policy.Backlog(&t.graph)
+}
+
+// WantOverdue asks for a compaction if a time series has waited long enough, or DELETEs have become visible.
+func (t *Replica) WantOverdue() {
+	policy, series := t.timeSeries()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	aged := series && !t.waitsSince.IsZero() && t.env.Now().Sub(t.waitsSince) >= policy.After
+	if aged || t.graph.Deletes(t.mergeLimit()).Last() != 0 {
+		t.env.WantCompaction(t.TabletID)
+	}
+}

@@ -1,0 +1,74 @@
+package replica
+
+import (
+	"errors"
+
+	"dorisgo/storage/record"
+)
+
+// ErrInUse says that a flush or a reader still uses a dropped replica.
+var ErrInUse = errors.New("the replica is in use")
+
+// InUse reports whether a view or a merge holds files of the replica.
+func (t *Replica) InUse() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.readers > 0
+}
+
+// Discard moves the files of a dropped replica to the trash. If it was dropped by expiredMs, or skips
+// the trash, its rows in Pebble are deleted too, which freed reports; by forgetMs, also its record.
+func (t *Replica) Discard(expiredMs, forgetMs int64) (freed bool, err error) {
+	locked := t.flushMu.TryLock()
+	if !locked {
+		return false, ErrInUse
+	}
+	defer t.flushMu.Unlock()
+	droppedMs, skipTrash := t.Record().DroppedMs, t.SkipTrash.Load()
+	switch {
+	case t.Detached.Load(): // another replica may be in the same directory by now
+		return false, nil
+	case t.InUse():
+		return false, ErrInUse
+	case t.emptied && droppedMs > forgetMs:
+		return false, nil
+	case skipTrash:
+		err = t.Store.RemoveDir()
+	default:
+		err = t.Store.TrashDir("tablet")
+	}
+	switch {
+	case err != nil || !skipTrash && droppedMs > expiredMs:
+		return false, err
+	case droppedMs <= forgetMs:
+		return !t.emptied, t.erase()
+	}
+	err = t.Root.Write(func(b *record.Batch) { b.RemoveRows(t.TabletID) })
+	t.emptied = err == nil
+	return t.emptied, err
+}
+
+// Erase waits for the merges of a dropped replica, calls moveFiles, and deletes all that Pebble has of it.
+// The files go first, since the tablet's next replica gets the same directory. No lock of the engine is held.
+func (t *Replica) Erase(moveFiles func(*Replica) error) error {
+	t.flushMu.Lock()
+	defer t.flushMu.Unlock()
+	t.compactMu.Lock()
+	defer t.compactMu.Unlock()
+	if t.Detached.Load() {
+		return nil // another call was faster
+	}
+	if err := moveFiles(t); err != nil {
+		return err
+	}
+	return t.erase()
+}
+
+func (t *Replica) erase() error {
+	if err := t.Root.WriteSync(func(b *record.Batch) { b.RemoveTablet(t.TabletID) }); err != nil {
+		return err
+	}
+	t.env.Erased(t)
+	t.Root.Tablets.Add(-1)
+	return nil
+}

@@ -1,0 +1,111 @@
+package replica
+
+import (
+	"slices"
+
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+)
+
+// Add appends a published rowset; last says that it completes its version.
+func (t *Replica) Add(rs *tablet.Rowset, last bool) error {
+	t.mu.Lock()
+	err := t.graph.Add(rs)
+	t.count(rs)
+	if err == nil && last {
+		err = t.countDead(rs.End, rs.End)
+	}
+	t.mu.Unlock()
+	t.wantFlush()
+	if rs.Kind == rowset.File {
+		t.env.WantCompaction(t.TabletID)
+	}
+	return err
+}
+
+// AddStored appends a rowset that a start has found. CountDead must follow the last one.
+func (t *Replica) AddStored(rs *tablet.Rowset) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.count(rs)
+	return t.graph.Add(rs)
+}
+
+// count adds a live rowset to the counters that say when a flush is due. t.mu is held.
+func (t *Replica) count(rs *tablet.Rowset) {
+	if rs.Kind == rowset.Inline {
+		t.inline++
+		t.inlineBytes += rs.Bytes
+	}
+}
+
+// recount sets those counters after rowsets were replaced. t.mu is held.
+func (t *Replica) recount() {
+	t.inline, t.inlineBytes = 0, 0
+	for rs := range t.graph.Live() {
+		t.count(rs)
+	}
+}
+
+// Has reports whether a rowset was published here, and is still kept.
+func (t *Replica) Has(id rowset.ID) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.graph.Get(id) != nil
+}
+
+// Live are the rowsets that are not replaced, in version order. It does not pin their data.
+func (t *Replica) Live() []*tablet.Rowset {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Collect(t.graph.Live())
+}
+
+// Rowsets counts the live rowsets, and those of them that are not flushed yet.
+func (t *Replica) Rowsets() (all, inline int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.graph.Len(), t.inline
+}
+
+// Info is a replica as a backend reports it.
+type Info struct {
+	PartitionID, TabletID int64
+	// ReplicaID is 0 while no call has named it.
+	ReplicaID int64
+	// Hole is the first version that it lacks, 0 if it lacks none that this backend knows of.
+	Hole int64
+	// Through is the version through which it is gap-free, published or not.
+	Through int64
+	// Rows, Bytes (on disk; inline ones in the block codec) and Versions, which
+	// counts rowsets, are those of what is not replaced. Bytes includes the key
+	// index and the row store.
+	Rows, Bytes, Versions int64
+	// Sequence grows with each report, so that reports which overtake each other can be put in order.
+	Sequence uint64
+}
+
+// Info reports the replica; ok is false if it is dropped.
+func (t *Replica) Info() (_ Info, ok bool) {
+	published, _ := t.env.Versions(t.PartitionID)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	info := Info{
+		PartitionID: t.PartitionID, TabletID: t.TabletID, ReplicaID: t.rec.Replica, Hole: t.rec.Hole, Through: t.rec.GapFree(published),
+		Bytes: t.indexBytes, Sequence: t.env.Sequence.Add(1),
+	}
+	for rs := range t.graph.Live() {
+		info.Rows += rs.Rows - rs.Dead
+		info.Bytes += rs.DiskBytes()
+		info.Versions++
+	}
+	return info, !t.rec.Dropped()
+}
+
+// Report is Record with an Info.Sequence.
+func (t *Replica) Report() (record.Tablet, uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.rec, t.env.Sequence.Add(1)
+}

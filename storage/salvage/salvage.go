@@ -1,0 +1,153 @@
+// Package salvage is the last resort for a tablet whose only replica is damaged: it names the rows that are
+// lost, and on the operator's word gives them up, so that the others can be read again.
+package salvage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/internal/fsutil"
+	"dorisgo/storage/record"
+	"dorisgo/storage/replica"
+	"dorisgo/storage/rowio"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// Engine is what a salvage needs of the storage besides its replica.
+type Engine interface {
+	// Waiting copies the committed rowsets that wait for the replica's hole, with their versions.
+	Waiting() ([]*tablet.Rowset, error)
+	// EmptyWaiting and EmptyLive replace a rowset's rows by none, after a call of setAside.
+	EmptyWaiting(rs *tablet.Rowset, setAside func() error) error
+	EmptyLive(ctx context.Context, rs *tablet.Rowset, setAside func() error) error
+	// Resume puts the replica back into service, now that it has no damaged rowsets.
+	Resume(ctx context.Context) error
+}
+
+// Run reads all data of a replica, and says which rows are lost with those that are damaged. With accept
+// it gives them up: empty rowsets take their place, their files go to a directory of the trash that does
+// not expire, and the replica is in service again. In a UNIQUE tablet their keys then count as deleted,
+// so that no older row comes back.
+//
+// doriserr.Corrupt says that the replica lacks more than that. A call that was cut off can be repeated.
+func Run(ctx context.Context, e Engine, t *replica.Replica, accept bool) (_ []LostRowset, err error) {
+	s := &salvage{e: e, t: t, view: t.ViewLive(), dir: t.Root.TrashPath(t.Root.KeptName())}
+	defer func() { err = errors.Join(err, s.view.Close()) }()
+	if err := s.findDamage(ctx); err != nil {
+		return nil, err
+	}
+	lost, err := s.describe(ctx, accept)
+	if err == nil && accept {
+		err = s.giveUp(ctx)
+	}
+	if err == nil && (accept || len(lost) == 0) {
+		err = e.Resume(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot salvage tablet %d: %w", t.TabletID, err)
+	}
+	return lost, nil
+}
+
+// ErrLacksMore says that a replica has lost something other than the data of its rowsets.
+func ErrLacksMore(tabletID int64, what string) error {
+	return doriserr.New(doriserr.Corrupt, "the replica of tablet %d has lost %s, which no salvage makes up for: restore the table from a backup, or give it up with TRUNCATE TABLE", tabletID, what)
+}
+
+// salvage is one call of Run.
+type salvage struct {
+	e    Engine
+	t    *replica.Replica
+	view *replica.View
+	// dir takes the files that are set aside.
+	dir string
+	// live are the damaged rowsets of the view, and waiting those of Engine.Waiting.
+	live, waiting []*tablet.Rowset
+}
+
+func (s *salvage) findDamage(ctx context.Context) (err error) {
+	if s.t.Record().Added {
+		return ErrLacksMore(s.t.TabletID, "its list of files")
+	}
+	if loss, err := s.t.IndexLoss(); err != nil || loss != nil && loss.Marks {
+		return cmp.Or(err, ErrLacksMore(s.t.TabletID, "its list of replaced rows"))
+	}
+	s.live, err = s.damagedOf(ctx, s.view.Rowsets)
+	if err != nil {
+		return err
+	}
+	waiting, err := s.e.Waiting()
+	if err == nil {
+		s.waiting, err = s.damagedOf(ctx, waiting)
+	}
+	return err
+}
+
+// damagedOf reads the data of rowsets.
+func (s *salvage) damagedOf(ctx context.Context, rowsets []*tablet.Rowset) (damaged []*tablet.Rowset, _ error) {
+	for _, rs := range rowsets {
+		err := s.t.NoteDamage(s.t.Reader().Check(ctx, rs))
+		if err == nil {
+			continue
+		}
+		if !rowio.IsDamage(err) || s.t.Root.Err() != nil {
+			return nil, err
+		}
+		damaged = append(damaged, rs)
+	}
+	return damaged, nil
+}
+
+// giveUp empties the damaged rowsets. The replica is still out of service afterwards.
+func (s *salvage) giveUp(ctx context.Context) error {
+	for i, rs := range slices.Concat(s.waiting, s.live) {
+		var err error
+		setAside := func() error { return s.setAside(rs) }
+		switch {
+		case i < len(s.waiting):
+			err = s.e.EmptyWaiting(rs, setAside)
+		case rs.Delete != nil: // its record has all that it means
+			err = s.t.Root.WriteSync(func(b *record.Batch) { b.PutData(&rs.Record, block.AppendEncoded(nil, noRows(rs.Columns))) })
+		default:
+			err = s.e.EmptyLive(ctx, rs, setAside)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keptPath is where a rowset's file goes.
+func (s *salvage) keptPath(rs *tablet.Rowset) string {
+	return s.t.Root.FS.PathJoin(s.dir, fmt.Sprintf("%d-%s%s", s.t.TabletID, rs.ID, rowio.FileSuffix))
+}
+
+// setAside moves a rowset's file, if it has one. After a crash the file is missing, so the rowset is still damaged.
+func (s *salvage) setAside(rs *tablet.Rowset) error {
+	r := s.t.Root
+	r.Log.Error("rows are LOST: a damaged rowset is given up", "tablet_id", s.t.TabletID, "rowset", rs.ID.String(),
+		"first_version", rs.Start, "last_version", rs.End, "kept_in", s.dir)
+	if !s.hasFile(rs) {
+		return nil
+	}
+	if err := r.FS.MkdirAll(s.dir, 0o755); err != nil {
+		return err
+	}
+	return errors.Join(fsutil.SyncDir(r.FS, r.FS.PathDir(s.dir)), fsutil.Rename(r.FS, s.t.Store.Path(rs.ID), s.keptPath(rs)))
+}
+
+func (s *salvage) hasFile(rs *tablet.Rowset) bool {
+	_, err := s.t.Root.FS.Stat(s.t.Store.Path(rs.ID))
+	return rs.Kind == rowset.File && !errors.Is(err, fs.ErrNotExist)
+}
+
+func noRows(cols []value.Column) *block.Block { return block.New(value.Types(cols)) }
