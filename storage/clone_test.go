@@ -23,7 +23,7 @@ func cloneFrom(ctx context.Context, from, to *storage.Engine, base int64, r stor
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	if c.Complete(least) {
-		return c.Through(), nil
+		return c.Replica().Through, nil
 	}
 	src, err := clone.Open(ctx, from, part, r.TabletID, c.Ends(), c.Least(least))
 	if err != nil {

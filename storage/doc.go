@@ -49,12 +49,13 @@
 //     Parquet file (TestDamagedPebble, TestRepairCrash).
 //   - Pebble never meets a full disk (TestDiskFull).
 //
-// Start with Engine, then pending.go, replica.go, publish.go, holes.go, snapshot.go,
-// flush.go, compact.go and clonetarget.go. UNIQUE tablets add upsert.go, lookup.go and reindex.go.
+// Start with Engine, then pending.go, placement.go, publish.go, holes.go and snapshot.go.
+// UNIQUE tablets add upsert.go, lookup.go and reindex.go.
 //
-// The engine has the tablets, their versions and their locks. It builds on these packages:
+// The engine orders transactions and versions. It builds on these packages:
 //
-//	disk        one storage root: identity, Pebble, free space, trash
+//	replica     one tablet here: its rowsets, their flushes and compactions, and its readers
+//	disk        the storage roots: identity, Pebble, free space, trash
 //	record      the keys and records in that Pebble; rowset has those of rowsets
 //	tablet      the rowsets of one tablet by version, and which of them to merge
 //	pk          the key index of a UNIQUE tablet
@@ -62,7 +63,8 @@
 //	rowio       reads, merges and checks the rows of a tablet's rowsets, without locks
 //	compaction  when to merge, and how much to slow down loads
 //	mend        repairs Pebble's files, and repair makes a root's records and files agree
+//	salvage     gives up the damaged rows of an only replica
 //
-// Two more build on the engine's View: clone sends a tablet to another backend or a backup, and
+// Two more build on the engine: clone copies a tablet to another backend or a backup, and
 // export offers it to Iceberg's readers.
 package storage

@@ -92,15 +92,15 @@ func TestSalvageUnique(t *testing.T) {
 			}
 			all := files(t, r.Engine, uniqueTablet, last)
 			rewrite(t, fs, all[int(seed)%len(all)].Path, flip)
-			salvage := func(accept bool) []salvage.LostRowset {
+			run := func(accept bool) []salvage.LostRowset {
 				lost, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, last, accept)
 				noError(t, err)
 				return lost
 			}
-			if len(salvage(false)) != 1 || r.hole() == 0 {
+			if len(run(false)) != 1 || r.hole() == 0 {
 				t.Fatalf("a salvage that accepts nothing leaves the hole %d", r.hole())
 			}
-			lost, want := salvage(true)[0], r.history[last-2].Live
+			lost, want := run(true)[0], r.history[last-2].Live
 			for range 2 {
 				got, err := read(t.Context(), fs, r.Engine, uniqueTablet, last)
 				if err != nil || int64(len(want)-len(got)) != lost.Rows || slices.ContainsFunc(got, func(v int64) bool { return !slices.Contains(want, v) }) {

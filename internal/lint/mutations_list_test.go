@@ -45,7 +45,7 @@ var mutations = []mutation{
 		if err := error(nil); err != nil {`, "txnmgr", "TestNothingIsPublishedWithoutItsRows"},
 	{"reconciling-partitions: what counts is decided once", "meta/txn/epoch.go", `p.reconciling == 0 || p.reconciledThrough != 0`, `p.reconciling == 0`, "meta/txn", "TestAPartitionIsReconciled"},
 	{"reconciling-partitions: a replica with more is not complete", "txnmgr/held.go", ` || has > p.through`, ``, "txnmgr", "TestReconcileOnce"},
-	{"reconciling-partitions: a clone keeps nothing that others lack", "storage/view.go", `if tablet.Ended(rowsets, end) {`, `if end <= s.Version && !tablet.Straddled(rowsets, end) {`, "storage", "TestCloneOfAnotherHistory"},
+	{"reconciling-partitions: a clone keeps nothing that others lack", "storage/replica/clone.go", `if tablet.Ended(rowsets, end) {`, `if end <= through && !tablet.Straddled(rowsets, end) {`, "storage", "TestCloneOfAnotherHistory"},
 	{"reconciling-partitions: nobody says what became of a transaction", "fe/rpc/server.go", `if st.Unreconciled(id) {`, `if false {`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
 	{"forgotten-groups: what was published does not begin again", "fe/rpc/takeover.go", `case found:`, `case false && found:`, "fe/rpc", "TestTakeOverAfterTheMetadataWentBack"},
 	{"peer-handshake: another cluster is refused", "rpc/peer/hello.go", `h.Cluster != "" && there.Cluster != "" && h.Cluster != there.Cluster`, `false`, "rpc/peer", "TestWhoMaySpeakToWhom"},
@@ -144,7 +144,7 @@ var mutations = []mutation{
 
 	{"associative-aggregates: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
 	{"associative-aggregates: also if its rows arrive after the publish", "storage/holes.go", `version, entry.CountsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
-	{"associative-aggregates: and in a clone", "storage/clonetarget.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
+	{"associative-aggregates: and in a clone", "storage/clone/target.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
 	{"associative-aggregates: so does a value in a merged file", "storage/rowfile/aggregate.go", `*gather(b.Col(rank), known)`, `*gather(b.Col(len(cols)), newest)`, "be", "TestAggregateModel"},
 	{"associative-aggregates: checksums leave out rounded sums", "storage/rowio/checksum.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
 	{"associative-aggregates: a wider sum is rewritten", "meta/command_alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},

@@ -4,10 +4,10 @@ package lint
 var partialMutations = []mutation{
 	{"delete-predicates: a DELETE spares newer rows", "storage/tablet/deletes.go", `d.predicates[i:]`, `d.predicates[i*0:]`, "storage", "TestDeletesModel"},
 	{"delete-predicates: a DELETE stays while it is needed", "storage/tablet/replace.go", `rs.End > clean`, `rs.End > upTo`, "storage", "TestDeletesModel"},
-	{"delete-predicates: only visible DELETEs are merged", "storage/merge.go", `max(t.mergeLimit(), t.graph.Purged())`, `t.graph.Last()`, "storage", "TestDeletesModel"},
-	{"delete-predicates: no read below a merged DELETE", "storage/merge.go", `out.Purged = max(d.Last(), t.graph.Purged())`, ``, "storage", "TestDeletesModel"},
+	{"delete-predicates: only visible DELETEs are merged", "storage/replica/merge.go", `max(t.mergeLimit(), t.graph.Purged())`, `t.graph.Last()`, "storage", "TestDeletesModel"},
+	{"delete-predicates: no read below a merged DELETE", "storage/replica/merge.go", `out.Purged = max(d.Last(), t.graph.Purged())`, ``, "storage", "TestDeletesModel"},
 	{"delete-predicates: a clone keeps nothing unpurged", "storage/tablet/clone.go", `max(rs.End, rs.Purged)`, `rs.End`, "storage", "TestDeletesModel"},
-	{"delete-predicates: a file with matches is not clean", "storage/compact.go", `left < rs.Rows`, `left == 0`, "storage", "TestDeletesModel"},
+	{"delete-predicates: a file with matches is not clean", "storage/replica/compact.go", `left < rs.Rows`, `left == 0`, "storage", "TestDeletesModel"},
 
 	{"acknowledged-rows-first: also before a partial update", "txnmgr/earlier.go", `Read: true`, `Read: false`, "test/testcluster", "TestPartialInserts"},
 
@@ -17,5 +17,5 @@ var partialMutations = []mutation{
 	{"partial-updates: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
 	{"partial-updates: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
 	{"partial-updates: a step ends with its key", "storage/rowio/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
-	{"partial-updates: pending files outlast the publish", "storage/publish.go", `store.RemoveOnceDurable(&rs.Record)`, `store.Remove(rs.ID)`, "storage", "TestPartialFiles"},
+	{"partial-updates: pending files outlast the publish", "storage/publish.go", `Store.RemoveOnceDurable(&rs.Record)`, `Store.Remove(rs.ID)`, "storage", "TestPartialFiles"},
 }

@@ -41,8 +41,6 @@ func (c *Target) Complete(version int64) bool { return c.into.Hole == 0 && c.int
 // removes what the replica has published above its hole, and the metadata count on those versions.
 func (c *Target) Least(version int64) int64 { return max(version, c.into.Last) }
 
-// Through is the version through which the replica was gap-free at the start.
-func (c *Target) Through() int64 { return c.into.Through }
 
 // Ends are the versions, ascending, after which the source's rowsets can begin.
 func (c *Target) Ends() []int64 { return c.into.Ends }
