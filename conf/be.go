@@ -11,12 +11,12 @@ type BE struct {
 	AdvertiseHost   Text `key:"advertise_host" default:"" doc:"name or address by which other nodes reach this node. If empty, an address is chosen by priority_networks"`
 	Priority        Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
 	WebPort         Int  `key:"webserver_port" default:"8040" range:"0..65535" doc:"HTTP port, for Stream Load, administration and metrics"`
-	FlightPort      Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port from which clients of Arrow Flight SQL read their parts of a scan; -1 turns it off, and frontends relay those parts"`
+	FlightPort      Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port on which clients of Arrow Flight SQL read query results straight from this backend. -1 turns it off, and the frontends then relay those results"`
 	PublicHost      Text `key:"public_host" default:"" doc:"name or address to which clients of Arrow Flight SQL are sent for this backend, such as that of a load balancer in front of all backends. If empty, the backend's own address is used"`
-	FlightProxyPort Int  `key:"arrow_flight_sql_proxy_port" default:"-1" range:"-1..65535" doc:"port to which clients of Arrow Flight SQL are sent for this backend; -1 means arrow_flight_sql_port"`
+	FlightProxyPort Int  `key:"arrow_flight_sql_proxy_port" default:"-1" range:"-1..65535" doc:"port that clients of Arrow Flight SQL are told to use for this backend, such as a load balancer's port; -1 means arrow_flight_sql_port"`
 	Port            Int  `key:"be_port" default:"9060" range:"0..65535" doc:"port for gRPC and other messages between nodes"`
 	GossipPort      Int  `key:"be_gossip_port" default:"9061" range:"0..65535" doc:"TCP and UDP port for gossip, by which nodes find each other"`
-	HeartbeatPort   Int  `key:"heartbeat_service_port" default:"9050" range:"0..65535" doc:"port number in the backend's name (host:port), as in Doris' ALTER SYSTEM; nothing listens on it"`
+	HeartbeatPort   Int  `key:"heartbeat_service_port" default:"9050" range:"0..65535" doc:"port number in the backend's name, host:port, by which ALTER SYSTEM and SHOW BACKENDS identify it. Nothing listens on this port"`
 
 	_ struct{} `section:"Node and cluster"`
 
@@ -44,9 +44,9 @@ type BE struct {
 	CompactFiles Int  `key:"compaction_min_files" default:"8" range:"2..64" doc:"a compaction starts when a tablet has this many neighbouring files of similar size"`
 	CompactBytes Int  `key:"compaction_max_bytes" default:"0" range:"0..1099511627776" doc:"largest output of a compaction, in bytes of rows; files larger than half of it are not compacted again. 0 means 256 MiB for UNIQUE and AGGREGATE tables, and up to 64 GiB for DUPLICATE tables, depending on their columns and flush_memory_limit"`
 	MaxVersions  Int  `key:"max_tablet_version_num" default:"2000" range:"10..1000000" doc:"maximum number of rowsets in a tablet. Beyond it, loads into the tablet are refused"`
-	TrashSeconds Int  `key:"trash_file_expire_time_sec" default:"86400" range:"0..2147483647" mutable:"true" doc:"how long files stay in the trash directory of a disk that has room, in seconds"`
+	TrashSeconds Int  `key:"trash_file_expire_time_sec" default:"86400" range:"0..2147483647" mutable:"true" doc:"how long files stay in a storage directory's trash, in seconds. They are removed earlier if the disk is nearly full"`
 	FloodLeft    Int  `key:"storage_flood_stage_left_capacity_bytes" default:"1073741824" range:"0..1099511627776" doc:"loads are refused when a disk has less free space than this, in bytes"`
-	Ballast      Int  `key:"storage_ballast_bytes" default:"0" range:"-1..1099511627776" doc:"emergency reserve on each disk (file BALLAST), in bytes; 0 chooses 64 MiB to 1 GiB, at most a hundredth of the disk; -1 turns it off"`
+	Ballast      Int  `key:"storage_ballast_bytes" default:"0" range:"-1..1099511627776" doc:"size of the file BALLAST, in bytes, which the backend keeps on each disk and deletes to make room when the disk is full. 0 chooses a size from 64 MiB to 1 GiB, but at most a hundredth of the disk; -1 turns the file off"`
 	FloodPercent Int  `key:"storage_flood_stage_usage_percent" default:"90" range:"1..100" doc:"disk usage, in percent, above which a disk gets no new tablets as long as another disk of the backend has room"`
 	StringLimit  Int  `key:"string_type_length_soft_limit_bytes" default:"10485760" range:"1..2147483647" mutable:"true" doc:"longest value of a STRING column, in bytes"`
 
@@ -56,15 +56,15 @@ type BE struct {
 	WALSync        Bool `key:"group_commit_wal_sync" default:"true" doc:"sync a load's WAL record to disk before it is acknowledged; false trusts the page cache, as Doris does"`
 	WALDisk        Size `key:"group_commit_wal_max_disk_limit" default:"10%" doc:"space that WALs may take in each directory, in bytes or in percent of the free space"`
 	WALNum         Int  `key:"group_commit_max_wal_num_per_table" default:"10" range:"0..1000000" mutable:"true" doc:"a table's async loads are refused while more than this many of its WALs wait for replay; 0 means no limit"`
-	QueueMem       Int  `key:"group_commit_queue_mem_limit" default:"67108864" range:"1048576..1099511627776" mutable:"true" doc:"memory of all open groups, in bytes. A group that uses half of it is sealed; above the limit, the largest group is sealed and loads wait"`
+	QueueMem       Int  `key:"group_commit_queue_mem_limit" default:"67108864" range:"1048576..1099511627776" mutable:"true" doc:"memory of all open groups, in bytes. A group that uses half of it is committed early. Above the limit, the largest group is committed early and new loads wait"`
 	BodyMem        Int  `key:"group_commit_body_mem_limit" default:"268435456" range:"1048576..1099511627776" doc:"memory for the bodies of all loads that are still arriving, in bytes. Above it, senders are slowed down and then refused. Direct writes have an additional budget of half this size"`
 	Forward        Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"forward each Stream Load to the backend that the frontend chose, for clients that reach backends through a load balancer. Set this key on the frontends too. Users then need LOAD_PRIV on all databases"`
 	FilterRows     Int  `key:"group_commit_memory_rows_for_max_filter_ratio" default:"10000" range:"0..2147483647" mutable:"true" doc:"in group commit, max_filter_ratio is not enforced for loads with more rows than this"`
 	ReplayThreads  Int  `key:"group_commit_relay_wal_threads" default:"10" range:"1..1024" doc:"maximum number of WALs that are replayed at the same time"`
-	ReplayRetries  Int  `key:"group_commit_replay_wal_retry_num" default:"10" range:"1..1000" doc:"number of replay attempts with growing pauses; later attempts use the longest pause"`
+	ReplayRetries  Int  `key:"group_commit_replay_wal_retry_num" default:"10" range:"1..1000" doc:"for how many failed replays of a WAL the pause before the next attempt grows. After that, attempts continue with the longest pause"`
 	ReplayPause    Int  `key:"group_commit_replay_wal_retry_interval_seconds" default:"5" range:"1..86400" doc:"first pause between replay attempts, in seconds"`
 	ReplayPauseMax Int  `key:"group_commit_replay_wal_retry_interval_max_seconds" default:"1800" range:"1..86400" doc:"longest pause between replay attempts, in seconds"`
-	WaitInternal   Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"make every group commit load wait until its group is visible"`
+	WaitInternal   Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"answer every group commit load only when its rows are visible, even in async_mode"`
 
 	_ struct{} `section:"Stream Load"`
 
@@ -91,7 +91,7 @@ type BE struct {
 	FlushMemory   Size `key:"flush_memory_limit" default:"15%" doc:"memory of flushes and compactions, in bytes or as a percentage of the machine's memory"`
 	QueryThreads  Int  `key:"query_threads" default:"0" range:"0..1024" doc:"number of threads for one query; 0 means the number of processors, or the CPU quota of the container"`
 	QueryNum      Int  `key:"query_max_concurrency" default:"16" range:"1..1024" doc:"maximum number of queries that run at the same time; further queries wait"`
-	QueueTimeout  Int  `key:"query_queue_timeout_second" default:"300" range:"1..86400" mutable:"true" doc:"how long a query waits for a slot before it fails"`
+	QueueTimeout  Int  `key:"query_queue_timeout_second" default:"300" range:"1..86400" mutable:"true" doc:"how long a query may wait because of query_max_concurrency before it fails, in seconds"`
 	SpillBytes    Int  `key:"query_spill_limit" default:"107374182400" range:"1048576..1099511627776000" doc:"disk space for what queries cannot keep in memory, in bytes. It is capped at the space that is free when the backend starts"`
 	ResultBytes   Int  `key:"query_spool_limit" default:"10737418240" range:"0..1099511627776000" mutable:"true" doc:"disk space for results that clients have not read yet, in bytes; above it, a query runs only as fast as its client reads"`
 	SpillPath     Text `key:"spill_storage_root_path" default:"" doc:"directory for what does not fit into memory. If empty, the path of the first storage directory with .spill appended is used"`
@@ -99,15 +99,15 @@ type BE struct {
 
 	_ struct{} `section:"Files for Iceberg readers"`
 
-	PinKeep    Int  `key:"pinned_file_keep_second" default:"600" range:"1..86400" mutable:"true" doc:"how long the files of a snapshot stay readable after it was last opened, read or renewed"`
-	PinMaxKeep Int  `key:"pinned_file_max_keep_second" default:"21600" range:"1..604800" mutable:"true" doc:"longest time that the files of a snapshot stay readable, however often it is read or renewed"`
+	PinKeep    Int  `key:"pinned_file_keep_second" default:"600" range:"1..86400" mutable:"true" doc:"how long the files of an Iceberg snapshot stay readable (pinned) after an engine last opened the table, read one of the files or renewed its S3 key, in seconds"`
+	PinMaxKeep Int  `key:"pinned_file_max_keep_second" default:"21600" range:"1..604800" mutable:"true" doc:"longest time that reads and renewals can keep the files of a snapshot pinned, in seconds"`
 	PinFiles   Int  `key:"pinned_files_per_user" default:"200000" range:"1..100000000" mutable:"true" doc:"maximum number of files that one user may pin. At the limit, the user's idle snapshots are released, and then new snapshots are refused"`
-	PinBytes   Size `key:"pinned_bytes_per_user" default:"10%" mutable:"true" doc:"maximum size of the replaced files that are kept only for one user's pins, in bytes or as a percentage of the disks. It is enforced like pinned_files_per_user"`
+	PinBytes   Size `key:"pinned_bytes_per_user" default:"10%" mutable:"true" doc:"maximum size of the files that compaction has replaced and that are kept only because one user has pinned them, in bytes or as a percentage of the disks. It is enforced like pinned_files_per_user"`
 
 	_ struct{} `section:"Logs"`
 
-	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged"`
-	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"format of log lines"`
+	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged: DEBUG, INFO, WARN, ERROR or FATAL"`
+	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"format of log lines: text or json"`
 	Profiles  Bool `key:"enable_pprof" default:"false" doc:"serve profiles at /debug/pprof on the HTTP port, to users with ADMIN_PRIV"`
 	LogFile   Text `key:"sys_log_file" default:"" doc:"log file. If empty, the node logs to standard error"`
 	LogSizeMB Int  `key:"log_roll_size_mb" default:"1024" range:"1..1048576" doc:"size at which log files are rotated, in MB"`

@@ -21,7 +21,7 @@ type FE struct {
 	_ struct{} `section:"Node and cluster"`
 
 	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas. Give every frontend the same list; an empty list means a single frontend. A name may resolve to several addresses"`
-	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means the number of entries in the key frontends. Once the cluster exists, new frontends simply join it"`
+	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means as many as the setting frontends lists. Once the cluster exists, new frontends simply join it"`
 	Role         Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer. An observer serves clients, but does not vote"`
 	MetaDir      Text `key:"meta_dir" default:"doris-meta" doc:"directory for the metadata: the Raft log, its snapshots and the frontend's identity"`
 	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
@@ -57,7 +57,7 @@ type FE struct {
 	MySQLCAPass   Text `key:"mysql_ssl_default_ca_certificate_password" default:"doris" secret:"true" doc:"password of mysql_ssl_default_ca_certificate, if that is a PKCS #12 file"`
 	ForceCert     Bool `key:"ssl_force_client_auth" default:"false" doc:"require a client certificate from MySQL clients that use TLS"`
 
-	AuthPlugin Text `key:"mysql_auth_plugin" default:"mysql_native_password" choices:"mysql_native_password,caching_sha2_password" doc:"authentication method that MySQL clients are offered first"`
+	AuthPlugin Text `key:"mysql_auth_plugin" default:"mysql_native_password" choices:"mysql_native_password,caching_sha2_password" doc:"authentication method that MySQL clients are offered first: mysql_native_password or caching_sha2_password"`
 
 	_ struct{} `section:"MySQL connections and queries"`
 
@@ -71,19 +71,19 @@ type FE struct {
 
 	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it"`
 	DataBytes    Int  `key:"group_commit_data_bytes_default_value" default:"67108864" range:"1..2147483647" mutable:"true" doc:"group_commit_data_bytes of new tables that do not set it"`
-	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"have a backend behind a public or private endpoint forward each group commit Stream Load to the backend that collects the table's groups. Set this key on the backends too"`
+	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"set this if clients reach the backends through a load balancer (a public or private endpoint). The backend that receives a group commit Stream Load then forwards it to the backend that collects the table's groups. Set this key on the backends too"`
 	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers take turns to check and redirect group commit Stream Loads, whichever frontend receives them. This takes work off the leader"`
-	WaitInternal Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"make every group commit load wait until its group is visible"`
-	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"how long after its first try a load may be repeated with its group_commit_token, in seconds"`
+	WaitInternal Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"answer every group commit load only when its rows are visible, even in async_mode"`
+	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"for how long after a load's first try a retry with the same group_commit_token is recognized as a repeat, in seconds"`
 	MaxTokens    Int  `key:"group_commit_max_tokens" default:"10000000" range:"1..1000000000" mutable:"cluster" doc:"maximum number of load tokens that the frontends remember, at about 45 bytes each. Beyond it, new loads with a token are refused"`
 
 	_ struct{} `section:"Loads and transactions"`
 
 	StreamKeep     Int  `key:"streaming_label_keep_max_second" default:"43200" range:"1..2147483647" mutable:"cluster" doc:"how long labels of finished Stream Loads and INSERTs are remembered, in seconds; a group's label stays as long as its WAL"`
-	LabelNum       Int  `key:"label_num_threshold" default:"2000" range:"1..10000000" mutable:"cluster" doc:"how many labels of finished loads a database remembers. Labels that clients chose and generated labels each have this limit"`
-	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"maximum number of running transactions in a database; groups with a WAL do not count"`
+	LabelNum       Int  `key:"label_num_threshold" default:"2000" range:"1..10000000" mutable:"cluster" doc:"how many labels of finished loads a database remembers. The limit applies separately to labels that clients chose and to labels that dorisgo generated"`
+	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"maximum number of running transactions in a database; the groups of async_mode do not count"`
 	Precommit      Int  `key:"stream_load_default_precommit_timeout_second" default:"3600" range:"1..2147483647" mutable:"cluster" doc:"how long a Stream Load that was pre-committed with two_phase_commit waits for its second phase before it is aborted, in seconds"`
-	LostHeartbeat  Int  `key:"abort_txn_after_lost_heartbeat_time_second" default:"300" range:"1..86400" mutable:"cluster" doc:"how long a backend may be silent before its transactions without a WAL are aborted, in seconds"`
+	LostHeartbeat  Int  `key:"abort_txn_after_lost_heartbeat_time_second" default:"300" range:"1..86400" mutable:"cluster" doc:"how long a backend may be silent before the transactions that it runs are aborted, in seconds. The groups of async_mode are never aborted this way"`
 	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"which of a backend's addresses a Stream Load is redirected to, unless it has the header redirect-policy: empty, direct, random-be, public, private, public-private, same-host or proxy (docs/stream-load.md)"`
 	DrainBytes     Int  `key:"stream_load_redirect_bounded_drain_max_bytes" default:"1073741824" range:"0..1099511627776" mutable:"true" doc:"if a client sends a body without waiting for the redirect, the frontend reads and discards up to this much, in bytes, so that the client sees the redirect. Longer bodies are not read at all. 0 turns this off"`
 	DrainIdle      Int  `key:"stream_load_redirect_bounded_drain_max_idle_time_ms" default:"1000" range:"1..3600000" mutable:"true" doc:"how long a client may pause while its body is being discarded before the frontend stops reading, in milliseconds"`
@@ -97,7 +97,7 @@ type FE struct {
 
 	MaxAutoPartitions Int  `key:"max_auto_partition_num" default:"2000" range:"1..131072" mutable:"true" doc:"loads create no more automatic partitions once a table has this many partitions"`
 	DynamicPartitions Bool `key:"dynamic_partition_enable" default:"true" mutable:"true" doc:"whether the leader adds and drops partitions by time"`
-	DynamicSeconds    Int  `key:"dynamic_partition_check_interval_seconds" default:"60" range:"1..86400" mutable:"true" doc:"how often the leader checks for partitions to add or drop by time"`
+	DynamicSeconds    Int  `key:"dynamic_partition_check_interval_seconds" default:"60" range:"1..86400" mutable:"true" doc:"how often the leader checks for partitions to add or drop by time, in seconds"`
 
 	MaxAutoDatabases Int `key:"max_auto_database_num" default:"100" range:"0..1000000" mutable:"true" doc:"direct writes create no more databases once the cluster has this many"`
 	MaxAutoTables    Int `key:"max_auto_table_num" default:"1000" range:"0..1000000" mutable:"true" doc:"direct writes create no more tables once a database has this many"`
@@ -119,12 +119,12 @@ type FE struct {
 	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to balance the backends"`
 	CheckStart       Int  `key:"consistency_check_start_time" default:"23" range:"0..23" mutable:"true" doc:"hour of the day, by the frontend's clock, from which the replicas of tablets are compared with each other"`
 	CheckEnd         Int  `key:"consistency_check_end_time" default:"4" range:"0..23" mutable:"true" doc:"hour of the day until which replicas are compared. To turn the comparison off, set it to consistency_check_start_time"`
-	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"how many versions of a partition are remembered for a backend that is down. If the backend misses more, its replicas are copied from other backends"`
+	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"how many commits to a partition the frontends remember for a backend that is down, so that it can catch up. If the backend misses more, its replicas are copied from other backends"`
 
 	_ struct{} `section:"Logs"`
 
-	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged"`
-	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"format of log lines"`
+	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged: DEBUG, INFO, WARN, ERROR or FATAL"`
+	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"format of log lines: text or json"`
 	LogFile   Text `key:"sys_log_file" default:"" doc:"log file. If empty, the node logs to standard error"`
 	LogSizeMB Int  `key:"log_roll_size_mb" default:"1024" range:"1..1048576" doc:"size at which log files are rotated, in MB"`
 	LogNum    Int  `key:"sys_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated log files to keep"`

@@ -106,14 +106,14 @@ var headerRules = []headerRule{
 	{"format", asProperty, "`csv` (default), `csv_with_names`, `csv_with_names_and_types` (CSV whose header lines are skipped), `json`, `parquet` or `arrow`", setFormat},
 	{"timeout", inStream | unsummed, "time limit for the whole load, in seconds", setTimeout},
 	{"comment", identifies, "a text that comes back in the reply", text(func(h *spec) *string { return &h.comment })},
-	{"columns", 0, "the fields in their order, and computed columns: `a, b, day=to_date(a)`", func(h *spec, _, v string, _ Limits) (err error) {
+	{"columns", 0, "the names of the body's fields in their order, and any columns to compute from them: `a, b, day=to_date(a)`", func(h *spec, _, v string, _ Limits) (err error) {
 		h.columns, h.derived, err = load.ParseColumns(v)
 		return err
 	}},
 	{"column_separator", asProperty, "the separator between fields, as text or in hexadecimal: `\\x01`. Default: a tab", func(h *spec, _, v string, _ Limits) (err error) { h.csv.Separator, err = csv.Separator(v); return err }},
 	{"line_delimiter", asProperty, "the separator between rows. Default: a line feed", func(h *spec, _, v string, _ Limits) (err error) { h.csv.Delimiter, err = csv.Separator(v); return err }},
 	{"enclose", asProperty, "one character, such as `\"`, around fields that contain separators", oneByte(func(h *spec) *byte { return &h.csv.Enclose })},
-	{"escape", asProperty, "one character that escapes `enclose`", oneByte(func(h *spec) *byte { return &h.csv.Escape })},
+	{"escape", asProperty, "one character, such as a backslash, that makes the `enclose` character after it part of the field", oneByte(func(h *spec) *byte { return &h.csv.Escape })},
 	{"trim_double_quotes", asProperty, "`true` drops the quotes around a field", flag(func(h *spec) *bool { return &h.csv.TrimDoubleQuotes })},
 	{"skip_lines", asProperty, "the number of lines to skip at the start", setSkipLines},
 	{"empty_field_as_null", asProperty, "`true` stores empty fields as NULL", flag(func(h *spec) *bool { return &h.csv.EmptyFieldAsNull })},
@@ -139,10 +139,10 @@ var headerRules = []headerRule{
 	{"load_to_single_tablet", inStream, "", ignoredFlag},
 	{"partitions", 0, "the only partitions of the table that the rows may go to", setPartitions},
 	{"temporary_partitions", 0, "like `partitions`, for [temporary partitions](partitions.md#replacing-rows)", setTemporary},
-	{"function_column.sequence_col", 0, "the field with the sequence value, for a table with `function_column.sequence_type`", text(func(h *spec) *string { return &h.sequenceCol })},
+	{"function_column.sequence_col", 0, "for a table with the property `function_column.sequence_type`, the field whose value decides [which row of a key wins](table-models.md#which-write-wins)", text(func(h *spec) *string { return &h.sequenceCol })},
 	{"two_phase_commit", inStream, "`true`: the rows become visible when [`_stream_load_2pc`](stream-load.md#two-phase-commit) commits them", flag(func(h *spec) *bool { return &h.twoPhase })},
 	{tokenHeader, identifies, "an id of up to 128 bytes that is unique among the loads into the table. A [repeat with the same token](contract.md#retry-with-a-token) stores nothing", setToken},
-	{"group_commit_token_number", identifies, "tells apart loads that share a token. Default: 1", setTokenNumber},
+	{"group_commit_token_number", identifies, "the load's number in a series of loads that use one token. A load is a repeat only if both its token and its number are the same. Default: 1", setTokenNumber},
 	{"negative", 0, "`true` changes the sign of the `SUM` columns of an [AGGREGATE KEY table](table-models.md#aggregate-key)", flag(func(h *spec) *bool { return &h.negative })},
 	{"partial_columns", 0, "`true`: a [partial update](table-models.md#partial-updates) of the columns in `columns`", setPartial},
 	// Earlier releases ignore this one, and a repeat that reaches them must have the same checksum.
@@ -152,7 +152,7 @@ var headerRules = []headerRule{
 	{"merge_type", 0, "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` deletes the keys of rows that meet the header `delete` and stores the other rows", setMergeType},
 	{"delete", 0, "with `merge_type: MERGE`, a condition on the fields. Rows that meet it delete their keys", text(func(h *spec) *string { return &h.deleteOn })},
 	{"where", 0, "a condition. Only rows that meet it are loaded", text(func(h *spec) *string { return &h.where })},
-	{"hidden_columns", 0, "hidden columns that follow the other fields, such as `__DORIS_DELETE_SIGN__`", text(func(h *spec) *string { return &h.hiddenColumns })},
+	{"hidden_columns", 0, "the names of [hidden columns](table-models.md#unique-key), such as `__DORIS_DELETE_SIGN__`, whose values follow the other fields in each row", text(func(h *spec) *string { return &h.hiddenColumns })},
 }
 
 // headerKeys are the names of headerRules in canonical form.

@@ -59,8 +59,8 @@ var paths = []path{
 	}, (*Server).loadState, false},
 	{route.Doc{
 		Pattern: "GET /api/{db}/{table}/_load_label",
-		Does: "Tells a client whether to send a load with the given `label`, so that the table has the rows exactly once, even after a TRUNCATE or DROP. If `state` is\n" +
-			"`FINISHED`, the table has the rows. If it is `RUNNING`, ask again later. If it is empty, send the load with the reply's `label` and `where` as headers.",
+		Does: "Tells a client whether it still has to send the load with the given `label`. A label stays in use after a TRUNCATE or DROP has removed its rows, so the load may need a new label. If `state` is\n" +
+			"`FINISHED`, the table has the rows. If it is `RUNNING`, ask again later. If it is empty, send the load with the reply's `label` and `where` as headers; `where`, if not empty, selects the rows that the table lacks.",
 		Example: "/api/db/dt/_load_label?label=L",
 		Answer:  `{"msg":"success","code":0,"data":{"label":"L-rh","state":"","where":""},"count":0}`,
 	}, (*Server).loadLabel, false},
@@ -132,7 +132,7 @@ var paths = []path{
 	}, (*Server).setConfig, false},
 	{route.Doc{
 		Pattern: "GET /api/bootstrap",
-		Does:    "Reports whether this frontend is ready. With the right `cluster_id` and `token` in the URL, it also returns the frontend's ports, version and position in the metadata log. With a login instead, it returns only `queryPort` and `arrowFlightSqlPort`.",
+		Does:    "Reports whether this frontend is ready. With the cluster's id as `cluster_id` and the cluster token as `token` in the URL, it also returns the frontend's ports, version and position in the metadata log. With a login instead, it returns only `queryPort` and `arrowFlightSqlPort`.",
 		Example: "/api/bootstrap",
 		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},

@@ -22,7 +22,7 @@ import (
 var Metrics metric.List
 
 var (
-	requests  = Metrics.Counter("dorisgo_s3_requests_total", "requests", "Requests from Iceberg readers, by result: `OK`, `Cut` (ended midway) or S3's error code.", "result")
+	requests  = Metrics.Counter("dorisgo_s3_requests_total", "requests", "Requests from Iceberg readers, by result: `OK`, `Cut` (the reply was broken off midway) or S3's error code.", "result")
 	sentBytes = Metrics.Counter("dorisgo_s3_sent_bytes_total", "bytes", "Bytes sent to Iceberg readers. A frontend counts what it relays.")
 )
 
