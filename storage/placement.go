@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"slices"
+
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
@@ -67,6 +69,17 @@ func (p *partition) findTablets(replicas []TabletReplica) error {
 		}
 	}
 	return p.place(replicas, false)
+}
+
+// placeable are those replicas of an order for a version that are here or may be made. One that is not here
+// although the version is published was here once, unless it was added since. p.mu is held.
+func (p *partition) placeable(replicas []TabletReplica, version int64) []TabletReplica {
+	return slices.DeleteFunc(slices.Clone(replicas), func(r TabletReplica) bool {
+		if t := p.e.tablets.get(r.TabletID); t != nil {
+			return !t.Record().Is(r.ReplicaID)
+		}
+		return version <= p.published.Load() && !r.FromClone || r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID)
+	})
 }
 
 // place makes the tablets of replicas that are not here, each with the part of

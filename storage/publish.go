@@ -186,25 +186,11 @@ func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
 	return steps, known, nil
 }
 
-// placeNamed makes the tablets that this order is the first to name. One that
-// is not here although the version is published already was here once, unless
-// it is a replica that was added since.
+// placeNamed makes the tablets that this order is the first to name.
 func (p *publisher) placeNamed() error {
-	next := p.Version > p.part.published.Load()
-	var replicas []TabletReplica
-	for _, r := range p.replicas() {
-		t := p.e.tablets.get(r.TabletID)
-		switch {
-		case t == nil && !next && !r.FromClone:
-		case t == nil && r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID):
-		case t != nil && !t.Record().Is(r.ReplicaID):
-		default:
-			replicas = append(replicas, r)
-		}
-	}
 	// Durably: another root's entry must not outlive the knowledge that the
 	// tablet lacks what it names.
-	return p.part.place(replicas, true)
+	return p.part.place(p.part.placeable(p.replicas(), p.Version), true)
 }
 
 // byRoot gives each root the rowsets of its tablets, as its entry has them.

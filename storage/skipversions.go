@@ -44,19 +44,8 @@ func (e *Engine) Jump(ctx context.Context, partitionID, base int64, replicas []T
 
 // jump is Jump; p.mu is held.
 func (p *partition) jump(base int64, replicas []TabletReplica) error {
-	jumps := base > p.published.Load()
-	var here []TabletReplica
-	for _, r := range replicas {
-		t := p.e.tablets.get(r.TabletID)
-		switch {
-		case t == nil && r.ReplicaID != 0 && p.e.tablets.wasRemoved(r.TabletID, r.ReplicaID):
-		case t == nil && !jumps && !r.FromClone:
-		case t != nil && !t.Record().Is(r.ReplicaID):
-		default:
-			here = append(here, r)
-		}
-	}
-	if err := p.place(here, true); err != nil || !jumps {
+	here := p.placeable(replicas, base)
+	if err := p.place(here, true); err != nil || base <= p.published.Load() {
 		return err
 	}
 	p.needHome()
