@@ -17,12 +17,12 @@ func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, 
 	case ctx.Err() != nil:
 		return nil, 0, ctx.Err()
 	case t == nil && (published < least || e.tablets.wasRemoved(tabletID, 0)):
-		return nil, 0, replica.ErrNoSource(tabletID, published, least)
+		return nil, 0, replica.NoSourceError(tabletID, published, least)
 	case t == nil:
 		return replica.EmptyView(published), 1, nil // no version brought it rows
 	case t.Root.Err() != nil:
 		return nil, 0, t.Root.Err()
-	case t.PartitionID != partitionID:
+	case t.PartitionID != partitionID && !t.Dropped():
 		return nil, 0, errOtherPartition(t, partitionID)
 	}
 	return t.ViewForClone(published, ends, least)
@@ -51,7 +51,7 @@ func (e *Engine) BeginClone(ctx context.Context, partitionID, base int64, r Tabl
 	}
 	t := e.tablets.get(r.TabletID)
 	if t == nil {
-		return nil, replica.ErrDropped("tablet", r.TabletID)
+		return nil, replica.DroppedError("tablet", r.TabletID)
 	}
 	c, err := t.BeginClone()
 	if err != nil {
@@ -73,9 +73,9 @@ func (c *Clone) Finish(ctx context.Context, keep, through int64) (int64, error) 
 		return 0, err
 	}
 	p := c.part
-	defer p.lockAll()()
+	defer p.lockWithIndex()()
 	if p.dropped {
-		return 0, replica.ErrDropped("partition", p.id)
+		return 0, replica.DroppedError("partition", p.id)
 	}
 	switched, err := c.switchIn(keep, through)
 	if switched {
@@ -92,7 +92,7 @@ func (c *Clone) switchIn(keep, through int64) (bool, error) {
 	defer c.part.e.dropMu.RUnlock()
 	t, h := c.Replica, c.part.homes[c.Replica.Root.Index]
 	if h == nil || t.Detached.Load() || !t.Record().Is(c.replicaID) {
-		return false, replica.ErrDropped("replica of tablet", t.TabletID)
+		return false, replica.DroppedError("replica of tablet", t.TabletID)
 	}
-	return c.Switch(keep, through, h.Floor, h.through)
+	return c.Switch(keep, through, replica.Entries{Floor: h.Floor, Through: h.through})
 }

@@ -59,7 +59,7 @@ func (e *Engine) Distrust(_ context.Context, partitionID int64, r TabletReplica)
 	defer e.dropMu.RUnlock()
 	t := e.tablets.get(r.TabletID)
 	if t == nil || t.Dropped() {
-		return replica.ErrDropped("tablet", r.TabletID)
+		return replica.DroppedError("tablet", r.TabletID)
 	}
 	err := t.Root.WriteSync(func(b *record.Batch) {
 		t.Change(b, func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })

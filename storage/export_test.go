@@ -138,3 +138,16 @@ func Heal(ctx context.Context, e *Engine, tabletID int64) error {
 func ForgetSums(e *Engine, tabletID int64) error {
 	return e.roots[0].DB.DeleteRange(record.Key(record.KeyData, tabletID), record.Key(record.KeyData, tabletID+1), nil)
 }
+
+// PartitionLocked reports whether somebody holds the lock that a partition's writes need.
+func PartitionLocked(e *Engine, partitionID int64) bool {
+	p := e.partition(partitionID)
+	free := p.mu.TryLock()
+	if free {
+		p.mu.Unlock()
+	}
+	return !free
+}
+
+// Detached returns a function that reports whether the engine has let go of a tablet's present replica.
+func Detached(e *Engine, tabletID int64) func() bool { return e.tablets.get(tabletID).Detached.Load }

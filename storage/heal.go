@@ -53,7 +53,7 @@ func (e *Engine) heal(ctx context.Context, t *replica.Replica) error {
 		return t.NoteDamage(err)
 	}
 	part := e.partition(t.PartitionID)
-	defer part.lockAll()()
+	defer part.lockWithIndex()()
 	if loss, err := t.IndexLoss(); loss != nil || err != nil {
 		return err
 	}

@@ -1,15 +1,18 @@
 package storage_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/salvage"
 	"dorisgo/storage/storagetest"
@@ -148,5 +151,34 @@ func TestSalvageUnpublished(t *testing.T) {
 		}
 		noError(t, r.Scrub(t.Context(), uniqueTablet))
 		r.stop()
+	}
+}
+
+type watchedCodec struct {
+	storage.Codec
+	onWrite func()
+}
+
+func (c watchedCodec) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
+	c.onWrite()
+	return c.Codec.Write(ctx, path, spec)
+}
+
+// The disk has just damaged a file, so it may well hang on the next one.
+func TestASalvageWritesItsFileWithoutLocks(t *testing.T) {
+	fs := vfs.NewMem()
+	o := options(fs)
+	var e *storage.Engine
+	var locked []bool
+	o.WrapCodec = func(c storage.Codec) storage.Codec {
+		return watchedCodec{c, func() { locked = append(locked, storage.PartitionLocked(e, part)) }}
+	}
+	e = opened(t, o)
+	load(t, e, 2, 2, many(2, 2, 11, 0))
+	rewrite(t, fs, files(t, e, 11, 2)[0].Path, flip)
+	locked = nil
+	_, err := e.Salvage(t.Context(), part, storage.TabletReplica{TabletID: 11}, 2, true)
+	if err != nil || !slices.Equal(locked, []bool{false}) {
+		t.Errorf("the partition was locked during the writes: %v; %v", locked, err)
 	}
 }

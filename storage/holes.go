@@ -32,7 +32,7 @@ func (p *partition) lockAndFill(t *replica.Replica) error {
 	if running {
 		return nil // it finds what was written until now
 	}
-	defer p.lockAll()()
+	defer p.lockWithIndex()()
 	return p.fill(t)
 }
 
@@ -141,7 +141,7 @@ func (p *partition) setHoleSync(t *replica.Replica, hole int64, also func(*pebbl
 	p.e.dropMu.RLock()
 	defer p.e.dropMu.RUnlock()
 	if t.Dropped() {
-		return replica.ErrDropped("tablet", t.TabletID)
+		return replica.DroppedError("tablet", t.TabletID)
 	}
 	return t.Root.WriteSync(func(b *record.Batch) {
 		if also != nil {

@@ -59,8 +59,8 @@ func (e *Engine) knownPartition(id int64) *partition {
 	return e.partitions[id]
 }
 
-// lockAll takes p.indexMu and p.mu, until unlock is called.
-func (p *partition) lockAll() (unlock func()) {
+// lockWithIndex takes p.indexMu and p.mu, until unlock is called.
+func (p *partition) lockWithIndex() (unlock func()) {
 	p.indexMu.Lock()
 	p.mu.Lock()
 	return func() {

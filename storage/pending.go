@@ -165,10 +165,10 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 		if l, ok := w.e.tablets.lostOf(rs.TabletID); ok {
 			return doriserr.New(doriserr.Internal, "tablet %d was lost with storage root %s, which is out of service", rs.TabletID, l.root)
 		}
-		return replica.ErrDropped("tablet", rs.TabletID) // since findTablets
+		return replica.DroppedError("tablet", rs.TabletID) // since findTablets
 	}
 	if t.Dropped() {
-		return replica.ErrDropped("tablet", rs.TabletID)
+		return replica.DroppedError("tablet", rs.TabletID)
 	}
 	if old := w.tx.rowsets[rs.ID]; t.Has(rs.ID) || old != nil && old.OwnerEpoch == w.epoch && !old.damaged {
 		return nil // a repeated call
@@ -308,7 +308,7 @@ func (p *pendingPart) commit(w *pendingWrite) error {
 		}
 		for i, rs := range p.add {
 			if rs.tablet.Dropped() {
-				b.Check(replica.ErrDropped("tablet", rs.TabletID))
+				b.Check(replica.DroppedError("tablet", rs.TabletID))
 			}
 			b.PutPending(&rs.Record, p.data[i])
 		}

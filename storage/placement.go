@@ -57,13 +57,13 @@ func (p *partition) findTablets(replicas []TabletReplica) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.dropped {
-		return replica.ErrDropped("partition", p.id)
+		return replica.DroppedError("partition", p.id)
 	}
 	for _, r := range replicas {
 		switch t := p.e.tablets.get(r.TabletID); {
 		case t == nil || t.Record().Is(r.ReplicaID):
 		case t.Dropped():
-			return replica.ErrDropped("tablet", r.TabletID)
+			return replica.DroppedError("tablet", r.TabletID)
 		default:
 			return errOtherReplica(r.TabletID, r.ReplicaID)
 		}
@@ -100,7 +100,7 @@ func (p *partition) place(replicas []TabletReplica, synced bool) error {
 		if p.homes[i] == nil && homes[i] == nil {
 			homes[i] = newHome(t.Root, p.published.Load())
 		}
-		unsaved := t.Name(r.ReplicaID, synced)
+		unsaved := t.AdoptID(r.ReplicaID, synced)
 		if unsaved {
 			fresh[i] = append(fresh[i], t)
 		}

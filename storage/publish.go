@@ -70,7 +70,7 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {
-		return nil, replica.ErrDropped("partition", p.PartitionID)
+		return nil, replica.DroppedError("partition", p.PartitionID)
 	}
 	part.sawVisible(p.Visible)
 	steps, known, err := p.plan()

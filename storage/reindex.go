@@ -108,7 +108,7 @@ func (e *Engine) auditIndex(ctx context.Context, s *Snapshot) error {
 		return err
 	}
 	part := e.partition(s.PartitionID)
-	defer part.lockAll()()
+	defer part.lockWithIndex()()
 	t := s.replica
 	if t.Hole() == 2 || !bytes.Equal(t.Index().Prefix, s.Index.Prefix) { // or a clone has replaced the index
 		return err

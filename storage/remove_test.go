@@ -149,3 +149,15 @@ func TestRemoveWithPartition(t *testing.T) {
 	}
 	closeEngine(t, e)
 }
+
+// Whoever still holds the old replica must keep away from the directory, which the next one gets.
+func TestARemovedReplicaIsDetached(t *testing.T) {
+	e := opened(t, options(vfs.NewMem()))
+	load(t, e, 2, 2, rows(2, 2, 11, 0))
+	detached := storage.Detached(e, 11)
+	before := detached()
+	noError(t, e.RemoveReplica(t.Context(), 11, 0))
+	if before || !detached() {
+		t.Errorf("detached: %t before the removal, %t after it", before, detached())
+	}
+}

@@ -23,7 +23,7 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 	t := e.tablets.get(r.TabletID)
 	switch {
 	case t == nil && e.tablets.wasRemoved(r.TabletID, 0):
-		return nil, salvage.ErrLacksMore(r.TabletID, "all of its rows")
+		return nil, salvage.LacksMoreError(r.TabletID, "all of its rows")
 	case t == nil:
 		return nil, nil
 	case t.PartitionID != partitionID || !t.Record().Is(r.ReplicaID):
@@ -31,22 +31,22 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 	case t.Root.Err() != nil:
 		return nil, t.Root.Err()
 	}
-	return salvage.Run(ctx, salvaged{e, e.partition(partitionID), t}, t, accept)
+	return salvage.Run(ctx, salvageEngine{e, e.partition(partitionID), t}, t, accept)
 }
 
-// salvaged is the engine as package salvage sees it.
-type salvaged struct {
+// salvageEngine is the engine as package salvage sees it.
+type salvageEngine struct {
 	e    *Engine
 	part *partition
 	t    *replica.Replica
 }
 
-func (s salvaged) lacks(version int64) error {
-	return salvage.ErrLacksMore(s.t.TabletID, fmt.Sprintf("version %d", version))
+func (s salvageEngine) lacks(version int64) error {
+	return salvage.LacksMoreError(s.t.TabletID, fmt.Sprintf("version %d", version))
 }
 
 // Waiting implements salvage.Engine.
-func (s salvaged) Waiting() (list []*tablet.Rowset, _ error) {
+func (s salvageEngine) Waiting() (list []*tablet.Rowset, _ error) {
 	s.part.mu.Lock()
 	defer s.part.mu.Unlock()
 	loss, err := s.t.IndexLoss()
@@ -79,7 +79,7 @@ func (s salvaged) Waiting() (list []*tablet.Rowset, _ error) {
 	return list, nil
 }
 
-func (s salvaged) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
+func (s salvageEngine) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
 	tx := s.e.lockTxn(txnID)
 	defer tx.unlock()
 	if rs := tx.rowsets[id]; rs != nil {
@@ -89,7 +89,7 @@ func (s salvaged) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
 }
 
 // EmptyWaiting implements salvage.Engine. The rowset keeps the id that its version names.
-func (s salvaged) EmptyWaiting(was *tablet.Rowset, setAside func() error) error {
+func (s salvageEngine) EmptyWaiting(was *tablet.Rowset, setAside func() error) error {
 	s.part.indexMu.Lock()
 	defer s.part.indexMu.Unlock()
 	tx := s.e.lockTxn(was.TxnID)
@@ -98,7 +98,7 @@ func (s salvaged) EmptyWaiting(was *tablet.Rowset, setAside func() error) error 
 	defer s.e.dropMu.RUnlock()
 	rs := tx.rowsets[was.ID]
 	if rs == nil || s.t.Dropped() {
-		return s.t.ErrChanged()
+		return replica.ChangedError(s.t.TabletID)
 	}
 	if err := setAside(); err != nil {
 		return err
@@ -112,16 +112,18 @@ func (s salvaged) EmptyWaiting(was *tablet.Rowset, setAside func() error) error 
 	})
 }
 
-// EmptyLive implements salvage.Engine.
-func (s salvaged) EmptyLive(ctx context.Context, rs *tablet.Rowset, setAside func() error) error {
-	defer s.part.lockAll()()
+// Lock implements salvage.Engine.
+func (s salvageEngine) Lock() (unlock func()) {
+	unlockPartition := s.part.lockWithIndex()
 	s.e.dropMu.RLock()
-	defer s.e.dropMu.RUnlock()
-	return s.t.Empty(ctx, rs, setAside)
+	return func() {
+		s.e.dropMu.RUnlock()
+		unlockPartition()
+	}
 }
 
 // Resume implements salvage.Engine.
-func (s salvaged) Resume(ctx context.Context) error {
+func (s salvageEngine) Resume(ctx context.Context) error {
 	if err := s.e.RebuildIndex(ctx, s.t.TabletID); err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
-	"dorisgo/storage/pk"
 	"dorisgo/storage/rowio"
 )
 
@@ -27,7 +26,7 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
 		return err
 	}
 	published := e.PublishedVersion(t.PartitionID)
-	if live := t.Live(); len(live) == 0 || !pk.Unique(live[0].Columns) || !t.Record().Takes(published+1) {
+	if rec := t.Record(); !t.Unique() || rec.Hole != 0 || rec.Dropped() || rec.Cloned > published {
 		return nil
 	}
 	s, err := e.Snapshot(ctx, t.PartitionID, tabletID, published)

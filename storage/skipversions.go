@@ -30,7 +30,7 @@ func (e *Engine) Jump(ctx context.Context, partitionID, base int64, replicas []T
 	part.mu.Lock()
 	defer part.mu.Unlock()
 	if part.dropped {
-		return nil, replica.ErrDropped("partition", partitionID)
+		return nil, replica.DroppedError("partition", partitionID)
 	}
 	if err := part.jump(base, replicas); err != nil {
 		return nil, err

@@ -45,8 +45,11 @@ func (e *Engine) View(ctx context.Context, partitionID, tabletID, version int64)
 
 func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64) (*replica.Replica, *View, error) {
 	t, err := e.forRead(ctx, partitionID, tabletID, version)
+	if err != nil {
+		return nil, nil, err
+	}
 	if t == nil {
-		return nil, replica.EmptyView(version), err
+		return nil, replica.EmptyView(version), nil
 	}
 	v, err := t.View(version)
 	return t, v, err
@@ -68,7 +71,7 @@ func (e *Engine) forRead(ctx context.Context, partitionID, tabletID, version int
 		return nil, nil // no version brought it rows
 	case t.Root.Err() != nil:
 		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.Root.Path}
-	case t.PartitionID != partitionID:
+	case t.PartitionID != partitionID && !t.Dropped():
 		return nil, errOtherPartition(t, partitionID)
 	default:
 		return t, nil

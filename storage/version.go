@@ -59,7 +59,7 @@ func (e *Engine) WaitPublished(ctx context.Context, partitionID, version int64) 
 		changed, dropped := p.changed, p.dropped
 		p.waitMu.Unlock()
 		if dropped {
-			return replica.ErrDropped("partition", partitionID)
+			return replica.DroppedError("partition", partitionID)
 		}
 		if p.published.Load() >= version {
 			return nil

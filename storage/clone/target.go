@@ -41,7 +41,6 @@ func (c *Target) Complete(version int64) bool { return c.into.Hole == 0 && c.int
 // removes what the replica has published above its hole, and the metadata count on those versions.
 func (c *Target) Least(version int64) int64 { return max(version, c.into.Last) }
 
-
 // Ends are the versions, ascending, after which the source's rowsets can begin.
 func (c *Target) Ends() []int64 { return c.into.Ends }
 
@@ -134,7 +133,7 @@ func (c *Target) Close() error {
 	}
 	c.into = nil
 	defer into.End()
-	if into.Committed {
+	if into.MayBeDurable {
 		return nil
 	}
 	for _, rs := range into.Rowsets {

@@ -13,6 +13,8 @@ import (
 
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/record"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
 )
 
 // sizedDisk has as much free space as it is told, less the ballast.
@@ -108,5 +110,40 @@ func TestAnEndlessStallDoesNotCount(t *testing.T) {
 			t.Error("a stall of an hour counts")
 		}
 		events.WriteStallEnd()
+	}
+}
+
+func TestColumnsCountAsStoredOnlyAfterTheirCommit(t *testing.T) {
+	r, err := Open(t.Context(), "/r", testOptions(vfs.NewMem()))
+	must(t, err)
+	defer r.Close()
+	encoded := rowset.AppendColumns(nil, []value.Column{{UniqueID: 1, Name: "k", Type: value.Type{Kind: value.BigInt}}})
+	id := rowset.HashColumns(encoded)
+	for _, failure := range []error{errors.New("refused"), nil} {
+		fresh := NewColumns{}
+		_, err := fresh.Need(r, id, encoded)
+		must(t, err)
+		err = r.WriteSync(func(b *record.Batch) {
+			fresh.Put(r, b)
+			b.Check(failure)
+		})
+		data, _ := r.Get(record.ColumnsKey(id))
+		if _, known := r.Columns(id); err != failure || known != (failure == nil) || known != (data != nil) {
+			t.Errorf("after %v: known %t, stored %x", err, known, data)
+		}
+	}
+}
+
+func TestChangesInMemoryStopAtAnError(t *testing.T) {
+	r, err := Open(t.Context(), "/r", testOptions(vfs.NewMem()))
+	must(t, err)
+	defer r.Close()
+	failure := errors.New("the rowset does not fit")
+	err = r.Write(func(b *record.Batch) {
+		b.Then(func() { b.Check(failure) })
+		b.Then(func() { t.Error("a later change was made") })
+	})
+	if err != failure {
+		t.Errorf("got %v", err)
 	}
 }

@@ -114,8 +114,7 @@ func (r *Root) Fail(msg string) error {
 // Apply commits a batch without an fsync; AfterDurable tells when it is durable.
 func (r *Root) Apply(b *pebble.Batch) error { return r.commit(b, pebble.NoSync) }
 
-// ApplySync commits a batch and returns when it and all before it are durable.
-func (r *Root) ApplySync(b *pebble.Batch) error {
+func (r *Root) applySync(b *pebble.Batch) error {
 	mark := r.dur.mark()
 	if err := r.commit(b, pebble.Sync); err != nil {
 		return err
@@ -133,9 +132,9 @@ func (r *Root) WriteSized(bytes int, fill func(*record.Batch)) error {
 	return write(r.DB.NewBatchWithSize(bytes), fill, r.Apply)
 }
 
-// WriteSync is Write with ApplySync.
+// WriteSync is Write, and returns when the batch and all before it are durable.
 func (r *Root) WriteSync(fill func(*record.Batch)) error {
-	return write(r.DB.NewBatch(), fill, r.ApplySync)
+	return write(r.DB.NewBatch(), fill, r.applySync)
 }
 
 func write(empty *pebble.Batch, fill func(*record.Batch), apply func(*pebble.Batch) error) error {
@@ -145,7 +144,7 @@ func write(empty *pebble.Batch, fill func(*record.Batch), apply func(*pebble.Bat
 	if b.Err == nil {
 		b.Err = apply(b.Batch)
 	}
-	return b.Committed()
+	return b.RunThen()
 }
 
 // SetSync stores one key durably.

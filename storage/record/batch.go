@@ -24,10 +24,11 @@ func (b *Batch) Check(err error) {
 }
 
 // Then registers the change in memory that goes with the batch. It runs only after the commit.
+// If it passes an error to Check, the write fails with that although the batch is committed.
 func (b *Batch) Then(fn func()) { b.then = append(b.then, fn) }
 
-// Committed runs the functions of Then in order, and stops at one that passes an error to Check.
-func (b *Batch) Committed() error {
+// RunThen runs the functions of Then in order, and stops at one that passes an error to Check.
+func (b *Batch) RunThen() error {
 	for i := 0; i < len(b.then) && b.Err == nil; i++ {
 		b.then[i]()
 	}

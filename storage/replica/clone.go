@@ -23,16 +23,16 @@ func (t *Replica) ViewForClone(published int64, ends []int64, least int64) (_ *V
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.rec.Dropped() {
-		return nil, 0, ErrDropped("tablet", t.TabletID)
+		return nil, 0, DroppedError("tablet", t.TabletID)
 	}
 	through := t.rec.GapFree(published)
 	rowsets, ok := t.graph.Capture(through)
 	if through < least || !ok {
-		return nil, 0, ErrNoSource(t.TabletID, through, least)
+		return nil, 0, NoSourceError(t.TabletID, through, least)
 	}
 	if t.graph.Unique() {
 		if last := t.graph.Last(); last > through {
-			return nil, 0, ErrNoSource(t.TabletID, through, last) // the index cannot go back
+			return nil, 0, NoSourceError(t.TabletID, through, last) // the index cannot go back
 		}
 		ends = nil
 	}
@@ -46,8 +46,8 @@ func (t *Replica) ViewForClone(published int64, ends []int64, least int64) (_ *V
 	return t.view(rowsets, through), keep, nil
 }
 
-// ErrNoSource says that this backend has too few versions to be the source of a clone.
-func ErrNoSource(tabletID, through, least int64) error {
+// NoSourceError says that this backend has too few versions to be the source of a clone.
+func NoSourceError(tabletID, through, least int64) error {
 	return doriserr.New(doriserr.VersionGone, "cannot clone tablet %d from this backend: it has versions up to %d, not %d",
 		tabletID, through, least)
 }
@@ -68,8 +68,8 @@ type Clone struct {
 	// Index is the next generation of the key index. HasIndex says that all of it has arrived.
 	Index    pk.Index
 	HasIndex bool
-	// Committed says that records may name all this, so that it must not be removed.
-	Committed bool
+	// MayBeDurable says that records may name all this, so that it must not be removed.
+	MayBeDurable bool
 }
 
 // BeginClone stops the replica's flushes and compactions until End. A second clone at the same
@@ -101,11 +101,13 @@ func (c *Clone) End() {
 	t.WantMerges()
 }
 
+// Entries says which versions the partition has entries of on the replica's root: those above Floor, up to Through.
+type Entries struct{ Floor, Through int64 }
+
 // Switch replaces the replica's rowsets after the version keep by those that have arrived, which reach
-// the version through, in one synced batch. The root has the partition's entries above floor and
-// through logged. It reports false if the replica lacks nothing any more. The engine's locks for a
-// change of the record and the key index are held.
-func (c *Clone) Switch(keep, through, floor, logged int64) (bool, error) {
+// the version through, in one synced batch. It reports false if the replica lacks nothing any more.
+// The engine's locks for a change of the record and the key index are held.
+func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	t := c.Replica
 	published, _ := t.env.Versions(t.PartitionID)
 	t.mu.Lock()
@@ -118,15 +120,15 @@ func (c *Clone) Switch(keep, through, floor, logged int64) (bool, error) {
 	if !ok || keep > have {
 		return false, doriserr.New(doriserr.VersionGone, "tablet %d has changed: version %d no longer begins a rowset", t.TabletID, keep)
 	}
-	if err := c.check(keep, through, have, max(floor, t.rec.Base)); err != nil {
+	if err := c.check(keep, through, have, max(entries.Floor, t.rec.Base)); err != nil {
 		return false, err
 	}
 	rec, now := t.rec, t.env.Now().UnixMilli()
 	rec.Cloned, rec.Hole, rec.Added = through, 0, false
-	if through < logged {
+	if through < entries.Through {
 		rec.Hole = through + 1 // the engine checks whether it lacks that version
 	}
-	c.Committed = true // a batch that fails may be durable
+	c.MayBeDurable = true // also if the commit fails
 	err := t.Root.WriteSync(func(b *record.Batch) { c.put(b, rec, old, now) })
 	if err != nil {
 		return false, err

@@ -132,15 +132,15 @@ func (t *Replica) keepSums(rs *tablet.Rowset, sums []byte) error {
 	return t.Root.Write(func(b *record.Batch) { b.PutData(&rs.Record, sums) })
 }
 
-// ErrChanged says that a replica has changed since it was examined.
-func (t *Replica) ErrChanged() error {
-	return doriserr.New(doriserr.Conflict, "tablet %d has changed meanwhile: try again", t.TabletID)
+// ChangedError says that a replica has changed since it was examined.
+func ChangedError(tabletID int64) error {
+	return doriserr.New(doriserr.Conflict, "tablet %d has changed meanwhile: try again", tabletID)
 }
 
-// Empty puts a file without rows into the place of a damaged rowset, after setAside has moved the old
-// one away. The same batch notes that a key index must be rebuilt. The engine's locks for a change
-// of the record and the key index are held.
-func (t *Replica) Empty(ctx context.Context, rs *tablet.Rowset, setAside func() error) error {
+// ReplaceByEmpty puts a file without rows into the place of a damaged rowset. Once the file is written,
+// lock takes the engine's locks for a change of the record and the key index, and setAside moves the old
+// file away. The same batch notes that a key index must be rebuilt. No lock of the engine is held.
+func (t *Replica) ReplaceByEmpty(ctx context.Context, rs *tablet.Rowset, lock func() (unlock func()), setAside func() error) error {
 	inputs := []*tablet.Rowset{rs}
 	out, err := t.mergeOutput(inputs)
 	if err != nil {
@@ -150,11 +150,14 @@ func (t *Replica) Empty(ctx context.Context, rs *tablet.Rowset, setAside func() 
 	if err != nil {
 		return err
 	}
+	unlock := lock()
+	defer unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rec, resume := t.rec, t.resumeAt()
-	err = t.ErrChanged()
-	if resume != 0 && rs.Damaged && t.graph.Replaceable(inputs) {
+	if resume == 0 || !rs.Damaged || !t.graph.Replaceable(inputs) {
+		err = ChangedError(t.TabletID)
+	} else {
 		err = setAside()
 	}
 	if err != nil {

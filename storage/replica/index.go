@@ -8,6 +8,13 @@ import (
 	"dorisgo/storage/rowio"
 )
 
+// Unique reports whether the tablet has a key index.
+func (t *Replica) Unique() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.graph.Unique()
+}
+
 // Index is the key index of a UNIQUE tablet.
 func (t *Replica) Index() pk.Index {
 	t.mu.Lock()

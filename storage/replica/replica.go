@@ -5,7 +5,8 @@
 // keeps the writes of a replica's record in order.
 //
 // A replica's locks are private: flushMu, then compactMu, then mu. Its methods may be called at the
-// same time, and under any lock of the engine unless they say otherwise.
+// same time. Those that take a context read rows and may report damage to the engine, so they must not be
+// called under the engine's locks; nor must Erase.
 package replica
 
 import (
@@ -44,7 +45,7 @@ type Env struct {
 	// WantFlush and WantCompaction ask for a call of Flush or Compact in the background.
 	WantFlush, WantCompaction func(tabletID int64)
 	// NoteDamage gets the errors of reads, takes the replica out of service if one is a
-	// *rowio.DamageError, and may wrap it. It takes locks of the engine, and so does any method that reads rows.
+	// *rowio.DamageError, and may wrap it. It takes locks of the engine.
 	NoteDamage func(*Replica, error) error
 	// Erased is called once nothing of a replica is left on its root.
 	Erased func(*Replica)
@@ -140,7 +141,8 @@ func (t *Replica) Dropped() bool { return t.Record().Dropped() }
 func (t *Replica) Hole() int64 { return t.Record().Hole }
 
 // Change adds a change of the record to a batch. It takes effect in memory after the commit, and a
-// drop then cancels the replica's compactions.
+// drop then cancels the replica's compactions. So change runs twice, and must only assign fixed values.
+// A batch must not have two different changes of one replica: it would store only the last.
 func (t *Replica) Change(b *record.Batch, change func(*record.Tablet)) {
 	rec := t.Record()
 	change(&rec)
@@ -163,9 +165,9 @@ func (t *Replica) SetHole(b *record.Batch, version int64) {
 	t.Change(b, func(rec *record.Tablet) { rec.Hole = version })
 }
 
-// Name gives the replica its id, if it has none yet. It reports whether the record must be saved
+// AdoptID gives the replica its id, if it has none yet. It reports whether the record must be saved
 // to be in Pebble, or with synced to be durable.
-func (t *Replica) Name(replicaID int64, synced bool) (unsaved bool) {
+func (t *Replica) AdoptID(replicaID int64, synced bool) (unsaved bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.rec.Replica == 0 && replicaID != 0 {
@@ -185,8 +187,8 @@ func (t *Replica) Save(b *record.Batch, synced bool) {
 	}
 }
 
-// ErrDropped says that a tablet, a replica or a partition is no longer on this backend.
-func ErrDropped(what string, id int64) error {
+// DroppedError says that a tablet, a replica or a partition is no longer on this backend.
+func DroppedError(what string, id int64) error {
 	return doriserr.New(doriserr.StaleEpoch, "%s %d was dropped on this backend", what, id)
 }
 

@@ -47,7 +47,7 @@ func newRig(t *testing.T) *rig {
 	now, random := func() time.Time { return r.now }, rand.NewChaCha8([32]byte{})
 	root, err := disk.Open(t.Context(), "/r", disk.Options{
 		FS: vfs.NewMem(), Logger: slog.New(slog.DiscardHandler), Rand: random, Now: now, MinFreeBytes: -1,
-		Repair: func(context.Context, *disk.Root) error { return nil }, Trashed: func() {},
+		Repair: func(context.Context, *disk.Root) error { return nil }, Trashed: func() {}, Failed: func(string) {},
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, root.Close()) })
@@ -232,5 +232,67 @@ func TestADroppedReplicaWaitsForItsReaders(t *testing.T) {
 		if err != nil || freed != step.freed || r.Detached.Load() != step.erased || r.files() != 0 {
 			t.Errorf("%+v: freed %t, erased %t, %d files, %v", step, freed, r.Detached.Load(), r.files(), err)
 		}
+	}
+}
+
+func TestRowsetsOfAStartCountTowardsAFlush(t *testing.T) {
+	r := newRig(t)
+	r.publish(4)
+	live := r.Live()
+	r.Replica, r.visible = Stored(r.env, r.Root, 1, r.Record()), 4
+	for _, rs := range live {
+		must(t, r.AddStored(&tablet.Rowset{Record: rs.Record}))
+	}
+	r.WantMerges()
+	r.wantRowsets(3, 3)
+	if !r.flushWanted {
+		t.Error("no flush is wanted")
+	}
+}
+
+func TestAMergeIsDroppedIfAHoleAppearsBelowItsEnd(t *testing.T) {
+	r := newRig(t)
+	r.publish(4)
+	inputs := r.Live()
+	r.change(func(rec *record.Tablet) { rec.Hole = 4 })
+	must(t, r.flushRun(t.Context(), inputs))
+	r.wantRowsets(3, 3)
+	if r.files() != 0 {
+		t.Error("its file is left")
+	}
+}
+
+func TestASoundRowsetIsNotEmptied(t *testing.T) {
+	r := newRig(t)
+	r.flush(3)
+	err := r.ReplaceByEmpty(t.Context(), r.Live()[0], func() func() { return func() {} }, func() error { return errors.New("set aside") })
+	if !doriserr.Is(err, doriserr.Conflict) || r.files() != 1 || r.Live()[0].Rows != 2 {
+		t.Errorf("%v, with %d files and %d rows left", err, r.files(), r.Live()[0].Rows)
+	}
+}
+
+func TestTheIndexOfADroppedReplicaTakesNoWrites(t *testing.T) {
+	r := newRig(t)
+	x := r.Index()
+	r.change(func(rec *record.Tablet) { rec.DroppedMs = 100 })
+	b := x.DB.NewBatch()
+	defer b.Close()
+	must(t, errors.Join(b.Set(x.Prefix, []byte("late"), nil), x.Apply(b)))
+	if got, err := r.Root.Get(x.Prefix); got != nil || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+// The files of a clone must stay if its batch fails, since the batch may have reached the disk.
+func TestAFailedSwitchMayBeDurable(t *testing.T) {
+	r := newRig(t)
+	c, err := r.BeginClone()
+	must(t, err)
+	if _, err := c.Switch(2, 5, Entries{}); err == nil || c.MayBeDurable {
+		t.Errorf("a switch that does not fit: %v, %t", err, c.MayBeDurable)
+	}
+	failure := r.Root.Fail("the disk is gone")
+	if _, err := c.Switch(1, 5, Entries{}); !errors.Is(err, failure) || !c.MayBeDurable {
+		t.Errorf("a switch on a failed disk: %v, %t", err, c.MayBeDurable)
 	}
 }

@@ -72,7 +72,7 @@ func (t *Replica) Reader() *rowio.Reader { return &rowio.Reader{Store: t.Store, 
 // checkReadable, view and pin are called with t.mu held.
 func (t *Replica) checkReadable(version int64) error {
 	if t.rec.Dropped() {
-		return ErrDropped("tablet", t.TabletID)
+		return DroppedError("tablet", t.TabletID)
 	}
 	if t.belowHole(version) < version {
 		return &BehindError{TabletID: t.TabletID, Version: version, Hole: t.rec.Hole}

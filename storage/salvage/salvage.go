@@ -25,9 +25,10 @@ import (
 type Engine interface {
 	// Waiting copies the committed rowsets that wait for the replica's hole, with their versions.
 	Waiting() ([]*tablet.Rowset, error)
-	// EmptyWaiting and EmptyLive replace a rowset's rows by none, after a call of setAside.
+	// EmptyWaiting takes the rows out of such a rowset, after a call of setAside.
 	EmptyWaiting(rs *tablet.Rowset, setAside func() error) error
-	EmptyLive(ctx context.Context, rs *tablet.Rowset, setAside func() error) error
+	// Lock keeps others from changing the replica's record and key index.
+	Lock() (unlock func())
 	// Resume puts the replica back into service, now that it has no damaged rowsets.
 	Resume(ctx context.Context) error
 }
@@ -57,8 +58,8 @@ func Run(ctx context.Context, e Engine, t *replica.Replica, accept bool) (_ []Lo
 	return lost, nil
 }
 
-// ErrLacksMore says that a replica has lost something other than the data of its rowsets.
-func ErrLacksMore(tabletID int64, what string) error {
+// LacksMoreError says that a replica has lost something other than the data of its rowsets.
+func LacksMoreError(tabletID int64, what string) error {
 	return doriserr.New(doriserr.Corrupt, "the replica of tablet %d has lost %s, which no salvage makes up for: restore the table from a backup, or give it up with TRUNCATE TABLE", tabletID, what)
 }
 
@@ -75,10 +76,10 @@ type salvage struct {
 
 func (s *salvage) findDamage(ctx context.Context) (err error) {
 	if s.t.Record().Added {
-		return ErrLacksMore(s.t.TabletID, "its list of files")
+		return LacksMoreError(s.t.TabletID, "its list of files")
 	}
 	if loss, err := s.t.IndexLoss(); err != nil || loss != nil && loss.Marks {
-		return cmp.Or(err, ErrLacksMore(s.t.TabletID, "its list of replaced rows"))
+		return cmp.Or(err, LacksMoreError(s.t.TabletID, "its list of replaced rows"))
 	}
 	s.live, err = s.damagedOf(ctx, s.view.Rowsets)
 	if err != nil {
@@ -117,7 +118,7 @@ func (s *salvage) giveUp(ctx context.Context) error {
 		case rs.Delete != nil: // its record has all that it means
 			err = s.t.Root.WriteSync(func(b *record.Batch) { b.PutData(&rs.Record, block.AppendEncoded(nil, noRows(rs.Columns))) })
 		default:
-			err = s.e.EmptyLive(ctx, rs, setAside)
+			err = s.t.ReplaceByEmpty(ctx, rs, s.e.Lock, setAside)
 		}
 		if err != nil {
 			return err
