@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/be/catalog"
 	"dorisgo/be/flight"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/query/scan"
 	"dorisgo/rpc/fepb"
@@ -31,7 +32,7 @@ func (n *Node) flightPort() *fepb.FlightPort {
 	if n.cfg.Flight == nil {
 		return nil
 	}
-	return &fepb.FlightPort{Port: int32(port(n.cfg.Flight)), Tls: n.cfg.FlightTLS != nil, PublicHost: n.cfg.PublicHost, ProxyPort: int32(n.cfg.FlightProxyPort)}
+	return &fepb.FlightPort{Port: int32(tcp.Port(n.cfg.Flight)), Tls: n.cfg.FlightTLS != nil, PublicHost: n.cfg.PublicHost, ProxyPort: int32(n.cfg.FlightProxyPort)}
 }
 
 // catalogForTickets catches up first, so that a REVOKE counts at once.

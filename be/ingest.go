@@ -11,6 +11,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
+	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
 )
 
@@ -41,7 +42,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.History = &ingest.History{Size: cfg.LoadRecords, ErrorLogs: o.ErrorLogs}
 	o.Tables, o.Store, o.Registerer, o.Logger = n.Resolver, n.Writer, n.Metrics.Registry(), n.log
 	o.Compile, o.OpenParquet = n.Expressions.Compile, n.Expressions.OpenParquet
-	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(port(cfg.HTTP))), cfg.HTTPS)
+	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
 	o.Finished = func(r *ingest.Result) {
 		n.loads.Count(r)
 		// SHOW LOAD WARNINGS finds a batch's error log by its record.

@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,6 +37,7 @@ import (
 	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
 	"dorisgo/internal/retry"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/query/exec"
@@ -331,7 +331,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 		return fmt.Errorf("cannot look through the WAL directories: %w", err)
 	}
 	r := &fepb.RegisterRequest{
-		RequestId: id, Uuid: n.identity.UUID, Host: n.cfg.Host, HttpPort: int32(port(n.cfg.HTTP)), RpcPort: int32(n.cfg.RPCPort),
+		RequestId: id, Uuid: n.identity.UUID, Host: n.cfg.Host, HttpPort: int32(tcp.Port(n.cfg.HTTP)), RpcPort: int32(n.cfg.RPCPort),
 		HeartbeatPort: int32(n.cfg.HeartbeatPort), Version: n.cfg.Version, AcceptLoss: n.cfg.AcceptLoss, ClusterId: n.identity.ClusterID, Wals: wals,
 		FeatureLevel: meta.FeatureLevel,
 	}
@@ -559,15 +559,6 @@ func (n *Node) close() error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func port(l net.Listener) int {
-	if l == nil {
-		return 0
-	}
-	_, p, _ := net.SplitHostPort(l.Addr().String())
-	n, _ := strconv.Atoi(p) // 0 for an in-process pipe
-	return n
 }
 
 // resultFiles is how many bytes of results may be in files now.

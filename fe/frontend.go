@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	fehttp "dorisgo/fe/http"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
@@ -274,8 +275,8 @@ func (f frontend) Health(context.Context) (h fehttp.Health, err error) {
 // Bootstrap implements fehttp.Frontend.
 func (f frontend) Bootstrap(context.Context) (fehttp.Bootstrap, error) {
 	b := fehttp.Bootstrap{
-		Accepts: f.n.cfg.Pool.Self().Accepts, Ready: true, ReplayedJournalID: f.n.Raft.AppliedIndex(), QueryPort: port(f.n.cfg.MySQL), RPCPort: f.n.cfg.RPCPort, Version: f.n.cfg.Version,
-		FlightPort: port(f.n.cfg.Flight),
+		Accepts: f.n.cfg.Pool.Self().Accepts, Ready: true, ReplayedJournalID: f.n.Raft.AppliedIndex(), QueryPort: tcp.Port(f.n.cfg.MySQL), RPCPort: f.n.cfg.RPCPort, Version: f.n.cfg.Version,
+		FlightPort: tcp.Port(f.n.cfg.Flight),
 	}
 	f.n.Raft.View(func(st *meta.State) { b.ClusterID = st.ClusterID() })
 	return b, nil

@@ -20,6 +20,7 @@ import (
 	"dorisgo/internal/machine"
 	"dorisgo/internal/profiles"
 	"dorisgo/internal/s3serve"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 	"dorisgo/meta/priv"
 	"dorisgo/query/duck"
@@ -171,7 +172,7 @@ const onlyByCert = "ssl_force_client_auth demands a certificate, which only the 
 func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
 		o := fehttp.Options{
-			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: port(n.cfg.HTTPS),
+			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: tcp.Port(n.cfg.HTTPS),
 			Direct: n.Direct(), Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.

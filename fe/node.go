@@ -35,6 +35,7 @@ import (
 	"dorisgo/internal/autoid"
 	"dorisgo/internal/health"
 	"dorisgo/internal/machine"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/raftfsm"
 	"dorisgo/router"
@@ -180,7 +181,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	members := member.New(member.Config{
 		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1),
-		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: port(n.cfg.Flight), Logger: n.log,
+		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: tcp.Port(n.cfg.Flight), Logger: n.log,
 	})
 	n.members.Store(members)
 	close(known)
@@ -220,7 +221,7 @@ func (n *Node) self() meta.Frontend {
 	cfg := n.cfg
 	return meta.Frontend{
 		ID: n.Raft.ID(), Host: cfg.Host, RaftAddr: cfg.RaftAddr, RPCAddr: net.JoinHostPort(cfg.Host, strconv.Itoa(cfg.RPCPort)),
-		HTTPPort: port(cfg.HTTP), MySQL: port(cfg.MySQL), Version: cfg.Version, FeatureLevel: meta.FeatureLevel, Observer: cfg.Observer,
+		HTTPPort: tcp.Port(cfg.HTTP), MySQL: tcp.Port(cfg.MySQL), Version: cfg.Version, FeatureLevel: meta.FeatureLevel, Observer: cfg.Observer,
 	}
 }
 
@@ -564,18 +565,6 @@ func (n *Node) close() error {
 	}
 	n.wg.Wait()
 	return errors.Join(errs...)
-}
-
-func port(l net.Listener) int {
-	if l == nil {
-		return 0
-	}
-	if _, p, err := net.SplitHostPort(l.Addr().String()); err == nil {
-		if n, err := strconv.Atoi(p); err == nil {
-			return n
-		}
-	}
-	return 0
 }
 
 func fmtID(id int64) string { return strconv.FormatInt(id, 10) }

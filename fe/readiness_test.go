@@ -17,6 +17,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/exec"
 	fehttp "dorisgo/fe/http"
+	"dorisgo/internal/tcp"
 	"dorisgo/raftfsm"
 	"dorisgo/rpc/peer"
 )
@@ -95,7 +96,7 @@ func TestAClientIsSentAway(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		_, err := Start(ctx, Config{Raft: rc, Expected: 2, Place: Place{
-			Host: "127.0.0.1", RaftAddr: rc.Listener.Addr().String(), RPC: rpc, RPCPort: port(rpc), MySQL: clients, Pool: pool, Logger: slog.New(slog.DiscardHandler),
+			Host: "127.0.0.1", RaftAddr: rc.Listener.Addr().String(), RPC: rpc, RPCPort: tcp.Port(rpc), MySQL: clients, Pool: pool, Logger: slog.New(slog.DiscardHandler),
 		}})
 		ended <- err
 	}()

@@ -15,6 +15,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/fe"
 	"dorisgo/fe/exec"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 	"dorisgo/rpc/peer"
 )
@@ -88,49 +89,27 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	if s.lock, err = lockDir(cfg.DataDir); err != nil {
 		return nil, err
 	}
-	var listeners []net.Listener
+	var listeners tcp.Listeners
 	defer func() {
 		if err != nil {
-			for _, l := range listeners {
-				l.Close()
-			}
-			err = errors.Join(err, s.close(context.Background()))
+			listeners.Close()
+			err = errors.Join(err, s.Stop(context.Background()))
 		}
 	}()
-	listen := func(what string, port int) (net.Listener, error) {
-		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(cfg.Host, strconv.Itoa(port)))
-		if err != nil {
-			return nil, fmt.Errorf("cannot open the %s port %d on %s (choose another one, or 0 for any free one): %w", what, port, cfg.Host, err)
-		}
-		listeners = append(listeners, l)
-		return l, nil
-	}
-	my, err := listen("MySQL", cfg.MySQLPort)
-	if err != nil {
-		return nil, err
-	}
-	feHTTP, err := listen("FE HTTP", cfg.FEHTTPPort)
-	if err != nil {
-		return nil, err
-	}
-	beHTTP, err := listen("BE HTTP", cfg.BEHTTPPort)
-	if err != nil {
-		return nil, err
-	}
-	var feHTTPS net.Listener
+	my := listeners.Open(ctx, "MySQL", cfg.Host, cfg.MySQLPort)
+	feHTTP := listeners.Open(ctx, "FE HTTP", cfg.Host, cfg.FEHTTPPort)
+	beHTTP := listeners.Open(ctx, "BE HTTP", cfg.Host, cfg.BEHTTPPort)
+	var feHTTPS, flight net.Listener
 	if cfg.FE.HTTPS.Get() {
-		if feHTTPS, err = listen("FE HTTPS", cfg.FE.HTTPSPort.Int()); err != nil {
-			return nil, err
-		}
+		feHTTPS = listeners.Open(ctx, "FE HTTPS", cfg.Host, cfg.FE.HTTPSPort.Int())
 	}
-	s.Ports = Ports{MySQL: portOf(my), FEHTTP: portOf(feHTTP), BEHTTP: portOf(beHTTP)}
-	var flight net.Listener
 	if cfg.Flight {
-		if flight, err = listen("Arrow Flight SQL", cfg.FlightPort); err != nil {
-			return nil, err
-		}
-		s.Ports.Flight = portOf(flight)
+		flight = listeners.Open(ctx, "Arrow Flight SQL", cfg.Host, cfg.FlightPort)
 	}
+	if listeners.Err != nil {
+		return nil, listeners.Err
+	}
+	s.Ports = Ports{MySQL: tcp.Port(my), FEHTTP: tcp.Port(feHTTP), BEHTTP: tcp.Port(beHTTP), Flight: tcp.Port(flight)}
 
 	pipes := &peer.Pipes{Direct: true}
 	tokens, err := trust.OpenTokens(cfg.FE.ClusterToken.Get(), cfg.FE.FileOf("cluster_token"), cfg.Logger)
@@ -147,7 +126,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	// The BE's pipe is there before the FE leads and orders it to publish:
 	// calls wait for the BE to accept them.
 	feListener, beListener := pipes.Listen(addr(feRPC)), pipes.Listen(addr(beRPC))
-	listeners = append(listeners, feListener, beListener)
+	listeners.All = append(listeners.All, feListener, beListener)
 	s.FE, err = fe.New(ctx, cfg.FE, fe.Place{
 		Host: cfg.Host, RaftAddr: raftName, RaftListener: pipes.Listen(raftName), RPC: feListener, RPCPort: feRPC, MySQL: my, HTTP: feHTTP, HTTPS: feHTTPS, Flight: flight,
 		Pool: pool(), Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "fe"),
@@ -181,9 +160,7 @@ func (s *Standalone) Failed(ctx context.Context) error {
 
 // Stop ends both nodes: new statements are refused, running ones answered, open
 // groups committed or left in their WAL; ctx bounds that.
-func (s *Standalone) Stop(ctx context.Context) error { return s.close(ctx) }
-
-func (s *Standalone) close(ctx context.Context) error {
+func (s *Standalone) Stop(ctx context.Context) error {
 	var errs []error
 	// Waiting sync INSERTs are answered when their groups commit, so the BE
 	// seals them while the FE's clients are led out.
@@ -208,5 +185,3 @@ func (s *Standalone) close(ctx context.Context) error {
 	}
 	return errors.Join(errs...)
 }
-
-func portOf(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }

@@ -14,6 +14,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/internal/gossip"
 	"dorisgo/internal/machine"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/version"
 	"dorisgo/rpc/peer"
 )
@@ -62,46 +63,38 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	}
 	defer peers.close()
 	ctx, pool := cmd.Context(), peers.pool
-	rpc, err := listen(ctx, "gRPC (be_port)", peers.listen, c.Port.Int())
-	if err != nil {
-		return err
-	}
-	web, err := listen(ctx, "HTTP (webserver_port)", c.ListenHost.Get(), c.WebPort.Int())
-	if err != nil {
-		return errors.Join(err, rpc.Close())
-	}
+	var ports tcp.Listeners
+	defer ports.Close()
+	rpc := openPort(&ports, "gRPC (be_port)", peers.listen, &c.Port)
+	web := openPort(&ports, "HTTP (webserver_port)", c.ListenHost.Get(), &c.WebPort)
 	var flight net.Listener
-	if port := c.FlightPort.Int(); port >= 0 {
-		l, err := listen(ctx, "Arrow Flight (arrow_flight_sql_port)", c.ListenHost.Get(), port)
-		if err != nil {
-			return errors.Join(err, rpc.Close(), web.Close())
-		}
-		defer l.Close()
-		flight = limited(l)
+	if c.FlightPort.Int() >= 0 {
+		flight = openPort(&ports, "Arrow Flight (arrow_flight_sql_port)", c.ListenHost.Get(), &c.FlightPort)
+	}
+	if ports.Err != nil {
+		return ports.Err
 	}
 	leader := peer.NewLeader(pool, c.Frontends.List(","))
 	g, err := peers.gossip(gossip.BE, rpc, c.GossipPort.Int(), c.GossipSeeds.List(","), log)
 	if err != nil {
-		return errors.Join(err, rpc.Close(), web.Close())
+		return err
 	}
 	defer logClose(log, "gossip", g.Stop)
 	if c.Frontends.Get() == "" {
 		leader.Find = finder(g.Members, pool.Self(), log)
 	}
 	n, err := be.New(ctx, c, be.Place{
-		Host: peers.host, HeartbeatPort: c.HeartbeatPort.Int(), RPC: rpc, RPCPort: tcpPort(rpc), HTTP: limited(web), Flight: flight,
+		Host: peers.host, HeartbeatPort: c.HeartbeatPort.Int(), RPC: rpc, RPCPort: tcp.Port(rpc), HTTP: limited(web), Flight: limited(flight),
 		Leader: leader, Pool: pool, AcceptLoss: accept, Version: version.Version, Logger: log,
 	})
 	if err != nil {
-		rpc.Close()
-		web.Close()
 		return startError(ctx, log, err)
 	}
 	if err := g.Belong(pool.Self().Identity().Cluster); err != nil {
 		log.Warn(err.Error())
 	}
 	started()
-	fmt.Fprintf(cmd.OutOrStdout(), "ready backend_id=%d http=%d rpc=%d\n", n.ID, tcpPort(web), tcpPort(rpc))
+	fmt.Fprintf(cmd.OutOrStdout(), "ready backend_id=%d http=%d rpc=%d\n", n.ID, tcp.Port(web), tcp.Port(rpc))
 	select {
 	case <-ctx.Done():
 		return end(ctx, n, c.StatefulSet.Get(), stopping, log)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/url"
 	"os"
 	"slices"
@@ -370,7 +371,7 @@ func nodeLog(host, path string) ([]byte, error) {
 
 // isLocal reports whether a host is this machine: others' addresses cannot be listened on.
 func isLocal(host string) bool {
-	l, err := listen(context.Background(), "", host, 0)
+	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", net.JoinHostPort(host, "0"))
 	return err == nil && l.Close() == nil
 }
 

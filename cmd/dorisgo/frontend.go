@@ -14,6 +14,7 @@ import (
 	"dorisgo/fe"
 	"dorisgo/internal/gossip"
 	"dorisgo/internal/machine"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/version"
 )
 
@@ -55,42 +56,21 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	}
 	defer peers.close()
 	ctx, pool := cmd.Context(), peers.pool
-	var open []net.Listener
-	defer func() {
-		for _, l := range open {
-			l.Close()
-		}
-	}()
-	type port struct {
-		what, host string
-		port       int
-	}
-	ports := []port{
-		{"raft (edit_log_port)", peers.listen, c.EditLogPort.Int()}, {"gRPC (rpc_port)", peers.listen, c.RPCPort.Int()},
-		{"MySQL (query_port)", c.ListenHost.Get(), c.QueryPort.Int()}, {"HTTP (http_port)", c.ListenHost.Get(), c.HTTPPort.Int()},
-	}
+	var ports tcp.Listeners
+	defer ports.Close()
+	raftL := openPort(&ports, "raft (edit_log_port)", peers.listen, &c.EditLogPort)
+	rpcL := openPort(&ports, "gRPC (rpc_port)", peers.listen, &c.RPCPort)
+	mysqlL := openPort(&ports, "MySQL (query_port)", c.ListenHost.Get(), &c.QueryPort)
+	httpL := limited(openPort(&ports, "HTTP (http_port)", c.ListenHost.Get(), &c.HTTPPort))
+	var httpsL, flightL net.Listener
 	if c.HTTPS.Get() {
-		ports = append(ports, port{"HTTPS (https_port)", c.ListenHost.Get(), c.HTTPSPort.Int()})
+		httpsL = limited(openPort(&ports, "HTTPS (https_port)", c.ListenHost.Get(), &c.HTTPSPort))
 	}
-	for _, p := range ports {
-		l, err := listen(ctx, p.what, p.host, p.port)
-		if err != nil {
-			return err
-		}
-		open = append(open, l)
-	}
-	raftL, rpcL, mysqlL, httpL := open[0], open[1], open[2], limited(open[3])
-	var httpsL net.Listener
-	if c.HTTPS.Get() {
-		httpsL = limited(open[4])
-	}
-	var flightL net.Listener
 	if c.FlightPort.Int() >= 0 {
-		l, err := listen(ctx, "Arrow Flight SQL (arrow_flight_sql_port)", c.ListenHost.Get(), c.FlightPort.Int())
-		if err != nil {
-			return err
-		}
-		open, flightL = append(open, l), limited(l)
+		flightL = limited(openPort(&ports, "Arrow Flight SQL (arrow_flight_sql_port)", c.ListenHost.Get(), &c.FlightPort))
+	}
+	if ports.Err != nil {
+		return ports.Err
 	}
 	seeds := c.GossipSeeds.List(",")
 	g, err := peers.gossip(gossip.FE, rpcL, c.GossipPort.Int(), seeds, log)
@@ -108,7 +88,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	}
 	defer logClose(log, "the audit log", closeAudit)
 	n, err := fe.New(ctx, c, fe.Place{
-		Host: peers.host, RaftAddr: peers.address(raftL), RaftListener: raftL, RPC: rpcL, RPCPort: tcpPort(rpcL), MySQL: mysqlL, HTTP: httpL, HTTPS: httpsL, Flight: flightL,
+		Host: peers.host, RaftAddr: peers.address(raftL), RaftListener: raftL, RPC: rpcL, RPCPort: tcp.Port(rpcL), MySQL: mysqlL, HTTP: httpL, HTTPS: httpsL, Flight: flightL,
 		Pool: pool, Heard: heard(g.Members), ListenFirst: listenFirst, NewCluster: newCluster,
 		Audit: auditor, Version: version.Version, Logger: log,
 	})
@@ -119,7 +99,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 		log.Warn(err.Error())
 	}
 	started()
-	fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%d http=%d rpc=%d raft=%d gossip=%d\n", tcpPort(mysqlL), tcpPort(httpL), tcpPort(rpcL), tcpPort(raftL), g.Port())
+	fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%d http=%d rpc=%d raft=%d gossip=%d\n", tcp.Port(mysqlL), tcp.Port(httpL), tcp.Port(rpcL), tcp.Port(raftL), g.Port())
 	select {
 	case <-ctx.Done():
 		return end(ctx, n, c.StatefulSet.Get(), stopping, log)

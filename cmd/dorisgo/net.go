@@ -1,34 +1,27 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"net"
-	"strconv"
 	"strings"
 
 	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
 
 	"dorisgo/conf"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 	"dorisgo/rpc/peer"
 )
-
-func listen(ctx context.Context, what, host string, port int) (net.Listener, error) {
-	// A signal must not look like a port that is taken: the steps after this one heed it.
-	l, err := (&net.ListenConfig{}).Listen(context.WithoutCancel(ctx), "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-	if err != nil {
-		return nil, fmt.Errorf("cannot open the %s port %d on %s (choose another one, or 0 for any free one): %w", what, port, host, err)
-	}
-	return l, nil
-}
 
 // limited leaves three quarters of the files that the process may open to others than the
 // clients of an HTTP port: who is not logged in could take all of them, and storage cannot
 // continue without. One more client waits until another one leaves.
 func limited(l net.Listener) net.Listener {
+	if l == nil {
+		return nil
+	}
 	var files unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err != nil {
 		return l
@@ -38,8 +31,6 @@ func limited(l net.Listener) net.Listener {
 
 // maxFiles is what counts as the limit where there is none.
 const maxFiles = 1 << 20
-
-func tcpPort(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }
 
 // peerConf is where either role's configuration opens the ports between nodes, and how it protects them.
 type peerConf struct {
@@ -86,7 +77,7 @@ func nodeHosts(listen, advertise, networks, token string, log *slog.Logger) (pee
 		return listen, host, err
 	}
 	peers = listen
-	if !isLoopback(listen) {
+	if !tcp.IsLoopback(listen) {
 		peers = "127.0.0.1"
 		log.Warn("the ports between nodes are open to this machine only: set cluster_token, alike on every node, to open them to others", "host", peers)
 	}
@@ -94,12 +85,6 @@ func nodeHosts(listen, advertise, networks, token string, log *slog.Logger) (pee
 		advertise = peers
 	}
 	return peers, advertise, nil
-}
-
-// isLoopback reports whether a host is this machine to itself alone.
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // advertiseHost is the name by which others reach this node: the configured

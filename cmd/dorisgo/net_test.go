@@ -82,7 +82,7 @@ func TestHTTPClientsLeaveFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = unix.Setrlimit(unix.RLIMIT_NOFILE, &before) }()
-	open, err := listen(t.Context(), "HTTP", "127.0.0.1", 0)
+	open, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

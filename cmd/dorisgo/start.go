@@ -10,7 +10,9 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/conf"
 	"dorisgo/internal/gossip"
+	"dorisgo/internal/tcp"
 	"dorisgo/rpc/peer"
 )
 
@@ -38,6 +40,12 @@ func watchStart(ctx context.Context, abandon func()) (started func()) {
 		stop()
 		close(done)
 	})
+}
+
+// openPort opens one port of a node. A signal must not look like a port that is taken: the steps
+// after this one heed it.
+func openPort(ports *tcp.Listeners, what, host string, port *conf.Int) net.Listener {
+	return ports.Open(context.Background(), what, host, port.Int())
 }
 
 // openLog makes the logger of a node, and writes the configuration's warnings to it. role is fe,
@@ -85,7 +93,7 @@ func (p *peers) close() {
 
 // address is where other nodes reach a listener.
 func (p *peers) address(l net.Listener) string {
-	return net.JoinHostPort(p.host, strconv.Itoa(tcpPort(l)))
+	return net.JoinHostPort(p.host, strconv.Itoa(tcp.Port(l)))
 }
 
 func (p *peers) gossip(role gossip.Role, rpc net.Listener, port int, seeds []string, log *slog.Logger) (*gossip.Gossip, error) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/tcp"
 )
 
 // The policies that choose which of a backend's addresses a load is redirected to,
@@ -79,7 +80,7 @@ func (s *Server) address(to Route, policy, host string) (address, be Endpoint, e
 	// its clients' one, nor does a backend whose cluster is on one machine; they
 	// know it.
 	own := address == be
-	if ip := net.ParseIP(address.Host); ip != nil && (ip.IsUnspecified() || ip.IsLoopback() && !isLoopback(host)) {
+	if ip := net.ParseIP(address.Host); ip != nil && (ip.IsUnspecified() || ip.IsLoopback() && !tcp.IsLoopback(host)) {
 		address.Host = host
 	}
 	if own {
@@ -94,12 +95,6 @@ func hostOf(h string) string {
 		return host
 	}
 	return strings.Trim(h, "[]")
-}
-
-// isLoopback reports whether a host is this machine to itself alone.
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // by is the address for a client that named the frontend host.
