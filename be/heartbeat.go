@@ -209,19 +209,14 @@ const adoptEvery = 5 * time.Second
 // retryWALs calls replay whenever a backend dies, is back or is to leave, or a table changes: WALs may have
 // waited long for their other holder, for replicas or for RECOVER, and their tables take no async loads meanwhile.
 func retryWALs(ctx context.Context, c *catalog.Catalog, replay func()) {
-	for before, left, seen := 0, 0, uint64(0); ; {
-		changed := c.Changed()
+	before, left, seen := 0, 0, uint64(0)
+	c.OnChange(ctx, func() {
 		alive, leaving, newest := c.Alive(), c.Leaving(), c.TablesIndex()
 		if alive != before || leaving > left || newest > seen {
 			replay()
 		}
 		before, left, seen = alive, leaving, newest
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-		}
-	}
+	})
 }
 
 // sweepWALs removes WAL files that were quarantined long ago and whose rows are

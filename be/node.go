@@ -468,9 +468,9 @@ func (n *Node) serve() error {
 	n.run("storage background work", func() error { return n.Engine.Run(n.ctx) })
 	n.startPeriodicTasks()
 	n.wg.Go(func() { n.advanceBootEpoch(n.ctx) })
-	n.wg.Go(func() { newSealer(n.Catalog, n.seal).run(n.ctx) })
+	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.seal).poll) })
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })
-	n.wg.Go(n.reviewHolders)
+	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, n.Groups.Review) })
 	n.wg.Go(func() { n.Writer.Run(n.ctx) })
 	if cfg.NewHTTP != nil {
 		n.front.Ask(n.ready)

@@ -1,8 +1,6 @@
 package be
 
 import (
-	"context"
-
 	"dorisgo/be/catalog"
 )
 
@@ -28,18 +26,6 @@ func (now tableState) ends(was tableState) bool {
 
 func newSealer(c *catalog.Catalog, seal func(int64)) *sealer {
 	return &sealer{catalog: c, seal: seal, seen: map[int64]tableState{}}
-}
-
-func (s *sealer) run(ctx context.Context) {
-	for {
-		changed := s.catalog.Changed()
-		s.poll()
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-		}
-	}
 }
 
 // poll seals what changed since the last poll.

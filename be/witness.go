@@ -43,11 +43,3 @@ func (n *Node) serveCopies(conn *peer.Messages, stop <-chan struct{}) {
 	}
 	<-served
 }
-
-// reviewHolders tells group commit of each change of the catalog, until the node stops.
-func (n *Node) reviewHolders() {
-	_ = n.Catalog.Until(n.ctx, func() bool { // fails when the node stops
-		n.Groups.Review()
-		return false
-	})
-}

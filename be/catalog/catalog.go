@@ -204,6 +204,14 @@ func (c *Catalog) Until(ctx context.Context, ok func() bool) error {
 	}
 }
 
+// OnChange calls f now and after each change, until ctx ends.
+func (c *Catalog) OnChange(ctx context.Context, f func()) {
+	_ = c.Until(ctx, func() bool { // fails when ctx ends
+		f()
+		return false
+	})
+}
+
 // Database finds a database by name.
 func (c *Catalog) Database(name string) (*meta.Database, bool) {
 	c.mu.RLock()
@@ -259,14 +267,7 @@ func (c *Catalog) Decommissioned(id int64) bool {
 
 // Serves reports whether a backend takes HTTP at an address.
 func (c *Catalog) Serves(host string, port int) bool {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, b := range c.backends {
-		if b.Host == host && b.HTTPPort == port {
-			return true
-		}
-	}
-	return false
+	return c.count(func(b *meta.Backend) bool { return b.Host == host && b.HTTPPort == port }) > 0
 }
 
 // Alive counts the backends that are alive.
