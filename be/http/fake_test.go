@@ -18,6 +18,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/load/errlog"
 	"dorisgo/load/loadtest"
@@ -41,7 +42,7 @@ type fakeBackend struct {
 	requests [][16]byte
 
 	// groupResult and normalErr change the next answers.
-	groupResult ingest.GroupResult
+	groupResult groupcommit.Ack
 	groupErr    error
 	rejectedErr error
 	normal      func(context.Context, *ingest.NormalLoad) (ingest.NormalResult, error)
@@ -98,24 +99,24 @@ func (f *fakeBackend) called(format string, args ...any) {
 	f.calls = append(f.calls, fmt.Sprintf(format, args...))
 }
 
-func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (ingest.GroupResult, error) {
+func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (groupcommit.Ack, error) {
 	f.called("group async=%v own=%v%s", l.Async, l.Own != nil, map[bool]string{true: " switched"}[l.Switched != ""])
 	if f.hold != nil {
 		f.started <- l
 		select {
 		case <-f.hold:
 		case <-ctx.Done():
-			return ingest.GroupResult{}, ctx.Err()
+			return groupcommit.Ack{}, ctx.Err()
 		}
 	}
 	if l.Plan.Table.IsRejected() && f.rejectedErr != nil {
-		return ingest.GroupResult{}, f.rejectedErr
+		return groupcommit.Ack{}, f.rejectedErr
 	}
 	f.mu.Lock()
 	f.requests = append(f.requests, l.RequestID)
 	f.mu.Unlock()
 	if f.groupErr != nil {
-		return ingest.GroupResult{}, f.groupErr
+		return groupcommit.Ack{}, f.groupErr
 	}
 	var rows []string
 	for b := l.Block; ; {
@@ -124,7 +125,7 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (ing
 			if b, err = l.Own.Next(ctx); errors.Is(err, io.EOF) {
 				break
 			} else if err != nil {
-				return ingest.GroupResult{}, err
+				return groupcommit.Ack{}, err
 			}
 		}
 		rows = append(rows, loadtest.Dump(f.t, b)...)
@@ -144,7 +145,7 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (ing
 	if f.groupResult.Label != "" {
 		return f.groupResult, nil
 	}
-	return ingest.GroupResult{Label: "group_commit_0a1b2c3d4e5f6071_8293a4b5c6d7e8f9", TxnID: 81, Async: l.Async, Switched: l.Switched, Visible: !l.Async}, nil
+	return groupcommit.Ack{Label: "group_commit_0a1b2c3d4e5f6071_8293a4b5c6d7e8f9", TxnID: 81, Async: l.Async, Switched: l.Switched, Visible: !l.Async}, nil
 }
 
 func (f *fakeBackend) Normal(ctx context.Context, l *ingest.NormalLoad) (ingest.NormalResult, error) {

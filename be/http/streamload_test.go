@@ -18,6 +18,7 @@ import (
 
 	"dorisgo/be/ingest"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 )
 
 const t3Path = "/api/db/t3/_stream_load"
@@ -92,7 +93,7 @@ func TestGoldenReplies(t *testing.T) {
 	golden(t, "normal.json", r.put(body, "label", "l1", "comment", "a \"comment\" <1>").text)
 	golden(t, "label_exists.json", r.put(body, "label", "l1").text)
 	golden(t, "failure.json", r.put("x,a,1\n1,b,2\n", "label", "l2").text)
-	r.f.groupResult = ingest.GroupResult{Label: "group_commit_0_1", TxnID: 5}
+	r.f.groupResult = groupcommit.Ack{Label: "group_commit_0_1", TxnID: 5}
 	golden(t, "publish_timeout.json", r.put(body, "group_commit", "sync_mode").text)
 	golden(t, "two_phase.json", r.put(body, "label", "l3", "two_phase_commit", "true").text)
 	r.f.normal = func(ctx context.Context, l *ingest.NormalLoad) (ingest.NormalResult, error) {

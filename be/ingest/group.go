@@ -40,24 +40,24 @@ func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, rows *b
 func needsRows(t *meta.Table) bool { return t.Rewrite != nil || t.Partitioned() }
 
 // GroupCommit implements Store.
-func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (GroupResult, error) {
+func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
 	var beginBy int64
 	if g.Block != nil && g.Token.Key != 0 {
 		stored, by, err := w.Sink.CheckToken(ctx, g.Plan.Table.ID, g.Token.Final())
 		if err != nil {
-			return GroupResult{}, err
+			return groupcommit.Ack{}, err
 		}
 		beginBy = by
 		if stored != nil {
-			return GroupResult{Label: stored.Label, TxnID: stored.TxnID, Async: g.Async, Visible: true, Duplicate: true}, nil
+			return groupcommit.Ack{Label: stored.Label, TxnID: stored.TxnID, Async: g.Async, Visible: true, Duplicate: true}, nil
 		}
 	}
 	if g.Block != nil {
 		if err := w.checkSize(g.Plan.Table, g.Block); err != nil {
-			return GroupResult{}, err
+			return groupcommit.Ack{}, err
 		}
 		if _, err := w.ids.Fill(ctx, g.Plan.Table, g.Block, false); err != nil {
-			return GroupResult{}, err
+			return groupcommit.Ack{}, err
 		}
 	}
 	ack, taken, err := w.addToGroup(ctx, g.Plan.Table, g, beginBy)
@@ -68,9 +68,9 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (GroupResult, er
 		return w.ungrouped(ctx, g) // such a backend opens no groups
 	}
 	if err != nil {
-		return GroupResult{}, err
+		return groupcommit.Ack{}, err
 	}
-	return GroupResult{Label: ack.Label, TxnID: ack.TxnID, Async: ack.Async, Visible: ack.Visible, Switched: ack.Switched, Duplicate: ack.Duplicate}, nil
+	return ack, nil
 }
 
 // addToGroup gives a load to a group of t. taken is false if none of its rows were used.
@@ -127,7 +127,7 @@ func reshape(rows *block.Block, planned, now *meta.Table) (*block.Block, error) 
 
 // ungrouped commits the rows of a group load by themselves: its client was sent here
 // before the frontend heard that this BE is leaving.
-func (w *Writer) ungrouped(ctx context.Context, g *GroupLoad) (GroupResult, error) {
+func (w *Writer) ungrouped(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
 	timeout := time.Hour
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = time.Until(deadline)
@@ -138,11 +138,11 @@ func (w *Writer) ungrouped(ctx context.Context, g *GroupLoad) (GroupResult, erro
 	}
 	tx, err := w.begin(ctx, g.Plan.Table, beginRequest(g.Plan.Table, id, txn.StreamLabel(id), timeout, txn.BackendStreaming))
 	if err != nil {
-		return GroupResult{}, err
+		return groupcommit.Ack{}, err
 	}
 	out, err := w.writeAndCommit(ctx, tx, g.Token.Final(), g.Plan.Table, g.Block, 0, w.Sink.VisibleWait)
 	r := ownReply(&tx, &out)
-	return GroupResult{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err
+	return groupcommit.Ack{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err
 }
 
 // checkRowsFit refuses rows for a group that the table's schema change could not convert. Later

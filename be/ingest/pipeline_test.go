@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/load/loadtest"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -35,8 +36,8 @@ func (o *oneTable) Plan(context.Context, string, string) (*Plan, error) {
 	return &Plan{Table: o.table}, nil
 }
 
-func (o *oneTable) GroupCommit(context.Context, *GroupLoad) (GroupResult, error) {
-	return GroupResult{}, errors.New("no groups")
+func (o *oneTable) GroupCommit(context.Context, *GroupLoad) (groupcommit.Ack, error) {
+	return groupcommit.Ack{}, errors.New("no groups")
 }
 
 func (o *oneTable) Normal(ctx context.Context, l *NormalLoad) (NormalResult, error) {

@@ -27,7 +27,7 @@ type Store interface {
 	// acknowledged: async after its WAL record is on disk, sync after the group
 	// is visible.
 	// Ownership of the blocks passes to the callee, until it calls Admitted.
-	GroupCommit(ctx context.Context, l *GroupLoad) (GroupResult, error)
+	GroupCommit(ctx context.Context, l *GroupLoad) (groupcommit.Ack, error)
 
 	// Normal runs a load as a transaction of its own. It begins the transaction
 	// before it asks for the first block (so that a used label is refused before
@@ -81,22 +81,6 @@ type GroupLoad struct {
 	// gives Block back for another load. Without the call the load's share of the memory for
 	// waiting bodies is held until GroupCommit returns. It may be called once.
 	Admitted func()
-}
-
-// GroupResult is the acknowledgement of a GroupLoad.
-type GroupResult struct {
-	// Label and TxnID are those of the group.
-	Label string
-	TxnID int64
-	// Async is false if a load that asked for async_mode ran as sync, and Switched then says why.
-	Async    bool
-	Switched groupcommit.SyncReason
-	// Visible is true for a sync load whose group is visible. A sync load that
-	// is committed and not yet visible in time has Async and Visible false, and
-	// is reported as Publish Timeout.
-	Visible bool
-	// Duplicate says that the load repeats the one of Label and TxnID.
-	Duplicate bool
 }
 
 // NormalLoad is a load with a transaction and label of its own.
