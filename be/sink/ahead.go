@@ -2,7 +2,7 @@ package sink
 
 import (
 	"context"
-	"io"
+	"crypto/rand"
 	"slices"
 	"sync"
 	"time"
@@ -83,9 +83,7 @@ func (s *Sink) askAhead(series groupcommit.Series) []byte {
 		return nil
 	}
 	id := make([]byte, 16)
-	if _, err := io.ReadFull(s.random, id); err != nil {
-		return nil
-	}
+	rand.Read(id)
 	return id
 }
 

@@ -33,10 +33,7 @@ func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*
 	var built []builtRowset
 	for _, part := range parts {
 		for _, tablet := range part.Tablets {
-			b, err := w.emptyRowset(part, tablet)
-			if err != nil {
-				return nil, err
-			}
+			b := w.emptyRowset(part, tablet)
 			b.rowset.Delete = predicate
 			built = append(built, b)
 		}

@@ -88,8 +88,7 @@ func (w *write) buildShadow(ctx context.Context, t *meta.Table, rows *block.Bloc
 	if rows.Rows() > 0 {
 		return w.build(ctx, t, rows)
 	}
-	b, err := w.emptyRowset(t.Partitions[0], t.Partitions[0].Tablets[0])
-	return []builtRowset{b}, err
+	return []builtRowset{w.emptyRowset(t.Partitions[0], t.Partitions[0].Tablets[0])}, nil
 }
 
 // switched asks whether the table has its new form by now.

@@ -49,17 +49,14 @@ const manyRows = 256
 // build sorts rows by (key, ordinal), splits them by bucket and encodes each
 // part. Rows of a block are in the order of their ordinals. newID gives the id of
 // a tablet's rowset. Up to workers goroutines share the work.
-func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(tablet int64) (rowset.ID, error), encode encoder) ([]builtRowset, error) {
+func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(tablet int64) rowset.ID, encode encoder) ([]builtRowset, error) {
 	tablets, err := Distribute(t, epoch, b)
 	if err != nil {
 		return nil, err
 	}
 	var out []builtRowset
 	for _, to := range tablets {
-		id, err := newID(to.Tablet.ID)
-		if err != nil {
-			return nil, err
-		}
+		id := newID(to.Tablet.ID)
 		out = append(out, builtRowset{to.Tablet, &bepb.Rowset{Id: id[:], TabletId: to.Tablet.ID, PartitionId: to.PartitionID, Rows: int64(len(to.Rows))}, to.Rows})
 	}
 	if b.Rows() < manyRows {

@@ -2,9 +2,7 @@ package sink
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-	"io"
 	"log/slog"
 	"runtime"
 	"sync"
@@ -48,7 +46,6 @@ type Sink struct {
 	leader peer.Caller
 	writer Writer
 	log    *slog.Logger
-	random io.Reader
 	// streams bounds the blocks of streamed loads that are being written.
 	streams     *semaphore.Weighted
 	streamBytes int64
@@ -75,7 +72,7 @@ type Sink struct {
 
 // New returns the sink of one incarnation of a BE.
 func New(id Identity, leader peer.Caller, writer Writer, log *slog.Logger) *Sink {
-	return &Sink{id: id, leader: leader, writer: writer, log: log, random: rand.Reader, streams: semaphore.NewWeighted(streamBytes), streamBytes: streamBytes,
+	return &Sink{id: id, leader: leader, writer: writer, log: log, streams: semaphore.NewWeighted(streamBytes), streamBytes: streamBytes,
 		builds: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1))), VisibleWait: 60 * time.Second, late: newLateWrites()}
 }
 

@@ -3,10 +3,9 @@ package sink
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
 	"runtime"
 	"slices"
 	"time"
@@ -158,26 +157,25 @@ func (w *write) build(ctx context.Context, t *meta.Table, rows *block.Block) (bu
 	return build(t, w.tx.TableEpoch, rows, workers, w.partID, w.s.encoder(w.columns))
 }
 
-func (w *write) emptyRowset(part *meta.Partition, tablet *meta.Tablet) (builtRowset, error) {
-	id, err := w.partID(tablet.ID)
+func (w *write) emptyRowset(part *meta.Partition, tablet *meta.Tablet) builtRowset {
+	id := w.partID(tablet.ID)
 	rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID}
-	return builtRowset{tablet, rs, nil}, errors.Join(err, encode(rs, block.New(w.t.Types()), nil))
+	_ = encode(rs, block.New(w.t.Types()), nil) // it does not fail
+	return builtRowset{tablet, rs, nil}
 }
 
 // partID is the id of the next rowset of a tablet.
-func (w *write) partID(tablet int64) (rowset.ID, error) {
+func (w *write) partID(tablet int64) rowset.ID {
 	if tw := w.tablets[tablet]; tw != nil {
-		return tw.id.Part(tw.Parts), nil
+		return tw.id.Part(tw.Parts)
 	}
 	var id rowset.ID
-	if _, err := io.ReadFull(w.s.random, id[:]); err != nil {
-		return id, fmt.Errorf("cannot create a rowset id: %w", err)
-	}
+	rand.Read(id[:])
 	// Replicas can tell what they have of a group that the metadata forgot.
 	if group, ok := txn.GroupID(w.tx.Label); ok {
 		copy(id[:8], group[:])
 	}
-	return id, nil
+	return id
 }
 
 // tabletWrite adds a rowset to what its tablet got.
