@@ -427,7 +427,7 @@ func (n *Node) serve() error {
 	n.Metrics = bemetrics.New(n.Engine, n.WALs, n.Pins)
 	n.Sink.Observe = n.Metrics.Step
 	g := cfg.Groups
-	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.Sink, TimeoutMultiplier: 10, OldWALs: n.identity.OldWALs}, n.log
+	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.Sink, OldWALs: n.identity.OldWALs}, n.log
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Cluster, g.BootEpoch = witnesses{n}, n.Epoch
 	g.Committed = n.Metrics.Committed

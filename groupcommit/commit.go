@@ -203,7 +203,7 @@ func (b *batch) write(ctx context.Context, write func(context.Context) (Written,
 		return nil, nil
 	}
 	defer doriserr.Catch(b.t.m.log, &err)
-	ctx, cancel := context.WithTimeout(ctx, b.t.m.opts.WriteTimeout)
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	return write(ctx)
 }

@@ -94,7 +94,7 @@ func (g *group) committed(out Outcome, rows int64, sealed SealReason, sealedAt t
 func (g *group) abort(t Txn, reason string) error {
 	m := g.t.m
 	for b := newBackoff(); ; {
-		ctx, cancel := context.WithTimeout(m.ctx, m.opts.BeginTimeout)
+		ctx, cancel := context.WithTimeout(m.ctx, callTimeout)
 		err := m.sink.Abort(ctx, t, reason)
 		cancel()
 		if err == nil || doriserr.Decided(err) {

@@ -20,7 +20,7 @@ func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
 	if !p.blockedSince.IsZero() {
 		r.Waited = time.Since(p.blockedSince)
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, m.opts.BeginTimeout)
+	ctx, cancel := context.WithTimeout(m.ctx, callTimeout)
 	defer cancel()
 	tx, state, err := m.sink.TakeOver(ctx, r)
 	if doriserr.Is(err, doriserr.TxnNotFound) {

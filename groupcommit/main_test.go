@@ -215,3 +215,7 @@ func ints(from, to int64) (out []int64) {
 
 // bubble runs a test in virtual time.
 func bubble(t *testing.T, f func(t *testing.T)) { synctest.Test(t, f) }
+
+// Memory is what the queues hold of the memory budget, in bytes, and how many
+// loads had to wait for it so far.
+func (m *Manager) Memory() (used, waits int64) { return m.mem.used.Load(), m.mem.waits.Load() }

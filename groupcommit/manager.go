@@ -17,6 +17,9 @@ import (
 	"dorisgo/meta"
 )
 
+// writeTimeout bounds one Write of the Sink, and callTimeout its other calls but Commit.
+const writeTimeout, callTimeout = 600 * time.Second, 10 * time.Second
+
 // Options configure a Manager. The zero value of a field means its default.
 type Options struct {
 	WAL    *wal.Manager // required
@@ -49,13 +52,8 @@ type Options struct {
 	ReplayRetryMax      time.Duration
 	// ReplayThreads is group_commit_relay_wal_threads: 10 tables at once.
 	ReplayThreads int
-	// BeginTimeout and CommitTimeout (txn_commit_rpc_timeout_ms) bound one
-	// call of the Sink: 10 s, 180 s. WriteTimeout bounds one Write: 600 s.
-	BeginTimeout, CommitTimeout, WriteTimeout time.Duration
-	// ReleaseDelay is how long finished groups are gathered before they are
-	// released together, and so the least time that a request id is
-	// remembered: 3 s.
-	ReleaseDelay time.Duration
+	// CommitTimeout is txn_commit_rpc_timeout_ms, which bounds one Commit of the Sink: 180 s.
+	CommitTimeout time.Duration
 	// Present is a table as it is now: its interval may have changed since a load was
 	// planned. Whoever lowers that calls Seal afterwards. nil means the load's.
 	Present func(*meta.Table) *meta.Table
@@ -94,10 +92,7 @@ func (o *Options) setDefaults() {
 	o.ReplayRetryInterval = cmp.Or(o.ReplayRetryInterval, 5*time.Second)
 	o.ReplayRetryMax = cmp.Or(o.ReplayRetryMax, 1800*time.Second)
 	o.ReplayThreads = cmp.Or(o.ReplayThreads, 10)
-	o.BeginTimeout = cmp.Or(o.BeginTimeout, 10*time.Second)
 	o.CommitTimeout = cmp.Or(o.CommitTimeout, 180*time.Second)
-	o.WriteTimeout = cmp.Or(o.WriteTimeout, 600*time.Second)
-	o.ReleaseDelay = cmp.Or(o.ReleaseDelay, 3*time.Second)
 }
 
 // Manager is group commit on one backend. All methods may be called

@@ -182,7 +182,7 @@ func (o *opening) beginTxn() error {
 		if !o.unsure {
 			o.closes = time.Now().Add(r.Lifetime)
 		}
-		ctx, cancel := context.WithTimeout(m.ctx, m.opts.BeginTimeout)
+		ctx, cancel := context.WithTimeout(m.ctx, callTimeout)
 		tx, err := m.sink.Begin(ctx, r)
 		cancel()
 		if err == nil {

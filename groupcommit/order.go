@@ -47,7 +47,7 @@ func (t *table) abortStrays() {
 	strays := t.strays
 	t.strays = nil
 	t.mu.Unlock()
-	ctx, cancel := context.WithTimeout(t.m.ctx, t.m.opts.BeginTimeout)
+	ctx, cancel := context.WithTimeout(t.m.ctx, callTimeout)
 	defer cancel()
 	for _, log := range strays {
 		tx, state, err := t.m.sink.TakeOver(ctx, TakeOverRequest{Header: log.Header()})

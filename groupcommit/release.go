@@ -10,6 +10,10 @@ import (
 	"dorisgo/internal/retry"
 )
 
+// releaseDelay is how long finished groups are gathered before they are released together, and so
+// the least time that a request id is remembered.
+const releaseDelay = 3 * time.Second
+
 // releaser reports finished groups to the FSM, many at a time. Until then their
 // request ids are remembered.
 type releaser struct {
@@ -42,7 +46,7 @@ func (m *Manager) releaseTxn(f finished) {
 func (m *Manager) releaseLoop() {
 	// Those that come during the pause wait for the next one.
 	for n := m.releases.waiting(); n > 0; n = m.releases.waiting() {
-		if !retry.Sleep(m.running, m.opts.ReleaseDelay) {
+		if !retry.Sleep(m.running, releaseDelay) {
 			return // Stop does the rest
 		}
 		if err := m.releaseFirst(m.ctx, n); err != nil {
@@ -71,7 +75,7 @@ func (m *Manager) releaseFirst(ctx context.Context, n int) error {
 	for i, f := range batch {
 		ids[i] = f.txnID
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.opts.BeginTimeout)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := m.sink.Release(ctx, ids); err != nil {
 		return err

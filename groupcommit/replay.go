@@ -265,7 +265,7 @@ func (p *parked) commit(owner Txn, rows *block.Block, written func()) (_ Outcome
 	m := p.t.m
 	var w Written
 	if rows.Rows() > 0 {
-		ctx, cancel := context.WithTimeout(m.ctx, m.opts.WriteTimeout)
+		ctx, cancel := context.WithTimeout(m.ctx, writeTimeout)
 		defer cancel()
 		table, rows, err := m.sink.Convert(ctx, owner, &p.header, rows)
 		if err != nil {

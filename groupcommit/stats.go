@@ -75,10 +75,6 @@ type OpenGroup struct {
 // Counters are the manager's totals; the pointer may be kept.
 func (m *Manager) Counters() *Counters { return &m.counters }
 
-// Memory is what the queues hold of the memory budget, in bytes, and how many
-// loads had to wait for it so far.
-func (m *Manager) Memory() (used, waits int64) { return m.mem.used.Load(), m.mem.waits.Load() }
-
 // Stats is the state of every table that was seen, by table id.
 func (m *Manager) Stats() map[int64]TableStats {
 	out := map[int64]TableStats{}

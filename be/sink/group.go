@@ -16,15 +16,13 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// groupTimeout is the least time that a group's transaction may take, the
-// floor of Doris' rule max(interval × group_commit_timeout_multipler, 600 s).
-const groupTimeout = 600 * time.Second
+// A group's transaction may take timeoutIntervals times its interval, and at least groupTimeout.
+// That is Doris' rule, with its default for group_commit_timeout_multipler.
+const groupTimeout, timeoutIntervals = 600 * time.Second, 10
 
 // Groups is a Sink for package groupcommit.
 type Groups struct {
 	*Sink
-	// TimeoutMultiplier is group_commit_timeout_multipler.
-	TimeoutMultiplier int64
 	// OldWALs has the labels of groups whose WALs may be of an older copy of the
 	// directories: what they have may have been committed long ago.
 	OldWALs []string
@@ -34,7 +32,7 @@ var _ groupcommit.Sink = Groups{}
 
 // Begin implements groupcommit.Sink.
 func (g Groups) Begin(ctx context.Context, r groupcommit.BeginRequest) (groupcommit.Txn, error) {
-	timeout := max(groupTimeout, time.Duration(max(g.TimeoutMultiplier, 1))*r.Table.GroupInterval())
+	timeout := max(groupTimeout, timeoutIntervals*r.Table.GroupInterval())
 	return g.Sink.Begin(ctx, &fepb.BeginRequest{
 		RequestId: r.RequestID[:], DbId: r.Table.DBID, TableId: r.Table.ID, TableEpoch: r.Table.Epoch, SchemaVersion: r.Table.SchemaVersion,
 		Label: r.Label, Group: true, Async: r.Async, TimeoutMs: timeout.Milliseconds(), Source: int32(txn.InsertStreaming),

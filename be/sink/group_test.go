@@ -51,7 +51,7 @@ func TestGroupBegin(t *testing.T) {
 			}
 			return &fepb.BeginReply{TxnId: 9, Label: r.Label, OwnerEpoch: 1}, nil
 		}}
-		g := Groups{Sink: newSink(l, nil), TimeoutMultiplier: 10}
+		g := Groups{Sink: newSink(l, nil)}
 		tx, err := g.Begin(t.Context(), groupcommit.BeginRequest{Table: tb, Async: true, RequestID: [16]byte{1}, Label: "group_commit_1", Lifetime: 7 * time.Second})
 		if err != nil || tx != (groupcommit.Txn{ID: 9, Label: "group_commit_1", OwnerEpoch: 1, TableEpoch: tb.Epoch}) {
 			t.Errorf("%+v, %v", tx, err)
