@@ -50,13 +50,13 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 			n.History.Add(r)
 		}
 	}
-	n.Pipeline, err = ingest.NewPipeline(o)
+	n.Pipeline = ingest.NewPipeline(o)
 	n.batches = ingest.NewBatches(n.Pipeline, n.Sink.EnsureTable)
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping, Dial: cfg.DialKafka,
 		Memory: cmp.Or(o.MemoryBytes, 512<<20), MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
 	}
-	return err
+	return nil
 }
 
 // Handler is the node's HTTP interface. o has what comes from the configuration.

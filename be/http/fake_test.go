@@ -279,9 +279,7 @@ func newRig(t *testing.T, change ...func(*options)) *rig {
 	for _, c := range change {
 		c(&o)
 	}
-	if o.http.Pipeline, err = ingest.NewPipeline(o.Options); err != nil {
-		t.Fatal(err)
-	}
+	o.http.Pipeline = ingest.NewPipeline(o.Options)
 	o.http.Logger = o.Logger
 	r.s = New(o.http)
 	r.s.drainIdle = patience // a test may stall between the head and the body of a request

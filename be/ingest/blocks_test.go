@@ -49,10 +49,7 @@ func (s *lateStore) Normal(ctx context.Context, l *NormalLoad) (NormalResult, er
 // or types, and only once the load before has committed.
 func TestLoadsShareBlocksButNoRows(t *testing.T) {
 	store := &lateStore{oneTable: oneTable{t: t}, uses: map[*block.Block]int{}}
-	p, err := NewPipeline(Options{Tables: store, Store: store, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := NewPipeline(Options{Tables: store, Store: store, Logger: slog.New(slog.DiscardHandler)})
 	// All bodies have 8 to 15 bytes, so their blocks come from one pool.
 	loads := []struct {
 		columns, body, status string

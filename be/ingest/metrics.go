@@ -1,8 +1,6 @@
 package ingest
 
 import (
-	"fmt"
-
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dorisgo/internal/metric"
@@ -37,7 +35,7 @@ type metrics struct {
 	unconverted prometheus.Counter
 }
 
-func newMetrics(reg prometheus.Registerer, heldBytes func() int64) (*metrics, error) {
+func newMetrics(reg prometheus.Registerer, heldBytes func() int64) *metrics {
 	all, now, took, load := requests.CounterVec(), current.GaugeVec(), duration.HistogramVec(1, 4, 10), amounts.CounterVec()
 	nulls := unconverted.CounterVec()
 	m := &metrics{
@@ -45,16 +43,11 @@ func newMetrics(reg prometheus.Registerer, heldBytes func() int64) (*metrics, er
 		bytes: load.WithLabelValues("receive_bytes"), rows: load.WithLabelValues("load_rows"),
 		results: results.CounterVec(), switched: switched.CounterVec(), badRows: filtered.CounterVec(), unconverted: nulls.WithLabelValues(),
 	}
-	if reg == nil {
-		return m, nil
+	if reg != nil {
+		held := memory.GaugeFunc(func() float64 { return float64(heldBytes()) })
+		reg.MustRegister(all, now, took, load, m.results, m.switched, m.badRows, nulls, held)
 	}
-	held := memory.GaugeFunc(func() float64 { return float64(heldBytes()) })
-	for _, c := range []prometheus.Collector{all, now, took, load, m.results, m.switched, m.badRows, nulls, held} {
-		if err := reg.Register(c); err != nil {
-			return nil, fmt.Errorf("cannot register a metric of Stream Load: %w", err)
-		}
-	}
-	return m, nil
+	return m
 }
 
 // count adds a load that has ended.

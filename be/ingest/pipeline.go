@@ -92,15 +92,15 @@ type Pipeline struct {
 }
 
 // NewPipeline returns a pipeline. It has no goroutine of its own.
-func NewPipeline(o Options) (_ *Pipeline, err error) {
+func NewPipeline(o Options) *Pipeline {
 	if o.Limits == nil {
 		o.Limits = DefaultLimits
 	}
 	o.MaxOpenLoads = cmp.Or(o.MaxOpenLoads, 8192)
 	p := &Pipeline{o: o, budget: newBudget(cmp.Or(o.MemoryBytes, 512<<20), cmp.Or(o.MemoryWait, 10*time.Second))}
 	p.batchBudget = newBudget(p.budget.total/2, p.budget.wait)
-	p.m, err = newMetrics(o.Registerer, func() int64 { return p.budget.held() + p.batchBudget.held() })
-	return p, err
+	p.m = newMetrics(o.Registerer, func() int64 { return p.budget.held() + p.batchBudget.held() })
+	return p
 }
 
 // Run runs a load from start to end. Open is for callers that do not know the user yet.

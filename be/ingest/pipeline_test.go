@@ -55,10 +55,7 @@ func (o *oneTable) Normal(ctx context.Context, l *NormalLoad) (NormalResult, err
 func newPipeline(t *testing.T, finished func(*Result)) (*Pipeline, *oneTable) {
 	t.Helper()
 	store := &oneTable{t: t, table: loadtest.Table(t, loadtest.T3)}
-	p, err := NewPipeline(Options{Tables: store, Store: store, Finished: finished, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := NewPipeline(Options{Tables: store, Store: store, Finished: finished, Logger: slog.New(slog.DiscardHandler)})
 	return p, store
 }
 
