@@ -168,17 +168,8 @@ func loadLimits(c *conf.BE, mem memory) ingest.Limits {
 
 // settings shows and changes a BE's keys over HTTP.
 type settings struct {
-	c       *conf.BE
+	*conf.BE
 	changed func()
-}
-
-// List implements behttp.Settings.
-func (s settings) List() []behttp.Setting {
-	var out []behttp.Setting
-	for _, e := range s.c.Entries() {
-		out = append(out, behttp.Setting{Name: e.Key, Type: e.Type, Value: e.Value, Mutable: e.Mutable})
-	}
-	return out
 }
 
 // Update implements behttp.Settings.
@@ -186,7 +177,7 @@ func (s settings) Update(key, value string, persist bool) error {
 	if persist {
 		return doriserr.New(doriserr.Unsupported, "persist=true is not supported: write the key to be.conf as well")
 	}
-	if err := s.c.Set(key, value); err != nil {
+	if err := s.Set(key, value); err != nil {
 		return err
 	}
 	s.changed()

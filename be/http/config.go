@@ -5,20 +5,16 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+
+	"dorisgo/conf"
 )
 
 // Settings are the configuration keys of this node for the HTTP interface.
 type Settings interface {
-	// List is every key in the order of the reference page.
-	List() []Setting
+	// Entries are all keys in the order of the reference page.
+	Entries() []conf.Entry
 	// Update changes a mutable key, and its file too if persist is set.
 	Update(key, value string, persist bool) error
-}
-
-// Setting is one configuration key.
-type Setting struct {
-	Name, Type, Value string
-	Mutable           bool
 }
 
 // showConfig answers GET /api/show_config[?conf_item=key]: an array of
@@ -33,14 +29,14 @@ func (s *Server) showConfig(w http.ResponseWriter, r *http.Request) {
 	}
 	item := r.URL.Query().Get("conf_item")
 	out := []byte{'['}
-	for _, k := range s.o.Settings.List() {
-		if item != "" && item != k.Name {
+	for _, k := range s.o.Settings.Entries() {
+		if item != "" && item != k.Key {
 			continue
 		}
 		if len(out) > 1 {
 			out = append(out, ',')
 		}
-		for i, v := range []string{k.Name, k.Type, k.Value, strconv.FormatBool(k.Mutable)} {
+		for i, v := range []string{k.Key, k.Type, k.Value, strconv.FormatBool(k.Mutable)} {
 			out = append(out, "[,,,"[i])
 			out = appendJSONText(out, v)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"dorisgo/conf"
 	"dorisgo/internal/route/routetest"
 	"dorisgo/meta/priv"
 )
@@ -78,8 +79,11 @@ func TestRoutesRefuseAForeignName(t *testing.T) {
 
 type fakeSettings struct{}
 
-func (fakeSettings) List() []Setting {
-	return []Setting{{"enable_stream_load_record", "bool", "true", true}, {"group_commit_wal_path", "string", `/a"b`, true}}
+func (fakeSettings) Entries() []conf.Entry {
+	return []conf.Entry{
+		{Key: "enable_stream_load_record", Type: "bool", Value: "true", Mutable: true},
+		{Key: "group_commit_wal_path", Type: "string", Value: `/a"b`, Mutable: true},
+	}
 }
 
 func (fakeSettings) Update(key, value string, persist bool) error {
