@@ -29,10 +29,16 @@ func (s *Server) profiles(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
-	if s.o.Metrics == nil {
+// optional answers with a handler that the node may lack.
+func (s *Server) optional(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	if h == nil {
 		s.notFound(w, r)
 		return
 	}
-	s.o.Metrics.ServeHTTP(w, r)
+	h.ServeHTTP(w, r)
 }
+
+func (s *Server) metrics(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Metrics, w, r) }
+
+// s3 answers the paths below /dorisgo, whose handler checks the keys itself.
+func (s *Server) s3(w http.ResponseWriter, r *http.Request) { s.optional(s.o.S3, w, r) }

@@ -91,13 +91,10 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
 // body with code 401, and by the HTTP status if it was the login
 // (docs/compatibility.md).
 func (s *Server) refuse(w http.ResponseWriter, err error) {
-	switch doriserr.KindOf(err) {
-	case doriserr.AccessDenied:
-		w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
-		answer(w, http.StatusUnauthorized, codeUnauthorized, err.Error())
-	case doriserr.NoPrivilege, doriserr.NoDatabasePrivilege, doriserr.NoGlobalPrivilege:
-		answer(w, http.StatusOK, codeUnauthorized, err.Error())
-	default:
+	if !doriserr.Is(err, doriserr.AccessDenied) {
 		fail(w, err)
+		return
 	}
+	w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
+	answer(w, http.StatusUnauthorized, codeUnauthorized, err.Error())
 }

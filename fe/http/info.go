@@ -17,21 +17,18 @@ func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusNotFound, codeNotFound, text)
 }
 
-func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
-	if s.o.Metrics == nil {
+// optional answers with a handler that the node may lack.
+func (s *Server) optional(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	if h == nil {
 		s.notFound(w, r)
 		return
 	}
-	s.o.Metrics.ServeHTTP(w, r)
+	h.ServeHTTP(w, r)
 }
 
-func (s *Server) profiles(w http.ResponseWriter, r *http.Request) {
-	if s.o.Profiles == nil {
-		s.notFound(w, r)
-		return
-	}
-	s.o.Profiles.ServeHTTP(w, r)
-}
+func (s *Server) metrics(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Metrics, w, r) }
+
+func (s *Server) profiles(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Profiles, w, r) }
 
 func (s *Server) loadState(w http.ResponseWriter, r *http.Request) {
 	label := r.URL.Query().Get("label")

@@ -7,13 +7,7 @@ import (
 )
 
 // iceberg answers the paths below /iceberg/, whose handler checks the logins itself.
-func (s *Server) iceberg(w http.ResponseWriter, r *http.Request) {
-	if s.o.Iceberg == nil {
-		s.notFound(w, r)
-		return
-	}
-	s.o.Iceberg.ServeHTTP(w, r)
-}
+func (s *Server) iceberg(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Iceberg, w, r) }
 
 // s3 answers the paths below /dorisgo, whose handler checks the keys itself.
 func (s *Server) s3(w http.ResponseWriter, r *http.Request) {
