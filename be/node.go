@@ -444,9 +444,8 @@ func (n *Node) serve() error {
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.HandleBatch)
 	n.rpc.HandleMessages(peer.WitnessService, n.serveCopies)
 	server := &berpc.Server{
-		Engine: n.Engine, Logger: n.log, WALs: n.WALs.Counts, Activity: n.loads.Activity, StreamLoadRecords: n.History.Find, Fetch: peers.Fetch, Files: n.files,
-		SealThrough: n.Groups.SealThrough, Want: n.Groups.Want, Progress: n.Groups.Progress, CatalogReached: n.Catalog.Wait, RemoveGone: n.removeGone,
-		Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,
+		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
+		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,
 		Exec: &exec.Executor{
 			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
 			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},

@@ -11,10 +11,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"dorisgo/be/catalog"
+	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
 	"dorisgo/be/pins"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
+	"dorisgo/groupcommit/wal"
 	"dorisgo/query/exec"
 	"dorisgo/query/files"
 	"dorisgo/rpc/bepb"
@@ -26,10 +29,15 @@ import (
 // Server implements bepb.BackendServer.
 type Server struct {
 	bepb.UnimplementedBackendServer
-	Engine *storage.Engine
-	Exec   *exec.Executor
-	Pins   *pins.Registry
-	Kafka  *kafka.Service
+	Engine      *storage.Engine
+	Exec        *exec.Executor
+	Pins        *pins.Registry
+	Kafka       *kafka.Service
+	Catalog     *catalog.Catalog
+	WALs        *wal.Manager
+	GroupCommit *groupcommit.Manager
+	Loads       *ingest.Service
+	History     *ingest.History
 	// ServeInsert, ServeLoadData and ServeDirect run the loads that FEs stream.
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
@@ -39,19 +47,6 @@ type Server struct {
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
 	// Index runs BuildIndex.
 	Index func(context.Context, *bepb.BuildIndexRequest) error
-	// SealThrough seals the async groups of a table up to a transaction; Want does so
-	// once that holds up no writer.
-	SealThrough, Want func(tableID, txnID int64)
-	// CatalogReached waits until the copy of the catalog has reached an index.
-	CatalogReached func(ctx context.Context, index uint64) error
-	// WALs counts the WAL files of each table.
-	WALs func() map[int64]int
-	// Progress is groupcommit.Manager.Progress.
-	Progress func(tableID int64, key uint64) ([]groupcommit.Progress, bool)
-	// Activity is what happens in some tables.
-	Activity func(tableIDs []int64) ([]*bepb.TableActivity, []*bepb.LoadSecond)
-	// StreamLoadRecords lists finished Stream Loads.
-	StreamLoadRecords func(*bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 	// RemoveGone, if set, removes the replicas that the leader has dropped.
 	RemoveGone func(context.Context) error
 	// Fetch reads a tablet of another BE.
@@ -216,18 +211,18 @@ func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) er
 // Status implements bepb.BackendServer.
 func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusReply, error) {
 	reply := &bepb.StatusReply{Wals: map[int64]int64{}}
-	for table, n := range s.WALs() {
+	for table, n := range s.WALs.Counts() {
 		reply.Wals[table] = int64(n)
 	}
 	if len(r.TableIds) > 0 {
-		reply.Tables, reply.Seconds = s.Activity(r.TableIds)
+		reply.Tables, reply.Seconds = s.Loads.Activity(r.TableIds)
 	}
 	return reply, nil
 }
 
 // Groups implements bepb.BackendServer.
 func (s *Server) Groups(_ context.Context, r *bepb.GroupsRequest) (*bepb.GroupsReply, error) {
-	list, known := s.Progress(r.TableId, r.TokenKey)
+	list, known := s.GroupCommit.Progress(r.TableId, r.TokenKey)
 	if !known {
 		return nil, doriserr.ToStatus(doriserr.New(doriserr.NotAdmitted, "it is still reading its WALs"))
 	}
@@ -247,15 +242,15 @@ func (s *Server) Groups(_ context.Context, r *bepb.GroupsRequest) (*bepb.GroupsR
 
 // AwaitCatalog implements bepb.BackendServer.
 func (s *Server) AwaitCatalog(ctx context.Context, r *bepb.AwaitCatalogRequest) (*bepb.AwaitCatalogReply, error) {
-	return &bepb.AwaitCatalogReply{}, doriserr.ToStatus(s.CatalogReached(ctx, r.Index))
+	return &bepb.AwaitCatalogReply{}, doriserr.ToStatus(s.Catalog.Wait(ctx, r.Index))
 }
 
 // Seal implements bepb.BackendServer. An early seal is harmless, whoever asks for it.
 func (s *Server) Seal(_ context.Context, r *bepb.SealRequest) (*bepb.SealReply, error) {
 	if r.Reader {
-		s.Want(r.TableId, r.Through)
+		s.GroupCommit.Want(r.TableId, r.Through)
 	} else {
-		s.SealThrough(r.TableId, r.Through)
+		s.GroupCommit.SealThrough(r.TableId, r.Through)
 	}
 	return &bepb.SealReply{}, nil
 }
@@ -280,7 +275,7 @@ const recordsAtOnce = 256
 
 // StreamLoads implements bepb.BackendServer.
 func (s *Server) StreamLoads(r *bepb.StreamLoadsRequest, stream bepb.Backend_StreamLoadsServer) error {
-	records, err := s.StreamLoadRecords(r)
+	records, err := s.History.Find(r)
 	if err != nil {
 		return doriserr.ToStatus(err)
 	}
