@@ -100,14 +100,8 @@ func LimitMemory(c *conf.BE) (stop func()) {
 
 // config is what comes from keys.
 func config(c *conf.BE, mem memory, roots, wals []string) Config {
-	threads := c.QueryThreads.Int()
-	if threads == 0 {
-		threads = machine.Processors()
-	}
-	spill := c.SpillPath.Get()
-	if spill == "" {
-		spill = roots[0] + ".spill"
-	}
+	threads := cmp.Or(c.QueryThreads.Int(), machine.Processors())
+	spill := cmp.Or(c.SpillPath.Get(), roots[0]+".spill")
 	return Config{
 		Roots: roots, WALDirs: wals,
 		WAL: wal.Options{Limit: c.WALDisk.String(), NoSync: !c.WALSync.Get()},

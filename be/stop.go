@@ -80,17 +80,8 @@ type grpcServer interface {
 
 // stopGRPC lets the answers and queries under way leave.
 func stopGRPC(ctx context.Context, s grpcServer) {
-	done := make(chan struct{})
-	go func() {
-		s.GracefulStop()
-		close(done)
-	}()
-	select {
-	case <-done:
-	case <-ctx.Done():
-		s.Stop()
-		<-done
-	}
+	defer context.AfterFunc(ctx, s.Stop)()
+	s.GracefulStop()
 }
 
 // idle waits until no handler uses what close is about to close.

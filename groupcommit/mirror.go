@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -136,11 +137,7 @@ func (m *Manager) closeLinks(why error, which func(witness.Holder) bool) {
 			delete(w.links, who)
 		}
 	}
-	for who, at := range w.failed {
-		if time.Since(at) >= avoidFor {
-			delete(w.failed, who)
-		}
-	}
+	maps.DeleteFunc(w.failed, func(_ witness.Holder, at time.Time) bool { return time.Since(at) >= avoidFor })
 	w.mu.Unlock()
 	for _, l := range ending {
 		if l.err == nil {

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"golang.org/x/sync/errgroup"
+
 	"dorisgo/be"
 	"dorisgo/conf"
 	"dorisgo/fe"
@@ -164,16 +166,14 @@ func (s *Standalone) Stop(ctx context.Context) error {
 	var errs []error
 	// Waiting sync INSERTs are answered when their groups commit, so the BE
 	// seals them while the FE's clients are led out.
-	clients := make(chan error, 1)
+	var clients errgroup.Group
 	if s.FE != nil {
-		go func() { clients <- s.FE.StopClients(ctx) }()
-	} else {
-		clients <- nil
+		clients.Go(func() error { return s.FE.StopClients(ctx) })
 	}
 	if s.BE != nil {
 		errs = append(errs, s.BE.Stop(ctx))
 	}
-	errs = append(errs, <-clients)
+	errs = append(errs, clients.Wait())
 	if s.FE != nil {
 		errs = append(errs, s.FE.Stop(ctx))
 	}

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -175,13 +176,7 @@ func (l *Load) peekNames(ctx context.Context) ([]string, error) {
 		}
 		l.input, l.decompressor, h.compress = r, r, ""
 	}
-	delimiter, separator := []byte(h.csv.Delimiter), h.csv.Separator
-	if len(delimiter) == 0 {
-		delimiter = []byte("\n")
-	}
-	if separator == "" {
-		separator = "\t"
-	}
+	delimiter, separator := []byte(cmp.Or(h.csv.Delimiter, "\n")), cmp.Or(h.csv.Separator, "\t")
 	var seen []byte
 	end := -1
 	for buf := make([]byte, 4096); end < 0 && len(seen) < maxNamesLine; {

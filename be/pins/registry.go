@@ -1,6 +1,7 @@
 package pins
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -141,10 +142,7 @@ func (r *Registry) Renew(q *bepb.RenewFilesRequest) *bepb.RenewFilesReply {
 	if h == nil {
 		return reply
 	}
-	moment := q.Moment
-	if moment == 0 {
-		moment = h.latest
-	}
+	moment := cmp.Or(q.Moment, h.latest)
 	if until, ok := h.use(moment, now, l); ok {
 		reply.KeepMs = new(until.Sub(now).Milliseconds())
 	}

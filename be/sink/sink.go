@@ -1,6 +1,7 @@
 package sink
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -97,9 +98,7 @@ func (s *Sink) owner(epoch uint64) *fepb.Owner {
 // that another transaction has is a *txn.LabelUsed.
 func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 	r.Owner = s.owner(0)
-	if r.Coordinator == "" {
-		r.Coordinator = s.id.Name
-	}
+	r.Coordinator = cmp.Or(r.Coordinator, s.id.Name)
 	var reply *fepb.BeginReply
 	unanswered := false
 	err := s.leader.Call(ctx, func(ctx context.Context, c fepb.FrontendClient) (err error) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"net"
@@ -81,10 +82,7 @@ func nodeHosts(listen, advertise, networks, token string, log *slog.Logger) (pee
 		peers = "127.0.0.1"
 		log.Warn("the ports between nodes are open to this machine only: set cluster_token, alike on every node, to open them to others", "host", peers)
 	}
-	if advertise == "" {
-		advertise = peers
-	}
-	return peers, advertise, nil
+	return peers, cmp.Or(advertise, peers), nil
 }
 
 // advertiseHost is the name by which others reach this node: the configured
@@ -127,8 +125,5 @@ func advertiseHost(name, networks string) (string, error) {
 	if len(wanted) > 0 {
 		return "", fmt.Errorf("priority_networks %s: this machine has no address in them", networks)
 	}
-	if first == "" {
-		first = "127.0.0.1"
-	}
-	return first, nil
+	return cmp.Or(first, "127.0.0.1"), nil
 }

@@ -2,6 +2,7 @@ package fehttp
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net/http"
@@ -22,10 +23,7 @@ func IsDelegated(ctx context.Context) bool { return ctx.Value(delegated{}) != ni
 // asksForGroup reports whether a load's header, or its table without one, asks for
 // group commit, possible or not.
 func asksForGroup(header string, p *meta.Properties) bool {
-	if header == "" {
-		header = p.GroupCommitMode
-	}
-	mode, _ := meta.ParseCommitMode(header)
+	mode, _ := meta.ParseCommitMode(cmp.Or(header, p.GroupCommitMode))
 	return mode != meta.OffMode
 }
 
