@@ -130,7 +130,7 @@ func (d *dir) identify(rand io.Reader) error {
 		return err
 	}
 	for _, name := range names {
-		if _, isID := parseID(name); isID {
+		if _, isID := number(name); isID {
 			return fmt.Errorf("it holds WAL files (%s) and no %s file", name, identityFile)
 		}
 	}

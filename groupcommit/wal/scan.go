@@ -51,7 +51,7 @@ func (m *Manager) Scan(ctx context.Context) ([]FileInfo, error) {
 func (m *Manager) scanDir(ctx context.Context, d *dir) ([]FileInfo, error) {
 	var out []FileInfo
 	err := m.eachEntry(ctx, d.path, func(name, path string, info vfs.FileInfo) error {
-		db, isID := parseID(name)
+		db, isID := number(name)
 		switch {
 		case !info.IsDir() && (name == lockFile || strings.HasPrefix(name, identityFile)), info.IsDir() && !isID:
 			return nil
@@ -60,7 +60,7 @@ func (m *Manager) scanDir(ctx context.Context, d *dir) ([]FileInfo, error) {
 			return nil
 		}
 		return m.eachEntry(ctx, path, func(name, path string, info vfs.FileInfo) error {
-			table, isID := parseID(name)
+			table, isID := number(name)
 			if !info.IsDir() || !isID {
 				out = append(out, foreign(path, info))
 				return nil
@@ -118,12 +118,6 @@ func (m *Manager) found(d *dir, db, table int64, name, path string, info vfs.Fil
 
 func foreign(path string, info vfs.FileInfo) FileInfo {
 	return FileInfo{Path: path, Bytes: info.Size(), ModTime: info.ModTime(), Foreign: true}
-}
-
-// parseID reads the name of a database's or table's directory.
-func parseID(name string) (int64, bool) {
-	id, err := strconv.ParseInt(name, 10, 64)
-	return id, err == nil
 }
 
 // Reason says why a file was quarantined; it is the last part of its new name.
