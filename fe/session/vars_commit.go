@@ -32,7 +32,7 @@ var commitVars = []*Variable{
 	ranged(readTimeout, 5000, 1, 1<<31-1),
 	scoped(SessionOnly, checked(readAfterTxn, "", checkTxnIDs)),
 	boolean("enable_memtable_on_sink_node", false),
-	boolean("enable_strict_cast", true),
+	boolean("enable_strict_cast", false),
 	boolean("delete_without_partition", false),
 	boolean("enable_auto_create_when_overwrite", false),
 	ranged("send_batch_parallelism", 1, 1, 1024),

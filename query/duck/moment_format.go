@@ -25,7 +25,7 @@ func dorisgo_formatted_moment(_, input, output unsafe.Pointer) {
 // formattedMoment ignores what follows the end of the format, unless that cuts a number in
 // two: %y must not make 2020 of 2024. And a PM there still counts.
 func formattedMoment(text []byte, format string) (micros int64, ok bool) {
-	r := dateReader{rest: text, year: 1900, month: 1, day: 1, week: -1, weekday: -1, yearDay: -1}
+	r := dateReader{rest: text, month: 1, day: 1, week: -1, weekday: -1, yearDay: -1}
 	if len(bytes.TrimSpace(text)) == 0 || format == "" || !r.read(format) {
 		return 0, false
 	}

@@ -38,10 +38,13 @@ var arities = func() map[string]arity {
 	return m
 }()
 
-// synonyms are other names of functions with a syntax of their own.
+// synonyms are other names of functions.
 var synonyms = map[string]string{
 	"adddate": "date_add", "subdate": "date_sub", "timestampadd": "date_add",
 	"substr": "substring", "mid": "substring", "position": "locate", "regexp_like": "regexp", "sequence": "array_range",
+	"dceil": "ceil", "dfloor": "floor", "dround": "round", "dexp": "exp", "dlog1": "ln", "dlog10": "log10", "dpow": "pow", "fpow": "pow", "dsqrt": "sqrt",
+	"add_time": "addtime", "sub_time": "subtime", "dow": "dayofweek", "doy": "dayofyear", "yow": "year_of_week", "xxhash3_64": "xxhash_64",
+	"any": "any_value", "group_array": "collect_list", "group_uniq_array": "collect_set", "jsonb_valid": "json_valid",
 }
 
 // call reads name(arguments) [OVER window]. A name in backquotes has plain arguments.
@@ -95,7 +98,7 @@ func (p *parser) arguments(c *Call, name string) {
 		c.Args = list(p, p.expr)
 	case "group_concat":
 		p.groupConcat(c)
-	case "substring", "substr":
+	case "substring", "substr", "mid":
 		if c.Args = list(p, p.expr); len(c.Args) == 1 && p.accept("FROM") {
 			if c.Args = append(c.Args, p.expr()); p.accept("FOR") {
 				c.Args = append(c.Args, p.expr())
@@ -195,6 +198,9 @@ func (p *parser) dateArguments(c *Call) {
 		c.Unit = unit
 	} else {
 		c.Name = unit + strings.TrimPrefix(c.Name, "date")
+		if p.accept(",") { // the origin
+			c.Args = append(c.Args, p.expr())
+		}
 	}
 }
 
@@ -219,7 +225,7 @@ func (p *parser) niladic() Expr {
 	if p.accept("(") {
 		if precise && p.inOther && !p.is(")") {
 			c.Args = []Expr{p.expr()}
-		} else if precise && p.tok.Kind == token.Integer {
+		} else if precise && (p.tok.Kind == token.Integer || p.is("NULL")) {
 			c.Args = []Expr{p.operand()}
 		}
 		p.expect(")")

@@ -14,7 +14,7 @@ func (p *parser) cast(start int, try bool) Expr {
 	p.expect("(")
 	c := &Cast{X: p.expr(), Try: try}
 	p.expect("AS")
-	if c.Type = p.castType(false); p.is("ARRAY") {
+	if c.Type = p.castType(c, false); p.is("ARRAY") {
 		p.unsupported("CAST to an array")
 	}
 	p.expect(")")
@@ -27,14 +27,18 @@ func (p *parser) convert(start int) Expr {
 	p.expect("(")
 	x := p.expr()
 	if p.accept("USING") {
-		p.charset()
+		at := p.tok.Pos
+		name := p.charset()
+		charset := &Literal{p.span(at), String, name}
 		p.expect(")")
-		return &Call{Span: p.span(start), Name: "convert", Args: []Expr{x}}
+		return &Call{Span: p.span(start), Name: "convert", Args: []Expr{x, charset}}
 	}
 	p.expect(",")
-	typ := p.castType(true)
+	c := &Cast{X: x}
+	c.Type = p.castType(c, true)
 	p.expect(")")
-	return &Cast{Span: p.span(start), X: x, Type: typ}
+	c.Span = p.span(start)
+	return c
 }
 
 // dorisTypes are the types of a CAST that package value knows by their names.
@@ -45,7 +49,7 @@ var dorisTypes = setOf(`BOOLEAN BOOL TINYINT SMALLINT INT INTEGER BIGINT LARGEIN
 var documentArrays = setOf(`ARRAY<VARIANT> ARRAY<JSON> ARRAY<JSONB>`)
 
 // castType reads the type of a CAST, or of MySQL's CONVERT.
-func (p *parser) castType(convert bool) value.Type {
+func (p *parser) castType(c *Cast, convert bool) value.Type {
 	switch {
 	case p.isAny("ARRAY", "MAP", "STRUCT") && p.peek().Is(p.lex.Src, '<'):
 		text := p.nestedType()
@@ -67,7 +71,7 @@ func (p *parser) castType(convert bool) value.Type {
 		}
 		return value.Type{Kind: value.String}
 	case p.acceptAny("CHAR", "NCHAR"):
-		return p.charType()
+		return p.charType(c)
 	case !lookup(dorisTypes, p.word()):
 		p.wrong("a type")
 	}
@@ -102,15 +106,15 @@ func (p *parser) typeParam() int {
 	return n
 }
 
-// charType reads what follows CHAR. The character set is ignored.
-func (p *parser) charType() value.Type {
+// charType reads what follows CHAR.
+func (p *parser) charType(c *Cast) value.Type {
 	typ := value.Type{Kind: value.String}
 	if p.accept("(") {
 		typ = value.Type{Kind: value.VarChar, Length: uint32(p.typeParam())}
 		p.expect(")")
 	}
 	if p.accept("CHARSET") || p.accept("CHARACTER", "SET") {
-		p.charset()
+		c.Charset = p.charset()
 	}
 	for p.acceptAny("ASCII", "UNICODE", "BINARY") {
 	}

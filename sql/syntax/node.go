@@ -136,6 +136,8 @@ type Cast struct {
 	X    Expr
 	Type value.Type
 	Try  bool
+	// Charset is the one that follows CHAR, if any does.
+	Charset string
 }
 
 // Call is a call of a function, or syntax that stands for one:

@@ -123,6 +123,9 @@ func extremeBy(duck string) func(*translator, []expr) (expr, error) {
 
 func bitwise(duck string) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
+		if a[0].typ.Kind == value.LargeInt {
+			return result(largeType, t.agg(duck, "", a[0].sql))
+		}
 		return expr{sql: t.agg(duck, "", t.bits(a[0])), typ: bigType}, nil
 	}
 }
@@ -232,11 +235,17 @@ func (t *translator) avg(a expr, distinct string) expr {
 }
 
 func (t *translator) groupConcat(g *syntax.Call, args []expr, sc *scope) (expr, error) {
-	separator := ","
+	separator, err := stringLiteral(",")
 	if g.Separator != nil {
-		separator = g.Separator.Value
-	} else if len(args) == 2 && args[1].lit != nil && args[1].lit.string { // as Doris writes it
-		separator, args = args[1].lit.text, args[:1]
+		separator, err = stringLiteral(g.Separator.Value)
+	} else if len(args) == 2 && (args[1].class() == text || args[1].null) { // as Doris writes it
+		separator, args = args[1], args[:1]
+	}
+	if err != nil {
+		return expr{}, err
+	}
+	if separator.lit == nil { // all rows of a group get the same one
+		separator = expr{sql: t.agg("min", "", t.text(separator)), typ: stringType}
 	}
 	joined, err := t.apply("concat", args)
 	if err != nil {
@@ -268,9 +277,13 @@ func (t *translator) groupConcat(g *syntax.Call, args []expr, sc *scope) (expr, 
 		}
 		order += keys[i] + ways[i]
 	}
-	a := aggregate{distinct: g.Distinct, call: "string_agg(" + distinct + joined.sql + ", " + quote(separator) + order + ")"}
+	if separator.lit == nil {
+		all := aggregate{distinct: g.Distinct, call: "list(" + distinct + joined.sql + order + ") FILTER (WHERE " + joined.sql + " IS NOT NULL)"}
+		return joinTexts(t.aggregated(all), separator), nil
+	}
+	a := aggregate{distinct: g.Distinct, call: "string_agg(" + distinct + joined.sql + ", " + t.text(separator) + order + ")"}
 	if order == "" {
-		a.name, a.arg, a.further = "string_agg", joined.sql, ", "+quote(separator)
+		a.name, a.arg, a.further = "string_agg", joined.sql, ", "+t.text(separator)
 	}
 	return expr{sql: t.aggregated(a), typ: stringType}, nil
 }
@@ -279,7 +292,7 @@ func (t *translator) groupConcat(g *syntax.Call, args []expr, sc *scope) (expr, 
 // nothing but the argument, so that the keys are a part of it: equal texts come to
 // stand next to each other, and the first of them is then sorted by its keys. NULL
 // is the greatest value inside of a row, which the tests for it change.
-func (t *translator) distinctConcat(text, separator string, keys, ways []string) (expr, error) {
+func (t *translator) distinctConcat(text string, separator expr, keys, ways []string) (expr, error) {
 	parts := make([]string, len(keys))
 	way := strings.Fields(ways[0])[0]
 	for i, w := range ways {
@@ -297,5 +310,5 @@ func (t *translator) distinctConcat(text, separator string, keys, ways []string)
 	// In HAVING, DuckDB would take x.text for a column.
 	once := "list_filter(" + all + ", lambda x, i: i = 1 OR (" + all + ")[i - 1].text <> x['text'])"
 	sorted := "list_sort(list_transform(" + once + ", lambda x: {'keys': x['keys'], 'text': x['text']}), '" + way + "')"
-	return expr{sql: "array_to_string(list_transform(" + sorted + ", lambda x: x['text']), " + quote(separator) + ")", typ: stringType}, nil
+	return joinTexts("list_transform("+sorted+", lambda x: x['text'])", separator), nil
 }

@@ -133,7 +133,11 @@ func (t *translator) arithmetic(op syntax.Op, l, r expr) expr {
 		}
 	}
 	if op == syntax.Mod {
+		divisor, mayBeLowest := r.lit, l.class() == integer && l.typ.Kind >= value.BigInt && r.class() == integer
 		r = notZero(r)
+		if mayBeLowest && (divisor == nil || divisor.text == "-1") { // the engine would overflow in the quotient
+			r.sql = expand("(CASE $1 WHEN -1 THEN 1 ELSE $1 END)", r.sql)
+		}
 	}
 	return expr{sql: "(" + l.sql + " " + string(op) + " " + r.sql + ")", typ: typ}
 }

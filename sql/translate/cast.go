@@ -3,20 +3,57 @@ package translate
 import (
 	"fmt"
 	"strconv"
+	"strings"
+	"unicode/utf8"
 
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
-// cast is CAST and TRY_CAST, which are the same here: no conversion fails for a value.
+// cast is CAST and TRY_CAST, which differ only with enable_strict_cast.
 func (t *translator) cast(e *syntax.Cast, sc *scope) (expr, error) {
 	x, err := t.expr(e.X, sc)
 	if err != nil {
 		return expr{}, err
 	}
-	x, err = t.castTo(x, e.Type)
-	x.declared = true
-	return x, err
+	t.ignoreCharset(e.Charset)
+	out, err := t.castTo(x, e.Type)
+	if err == nil && !e.Try && !x.null && out.sql != x.sql && t.strictCasts() {
+		if members := lostMembers(x, out); members != "" {
+			out.sql = "CASE WHEN " + members + " IS NULL THEN " + out.sql + " END"
+		}
+		given := x.sql + " IS NOT NULL"
+		if x.typ.IsJSON() {
+			given = x.sql + " <> 'null'"
+		}
+		message := quote("cannot cast '") + " || left(" + asText(x) + ", 64) || " + quote("' to "+e.Type.String()+": with enable_strict_cast, only TRY_CAST gives NULL")
+		out = out.with("COALESCE(" + out.sql + ", CASE WHEN " + given + " THEN " + t.failure(message) + " END)")
+	}
+	out.declared = true
+	return out, err
+}
+
+func (t *translator) strictCasts() bool {
+	if t.env.Variable == nil {
+		return false
+	}
+	on, _ := t.env.Variable("enable_strict_cast", false) // an Env that lacks it has it off
+	return on == int64(1)
+}
+
+// ignoreCharset warns of a conversion to another character set, which would change how a text sorts.
+func (t *translator) ignoreCharset(name string) {
+	if lower := strings.ToLower(name); name != "" && lower != "binary" && !strings.HasPrefix(lower, "utf8") {
+		t.warn(fmt.Sprintf("the conversion to character set %.40s has no effect: texts stay in UTF-8, and sort by their bytes", name))
+	}
+}
+
+// roomForCharacters widens a type whose length a cast has taken for characters. That of a type counts bytes.
+func roomForCharacters(typ value.Type) value.Type {
+	if typ.Length > value.MaxVarCharLength/utf8.UTFMax {
+		return value.Type{Kind: value.VarChar} // of any length
+	}
+	return value.Type{Kind: value.VarChar, Length: typ.Length * utf8.UTFMax}
 }
 
 // castTo follows Doris: what cannot be converted is NULL, fractions are cut
@@ -35,6 +72,7 @@ func (t *translator) castTo(x expr, typ value.Type) (expr, error) {
 		s := t.text(x)
 		if typ.Kind == value.Char || typ.Kind == value.VarChar {
 			s = "left(" + s + ", " + strconv.FormatUint(uint64(typ.Length), 10) + ")"
+			typ = roomForCharacters(typ)
 		}
 		return expr{sql: s, typ: typ}, nil
 	case target == nested:
@@ -89,8 +127,13 @@ func asJSON(x expr) expr {
 
 // castMoment reads a number by its digits. Unlike elsewhere, a bad literal is NULL too.
 func (t *translator) castMoment(x expr, typ value.Type) (expr, error) {
-	if x.class().numeric() {
-		x = dateDigits(x)
+	if n := x; n.class().numeric() {
+		x = dateDigits(n)
+		if typ.Kind == value.DateTime && n.class() != integer {
+			// The fraction of a number without a time is that of its first second.
+			fraction := "regexp_extract(" + asText(n) + `, '^[0-9]{3,8}\.[0-9]+$')`
+			x = expr{sql: "(" + x.sql + " || regexp_replace(" + fraction + ", '^[0-9]+', '000000'))", typ: stringType}
+		}
 	}
 	if x.class() == text {
 		return t.momentFromText(x, typ), nil

@@ -108,8 +108,8 @@ func asText(x expr) string {
 			return "regexp_replace(CAST(" + x.sql + ` AS VARCHAR), '^(-?)\.', '\10.')`
 		}
 	case float:
-		// A whole number has no ".0" for clients.
-		return "regexp_replace(CAST(" + x.sql + " AS VARCHAR), '\\.0$', '')"
+		// For clients a whole number has no ".0", and the special values have other names.
+		return "replace(regexp_replace(regexp_replace(CAST(" + x.sql + ` AS VARCHAR), '\.0$', ''), '^-?nan', 'NaN'), 'inf', 'Infinity')`
 	case date:
 		switch {
 		case x.typ.Kind == value.Date:
@@ -141,9 +141,14 @@ func (t *translator) moment(x expr) (expr, error) {
 		return e, nil
 	case c == text:
 		t.operation.reads(x, datetimeType)
-		return t.momentOf(unquoted(x).sql), nil
+		if t.inStep() { // which writes the result back into a text, in the form of the one that it read
+			return t.momentOf(unquoted(x).sql, 0), nil
+		}
+		return t.momentOf(unquoted(x).sql, value.MaxDateTimeScale), nil
+	case c == float:
+		return t.momentOf(dateDigits(x).sql, value.MaxDateTimeScale), nil
 	case c.numeric():
-		return t.momentOf(dateDigits(x).sql), nil
+		return t.momentOf(dateDigits(x).sql, min(x.typ.Scale, value.MaxDateTimeScale)), nil
 	case c == clock:
 		today := stampOf(dateLiteral(t.now())).sql
 		return expr{sql: "(" + today + " + to_microseconds(" + x.sql + "))", typ: datetime(x.typ.Scale)}, nil
@@ -155,8 +160,8 @@ func (t *translator) moment(x expr) (expr, error) {
 
 // momentOf is what a text means by the rules of package value, to which function
 // moment leads.
-func (t *translator) momentOf(text string) expr {
-	return expr{sql: "moment(" + text + ", " + t.zone() + ")", typ: datetimeType}
+func (t *translator) momentOf(text string, scale uint8) expr {
+	return expr{sql: "moment(" + text + ", " + t.zone() + ")", typ: datetime(scale)}
 }
 
 // zone is the session's time zone as an argument of the engine's functions.

@@ -36,6 +36,11 @@ func (t *translator) comparedMoment(x expr) (expr, error) {
 // longestDateDigits are those of YYYYMMDD.
 const longestDateDigits = 8
 
+// shortDate matches a number YYMMDD that has lost the zeros of a year from 2000 to 2009.
+const shortDate = `^[0-9]{3,5}$`
+
+var shortDateRegexp = regexp.MustCompile(shortDate)
+
 // DateDigits is a number literal as the text of a date. Only a number with a time keeps its
 // fraction: 20240309.0 is a day.
 func DateDigits(number string) string {
@@ -43,6 +48,9 @@ func DateDigits(number string) string {
 		number = string(value.AppendFloat(nil, f, value.Double))
 	}
 	if whole, _, _ := strings.Cut(number, "."); len(whole) <= longestDateDigits && whole != "0" {
+		if shortDateRegexp.MatchString(whole) {
+			return strings.Repeat("0", len("YYMMDD")-len(whole)) + whole
+		}
 		return whole
 	}
 	return number
@@ -58,14 +66,15 @@ func momentText(x expr) string {
 
 // dateDigits is DateDigits for any number.
 func dateDigits(x expr) expr {
-	switch {
-	case x.lit != nil:
+	if x.lit != nil {
 		digits := momentText(x)
 		return expr{sql: quote(digits), typ: stringType, lit: &literal{text: digits, string: true}}
-	case x.class() == integer:
-		return expr{sql: asText(x), typ: stringType}
 	}
-	return expr{sql: "regexp_replace(" + asText(x) + `, '^([0-9]{1,` + itoa(longestDateDigits) + `})\.[0-9]*$', '\1')`, typ: stringType}
+	digits := asText(x)
+	if x.class() != integer {
+		digits = "regexp_replace(" + digits + `, '^([0-9]{1,` + itoa(longestDateDigits) + `})\.[0-9]*$', '\1')`
+	}
+	return expr{sql: expand("(CASE WHEN regexp_matches($1, $2) THEN lpad($1, 6, '0') ELSE $1 END)", digits, quote(shortDate)), typ: stringType}
 }
 
 // maxWarnings bounds those of one statement.

@@ -49,7 +49,7 @@ func numberKey(x expr) expr {
 	case x.lit != nil:
 		s = quote(x.lit.text)
 	case x.typ.IsJSON():
-		s = expand("CASE $1 WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE $1 END", unquoted(x).sql)
+		s = expand("CASE $1 WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE $2 END", x.sql, unquoted(x).sql)
 	}
 	return expr{sql: "number_key(" + s + ")", typ: stringType}
 }

@@ -3,6 +3,7 @@ package translate
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"dorisgo/value"
 )
@@ -15,7 +16,7 @@ import (
 func fromText(x expr, typ value.Type) expr {
 	to := " AS " + typ.EngineName() + ")"
 	if x.lit != nil {
-		token, err := value.ShapeOf(typ).Append(nil, []byte(strings.ToUpper(x.lit.text)), value.NestedOptions{})
+		token, err := value.ShapeOf(typ).Append(nil, []byte(strings.ToUpper(x.lit.digits())), value.NestedOptions{})
 		if err != nil {
 			return nullOf(typ)
 		}
@@ -28,7 +29,7 @@ func fromText(x expr, typ value.Type) expr {
 	s, member := x.sql, "upper("+x.sql+")"
 	if x.typ.Kind == value.JSON {
 		s = unquoted(x).sql
-		member = s
+		member = "if(starts_with(" + x.sql + `, '"'), upper(` + s + "), " + x.sql + ")"
 	}
 	sql, usual := "CAST("+tokenOf(expr{sql: member, typ: stringType}, typ)+to, ""
 	switch (expr{typ: typ}).class() {
@@ -63,11 +64,11 @@ func numberOf(l *literal) expr {
 		}
 		return integerLiteral(strconv.FormatInt(n, 10))
 	}
-	f, err := value.ParseFloat([]byte(l.text), value.Double)
+	f, err := value.ParseFloat([]byte(l.digits()), value.Double)
 	if err != nil {
 		return nullOf(doubleType)
 	}
-	switch s := strings.TrimPrefix(strings.TrimSpace(l.text), "+"); {
+	switch s := strings.TrimPrefix(strings.TrimSpace(l.digits()), "+"); {
 	case strings.Trim(s, "-0123456789") == "":
 		return integerLiteral(s)
 	case strings.Trim(s, "-.0123456789") == "":
@@ -75,10 +76,6 @@ func numberOf(l *literal) expr {
 	}
 	return doubleLiteral(f)
 }
-
-// longestStamp is the length of the longest usual text whose fraction needs no rounding to
-// microseconds. To round twice would move 23:59:59.9999999 to the next day.
-const longestStamp = len("2006-01-02 15:04:05.999999")
 
 // momentFromText is a text as a DATE or a DATETIME, NULL if it is none.
 func (t *translator) momentFromText(x expr, typ value.Type) expr {
@@ -91,8 +88,9 @@ func (t *translator) momentFromText(x expr, typ value.Type) expr {
 		return expr{sql: typ.EngineName() + " " + quote(string(value.Unquote(token))), typ: typ}
 	}
 	x = unquoted(x)
-	usual := t.momentOf(x.sql)
-	usual.typ.Scale = value.MaxDateTimeScale
-	return expr{sql: "(CASE WHEN strlen(" + x.sql + ") <= " + itoa(longestStamp) + " THEN " + momentAs(usual, typ).sql +
+	usual := t.momentOf(x.sql, value.MaxDateTimeScale)
+	// A longer fraction would be rounded twice, which moves 23:59:59.9999999 to the next day.
+	short := expand("strlen($1) <= $2 OR NOT regexp_matches($1, '[.,][0-9]{7}')", x.sql, itoa(len(time.DateTime)))
+	return expr{sql: "(CASE WHEN " + short + " THEN " + momentAs(usual, typ).sql +
 		" ELSE " + fromToken(tokenIn(x, typ, t.zone()), typ).sql + " END)", typ: typ}
 }

@@ -67,18 +67,21 @@ var dateFuncs = map[string]function{
 			return expr{}, err
 		}
 		s := "formatted_moment(" + t.text(a[0]) + ", " + quote(f.mysql) + ")"
-		if !f.time {
+		switch {
+		case !f.time:
 			return result(dateType, "CAST(", s, " AS DATE)")
+		case !f.date:
+			return result(timeType(f.typ().Scale), "epoch_us(CAST(", s, " AS TIME))")
 		}
 		return result(f.typ(), s)
 	}}),
-	"date_trunc": {2, 2, func(t *translator, a []expr) (expr, error) {
+	"date_trunc": orNull(datetimeType, function{2, 2, func(t *translator, a []expr) (expr, error) {
 		when, unit := a[0], a[1] // Doris takes them in either order
 		if when.lit != nil && truncUnits[strings.ToLower(when.lit.text)] {
 			when, unit = unit, when
 		}
 		if unit.lit == nil || !truncUnits[strings.ToLower(unit.lit.text)] {
-			return expr{}, unsupported("date_trunc to this unit")
+			return expr{}, doriserr.New(doriserr.Unsupported, "the unit of date_trunc must be one of the constants 'year', 'quarter', 'month', 'week', 'day', 'hour', 'minute' and 'second'")
 		}
 		m, err := t.moment(when)
 		if err != nil {
@@ -92,7 +95,7 @@ var dateFuncs = map[string]function{
 			return result(dateType, "CAST(", s, " AS DATE)")
 		}
 		return result(datetimeType, s)
-	}},
+	}}),
 	"curdate": {0, 0, currentDate}, "current_date": {0, 0, currentDate},
 	"utc_date": {0, 0, func(t *translator, _ []expr) (expr, error) { return dateLiteral(t.now().UTC()), nil }},
 	"now":      clockFunc("now"), "sysdate": clockFunc("sysdate"), "current_timestamp": clockFunc("current_timestamp"),
@@ -177,7 +180,7 @@ func dateLiteral(now time.Time) expr {
 
 // clockFunc gives the present, with as many fraction digits as its argument says.
 func clockFunc(name string) function {
-	return function{0, 1, func(t *translator, a []expr) (expr, error) {
+	return orNull(datetimeType, function{0, 1, func(t *translator, a []expr) (expr, error) {
 		if len(a) == 0 {
 			return t.currentTime(name, 0)
 		}
@@ -186,7 +189,7 @@ func clockFunc(name string) function {
 			return expr{}, unsupported("a computed precision")
 		}
 		return t.currentTime(name, n)
-	}}
+	}})
 }
 
 // currentTime: the statement has one time.
@@ -204,7 +207,8 @@ func (t *translator) currentTime(name string, scale int) (expr, error) {
 	}
 	switch name {
 	case "curtime", "current_time", "utc_time":
-		return stringLiteral(now.Format(layout))
+		s := now.Format(layout)
+		return expr{sql: quote(s), typ: stringType, lit: &literal{text: s, string: true, clock: true}}, nil
 	}
 	s := now.Format("2006-01-02 " + layout)
 	return expr{sql: "TIMESTAMP '" + s + "'", typ: datetime(uint8(scale)), lit: &literal{text: s}}, nil
@@ -291,6 +295,8 @@ func formatArg(e expr, computed map[byte]string) (format, error) {
 			continue
 		}
 		i++
+		_, ofDate := dateSpecs[s[i]]
+		f.date = f.date || ofDate
 		if sql, ok := computed[s[i]]; ok {
 			if f.pieces = append(f.pieces, formatPiece{sb.String(), sql}); len(f.pieces) > maxPieces {
 				return format{}, tooComplex("a date format repeats %" + s[i:i+1] + " too often")
@@ -299,7 +305,7 @@ func formatArg(e expr, computed map[byte]string) (format, error) {
 			continue
 		}
 		to, ok := formatSpecs[s[i]]
-		if !ok {
+		if !ok && !ofDate {
 			return format{}, unsupported("date format %%%c", s[i])
 		}
 		ofTime := strings.IndexByte("HhIiklprSsTf", s[i]) >= 0

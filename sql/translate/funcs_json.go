@@ -69,7 +69,8 @@ var jsonFuncs = map[string]function{
 
 // jsonTypeName is Doris' name for the type of the document $1.
 const jsonTypeName = "CASE WHEN regexp_full_match(json($1), '-?[0-9]+') THEN " +
-	"CASE WHEN TRY_CAST($1 AS INTEGER) IS NOT NULL THEN 'int' WHEN TRY_CAST($1 AS BIGINT) IS NOT NULL THEN 'bigint' ELSE 'largeint' END " +
+	"CASE WHEN TRY_CAST($1 AS INTEGER) IS NOT NULL THEN 'int' WHEN TRY_CAST($1 AS BIGINT) IS NOT NULL THEN 'bigint' " +
+	"WHEN TRY_CAST($1 AS HUGEINT) IS NOT NULL THEN 'largeint' ELSE 'double' END " +
 	"ELSE replace(replace(lower(json_type($1)), 'varchar', 'string'), 'boolean', 'bool') END"
 
 // atPath is a formula with an optional last argument: the path to the part of $1 that it reads.
@@ -100,21 +101,20 @@ func aPath(_ *translator, p expr) (string, error) {
 	if p.lit == nil || !p.lit.string || !strings.HasPrefix(p.lit.text, "$") || strings.Contains(p.lit.text, "*") || strings.HasPrefix(p.lit.text, "$..") {
 		return "", unsupported("a JSON path that is computed, has wildcards or does not start with $")
 	}
-	path := p.lit.text
-	if rest, ok := strings.CutPrefix(path, "$.["); ok { // Doris' other spelling
-		path = "$[" + rest
-	}
-	return quote(respelled.ReplaceAllStringFunc(path, func(step string) string {
-		if step[0] != '[' {
+	return quote(respelled.ReplaceAllStringFunc(p.lit.text, func(step string) string {
+		if step == ".[" {
+			return "["
+		}
+		if !strings.HasSuffix(step, "]") {
 			return strings.TrimRight(step, " ")
 		}
-		n, _ := strconv.ParseUint(strings.Trim(step, "[]last- "), 10, 31) // 0 for none
+		n, _ := strconv.ParseUint(strings.Trim(step, ".[]last- "), 10, 31) // 0 for none
 		return "[#-" + itoa(int(n)+1) + "]"
 	})), nil
 }
 
-// respelled matches the steps [last] and [last-1] of a path, blanks after a dot, and the quoted keys within which none counts.
-var respelled = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\. +|\[ *last *(?:- *[0-9]+ *)?\]`)
+// respelled matches the steps [last] and [last-1] of a path, a dot before an index, blanks after a dot, and the quoted keys within which none counts.
+var respelled = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\. +|\.?\[ *last *(?:- *[0-9]+ *)?\]|\.\[`)
 
 func jsonPath(t *translator, a []expr, fn string, typ value.Type) (expr, error) {
 	if !a[0].typ.IsJSON() && !strings.ContainsAny(unmark.Replace(a[0].sql), "(\x00") {
@@ -236,11 +236,10 @@ func jsonString(t *translator, a []expr) (expr, error) {
 
 func jsonCast(typ value.Type) func(*translator, []expr) (expr, error) {
 	return func(t *translator, a []expr) (expr, error) {
-		e, err := jsonString(t, a)
+		e, err := jsonExtract(t, a)
 		if err != nil {
 			return expr{}, err
 		}
-		e.typ = jsonType // whose true and false are numbers too
 		return t.castTo(e, typ)
 	}
 }

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strings"
 
 	"dorisgo/sql/syntax"
@@ -49,7 +50,7 @@ var mathFuncs = map[string]function{
 	"random": {0, 2, random},
 
 	"e":     formula(doubleType, "exp(1)"),
-	"cbrt":  formula(doubleType, "cbrt($1)", aDouble),
+	"cbrt":  formula(doubleType, "CASE WHEN pow(round(cbrt($1)), 3) = $1 THEN round(cbrt($1)) ELSE cbrt($1) END", aDouble), // that of 27 is not exact
 	"cot":   {1, 1, ofAngle("CASE WHEN $1 <> 0 THEN cot($1) END")},
 	"sinh":  formula(doubleType, "sinh($1)", aDouble),
 	"cosh":  formula(doubleType, "cosh($1)", aDouble),
@@ -60,21 +61,22 @@ var mathFuncs = map[string]function{
 	"isnan": formula(boolType, "isnan($1)", aDouble),
 	"isinf": formula(boolType, "isinf($1)", aDouble),
 	"fmod":  formula(doubleType, "$1 % CASE WHEN $2 <> 0 THEN $2 END", aDouble, aDouble),
-	"pmod": {2, 2, func(t *translator, a []expr) (expr, error) {
-		rest := t.arithmetic(syntax.Mod, a[0], a[1])
-		return t.arithmetic(syntax.Mod, t.arithmetic(syntax.Add, rest, a[1]), a[1]), nil
-	}},
+	"pmod": orNull(doubleType, function{2, 2, func(t *translator, a []expr) (expr, error) {
+		rest, by := t.arithmetic(syntax.Mod, a[0], a[1]), t.number(a[1])
+		// The sum of numbers with the same sign could overflow.
+		step := by.with(expand("(CASE WHEN ($1 < 0) <> ($2 < 0) THEN $2 ELSE CAST(0 AS $3) END)", rest.sql, by.sql, by.typ.EngineName()))
+		return t.arithmetic(syntax.Mod, t.arithmetic(syntax.Add, rest, step), by), nil
+	}}),
 	"positive": {1, 1, func(t *translator, a []expr) (expr, error) {
 		return t.arithmetic(syntax.Add, integerLiteral("0"), a[0]), nil
 	}},
 	"negative": {1, 1, func(t *translator, a []expr) (expr, error) {
 		return t.arithmetic(syntax.Sub, integerLiteral("0"), a[0]), nil
 	}},
-	"gcd":       formula(bigType, "gcd($1, $2)", theBits, theBits),
-	"lcm":       formula(bigType, "lcm($1, $2)", theBits, theBits),
-	"factorial": formula(bigType, "CASE WHEN $1 BETWEEN 0 AND 20 THEN factorial(CAST($1 AS INTEGER)) END", aCount),
-	"width_bucket": formula(bigType, "CASE WHEN $4 > 0 AND $2 < $3 THEN CASE WHEN $1 < $2 THEN 0 WHEN $1 >= $3 THEN $4 + 1 ELSE floor(($1 - $2) * $4 / ($3 - $2)) + 1 END END",
-		aDouble, aDouble, aDouble, aCount),
+	"gcd":          formula(bigType, "gcd($1, $2)", theBits, theBits),
+	"lcm":          formula(bigType, "lcm($1, $2)", theBits, theBits),
+	"factorial":    formula(bigType, "CASE WHEN $1 BETWEEN 0 AND 20 THEN factorial(CAST($1 AS INTEGER)) END", aCount),
+	"width_bucket": {4, 4, widthBucket},
 
 	"bitand":       formula(bigType, "$1 & $2", theBits, theBits),
 	"bitor":        formula(bigType, "$1 | $2", theBits, theBits),
@@ -83,6 +85,21 @@ var mathFuncs = map[string]function{
 	"bit_test":     {2, syntax.MaxDepth, bitTest},
 	"bit_test_all": {2, syntax.MaxDepth, bitTest},
 	"bit_count":    formula(tinyType, "bit_count($1)", theBits),
+}
+
+// maxBucketDigits leaves room in 128 bits for a difference of such numbers, times a count.
+const maxBucketDigits = 28
+
+// widthBucket computes in integers if it can: as DOUBLEs, a value on a border may fall below it.
+func widthBucket(t *translator, a []expr) (expr, error) {
+	n := []expr{t.number(a[0]), t.number(a[1]), t.number(a[2])}
+	scale := int(max(n[0].typ.Scale, n[1].typ.Scale, n[2].typ.Scale))
+	number, bucket := aDouble, "least(floor(($1 - $2) * $4 / ($3 - $2)) + 1, $4)"
+	if !slices.ContainsFunc(n, func(x expr) bool { return !x.exact() || x.wholeDigits()+scale > maxBucketDigits }) {
+		number, bucket = infallible(func(_ *translator, x expr) string { return scaled(x, scale).sql }), "($1 - $2) * $4 // ($3 - $2) + 1"
+	}
+	return formula(bigType, "CASE WHEN $4 > 0 AND $2 < $3 THEN CASE WHEN $1 < $2 THEN 0 WHEN $1 >= $3 THEN $4 + 1 WHEN $1 < $3 THEN "+bucket+" END END",
+		number, number, number, aCount).build(t, append(n, a[3]))
 }
 
 func random(t *translator, a []expr) (expr, error) {

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -80,6 +81,9 @@ func makeArray(_ *translator, a []expr) (expr, error) {
 	if len(a) == 0 {
 		return arrayOf(typ, "''")
 	}
+	if err := sameShape(a, typ); err != nil {
+		return expr{}, err
+	}
 	tokens := make([]string, len(a))
 	for i, x := range a {
 		tokens[i] = memberOf(x, typ)
@@ -114,7 +118,7 @@ func makeMap(t *translator, a []expr) (expr, error) {
 	}
 	// Once more as a whole, since keys may repeat.
 	whole := expr{sql: "('{' || " + concatenated(entries) + " || '}')", typ: stringType}
-	return expr{sql: tokenOf(whole, typ), typ: typ}, err
+	return expr{sql: tokenOf(whole, typ), typ: typ}, cmp.Or(err, sameShape(vals, elementsType(vals)))
 }
 
 func namedStruct(t *translator, a []expr) (expr, error) {
@@ -161,9 +165,14 @@ func elementAt(t *translator, a []expr) (expr, error) {
 }
 
 // structElement finds a field by its name, or by its position from 1.
-func structElement(_ *translator, a []expr) (expr, error) {
-	if a[0].typ.Kind != value.Struct {
+func structElement(t *translator, a []expr) (expr, error) {
+	switch k := a[0].typ.Kind; {
+	case k == value.Array, k == value.Map:
+		return elementAt(t, a)
+	case k != value.Struct:
 		return expr{}, wrongType(a[0], "of type STRUCT")
+	case a[1].null:
+		return nullExpr, nil
 	}
 	which := a[1].lit
 	if which == nil {
@@ -296,6 +305,12 @@ func arrayRange(t *translator, a []expr) (expr, error) {
 	if len(a) == 2 && slices.ContainsFunc(a, isDate) {
 		return t.momentRange(a[0], a[1], integerLiteral("1"), "day")
 	}
+	mayBeDate := func(x expr) bool { return x.class() == text && x.lit == nil && !x.typ.IsJSON() }
+	if len(a) == 2 && mayBeDate(a[0]) && mayBeDate(a[1]) {
+		days, err := t.momentRange(a[0], a[1], integerLiteral("1"), "day")
+		refusal := t.failure(quote("array_range reads two computed strings as times: cast numbers to INT"))
+		return days.with(expand("COALESCE($1, CASE WHEN $2 + $3 IS NOT NULL THEN $4 END)", days.sql, doubleArg(t, a[0]), doubleArg(t, a[1]), refusal)), err
+	}
 	if len(a) == 1 {
 		a = []expr{integerLiteral("0"), a[0]}
 	}
@@ -344,8 +359,14 @@ func arrayConcat(_ *translator, a []expr) (expr, error) {
 		}
 	}
 	typ := common(a)
+	if !slices.ContainsFunc(a, func(x expr) bool { return !x.null }) {
+		return nullExpr, nil
+	}
 	if typ.Kind != value.Array {
 		return expr{}, doriserr.New(doriserr.Analysis, "array_concat needs arrays")
+	}
+	if err := sameShape(a, typ); err != nil {
+		return expr{}, err
 	}
 	lists := make([]string, len(a))
 	for i, x := range a {

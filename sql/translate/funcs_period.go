@@ -38,6 +38,9 @@ func (t *translator) toPeriod(a []expr, unit string, up bool) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
+	if a[0].class() == text && a[0].lit == nil {
+		m.typ.Scale = 0 // only the origin can give the result a fraction
+	}
 	if len(rest) == 1 {
 		if origin, err = t.moment(rest[0]); err != nil {
 			return expr{}, err
@@ -66,7 +69,7 @@ func (t *translator) toPeriod(a []expr, unit string, up bool) (expr, error) {
 		start = "(CASE WHEN " + start + " = " + at + " THEN " + at + " ELSE " + next + " END)"
 	}
 	start = "in_calendar(" + start + ")"
-	if m.typ.Kind == value.Date && f.days && len(rest) == 0 {
+	if m.typ.Kind == value.Date && f.days && (len(rest) == 0 || rest[0].typ.Kind == value.Date) {
 		return result(dateType, "CAST(", start, " AS DATE)")
 	}
 	return result(datetime(max(scaleOf(m.typ), scaleOf(origin.typ))), start)
@@ -94,7 +97,7 @@ func weekFunc(withYear bool) func(*translator, []expr) (expr, error) {
 		if len(a) == 2 {
 			var ok bool
 			if mode, ok = digitsArg(a[1]); !ok || mode < 0 || mode > 7 {
-				return expr{}, unsupported("a mode of weeks other than 0 to 7")
+				return expr{}, doriserr.New(doriserr.Unsupported, "the mode of week and yearweek must be a constant from 0 to 7")
 			}
 		}
 		m, err := t.moment(a[0])

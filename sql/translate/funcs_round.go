@@ -116,9 +116,9 @@ func (r rounding) call(t *translator, a []expr) (expr, error) {
 	return strict(expr{sql: "CAST(" + sql + " AS " + typ.EngineName() + ")", typ: typ}, places), nil
 }
 
-// ofDouble leaves a number alone that has no digits at so many places.
+// ofDouble leaves a number alone that has no digits at so many places, such as 19.99, which times 100 is below 1999.
 func (r rounding) ofDouble(x, places string) string {
 	factor := "pow(10, least(abs(" + places + "), 308))"
-	return expand("(CASE WHEN $2 < 0 THEN ("+expand(r.double, "($1 / $3)")+") * $3 WHEN abs($1 * $3) < 9e15 THEN ("+expand(r.double, "($1 * $3)")+
+	return expand("(CASE WHEN $2 < 0 THEN ("+expand(r.double, "($1 / $3)")+") * $3 WHEN round($1 * $3) / $3 = $1 THEN $1 WHEN abs($1 * $3) < 9e15 THEN ("+expand(r.double, "($1 * $3)")+
 		") / $3 WHEN $2 >= 0 THEN $1 END)", x, places, factor)
 }

@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +11,12 @@ import (
 
 var stringFuncs = map[string]function{
 	// CONVERT(x USING charset): all texts are UTF-8.
-	"convert": {1, 1, func(t *translator, a []expr) (expr, error) { return result(stringType, t.text(a[0])) }},
+	"convert": {1, 2, func(t *translator, a []expr) (expr, error) {
+		if len(a) == 2 {
+			t.ignoreCharset(literalText(a[1]))
+		}
+		return result(stringType, t.text(a[0]))
+	}},
 
 	"length":           {1, 1, byteLength},
 	"octet_length":     {1, 1, byteLength},
@@ -42,7 +46,7 @@ var stringFuncs = map[string]function{
 		t.volatile++
 		return result(stringType, t.draw("CAST(uuid() AS VARCHAR)"))
 	}},
-	"format":       {2, many, patterned},
+	"format":       orNull(stringType, function{2, many, patterned}),
 	"format_round": {2, 2, formatted},
 	"money_format": {1, 1, func(t *translator, a []expr) (expr, error) { return formatted(t, []expr{a[0], integerLiteral("2")}) }},
 	"replace":      {3, 3, plain("replace", stringType, textArg)},
@@ -116,7 +120,7 @@ var stringFuncs = map[string]function{
 	"regexp_extract_or_null": formula(stringType, "CASE WHEN $3 BETWEEN 0 AND 32 THEN regexp_extract_all($1, '(?:' || $2 || ')(?:' || repeat('()', 32) || '\\b\\B)?', CAST($3 AS INTEGER))[1] END", aText, aRegexp, aCount),
 	"regexp_extract_all":     {2, 3, allMatches},
 	"regexp_substr":          formula(stringType, "regexp_extract_all($1, $2)[1]", aText, aRegexp),
-	"regexp_count":           formula(intType, "len(regexp_extract_all($1, $2))", aText, aRegexp),
+	"regexp_count":           formula(intType, "len(list_filter(regexp_extract_all($1, $2), lambda __e: __e <> ''))", aText, aRegexp),
 	"regexp_replace_one":     formula(stringType, "regexp_replace($1, $2, $3)", aText, aRegexp, aText),
 
 	"initcap":   formula(stringType, "initcap($1)", aText),
@@ -129,6 +133,7 @@ var stringFuncs = map[string]function{
 	"overlay":  {4, 4, insert},
 	"oct":      formula(stringType, "conv($1, '10', '8')", aText),
 	"ord":      formula(bigType, "'0x0' || hex(left($1, 1))", aText),
+	"unicode":  formula(intType, "unicode($1)", aText),
 	"elt": {2, many, func(t *translator, a []expr) (expr, error) {
 		return result(stringType, "list_extract(", texts(a[1:]), ", greatest(", t.count(a[0]), ", 0))")
 	}},
@@ -172,7 +177,7 @@ func masked(sql string, with ...rune) string {
 }
 
 // patterned is format: with a text in front it puts values into that pattern, as Doris does.
-// A text without a place for its one value is a number, as in MySQL.
+// A text that spells a number is formatted as one, as in MySQL.
 func patterned(t *translator, a []expr) (expr, error) {
 	if a[0].class() != text {
 		return formatted(t, a)
@@ -184,43 +189,48 @@ func patterned(t *translator, a []expr) (expr, error) {
 		}
 	}
 	filled := expr{sql: "format(" + list(values) + ")", typ: stringType}
-	if _, digits := digitsArg(a[1]); len(a) > 2 || !digits || strings.Contains(literalText(a[0]), "{") {
+	if len(a) > 2 || a[1].class() != integer || strings.Contains(literalText(a[0]), "{") {
 		return filled, nil
 	}
 	number, err := formatted(t, a)
-	return expr{sql: "(CASE WHEN contains(" + a[0].sql + ", '{') THEN " + filled.sql + " ELSE " + number.sql + " END)", typ: stringType}, err
+	return expr{sql: "COALESCE(" + number.sql + ", " + filled.sql + ")", typ: stringType}, err
 }
+
+// maxFormatDigits is Doris' limit for those of a fraction.
+const maxFormatDigits = "1024"
 
 // formatted writes a number with commas and a number of digits.
 func formatted(t *translator, a []expr) (expr, error) {
-	if a[1].null {
-		return nullOf(stringType), nil
+	if len(a) > 2 {
+		return expr{}, wrongArity("format", len(a))
 	}
-	d, ok := digitsArg(t.number(a[1]))
-	if !ok || len(a) > 2 {
-		return expr{}, unsupported("format with a number of digits that is computed or beyond 38")
+	digits := expr{sql: "CAST(trunc(least(greatest(" + doubleArg(t, a[1]) + ", 0), " + maxFormatDigits + ")) AS INTEGER)", typ: intType}
+	scale, constant := digitsArg(t.number(a[1]))
+	if scale = max(scale, 0); constant {
+		digits = integerLiteral(itoa(scale))
+	} else {
+		scale = narrowDigits
 	}
-	n, d := t.number(a[0]), max(d, 0)
+	n := t.number(a[0])
 	if a[0].class() == text && a[0].lit == nil {
-		n = fromText(a[0], decimalType(value.MaxDecimalPrecision, d)) // a DOUBLE would lose digits
+		n = fromText(a[0], decimalType(value.MaxDecimalPrecision, scale)) // a DOUBLE would lose digits
 	}
-	n, err := round(t, []expr{n, integerLiteral(itoa(d))})
-	if !n.exact() {
-		return expr{sql: "format('{:,." + itoa(d) + "f}', " + n.sql + " + 0)", typ: stringType}, err
+	if n.class() != integer {
+		n, _ = round(t, []expr{n, digits}) // any number rounds
 	}
-	s := "string_split(" + asText(n) + ", '.')"
-	sql := "reverse(regexp_replace(regexp_replace(reverse(" + s + "[1]), '([0-9]{3})', '\\1,', 'g'), ',(-?)$', '\\1'))"
-	if d > 0 {
-		sql += " || '.' || rpad(COALESCE(" + s + "[2], ''), " + itoa(d) + ", '0')"
+	sql := "format('{:,.' || " + digits.sql + " || 'f}', " + n.sql + " + 0)"
+	if n.exact() {
+		sql = expand(`CAST(reverse(regexp_replace(regexp_replace(reverse($1[1]), '([0-9]{3})', '\1,', 'g'), ',(-?)$', '\1')) || `+
+			"rtrim('.' || rpad(COALESCE($1[2], ''), $2, '0'), '.') AS VARCHAR)", "string_split("+asText(n)+", '.')", digits.sql)
 	}
-	return expr{sql: "CAST(" + sql + " AS VARCHAR)", typ: stringType}, err
+	return strict(expr{sql: sql, typ: stringType}, t.number(a[1])), nil
 }
 
 // reverse turns an ARRAY or a text around. A document may hold either, and gives NULL for an object.
 func reverse(t *translator, a []expr) (expr, error) {
 	x := a[0]
 	if x.typ.Kind != value.Array && !x.typ.IsJSON() || x.null {
-		return expr{sql: "reverse(" + t.text(x) + ")", typ: stringType}, scalars("reverse", x)
+		return expr{sql: expand("(CASE WHEN strlen($1) = length($1) THEN reverse($1) ELSE $2 END)", t.text(x), backwards(t.text(x))), typ: stringType}, scalars("reverse", x)
 	}
 	c, _ := elements.of(x)
 	c.tokens = "list_reverse(" + c.tokens + ")"
@@ -229,8 +239,14 @@ func reverse(t *translator, a []expr) (expr, error) {
 	}
 	array, err := c.arrayOnce()
 	x = asVariant(x)
-	text := tokenOf(expr{sql: "reverse(" + asText(x) + ")", typ: stringType}, variantType)
+	text := tokenOf(expr{sql: backwards(asText(x)), typ: stringType}, variantType)
 	return expr{sql: "(CASE left(" + x.sql + ", 1) WHEN '[' THEN " + asVariant(array).sql + " WHEN '{' THEN NULL ELSE " + text + " END)", typ: variantType}, err
+}
+
+// backwards has the characters of a text in reverse. Outside ASCII, the engine's faster reverse
+// keeps together what is shown as one, such as a letter and its accent.
+func backwards(text string) string {
+	return "list_aggr(list_reverse(string_split(" + text + ", '')), 'string_agg', '')"
 }
 
 // concatWith is concat_ws, which joins the elements of an array like arguments, also of one in a
@@ -270,16 +286,17 @@ const occurrences = "(strlen($1) - strlen(replace($1, $2, ''))) // greatest(strl
 // subReplace puts $2 in the place of $4 characters of $1, from position $3 on, counted from 0.
 const subReplace = "CASE WHEN $3 >= 0 AND $4 >= 0 AND $3 < length($1) THEN left($1, $3) || $2 || substring($1, least($3 + $4, length($1)) + 1) END"
 
+// hasGroup says whether the pattern $2 has a group: a parenthesis that is not quoted, escaped or in a class, and captures.
+const hasGroup = `regexp_matches(regexp_replace($2, '(?s)\\Q.*?(\\E|$)|\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]])*\]', 'x', 'g'), '\(([^?]|\?P?<)')`
+
 // allMatches is regexp_extract_all: a text such as ['a','b'] with a group of each match.
 func allMatches(t *translator, a []expr) (expr, error) {
-	if len(a) == 2 {
-		if re, err := syntax.Parse(literalText(a[1]), syntax.Perl); err == nil && a[1].lit != nil && re.MaxCap() == 0 {
-			return result(stringType, "left(", t.text(a[0]), ", 0)")
-		}
-		a = append(a, integerLiteral("1"))
-	}
 	matches := "list_transform(regexp_extract_all($1, $2, CAST($3 AS INTEGER)), lambda __e: COALESCE(__e, ''))"
-	e, err := formula(stringType, "COALESCE("+quote("['")+" || list_aggr("+matches+", 'string_agg', "+quote("','")+") || "+quote("']")+", '')", aText, aRegexp, aCount).build(t, a)
+	sql := quote("['") + " || list_aggr(" + matches + ", 'string_agg', " + quote("','") + ") || " + quote("']")
+	if len(a) == 2 {
+		a, sql = append(a, integerLiteral("1")), "CASE WHEN "+hasGroup+" THEN "+sql+" END"
+	}
+	e, err := formula(stringType, "COALESCE("+sql+", '')", aText, aRegexp, aCount).build(t, a)
 	return strict(e, a...), err
 }
 
@@ -288,7 +305,7 @@ func allMatches(t *translator, a []expr) (expr, error) {
 func splitPart(t *translator, a []expr) (expr, error) {
 	part := "string_split($1, $2)[$3]"
 	if n, ok := digitsArg(a[2]); (!ok || n < 0) && utf8.RuneCountInString(literalText(a[1])) != 1 {
-		part = "CASE WHEN $3 < 0 THEN reverse(string_split(reverse($1), reverse($2))[-$3]) ELSE " + part + " END"
+		part = "CASE WHEN $3 < 0 THEN " + backwards("string_split("+backwards("$1")+", "+backwards("$2")+")[-$3]") + " ELSE " + part + " END"
 	}
 	return formula(stringType, "CASE WHEN $2 = '' AND $3 <> 0 THEN left($1, 0) WHEN contains($1, $2) THEN "+part+" END", aText, aText, aCount).build(t, a)
 }
@@ -382,7 +399,7 @@ func substringIndex(t *translator, a []expr) (expr, error) {
 	// DuckDB joins with a constant only, so this adds up lengths.
 	length := "length(list_aggr(string_split($1, $2)[:$3], 'string_agg', '')) + (len(string_split($1, $2)[:$3]) - 1) * length($2)"
 	return formula(stringType, "CASE WHEN $1 IS NULL OR $2 IS NULL OR $3 IS NULL THEN NULL WHEN $2 = '' OR $3 = 0 THEN '' WHEN $3 > 0 THEN left($1, "+length+
-		") ELSE right($1, "+expand(length, "reverse($1)", "reverse($2)", "-$3")+") END", aText, aText, aCount).build(t, a)
+		") ELSE right($1, "+expand(length, backwards("$1"), backwards("$2"), "-$3")+") END", aText, aText, aCount).build(t, a)
 }
 
 // trimChars removes one string (blanks without it) from the ends, as often as

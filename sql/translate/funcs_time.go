@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -28,34 +29,38 @@ var timeFuncs = map[string]function{
 		return timeOf("(CAST("+t.count(a[0])+" AS HUGEINT) * 1000000)", 0), nil
 	}},
 	"maketime": {3, 3, func(t *translator, a []expr) (expr, error) {
-		return timeOf(expand("(CASE WHEN $2 BETWEEN 0 AND 59 AND $3 BETWEEN 0 AND 59 THEN (CAST($1 AS HUGEINT) * 3600 + if($1 < 0, -1, 1) * ($2 * 60 + $3)) * 1000000 END)",
-			t.count(a[0]), t.count(a[1]), t.count(a[2])), 0), nil
+		return timeOf(expand("(CASE WHEN $2 BETWEEN 0 AND 59 AND $4 >= 0 AND $3 <= 59 THEN (CAST($1 AS HUGEINT) * 3600 + if($1 < 0, -1, 1) * ($2 * 60 + $3)) * 1000000 END)",
+			t.count(a[0]), t.count(a[1]), t.count(a[2]), doubleArg(t, a[2])), 0), nil
 	}},
 }
 
 // maxTime is 838:59:59, where MySQL's times end.
 const maxTime = "3020399000000"
 
-// mayBeTime reports whether x is a TIME, or a text that is not known to be a date.
+// timeForm matches the spellings of value.ParseTime that have no date. Eight digits or more are a date.
+const timeForm = `^ *([-+]?(?:[0-9]{1,7}|[0-9]{1,2} [0-9:]+|[0-9]{1,3}:[0-9:]+)(?:\.[0-9]*)?) *$`
+
+var timeFormRegexp = regexp.MustCompile(timeForm)
+
+// mayBeTime reports whether x is a TIME, or a text or a number that is not known to be a date.
 func mayBeTime(x expr) bool {
-	if x.lit == nil {
-		return x.class() == text || x.class() == clock
-	}
-	hours, _, found := strings.Cut(strings.TrimPrefix(x.lit.text, "-"), ":")
-	return found && len(hours) <= 3 && x.class() == text
+	c := x.class()
+	return c == clock || (c == text || c.numeric()) && (x.lit == nil || timeFormRegexp.MatchString(x.lit.text))
 }
 
-// spellsTime reports whether x is a text that is known to hold a time.
+// spellsTime reports whether x is a text that is known to hold a time. Digits alone may be a date too.
 func spellsTime(x expr) bool {
-	return x.lit != nil && mayBeTime(x) || x.times
+	return strings.Contains(literalText(x), ":") && mayBeTime(x) || x.times
 }
 
-// parsedTime is the microseconds of a TIME or of a text that holds one, else NULL.
+// parsedTime is the microseconds of a TIME, or of a text or a number that holds one, else NULL.
 func parsedTime(x expr) string {
 	if x.class() == clock {
 		return x.sql
 	}
-	return "epoch_us(TRY_CAST(regexp_extract(" + asText(x) + `, '^-?[0-9]{1,3}:[0-5]?[0-9](:[0-5]?[0-9](\.[0-9]+)?)?$') AS INTERVAL))`
+	// The engine reads the usual spelling faster, and up to 999 hours.
+	return expand(`COALESCE(epoch_us(TRY_CAST(regexp_extract($1, '^-?[0-9]{1,3}:[0-5]?[0-9](:[0-5]?[0-9](\.[0-9]+)?)?$') AS INTERVAL)), `+
+		"CAST(time_micros(ltrim(regexp_extract($1, $2, 1), '+'), '6') AS BIGINT))", asText(unquoted(x)), quote(timeForm))
 }
 
 // aTime is the microseconds of a time, or those since midnight of a date.
@@ -71,15 +76,17 @@ func aTime(t *translator, x expr) (string, error) {
 	return micros, err
 }
 
-// timeScale is the largest number of fraction digits that the arguments are known to have.
+// timeScale is the largest number of fraction digits that the arguments may have.
 func (t *translator) timeScale(a []expr) (scale int) {
 	for _, x := range a {
 		if x.class() == clock {
 			scale = max(scale, int(x.typ.Scale))
-		} else if m, err := t.moment(x); err == nil && !mayBeTime(x) {
-			scale = max(scale, int(scaleOf(m.typ)))
-		} else if _, fraction, ok := strings.Cut(literalText(x), "."); ok {
+		} else if x.lit != nil && mayBeTime(x) {
+			_, fraction, _ := strings.Cut(strings.TrimSpace(x.lit.text), ".")
 			scale = max(scale, len(fraction))
+		} else {
+			m, _ := t.moment(x) // the caller reports the error
+			scale = max(scale, int(scaleOf(m.typ)))
 		}
 	}
 	return min(scale, value.MaxDateTimeScale)

@@ -103,8 +103,12 @@ func (t *translator) exploded(name string, args []expr) (cols []column, err erro
 		return []column{variantElements(args[0])}, nil
 	case jsonArrayTypes[name].Kind != value.Invalid && len(args) == 1:
 		c := column{tokensOf(onlyArray(asJSON(args[0])), elements.name), jsonType}
-		if typ := jsonArrayTypes[name]; typ != jsonType {
+		switch typ := jsonArrayTypes[name]; typ {
+		case jsonType:
+		case stringType:
 			c = column{c.each(memberOf(expr{sql: "nested_plain(__e)", typ: stringType}, typ)), typ}
+		default: // in capitals, the string "true" is no number
+			c = column{c.each(memberOf(expr{sql: "if(starts_with(__e, '\"'), upper(nested_plain(__e)), nested_plain(__e))", typ: stringType}, typ)), typ}
 		}
 		return []column{c}, nil
 	case name != "explode" || len(args) != 1:

@@ -82,6 +82,24 @@ func widerNested(a, b value.Type) value.Type {
 	return typ
 }
 
+// keepsShape reports whether a value keeps all its nesting in a wider type.
+func keepsShape(own, wide value.Type) bool {
+	if !own.IsNested() || wide == variantType || wide == variantArray {
+		return true
+	}
+	return own.Kind == wide.Kind && slices.EqualFunc(own.Members(), wide.Members(), func(a, b value.Member) bool { return keepsShape(a.Type, b.Type) })
+}
+
+// sameShape refuses members of one ARRAY or MAP that could meet only as strings.
+func sameShape(vals []expr, wide value.Type) error {
+	for _, x := range vals {
+		if !keepsShape(x.typ, wide) {
+			return doriserr.New(doriserr.Analysis, "%s has no type in common with the values beside it: cast them to one type", x.typ)
+		}
+	}
+	return nil
+}
+
 // tokenIn is x as a member of a type, NULL if it is NULL or does not convert. zone is SQL for
 // the zone of texts that name their own.
 func tokenIn(x expr, typ value.Type, zone string) string {
@@ -191,8 +209,13 @@ func joinList(list, separator string) string {
 
 // position is the place of the first member that equals x, or is NULL like x; NULL for none.
 func (t *translator) position(c column, x expr) (string, error) {
-	m, x, err := t.coerce(c.member(), x)
-	return "list_position(" + t.derivedList(c.each(m.sql), c.tokens) + ", " + x.sql + ")", err
+	m, wanted, err := t.coerce(c.member(), x)
+	at := "list_position(" + t.derivedList(c.each(m.sql), c.tokens) + ", " + wanted.sql + ")"
+	if m.sql == c.member().sql && wanted.sql == x.sql {
+		return at, err
+	}
+	// A value that does not convert becomes NULL, and must not equal a real one.
+	return expand("(CASE WHEN $1 IS NULL THEN list_position($2, 'null') WHEN $3 IS NOT NULL THEN $4 END)", x.sql, c.tokens, wanted.sql, at), err
 }
 
 // castNested converts a text, or a nested value member by member. A malformed text gives

@@ -213,9 +213,12 @@ func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, e
 // lacksTime is SQL that says whether the text of a date is too short to have a time.
 func lacksTime(text string) string { return "strlen(" + text + ") <= " + itoa(len(time.DateOnly)) }
 
+// inStep reports whether the SELECT that is being translated is a step of a recursion.
+func (t *translator) inStep() bool { return t.presentStep != nil && t.present == t.presentStep }
+
 // daysLater is the dateOnly of a moment that lies whole days from x.
 func (t *translator) daysLater(x expr) string {
-	if x.class() == text && t.presentStep != nil && t.present == t.presentStep {
+	if x.class() == text && t.inStep() {
 		return lacksTime(unquoted(x).sql)
 	}
 	return x.dateOnly

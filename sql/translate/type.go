@@ -2,6 +2,7 @@ package translate
 
 import (
 	"slices"
+	"strings"
 
 	"dorisgo/sql/eval"
 	"dorisgo/value"
@@ -80,6 +81,16 @@ type literal struct {
 	text   string
 	string bool
 	hex    bool
+	// clock says that the string is the present time of day.
+	clock bool
+}
+
+// digits is what a literal is read as where a number is wanted: HHMMSS for the present time, as for a TIME.
+func (l *literal) digits() string {
+	if l.clock {
+		return strings.ReplaceAll(l.text, ":", "")
+	}
+	return l.text
 }
 
 // literalText is the text of a literal, "" for anything else.

@@ -104,9 +104,6 @@ func unixTimestamp(t *translator, a []expr) (expr, error) {
 	}
 	micros := notNegative(t.utcMicros(stampOf(m).sql))
 	scale := int(scaleOf(m.typ))
-	if a[0].class() == text && a[0].lit == nil {
-		scale = value.MaxDateTimeScale
-	}
 	if scale == 0 {
 		return result(bigType, "(", micros, " // 1000000)")
 	}
