@@ -79,6 +79,14 @@ func checkSplit(t *testing.T, text string) {
 	}
 }
 
+func TestSplitCharactersOfTwoBytes(t *testing.T) {
+	for r := rune(0x80); r < 0x800; r++ {
+		for _, text := range []string{string(r), string(r) + "ж", "ж" + string(r), string(r) + string(r)} {
+			checkSplit(t, text)
+		}
+	}
+}
+
 func TestSplitRandomTexts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for i := range 5000 {

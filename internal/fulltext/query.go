@@ -188,7 +188,8 @@ func (q *Query) MatchesTogether(texts iter.Seq[[]byte]) bool {
 // as the scout's search, so only what lies between the blanks around its finds is split.
 func (q *Query) hasPattern(text []byte) bool {
 	from := 0 // no word that ends before it has all literals
-	if q.literals != nil {
+	// Outside ASCII, only the literals within it can rule a text out cheaply.
+	if q.literals != nil && (len(q.asciiLiterals) > 0 || len(text) == 0 || text[0] < utf8.RuneSelf) {
 		literals, whole := q.asciiLiterals, q.splitter.normalizeASCII(text)
 		if whole {
 			literals = q.literals

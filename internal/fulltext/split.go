@@ -137,10 +137,28 @@ func (s *Splitter) split() []int32 {
 	case s.ascii:
 		s.findRuns(highs)
 		s.joinRuns()
+	case allStick(s.text): // a pattern's finds are split one by one
+		s.edges = append(s.edges, 0, int32(len(s.text)))
 	default:
 		s.segment()
 	}
 	return s.edges
+}
+
+// sticking has the characters of two bytes between which no word ends.
+var sticking = func() (table [0x800]bool) {
+	for r := range table {
+		table[r] = Analyzer{Parser: Unicode}.sticks(rune(r))
+	}
+	return table
+}()
+
+// allStick reports whether a text has only such characters, and so is one word.
+func allStick(text []byte) bool {
+	for len(text) >= 2 && text[0] >= 0xc2 && text[0] < 0xe0 && !utf8.RuneStart(text[1]) && sticking[int(text[0]&0x1f)<<6|int(text[1]&0x3f)] {
+		text = text[2:]
+	}
+	return len(text) == 0
 }
 
 // findRuns finds the runs of ASCII letters and digits. With underscores set to highs, they count too.
