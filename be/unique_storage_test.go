@@ -225,7 +225,7 @@ func TestKeysInParquet(t *testing.T) {
 	for _, rows := range [][]int32{{0}, {1}, {1, 0}, {2, 1}} {
 		var keys [][]byte
 		for _, i := range rows {
-			keys = append(keys, pk.AppendKey(nil, b, rowset.KeyColumns(u.columns), int(i)))
+			keys = append(keys, b.AppendKey(nil, rowset.KeyColumns(u.columns), int(i)))
 		}
 		got, _, err := u.e.RowsByKey(t.Context(), l, keys)
 		if err != nil || !slices.Equal(block.AppendEncoded(nil, got), block.AppendEncoded(nil, b.Gather(rows))) {

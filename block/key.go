@@ -8,6 +8,14 @@ import (
 	"dorisgo/value"
 )
 
+// AppendKey appends the encodings of some columns of a row, one after the other.
+func (b *Block) AppendKey(dst []byte, cols []int, row int) []byte {
+	for _, i := range cols {
+		dst = b.cols[i].AppendKey(dst, row)
+	}
+	return dst
+}
+
 // AppendKey appends the encoding of a value for keys. Encodings compare as the
 // values do, NULL first, and none is a prefix of another. The width of an integer
 // type does not show, so widening a column changes no key.

@@ -25,7 +25,7 @@ type Lookup struct {
 	Spare *block.Block
 }
 
-// RowsByKey returns the rows of full keys (pk.AppendKey) in the order of the keys, and for
+// RowsByKey returns the rows of full keys (block.Block.AppendKey) in the order of the keys, and for
 // each row the index of its key.
 func (e *Engine) RowsByKey(ctx context.Context, l Lookup, keys [][]byte) (rows *block.Block, found []int32, err error) {
 	rows, err = e.lookup(ctx, l, func(v *pk.View, a *rowio.Answer) error {

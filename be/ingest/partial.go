@@ -16,7 +16,6 @@ import (
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
-	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -114,7 +113,7 @@ func (u *partialUpdate) mark(b *block.Block) (out *block.Block, toCheck []int32)
 			for i, omitted := range b.Col(n).Raw(row) {
 				given[i] = [...]byte{rowset.Given, rowset.Omitted}[omitted]
 			}
-			hash = maphash.Bytes(u.seed, pk.AppendKey(nil, b, u.keys, row))
+			hash = maphash.Bytes(u.seed, b.AppendKey(nil, u.keys, row))
 		}
 		switch given[n] = rowset.MayInsert; {
 		case sign.Int64(row) != 0:
@@ -178,7 +177,7 @@ func (u *partialUpdate) successors(b *block.Block) []int32 {
 	}
 	next, later := make([]int32, b.Rows()), map[string]int{}
 	for row := b.Rows() - 1; row >= 0; row-- {
-		key := string(pk.AppendKey(nil, b, u.keys, row))
+		key := string(b.AppendKey(nil, u.keys, row))
 		n, ok := later[key]
 		if !ok || sign.Int64(n) != 0 || isOlder(n, row) {
 			n = row
@@ -216,7 +215,7 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 		for rows := t.Rows; len(rows) > 0; {
 			r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: u.versions[t.PartitionID]}
 			for size := 0; size < keysBytes && len(r.Keys) < len(rows); size += len(r.Keys[len(r.Keys)-1]) {
-				r.Keys = append(r.Keys, pk.AppendKey(nil, asked, u.keys, int(rows[len(r.Keys)])))
+				r.Keys = append(r.Keys, asked.AppendKey(nil, u.keys, int(rows[len(r.Keys)])))
 			}
 			reply, err := u.ask(ctx, t.Tablet, r)
 			if err != nil {

@@ -12,7 +12,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
-	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -121,7 +120,7 @@ func (u *partialUpdate) checkGrown(ctx context.Context, row *block.Block) error 
 	if err != nil {
 		return err
 	}
-	t, key := tablets[0], pk.AppendKey(nil, row, u.keys, 0)
+	t, key := tablets[0], row.AppendKey(nil, u.keys, 0)
 	given, sizes := row.Col(len(u.cols)).Raw(0), valueSizes{}
 	for i := range u.cols {
 		if given[i] != rowset.Omitted {

@@ -85,7 +85,7 @@ func (m *merge) next() (*block.Block, error) {
 // advance puts the cursor on top of the heap into its place, after rows were taken from it.
 func (m *merge) advance(c *cursor) error {
 	if c.row < c.page.Rows() {
-		c.key = m.appendKey(c.key[:0], c.page, c.row)
+		c.key = c.page.AppendKey(c.key[:0], m.keys, c.row)
 		heap.Fix(&m.runs, 0)
 		return nil
 	}
@@ -105,7 +105,7 @@ func (m *merge) advance(c *cursor) error {
 // hardly overlap, and it moves a whole page.
 func (m *merge) take(c *cursor) int {
 	if c.row == 0 {
-		c.key = m.appendKey(c.key[:0], c.page, c.page.Rows()-1)
+		c.key = c.page.AppendKey(c.key[:0], m.keys, c.page.Rows()-1)
 		if n := len(m.runs); (n < 2 || m.runs.Less(0, 1)) && (n < 3 || m.runs.Less(0, 2)) {
 			m.out.AppendBlock(c.page)
 			c.row = c.page.Rows()

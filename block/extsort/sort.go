@@ -191,7 +191,7 @@ func (s *Sorter) spill() (err error) {
 	w, next := bufio.NewWriterSize(s.file, 4*pageBytes), s.pieces(pageBytes)
 	var page []byte
 	for b, _ := next(); b != nil; b, _ = next() {
-		page = s.appendKey(append(page[:0], make([]byte, 8)...), b, 0)
+		page = b.AppendKey(append(page[:0], make([]byte, 8)...), s.keys, 0)
 		data := len(page)
 		page = block.AppendEncoded(page, b)
 		binary.LittleEndian.PutUint32(page, uint32(data-8))
@@ -206,13 +206,6 @@ func (s *Sorter) spill() (err error) {
 	}
 	s.ends, s.held, s.heldBytes = append(s.ends, end), nil, 0
 	return w.Flush()
-}
-
-func (s *Sorter) appendKey(dst []byte, b *block.Block, row int) []byte {
-	for _, k := range s.keys {
-		dst = b.Col(k).AppendKey(dst, row)
-	}
-	return dst
 }
 
 // CreateUnnamed creates a file for writing and reading, whose space is free again when it is closed.

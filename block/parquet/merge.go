@@ -105,7 +105,7 @@ func (m *merge) open(p *part) {
 		m.blocks = append(m.blocks, nil)
 	}
 	m.blocks[c.slot], c.width = c.rows, c.rows.Bytes()/c.rows.Rows()
-	c.key = appendKey(nil, c.rows, m.w.keys, 0)
+	c.key = c.rows.AppendKey(nil, m.w.keys, 0)
 	m.heap = append(m.heap, c)
 	for i := len(m.heap) - 1; i > 0 && c.before(m.heap[(i-1)/2]); i = (i - 1) / 2 {
 		m.heap[i], m.heap[(i-1)/2] = m.heap[(i-1)/2], c
@@ -121,7 +121,7 @@ func (m *merge) takeUntil(limit *cursor) {
 		c := m.heap[0]
 		m.picks = append(m.picks, block.Pick{Block: int32(c.slot), Row: int32(c.row)})
 		if c.row++; c.row < c.rows.Rows() {
-			c.key = appendKey(c.key[:0], c.rows, m.w.keys, c.row)
+			c.key = c.rows.AppendKey(c.key[:0], m.w.keys, c.row)
 		} else {
 			last := len(m.heap) - 1
 			m.heap[0], m.heap[last] = m.heap[last], nil

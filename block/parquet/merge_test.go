@@ -58,7 +58,7 @@ func TestMergeModel(t *testing.T) {
 			if err != nil || !slices.IsSorted(b.SortPermutation(append(slices.Clone(keys), 3))) {
 				t.Fatalf("seed %d: row group %d is not sorted: %v", seed, group, err)
 			}
-			if g := merged.Groups()[group]; g.Low != string(appendKey(nil, b, keys, 0)) || g.High != string(appendKey(nil, b, keys, b.Rows()-1)) {
+			if g := merged.Groups()[group]; g.Low != string(b.AppendKey(nil, keys, 0)) || g.High != string(b.AppendKey(nil, keys, b.Rows()-1)) {
 				t.Fatalf("seed %d: row group %d has other keys than its summary", seed, group)
 			}
 			got.AppendBlock(b)

@@ -252,14 +252,7 @@ func (w *Writer) keyRange(b *block.Block, rows []int32) (low, high string) {
 			least = int(row)
 		}
 	}
-	return string(appendKey(nil, b, w.keys, least)), string(appendKey(nil, b, w.keys, most))
-}
-
-func appendKey(dst []byte, b *block.Block, keys []int, row int) []byte {
-	for _, k := range keys {
-		dst = b.Col(k).AppendKey(dst, row)
-	}
-	return dst
+	return string(b.AppendKey(nil, w.keys, least)), string(b.AppendKey(nil, w.keys, most))
 }
 
 // Close writes the rest of the file. It neither closes nor syncs what it writes to.

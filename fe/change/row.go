@@ -6,7 +6,6 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/meta"
-	"dorisgo/storage/pk"
 	"dorisgo/value"
 )
 
@@ -73,7 +72,7 @@ func newTable(def *meta.Table) *table {
 	return t
 }
 
-func (t *table) keyOf(r row) string { return string(pk.AppendKey(nil, r.b, t.keyCols, r.i)) }
+func (t *table) keyOf(r row) string { return string(r.b.AppendKey(nil, t.keyCols, r.i)) }
 
 // live is r, or no row if r is a delete.
 func (t *table) live(r row) row {
@@ -122,7 +121,7 @@ func (t *table) newKeys() *keySet {
 
 // add adds the key in some columns of r, and returns its place.
 func (k *keySet) add(r row, cols []int) int {
-	id := string(pk.AppendKey(nil, r.b, cols, r.i))
+	id := string(r.b.AppendKey(nil, cols, r.i))
 	if at, ok := k.index[id]; ok {
 		return at
 	}

@@ -99,7 +99,7 @@ func (c *Condition) selectRange(table *meta.Table) (used int) {
 	}
 	var prefix []byte
 	if c.prefix != nil {
-		prefix = pk.AppendKey(nil, c.prefix, upTo(c.fixed()), 0)
+		prefix = c.prefix.AppendKey(nil, upTo(c.fixed()), 0)
 		c.narrow(prefix, pk.After(prefix))
 	}
 	for _, t := range c.tests {
@@ -107,7 +107,7 @@ func (c *Condition) selectRange(table *meta.Table) (used int) {
 			continue
 		}
 		used++
-		bound := pk.AppendKey(slices.Clone(prefix), t.values, []int{0}, 0)
+		bound := t.values.AppendKey(slices.Clone(prefix), []int{0}, 0)
 		if t.op == block.LessEqual || t.op == block.Greater {
 			bound = pk.After(bound)
 		}
@@ -176,7 +176,7 @@ func (s *Selection) keyShares(t *meta.Table, hashed, parted []int) (shares []sha
 			i, at[tablet] = len(shares), len(shares)
 			shares = append(shares, share{part: part, tablet: tablet})
 		}
-		shares[i].keys = append(shares[i].keys, pk.AppendKey(nil, s.Keys, cols, row))
+		shares[i].keys = append(shares[i].keys, s.Keys.AppendKey(nil, cols, row))
 	}
 	return shares
 }

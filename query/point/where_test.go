@@ -11,7 +11,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
-	"dorisgo/storage/pk"
 	"dorisgo/value"
 )
 
@@ -44,12 +43,12 @@ func grid() (rows *block.Block, names []string) {
 }
 
 func selects(s *Selection, rows *block.Block, row int) bool {
-	key := pk.AppendKey(nil, rows, upTo(2), row)
+	key := rows.AppendKey(nil, upTo(2), row)
 	if s.Keys == nil {
 		return bytes.Compare(s.Range.From, key) <= 0 && (s.Range.To == nil || bytes.Compare(key, s.Range.To) < 0)
 	}
 	for i := range s.Keys.Rows() {
-		if bytes.Equal(key, pk.AppendKey(nil, s.Keys, upTo(2), i)) {
+		if bytes.Equal(key, s.Keys.AppendKey(nil, upTo(2), i)) {
 			return true
 		}
 	}

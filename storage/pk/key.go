@@ -9,15 +9,7 @@ import (
 	"dorisgo/value"
 )
 
-// AppendKey appends the encodings of some columns of a row (block.Column.AppendKey).
-func AppendKey(dst []byte, b *block.Block, cols []int, row int) []byte {
-	for _, i := range cols {
-		dst = b.Col(i).AppendKey(dst, row)
-	}
-	return dst
-}
-
-// DecodeKey adds a row to a block that has the key's columns.
+// DecodeKey is the inverse of block.Block.AppendKey. It adds a row to a block that has the key's columns.
 func DecodeKey(dst *block.Block, key []byte) error {
 	in := bin.NewReader(key)
 	for i := range dst.NumCols() {

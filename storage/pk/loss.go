@@ -131,7 +131,7 @@ func (x Index) Restore(cols []value.Column, rows *block.Block, countsAs func(ver
 	defer func() { err = errors.Join(err, it.Close(), b.Close()) }()
 	keys, sequence := rowset.KeyColumns(cols), slices.IndexFunc(cols, func(c value.Column) bool { return c.Sequence })
 	for i := range rows.Rows() {
-		k := AppendKey(x.key(sectionKeys, nil), rows, keys, i)
+		k := rows.AppendKey(x.key(sectionKeys, nil), keys, i)
 		if v, err := get(it, k); err != nil {
 			return err
 		} else if len(v) > 0 {
@@ -140,7 +140,7 @@ func (x Index) Restore(cols []value.Column, rows *block.Block, countsAs func(ver
 		e := entry{Row: addressOf(cols, rows, i)}
 		e.countsAs = countsAs(e.Version)
 		if sequence >= 0 {
-			e.sequence = AppendKey(nil, rows, []int{sequence}, i)
+			e.sequence = rows.AppendKey(nil, []int{sequence}, i)
 		}
 		if HasRowStore(cols) {
 			e.stored = appendRow(nil, cols, rows, i)
@@ -171,7 +171,7 @@ func (a *Audit) hash(row Row) uint64 {
 func (a *Audit) Add(cols []value.Column, rows *block.Block) {
 	keys := rowset.KeyColumns(cols)
 	for i := range rows.Rows() {
-		a.buf = AppendKey(a.buf[:0], rows, keys, i)
+		a.buf = rows.AppendKey(a.buf[:0], keys, i)
 		a.sum += a.hash(addressOf(cols, rows, i))
 	}
 }

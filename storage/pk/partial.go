@@ -130,7 +130,7 @@ func (p *Publish) updates(keys []int, rows *block.Block, want func(Hit) error) (
 			out[len(out)-1].end++
 			continue
 		}
-		key := AppendKey(nil, rows, keys, i)
+		key := rows.AppendKey(nil, keys, i)
 		c, err := p.find(it, key)
 		if err == nil && c.to.live() {
 			err = want(Hit{c.to.Row, key, c.to.stored})
@@ -164,7 +164,7 @@ func (m *merger) apply(u update) (changed bool) {
 		// Even a delete passes its sequence value on, or its key could not come back.
 		inherits := len(highest) > 0 && given[m.sequence] == rowset.Omitted
 		if m.sequence >= 0 && !inherits {
-			sequence := AppendKey(nil, m.rows, []int{m.sequence}, row)
+			sequence := m.rows.AppendKey(nil, []int{m.sequence}, row)
 			if bytes.Compare(sequence, highest) < 0 {
 				continue
 			}

@@ -47,7 +47,7 @@ func TestKeyGolden(t *testing.T) {
 				must(t, b.Col(0).AppendText([]byte(text), &block.ConvertOptions{}))
 			}
 			b.EndRow()
-			if got := hex.EncodeToString(pk.AppendKey(nil, b, []int{0}, 0)); got != want {
+			if got := hex.EncodeToString(b.AppendKey(nil, []int{0}, 0)); got != want {
 				t.Errorf("%s %q: got %s, want %s", typ, text, got, want)
 			}
 			checkDecode(t, b, []int{0})
@@ -56,8 +56,8 @@ func TestKeyGolden(t *testing.T) {
 }
 
 func checkDecode(t *testing.T, b *block.Block, all []int) {
-	key, back := pk.AppendKey(nil, b, all, 0), block.New(b.Types())
-	if err := pk.DecodeKey(back, key); err != nil || !bytes.Equal(pk.AppendKey(nil, back, all, 0), key) {
+	key, back := b.AppendKey(nil, all, 0), block.New(b.Types())
+	if err := pk.DecodeKey(back, key); err != nil || !bytes.Equal(back.AppendKey(nil, all, 0), key) {
 		t.Errorf("%x is read as %v, %v", key, back, err)
 	}
 	if pk.DecodeKey(back, key[:len(key)-1]) == nil {
@@ -78,7 +78,7 @@ func FuzzKeyOrder(f *testing.F) {
 		b.EndRows(2)
 		checkDecode(t, b, []int{0, 1})
 		for _, cols := range [][]int{{0, 1}, {1, 0}} {
-			x, y := pk.AppendKey(nil, b, cols, 0), pk.AppendKey(nil, b, cols, 1)
+			x, y := b.AppendKey(nil, cols, 0), b.AppendKey(nil, cols, 1)
 			if want := b.CompareRows(cols, 0, 1); bytes.Compare(x, y) != want || want != 0 && bytes.HasPrefix(x, y) {
 				t.Errorf("%x and %x should compare as %d", x, y, want)
 			}

@@ -185,9 +185,9 @@ func (p *Publish) addSome(cols []value.Column, rows *block.Block, position, firs
 	for i = first; i < rows.Rows() && p.rowBytes < batchBytes; i++ {
 		e := entry{Row: At(p.v.Number, uint32(len(p.marks)), position+i), countsAs: p.v.CountsAs, deleted: sign.Int64(i) != 0}
 		if sequence >= 0 {
-			e.sequence = AppendKey(nil, rows, []int{sequence}, i)
+			e.sequence = rows.AppendKey(nil, []int{sequence}, i)
 		}
-		key = AppendKey(key[:0], rows, keys, i)
+		key = rows.AppendKey(key[:0], keys, i)
 		c, err := p.find(it, key)
 		if err != nil {
 			return 0, err

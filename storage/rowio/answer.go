@@ -162,7 +162,7 @@ func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 			return err
 		}
 		for i := range b.Rows() {
-			key = pk.AppendKey(key[:0], b, keyCols, i)
+			key = b.AppendKey(key[:0], keyCols, i)
 			for n, place := range places[string(key)] {
 				if n == 0 {
 					a.order[place] = int32(first + i)

@@ -31,7 +31,7 @@ func Key(k int64) []byte {
 	b := block.New([]value.Type{{Kind: value.BigInt}})
 	b.Col(0).AppendInt64(k)
 	b.EndRow()
-	return pk.AppendKey(nil, b, []int{0}, 0)
+	return b.AppendKey(nil, []int{0}, 0)
 }
 
 // Upserts is one version of a table with UniqueColumns.
