@@ -16,6 +16,20 @@ func (b *Block) Gather(idx []int32) *Block {
 	return out
 }
 
+// Where is a block with the rows of b that keep accepts; b itself if that is all of them.
+func (b *Block) Where(keep func(row int) bool) *Block {
+	rows := make([]int32, 0, b.rows)
+	for i := range b.rows {
+		if keep(i) {
+			rows = append(rows, int32(i))
+		}
+	}
+	if len(rows) == b.rows {
+		return b
+	}
+	return b.Gather(rows)
+}
+
 // gather appends the values of src named by idx to an empty column.
 func (c *Column) gather(src *Column, idx []int32) {
 	if c.width > 0 {

@@ -58,8 +58,8 @@ func (t *Term) Passes(c *Column, row int) bool {
 	return t.Op == NotNull
 }
 
-// Without returns the rows, written with the columns have, that no predicate matches.
-func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, error) {
+// Matched reports for each row, written with the columns have, whether one of the predicates matches it.
+func (b *Block) Matched(have []value.Column, predicates []Predicate) ([]bool, error) {
 	matched := make([]bool, b.rows)
 	for _, p := range predicates {
 		rows := b.SortPermutation(nil)
@@ -73,6 +73,15 @@ func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, er
 		for _, i := range rows {
 			matched[i] = true
 		}
+	}
+	return matched, nil
+}
+
+// Without is a new block with the rows that are not Matched.
+func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, error) {
+	matched, err := b.Matched(have, predicates)
+	if err != nil {
+		return nil, err
 	}
 	return b.Gather(slices.DeleteFunc(b.SortPermutation(nil), func(i int32) bool { return matched[i] })), nil
 }

@@ -40,14 +40,5 @@ func (m *bitmap) all(yield func(int64) bool) {
 
 // without is a rowfile.Filter that drops the rows at the positions.
 func (m *bitmap) without(b *block.Block, position int) (*block.Block, error) {
-	rows := make([]int32, 0, b.Rows())
-	for i := range b.Rows() {
-		if !m.has(int64(position + i)) {
-			rows = append(rows, int32(i))
-		}
-	}
-	if len(rows) == b.Rows() {
-		return b, nil
-	}
-	return b.Gather(rows), nil
+	return b.Where(func(i int) bool { return !m.has(int64(position + i)) }), nil
 }

@@ -7,9 +7,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
-	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
-	"dorisgo/value"
 )
 
 // deadSet has the rows of a rowset that delete marks or the predicates of DELETEs hide.
@@ -159,27 +157,18 @@ func (j *job) match(ctx context.Context, rs *tablet.Rowset, d *deadSet, predicat
 	if err := j.spend(ctx, rs.Bytes*int64(len(tested))/int64(len(rs.Columns)), matchWork); err != nil {
 		return err
 	}
-	numbered := append(tested[:len(tested):len(tested)], rowfile.AddressColumns[1])
 	var first int64
 	for b, err := range j.Read(ctx, rs, tested) {
 		if err != nil {
 			return err
 		}
-		numbers := block.New(value.Types(numbered[len(tested):]))
-		for i := range b.Rows() {
-			numbers.Col(0).AppendInt64(int64(i))
-		}
-		numbers.EndRows(b.Rows())
-		left, err := b.Beside(numbers).Without(numbered, predicates)
+		matched, err := b.Matched(tested, predicates)
 		if err != nil {
 			return err
 		}
-		next := 0
-		for i := range int64(b.Rows()) {
-			if next < left.Rows() && left.Col(len(tested)).Int64(next) == i {
-				next++
-			} else {
-				d.add(first + i)
+		for i, dead := range matched {
+			if dead {
+				d.add(first + int64(i))
 			}
 		}
 		first += int64(b.Rows())

@@ -70,20 +70,6 @@ func (k *keySet) meets(g parquet.Group) bool {
 	return i < len(k.sorted) && k.sorted[i] <= g.High
 }
 
-// upTo returns the rows whose keys are at most high.
-func (k *keySet) upTo(b *block.Block, high string) *block.Block {
-	var rows []int32
-	for i := range b.Rows() {
-		if string(k.of(b, i)) <= high {
-			rows = append(rows, int32(i))
-		}
-	}
-	if len(rows) == b.Rows() {
-		return b
-	}
-	return b.Gather(rows)
-}
-
 func highestKey(layers []layer) (high string) {
 	for _, l := range layers {
 		for _, g := range l.reader.Groups() {
@@ -111,7 +97,7 @@ func (j *job) keysOf(ctx context.Context, runs []rowfile.Run, high string) (*key
 			if err != nil {
 				return nil, err
 			}
-			rows.AppendBlock(k.upTo(b, high))
+			rows.AppendBlock(b.Where(func(i int) bool { return string(k.of(b, i)) <= high }))
 			if size() <= room {
 				continue
 			}
