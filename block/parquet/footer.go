@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 
+	"dorisgo/internal/bin"
 	"dorisgo/value"
 )
 
@@ -99,12 +101,7 @@ type (
 )
 
 // start is where a chunk's pages begin.
-func (m *chunkMeta) start() int64 {
-	if m.WordsAt != 0 {
-		return m.WordsAt
-	}
-	return m.DataAt
-}
+func (m *chunkMeta) start() int64 { return cmp.Or(m.WordsAt, m.DataAt) }
 
 // physical is how values of a type are stored. Parquet has no integers of 128 bits, so a LARGEINT
 // is its decimal text. Nested values are their texts too.
@@ -204,26 +201,12 @@ func encodeGroups(groups []Group) string {
 
 func decodeGroups(text string, of []rowGroup) ([]Group, error) {
 	p, err := base64.StdEncoding.DecodeString(text)
-	ok := err == nil
-	number := func(most int) int {
-		v, n := binary.Uvarint(p)
-		if ok = ok && n > 0 && v <= uint64(most); !ok {
-			return 0
-		}
-		p = p[n:]
-		return int(v)
-	}
-	key := func() (k string) {
-		if n := number(len(p)); n <= len(p) {
-			k, p = string(p[:n]), p[n:]
-		}
-		return k
-	}
+	in := bin.NewReader(p)
 	groups := make([]Group, len(of))
 	for i := range groups {
-		groups[i] = Group{Rows: int(of[i].Rows), Bytes: number(1 << 40), Low: key(), High: key()}
+		groups[i] = Group{Rows: int(of[i].Rows), Bytes: int(in.AtMost(1 << 40)), Low: in.Text(), High: in.Text()}
 	}
-	if !ok || len(p) > 0 {
+	if err != nil || in.Done() != nil {
 		return nil, corrupt("the summaries of its row groups are unreadable")
 	}
 	return groups, nil

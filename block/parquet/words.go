@@ -12,6 +12,7 @@ import (
 	"github.com/parquet-go/parquet-go/bloom"
 
 	"dorisgo/block"
+	"dorisgo/internal/bin"
 	"dorisgo/internal/fulltext"
 	"dorisgo/value"
 )
@@ -144,30 +145,19 @@ func decodeFilters(text string, groups []rowGroup, end int64) WordFilters {
 	if err != nil || size < 0 || crc32.ChecksumIEEE(p[:size]) != binary.LittleEndian.Uint32(p[size:]) {
 		return WordFilters{}
 	}
-	p, ok := p[:size], true
-	number := func(most int64) int64 {
-		v, n := binary.Uvarint(p)
-		if ok = ok && n > 0 && v <= uint64(most); !ok {
-			return 0
-		}
-		p = p[n:]
-		return int64(v)
-	}
-	f := WordFilters{names: make([]filterName, number(int64(size)))}
+	in := bin.NewReader(p[:size])
+	f := WordFilters{names: make([]filterName, in.AtMost(int64(size)))}
 	for i := range f.names {
-		column, n := number(math.MaxInt32), number(int64(size))
-		if ok = ok && n <= int64(len(p)); ok {
-			f.names[i], p = filterName{int32(column), string(p[:n])}, p[n:]
-		}
+		f.names[i] = filterName{int32(in.AtMost(math.MaxInt32)), in.Text()}
 	}
 	for _, g := range groups {
-		for i := 0; ok && i < len(f.names); i++ {
-			at := number(end)
-			f.places = append(f.places, filterPlace{at, number((end - at) / pageBytes)})
+		for i := 0; in.Err() == nil && i < len(f.names); i++ {
+			at := in.AtMost(end)
+			f.places = append(f.places, filterPlace{at, in.AtMost((end - at) / pageBytes)})
 		}
 		f.rows = append(f.rows, int32(g.Rows))
 	}
-	if !ok || len(p) > 0 {
+	if in.Done() != nil {
 		return WordFilters{}
 	}
 	return f

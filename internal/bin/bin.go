@@ -1,4 +1,5 @@
-// Package bin reads small binary records: those that the storage keeps in Pebble, and a WAL's header.
+// Package bin reads small binary records: those that the storage keeps in Pebble and in
+// Parquet footers, and a WAL's header.
 package bin
 
 import (
@@ -46,6 +47,16 @@ func (r *Reader) Uvarint() uint64 {
 
 // Int64 reads a Uvarint as the int64 that it was made from.
 func (r *Reader) Int64() int64 { return int64(r.Uvarint()) }
+
+// AtMost is Int64 for a number from 0 through a limit. Any other is a failure.
+func (r *Reader) AtMost(limit int64) int64 {
+	v := r.Uvarint()
+	if v > uint64(limit) {
+		r.Fail(errors.New("record has a number that is too large"))
+		return 0
+	}
+	return int64(v)
+}
 
 // Varint reads a signed variable-length integer, as binary.AppendVarint writes it.
 func (r *Reader) Varint() int64 {
