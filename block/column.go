@@ -86,7 +86,4 @@ func (c *Column) Float64(i int) float64 {
 }
 
 // Int128 is value i of a LargeInt or Decimal column.
-func (c *Column) Int128(i int) value.Int128 {
-	p := c.Raw(i)
-	return value.Int128{Lo: binary.LittleEndian.Uint64(p), Hi: int64(binary.LittleEndian.Uint64(p[8:]))}
-}
+func (c *Column) Int128(i int) value.Int128 { return value.Int128FromBytes(c.Raw(i)) }

@@ -68,34 +68,31 @@ func (c *Column) decodeAppend(src []byte, rows int) ([]byte, error) {
 		return nil, corrupt("no flag byte")
 	}
 	flag, src := src[0], src[1:]
+	var valid []byte
 	switch flag {
 	case flagNoNulls:
-		if c.width > 0 {
-			return c.decodeFixed(src, rows, nil)
-		}
-		return c.decodeVar(src, rows, nil)
 	case flagValidity:
 		n := (rows + 7) / 8
 		if len(src) < n {
 			return nil, corrupt("validity bitmap of %d bytes, %d are left", n, len(src))
 		}
-		valid, src := src[:n], src[n:]
+		valid, src = src[:n], src[n:]
 		if rows&7 != 0 && valid[n-1]>>(rows&7) != 0 {
 			return nil, corrupt("validity bits after the last row")
 		}
 		if countNulls(valid, rows) == 0 {
 			return nil, corrupt("validity bitmap without a NULL")
 		}
-		if c.width > 0 {
-			return c.decodeFixed(src, rows, valid)
-		}
-		return c.decodeVar(src, rows, valid)
 	case flagAllNull:
 		c.appendNulls(rows)
 		return src, nil
 	default:
 		return nil, corrupt("flag byte %d", flag)
 	}
+	if c.width > 0 {
+		return c.decodeFixed(src, rows, valid)
+	}
+	return c.decodeVar(src, rows, valid)
 }
 
 func countNulls(valid []byte, rows int) int {

@@ -76,11 +76,7 @@ func (b *Block) Bucket(distCols []int, n, row int) int32 {
 	h := uint32(0)
 	for _, k := range distCols {
 		c := &b.cols[k]
-		if c.IsNull(row) {
-			h = value.HashValue(h, c.typ, nil, true)
-		} else {
-			h = value.HashValue(h, c.typ, c.Raw(row), false)
-		}
+		h = value.HashValue(h, c.typ, c.Raw(row), c.IsNull(row))
 	}
 	return int32(value.Bucket(h, n))
 }

@@ -143,10 +143,7 @@ func (c *Column) appendJSON(b []byte, o *ConvertOptions) error {
 	case !c.Fits(len(b)):
 		return ErrFull
 	}
-	c.data = value.AppendCompactJSON(c.data, b)
-	c.offsets = append(c.offsets, int32(len(c.data)))
-	c.grew()
-	return nil
+	return c.appendMade(value.AppendCompactJSON(c.data, b), nil)
 }
 
 func (c *Column) appendNested(b []byte, o *ConvertOptions) error {

@@ -4,8 +4,7 @@ import "slices"
 
 // This file is for codecs, which work on whole vectors.
 
-// Data is the memory of all values. It aliases the column until the next append, as do
-// Offsets and Validity.
+// Data is the memory of all values. It aliases the column until the next append, as does Offsets.
 func (c *Column) Data() []byte { return c.data }
 
 // Offsets says where the values of a column of variable length begin in Data, and where the
