@@ -25,12 +25,12 @@ func ReadFile(fs vfs.FS, path string) ([]byte, error) {
 // WriteFile replaces a file atomically: a crash leaves the old content or the new. Like
 // vfs.File.Write, it may modify data.
 func WriteFile(fs vfs.FS, path string, data []byte) error {
-	return WriteFileVia(fs, path, path+".tmp", data)
+	return writeFileVia(fs, path, path+".tmp", data)
 }
 
-// WriteFileVia is WriteFile with a given name for the temporary file. That file may be left
+// writeFileVia is WriteFile with a given name for the temporary file. That file may be left
 // behind after an error or a crash; the next call overwrites it.
-func WriteFileVia(fs vfs.FS, path, tmp string, data []byte) error {
+func writeFileVia(fs vfs.FS, path, tmp string, data []byte) error {
 	f, err := fs.Create(tmp, vfs.WriteCategoryUnspecified)
 	if err == nil {
 		if _, err = f.Write(data); err == nil {
@@ -50,27 +50,33 @@ func WriteFileVia(fs vfs.FS, path, tmp string, data []byte) error {
 // sectorBytes is what a disk writes whole or not at all.
 const sectorBytes = 512
 
-// WriteSector is WriteFileVia for a file of less than a sector that must change on a full disk too.
-// There it overwrites the file, unless that would have to shrink.
+// WriteSector is WriteFile, through the temporary file tmp, for a file of less than a sector that must
+// change on a full disk too. There it overwrites the file, unless that would have to shrink.
 func WriteSector(fs vfs.FS, path, tmp string, data []byte) error {
-	err := WriteFileVia(fs, path, tmp, slices.Clone(data))
+	err := writeFileVia(fs, path, tmp, slices.Clone(data))
 	if !errors.Is(err, syscall.ENOSPC) || len(data) > sectorBytes {
 		return err
 	}
 	if old, unknown := fs.Stat(path); unknown != nil || old.Size() > int64(len(data)) {
 		return err
 	}
-	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
-	if err == nil {
-		if _, err = f.WriteAt(data, 0); err == nil {
-			err = f.Sync()
-		}
-		err = errors.Join(err, f.Close())
-	}
-	if err != nil {
+	if err := Overwrite(fs, path, 0, data); err != nil {
 		return fmt.Errorf("cannot overwrite %s: %w", path, err)
 	}
 	return nil
+}
+
+// Overwrite changes a file in place, from an offset on. No crash can leave that half done if the
+// bytes lie within one sector.
+func Overwrite(fs vfs.FS, path string, at int64, data []byte) error {
+	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	if _, err = f.WriteAt(data, at); err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
 }
 
 // Rename moves a file or directory. The new directory is synced before the old one, so that a

@@ -2,11 +2,8 @@ package mend
 
 import (
 	"bytes"
-	"errors"
 	"hash/crc32"
 	"math/bits"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // maxMendBytes bounds what one checksum is asked about. Two wrong bits never look like one, but
@@ -50,16 +47,4 @@ func flippedBit(body []byte, stored uint32) (bit int, ok bool) {
 		change = change>>1 ^ crc32.Castagnoli&-(change&1)
 	}
 	return 0, false
-}
-
-// writeByte changes one byte of a file durably. No crash can leave that half done.
-func writeByte(fs vfs.FS, path string, off int64, b byte) error {
-	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return err
-	}
-	if _, err = f.WriteAt([]byte{b}, off); err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
 }

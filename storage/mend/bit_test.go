@@ -11,6 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fsutil"
 )
 
 // Worse damage has the checksum of a flipped bit by chance, the more often the larger the block is.
@@ -85,7 +87,7 @@ func TestLargeBlock(t *testing.T) {
 	_, err = Check(o, "table")
 	must(err)
 
-	must(writeByte(o.FS, "table", 250<<10, data[250<<10]^4))
+	must(fsutil.Overwrite(o.FS, "table", 250<<10, []byte{data[250<<10] ^ 4}))
 	if _, err := Check(o, "table"); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "does not match its checksum") {
 		t.Fatal(err)
 	}

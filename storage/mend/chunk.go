@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fsutil"
 )
 
 // A log and a MANIFEST are blocks of chunks, and a record is one chunk or several. A chunk is
@@ -102,7 +104,7 @@ func (f *chunkFile) walk(fs vfs.FS, visit func(record []byte) bool) (end, flips 
 			if !ok {
 				return off, flips, nil
 			}
-			if err := writeByte(fs, f.path, int64(at), f.data[at]); err != nil {
+			if err := fsutil.Overwrite(fs, f.path, int64(at), []byte{f.data[at]}); err != nil {
 				return off, flips, err
 			}
 			flips++

@@ -13,6 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/objstorage"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fsutil"
 )
 
 // ErrDamaged says that a file is missing, or has more wrong than single bits.
@@ -189,7 +191,7 @@ func (t *tableFile) mend(fs vfs.FS, path string, off int64, n, sumAt int) (bool,
 	} else if at >= sumAt {
 		at += sumBytes
 	}
-	return true, writeByte(fs, path, off+int64(at), b[at]^1<<(bit%8))
+	return true, fsutil.Overwrite(fs, path, off+int64(at), []byte{b[at] ^ 1<<(bit%8)})
 }
 
 // newestIn is the highest sequence number among the point keys of a table that can be read.
