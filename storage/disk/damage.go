@@ -255,7 +255,7 @@ func (r *Root) noteLoss(why string, gaps ...mend.Gap) error {
 // KeptName is that of a new directory in the trash that does not expire.
 func (r *Root) KeptName() string { return fmt.Sprintf("damaged-%d", r.opts.Now().UnixMilli()) }
 
-func (r *Root) keptDir() string { return r.FS.PathJoin(r.Path, dirTrash, r.damage.Kept) }
+func (r *Root) keptDir() string { return r.TrashPath(r.damage.Kept) }
 
 // keepPebble links the tables, which takes no space, and copies what Pebble writes over.
 func (r *Root) keepPebble() error {
@@ -277,21 +277,7 @@ func (r *Root) keepPebble() error {
 			r.Log.Warn("cannot keep a file of the damaged key-value store", "root", r.Path, "file", name, "err", err)
 		}
 	}
-	return errors.Join(fsutil.SyncDir(r.FS, to), fsutil.SyncDir(r.FS, r.keptDir()), fsutil.SyncDir(r.FS, r.FS.PathDir(r.keptDir())))
-}
-
-// startOver gives a root an empty Pebble.
-func (r *Root) startOver() error {
-	if err := r.FS.RemoveAll(r.MetaDir()); err != nil && !isNotExist(err) {
-		return err
-	}
-	if err := r.FS.MkdirAll(r.MetaDir(), 0o755); err != nil {
-		return err
-	}
-	if err := fsutil.SyncDir(r.FS, r.Path); err != nil {
-		return err
-	}
-	return r.openPebble(true)
+	return errors.Join(fsutil.SyncDir(r.FS, to), fsutil.SyncDir(r.FS, r.keptDir()), fsutil.SyncDir(r.FS, r.TrashPath()))
 }
 
 // LossReported ends a repair, once the frontends know what it has cost.

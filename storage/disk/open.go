@@ -110,7 +110,20 @@ func (r *Root) begin() error {
 // format fills a root whose identity says that nothing was stored in it yet: a
 // formatting that was cut off starts again.
 func (r *Root) format() error {
-	for _, dir := range []string{dirMeta, dirData, dirTrash} {
+	if err := r.startOver(dirData, dirTrash); err != nil {
+		return err
+	}
+	if err := r.SetSync(record.Key(record.KeyIdentity), record.Root{Format: FormatVersion, UUID: r.UUID}.Encode()); err != nil {
+		return err
+	}
+	r.id.ready = true
+	r.Log.Info("storage root is formatted", "root", r.Path, "uuid", r.UUID.String())
+	return writeIdentity(r.FS, r.Path, r.id)
+}
+
+// startOver gives a root an empty Pebble, and empties some of its other directories too.
+func (r *Root) startOver(others ...string) error {
+	for _, dir := range append([]string{dirMeta}, others...) {
 		p := r.FS.PathJoin(r.Path, dir)
 		if err := r.FS.RemoveAll(p); err != nil && !isNotExist(err) {
 			return err
@@ -122,15 +135,7 @@ func (r *Root) format() error {
 	if err := fsutil.SyncDir(r.FS, r.Path); err != nil {
 		return err
 	}
-	if err := r.openPebble(true); err != nil {
-		return err
-	}
-	if err := r.SetSync(record.Key(record.KeyIdentity), record.Root{Format: FormatVersion, UUID: r.UUID}.Encode()); err != nil {
-		return err
-	}
-	r.id.ready = true
-	r.Log.Info("storage root is formatted", "root", r.Path, "uuid", r.UUID.String())
-	return writeIdentity(r.FS, r.Path, r.id)
+	return r.openPebble(true)
 }
 
 func (r *Root) pebbleOptions() *pebble.Options {
