@@ -139,20 +139,26 @@ func (x Index) spill(b *pebble.Batch, size int) error {
 	return x.Apply(b)
 }
 
-// rewrite commits the changes that visit makes for a range of keys.
-func (x Index) rewrite(from, to []byte, visit func(b *pebble.Batch, k, v []byte) error) error {
+// write commits the changes that fill makes, unless it fails. fill may spill some of them ahead.
+func (x Index) write(fill func(b *pebble.Batch) error) error {
 	b := x.DB.NewBatch()
 	defer b.Close()
-	err := scan(x.DB, from, to, func(k, v []byte) error {
-		if err := visit(b, k, v); err != nil {
-			return err
-		}
-		return x.spill(b, batchBytes)
-	})
-	if err != nil {
+	if err := fill(b); err != nil {
 		return err
 	}
 	return x.spill(b, 0)
+}
+
+// rewrite commits the changes that visit makes for a range of keys.
+func (x Index) rewrite(from, to []byte, visit func(b *pebble.Batch, k, v []byte) error) error {
+	return x.write(func(b *pebble.Batch) error {
+		return scan(x.DB, from, to, func(k, v []byte) error {
+			if err := visit(b, k, v); err != nil {
+				return err
+			}
+			return x.spill(b, batchBytes)
+		})
+	})
 }
 
 // Clear adds the removal of the whole index to a batch.

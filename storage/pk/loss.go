@@ -79,12 +79,7 @@ func (x Index) Reset() error {
 	if err != nil || l == nil {
 		return err
 	}
-	b := x.DB.NewBatch()
-	defer b.Close()
-	if err := x.Lose(b, mend.Gaps{mend.Everything}, l.Resume); err != nil {
-		return err
-	}
-	return x.Apply(b)
+	return x.write(func(b *pebble.Batch) error { return x.Lose(b, mend.Gaps{mend.Everything}, l.Resume) })
 }
 
 // CutAt makes an index ready for Restore: it keeps nothing above the last version that was
@@ -107,13 +102,9 @@ func (x Index) CutAt(version int64, lost func(Row) bool) error {
 	if err != nil {
 		return err
 	}
-	b := x.DB.NewBatch()
-	defer b.Close()
-	err = errors.Join(x.dropHistory(b, 0, math.MaxInt64-1), x.setNumber(b, sectionOldest, version), b.Delete(x.key(sectionUndo, nil), nil))
-	if err != nil {
-		return err
-	}
-	return x.Apply(b)
+	return x.write(func(b *pebble.Batch) error {
+		return errors.Join(x.dropHistory(b, 0, math.MaxInt64-1), x.setNumber(b, sectionOldest, version), b.Delete(x.key(sectionUndo, nil), nil))
+	})
 }
 
 // addressOf reads the two columns that follow cols.

@@ -131,9 +131,9 @@ func (x Index) undo() error {
 	if err != nil {
 		return err
 	}
-	b := x.DB.NewBatch()
-	defer b.Close()
-	return errors.Join(x.dropHistory(b, version, version), b.Delete(x.key(sectionUndo, nil), nil), x.spill(b, 0))
+	return x.write(func(b *pebble.Batch) error {
+		return errors.Join(x.dropHistory(b, version, version), b.Delete(x.key(sectionUndo, nil), nil))
+	})
 }
 
 // find returns what the publish has made of a key so far.
@@ -201,7 +201,7 @@ func (p *Publish) addSome(cols []value.Column, rows *block.Block, position, firs
 		if !wins {
 			continue
 		}
-		if old.exists() && !old.deleted {
+		if old.live() {
 			p.dead = append(p.dead, old.Row)
 		}
 		if store && !e.deleted {

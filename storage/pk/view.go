@@ -50,20 +50,15 @@ func (x Index) View(r pebble.Reader, version int64) (*View, error) {
 // Close ends the view.
 func (v *View) Close() error { return v.it.Close() }
 
-// Find looks up a key.
+// Find looks up the live row of a key.
 func (v *View) Find(key []byte) (Hit, bool, error) {
 	v.buf = append(append(append(v.buf[:0], v.x.Prefix...), sectionKeys), key...)
 	newest, err := get(v.it, v.buf)
 	if err != nil {
 		return Hit{}, false, err
 	}
-	return v.rewind(key, newest)
-}
-
-// rewind is entryAt for readers, to whom a delete is not a row.
-func (v *View) rewind(key, encoded []byte) (Hit, bool, error) {
-	e, err := v.entryAt(key, encoded)
-	return Hit{e.Row, key, e.stored}, err == nil && e.exists() && !e.deleted, err
+	e, err := v.entryAt(key, newest)
+	return Hit{e.Row, key, e.stored}, err == nil && e.live(), err
 }
 
 // entryAt goes back from an encoded entry to the one that held the key at the version.
