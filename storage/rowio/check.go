@@ -1,10 +1,10 @@
 package rowio
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
-	"slices"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
@@ -68,11 +68,11 @@ func encodeSums(rec *rowset.Record, sums filesum.Sums) []byte {
 // storedSums reports false if the root has none that fit the record.
 func (s *Store) storedSums(rs *tablet.Rowset) (filesum.Sums, bool, error) {
 	v, err := s.Root.Get(record.DataKey(s.TabletID, rs.TxnID, rs.ID))
-	header := sumsHeader(&rs.Record)
-	if len(v) < len(header) || !slices.Equal(v[:len(header)], header) {
+	blocks, ok := bytes.CutPrefix(v, sumsHeader(&rs.Record))
+	if !ok {
 		return filesum.Sums{}, false, err
 	}
-	sums := filesum.Sums{Size: rs.FileBytes, Blocks: v[len(header):]}
+	sums := filesum.Sums{Size: rs.FileBytes, Blocks: blocks}
 	return sums, sums.Complete(), nil
 }
 

@@ -76,22 +76,16 @@ func without(b *block.Block, dead []pk.Row, address func(i int) pk.Row) *block.B
 	if len(dead) == 0 {
 		return b
 	}
-	live := make([]int32, 0, b.Rows())
-	for i := range b.Rows() {
-		if _, found := slices.BinarySearchFunc(dead, address(i), pk.Row.Compare); !found {
-			live = append(live, int32(i))
-		}
-	}
-	return b.Gather(live)
+	return b.Where(func(i int) bool {
+		_, found := slices.BinarySearchFunc(dead, address(i), pk.Row.Compare)
+		return !found
+	})
 }
 
 // keepLive makes of a rowset's rows, which have the columns have, the live ones as rows of cols
 // and AddressColumns.
 func keepLive(rs *tablet.Rowset, have, cols []value.Column, dead []pk.Row) rowfile.Filter {
-	n, want := len(cols), cols
-	if rs.Addressed() {
-		want = slices.Concat(cols, rowfile.AddressColumns)
-	}
+	n, want := len(cols), asStored(rs, cols)
 	return func(b *block.Block, position int) (*block.Block, error) {
 		b, err := b.Project(have, want)
 		if err != nil {
@@ -106,19 +100,16 @@ func keepLive(rs *tablet.Rowset, have, cols []value.Column, dead []pk.Row) rowfi
 
 // liveBlocks reads the live rows of a rowset as rows of cols and AddressColumns.
 func (s *Live) liveBlocks(ctx context.Context, rs *tablet.Rowset, cols []value.Column) rowfile.Blocks {
-	read := cols
-	if rs.Addressed() {
-		read = slices.Concat(cols, rowfile.AddressColumns)
-	}
+	read := asStored(rs, cols)
 	return rowfile.Filtered(s.Read(ctx, rs, read), keepLive(rs, read, cols, s.dead[rs]))
 }
 
-// storedColumns are the columns that a rowset's data were written with.
-func storedColumns(rs *tablet.Rowset) []value.Column {
+// asStored are cols, followed by AddressColumns if a rowset's data were written with those.
+func asStored(rs *tablet.Rowset, cols []value.Column) []value.Column {
 	if rs.Addressed() {
-		return slices.Concat(rs.Columns, rowfile.AddressColumns)
+		return slices.Concat(cols, rowfile.AddressColumns)
 	}
-	return rs.Columns
+	return cols
 }
 
 // withAddresses adds AddressColumns to rows of a load's rowset that begin at a position.

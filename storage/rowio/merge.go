@@ -41,7 +41,7 @@ func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tabl
 		case err != nil:
 			return err
 		case unique:
-			filters[in] = keepLive(in, storedColumns(in), out.Columns, s.dead[in])
+			filters[in] = keepLive(in, asStored(in, in.Columns), out.Columns, s.dead[in])
 		case left < in.Rows:
 			filters[in] = keepUndeleted(in, out.Columns, s.Deletes[in])
 		default:

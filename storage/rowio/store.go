@@ -82,7 +82,7 @@ func (s *Store) RemoveOnceDurable(rec *rowset.Record) {
 func (s *Store) File(rs *tablet.Rowset) rowfile.File {
 	return rowfile.File{
 		Path: s.Path(rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
-		Columns: storedColumns(rs), Start: rs.Start, End: rs.End, Source: s.source(rs),
+		Columns: asStored(rs, rs.Columns), Start: rs.Start, End: rs.End, Source: s.source(rs),
 	}
 }
 
