@@ -74,6 +74,16 @@ func (g *Graph) newestRun(p CompactPolicy, worth func(files int, bytes, largest 
 	return slices.Clone(run)
 }
 
+// loneRun returns the first file through a version that is worth rewriting by itself, nil if there is none.
+func (g *Graph) loneRun(version int64, worth func(*Rowset) bool) []*Rowset {
+	for _, rs := range g.live {
+		if rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && rs.End <= version && worth(rs) {
+			return []*Rowset{rs}
+		}
+	}
+	return nil
+}
+
 func (p CompactPolicy) mergeable(rs *Rowset) bool {
 	return rs.Kind == rowset.File && !rs.Damaged && rs.Bytes <= p.MaxBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
 }

@@ -4,7 +4,6 @@ import (
 	"sort"
 
 	"dorisgo/storage/pk"
-	"dorisgo/storage/rowset"
 )
 
 // Unique reports whether the tablet has rowsets of a UNIQUE KEY table.
@@ -38,21 +37,14 @@ func (g *Graph) CountDead(row pk.Row, died int64) {
 	}
 }
 
-// wasteful reports whether a fifth of a file is dead, so that rewriting it copies at
+// wasteful reports whether a fifth of a rowset is dead, so that rewriting it copies at
 // most four rows for each that it drops.
-func (rs *Rowset) wasteful() bool {
-	return rs.Kind == rowset.File && !rs.Damaged && rs.Dead > 0 && rs.Dead*5 >= rs.Rows
-}
+func (rs *Rowset) wasteful() bool { return rs.Dead > 0 && rs.Dead*5 >= rs.Rows }
 
 // PurgeRun returns a file that is worth rewriting without the rows that are dead at a
 // version, nil if there is none.
 func (g *Graph) PurgeRun(version int64) []*Rowset {
-	for _, rs := range g.live {
-		if rs.wasteful() && !rs.Merging && rs.End <= version && rs.Purged < version {
-			return []*Rowset{rs}
-		}
-	}
-	return nil
+	return g.loneRun(version, func(rs *Rowset) bool { return rs.wasteful() && rs.Purged < version })
 }
 
 // Oldest returns, in order, the oldest form of each row that Capture may return.

@@ -3,7 +3,6 @@ package tablet
 import (
 	"slices"
 
-	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
 
@@ -13,14 +12,7 @@ func (rs *Rowset) Unfolded() bool { return rs.TxnID != 0 && value.Aggregated(rs.
 
 // FoldRun returns an Unfolded file through a version, nil if there is none. It is worth
 // rewriting by itself: it may shrink a thousandfold, or be too large for any other merge.
-func (g *Graph) FoldRun(version int64) []*Rowset {
-	for _, rs := range g.live {
-		if rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && rs.End <= version && rs.Unfolded() {
-			return []*Rowset{rs}
-		}
-	}
-	return nil
-}
+func (g *Graph) FoldRun(version int64) []*Rowset { return g.loneRun(version, (*Rowset).Unfolded) }
 
 // Since returns what a tablet gained after a version, given its rowsets at a later one. It reports
 // false if that is no longer kept apart from older rows, or if it includes a DELETE.
