@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/s3serve"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
@@ -189,7 +190,7 @@ type fakeFile struct {
 	io.Closer
 }
 
-func (h *fakeHandle) Open() (export.OpenFile, error) {
+func (h *fakeHandle) Open() (filesum.File, error) {
 	if f := h.w.opening; f != nil {
 		h.w.opening = nil
 		f()

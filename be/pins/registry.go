@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/filesum"
 	"dorisgo/internal/s3serve"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
@@ -196,7 +197,7 @@ func (r *Registry) find(path s3serve.Path) (found handle, size int64) {
 }
 
 type object struct {
-	export.OpenFile
+	filesum.File
 	size int64
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"dorisgo/block/parquet"
+	"dorisgo/internal/filesum"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
 	"dorisgo/storage/export"
@@ -20,7 +21,7 @@ type store interface {
 
 // handle is an *export.Handle.
 type handle interface {
-	Open() (export.OpenFile, error)
+	Open() (filesum.File, error)
 	Retired() bool
 	Release()
 }

@@ -70,8 +70,7 @@ func (j *job) findMarked(ctx context.Context) error {
 		known = min(known, d.through)
 	}
 	marked := map[*tablet.Rowset][]pk.Row{}
-	index, db := j.Index, j.DB
-	err := index.Dead(db, known+1, j.Version, func(row pk.Row, died int64) {
+	err := j.Index.Dead(j.DB, known+1, j.Version, func(row pk.Row, died int64) {
 		if rs := tablet.Holder(j.Rowsets, row, died); rs != nil && died > j.deadSets[rs].through {
 			marked[rs], j.deadSets[rs].changed = append(marked[rs], row), max(j.deadSets[rs].changed, died)
 		}

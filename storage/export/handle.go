@@ -29,11 +29,9 @@ type Handle struct {
 	released atomic.Bool
 }
 
-// OpenFile is a file that Handle.Open opened. It stays readable after Release.
-type OpenFile = filesum.File
-
-// Open opens the file, whose reads fail where it is damaged. After Release the error is doriserr.VersionGone.
-func (h *Handle) Open() (OpenFile, error) {
+// Open opens the file, whose reads fail where it is damaged. It stays readable after Release, but
+// a later Open fails with doriserr.VersionGone.
+func (h *Handle) Open() (filesum.File, error) {
 	if err := h.root.Err(); err != nil {
 		return nil, err
 	}

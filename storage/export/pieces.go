@@ -183,7 +183,7 @@ func (j *job) locate(p *piece) (string, int64, *filesum.Source) {
 }
 
 // open opens a piece's file, and returns its size.
-func (j *job) open(p *piece) (OpenFile, int64, error) {
+func (j *job) open(p *piece) (filesum.File, int64, error) {
 	path, size, source := j.locate(p)
 	if p.file != nil {
 		f, err := filesum.OpenWith(path, source, p.file.sums)
