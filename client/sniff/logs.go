@@ -39,6 +39,8 @@ var (
 	level = regexp.MustCompile(`\b` + levels + `\b`)
 	// tagged are requests, and the lines that begin with a tag, as logcat's and Compose's do. A table may have them too.
 	tagged = regexp.MustCompile(`^(GET|HEAD|POST|PUT|PATCH|DELETE) /\S* |^\[\pL[\w.:/-]*\] \S|^[VDIWEF]/[\w.-]+ *(\( *\d+\))?: |^[\w.-]+[_-]\d+ +\| [^|]*$`)
+	// commaInPath is a request with its status, which a cut at the comma would make a number such as 2 200.
+	commaInPath = regexp.MustCompile(`^[A-Z]+ /\S*,\S* \d{3}\b`)
 	// event finds what programs report of their work, before any separator.
 	event = regexp.MustCompile(`(?i)^[^,;|\t"]*\b((start|stopp|load|listen|(dis|re)?connect|initiali[sz]|open|clos|runn|wait|fail|finish|complet|sav|compil|process|receiv|retry)(ing|ed)|done|ready)\b`)
 )
@@ -74,11 +76,11 @@ func (f *File) isLog() bool {
 	if objects := count(lines, func(line string) bool { return strings.HasPrefix(line, `{"`) }); f.looksLikeJSON(&table{}) {
 		return named && objects > 0 && slices.ContainsFunc(lines, func(line string) bool { return !strings.ContainsAny(line[:1], "{}[]/`") || isLogLine(line) })
 	}
-	stamped, levelled := most(isLogLine) || most(tagged.MatchString) && !sheetName.MatchString(name), most(level.MatchString)
+	stamped, levelled, tags := most(isLogLine), most(level.MatchString), most(tagged.MatchString)
 	phrase := func(line string) bool { return strings.Contains(line, " ") || strings.HasSuffix(line, "...") }
 	eventful := most(phrase) && (event.MatchString(lines[0]) || most(event.MatchString))
 	wordy := len(lines) > 0 && 2*count(all, func(line string) bool { return len(strings.Fields(line)) > 2 && line[0] != '"' }) >= len(all)
-	if !named && !stamped && (sheetName.MatchString(name) || !wordy && !levelled && !eventful) {
+	if !named && !stamped && (sheetName.MatchString(name) || !wordy && !levelled && !eventful && !tags) {
 		return false
 	}
 	g := f.glance()
@@ -87,7 +89,7 @@ func (f *File) isLog() bool {
 		return !g.headed || !g.even
 	case g.headed:
 		return false
-	case stamped, levelled && (!g.even || wordy && !g.typed), eventful && (g.width < 2 && !g.listed || g.spaced):
+	case stamped, tags && (!g.even || !g.typed || most(commaInPath.MatchString)), levelled && (!g.even || wordy && !g.typed), eventful && (g.width < 2 && !g.listed || g.spaced):
 		return true
 	case g.width < 2:
 		return strings.Contains(strings.TrimSpace(lines[0]), " ") && !isUsualName(lines[0]) && !g.listed
