@@ -46,7 +46,7 @@ var optional = map[string]string{
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
 func vocabulary(t *testing.T) []string {
-	const functions = `SELECT function_name || ' (' || array_to_string(parameter_types, ', ') || ') ' || coalesce(return_type, 'TABLE')
+	const functions = `SELECT function_name || ' (' || coalesce(array_to_string(parameter_types, ', '), '') || ') ' || coalesce(return_type, 'TABLE')
 		FROM duckdb_functions() WHERE function_type IN ('scalar', 'aggregate', 'macro')`
 	stock, err := ducktest.OpenStock()
 	if err != nil {
