@@ -32,15 +32,19 @@ func fromText(x expr, typ value.Type) expr {
 		member = "if(starts_with(" + x.sql + `, '"'), upper(` + s + "), " + x.sql + ")"
 	}
 	sql, usual := "CAST("+tokenOf(expr{sql: member, typ: stringType}, typ)+to, ""
+	fast := "TRY_CAST(" + s + to
 	switch (expr{typ: typ}).class() {
 	case boolean:
 		return expr{sql: sql, typ: typ}
 	case float:
-		return expr{sql: "COALESCE(CASE WHEN NOT contains(" + s + ", '_') THEN TRY_CAST(" + s + to + " END, " + sql + ")", typ: typ}
+		return expr{sql: "COALESCE(CASE WHEN NOT contains(" + s + ", '_') THEN " + fast + " END, " + sql + ")", typ: typ}
 	case decimal:
 		usual = `(\.[0-9]{0,` + itoa(int(typ.Scale)) + `})?`
+		if typ.Precision > narrowDigits && typ.Scale < narrowDigits { // the engine reads a wide DECIMAL 80 times more slowly
+			fast = "COALESCE(CAST(TRY_CAST(" + s + " AS " + decimalType(narrowDigits, int(typ.Scale)).EngineName() + ")" + to + ", " + fast + ")"
+		}
 	}
-	return expr{sql: "(CASE WHEN regexp_full_match(" + s + ", '-?[0-9]{1,18}" + usual + "') THEN TRY_CAST(" + s + to + " ELSE " + sql + " END)", typ: typ}
+	return expr{sql: "(CASE WHEN regexp_full_match(" + s + ", '-?[0-9]{1,18}" + usual + "') THEN " + fast + " ELSE " + sql + " END)", typ: typ}
 }
 
 // unquoted is a text, or a JSON value without the quotes of a string.

@@ -230,7 +230,7 @@ func formatted(t *translator, a []expr) (expr, error) {
 func reverse(t *translator, a []expr) (expr, error) {
 	x := a[0]
 	if x.typ.Kind != value.Array && !x.typ.IsJSON() || x.null {
-		return expr{sql: expand("(CASE WHEN strlen($1) = length($1) THEN reverse($1) ELSE $2 END)", t.text(x), backwards(t.text(x))), typ: stringType}, scalars("reverse", x)
+		return expr{sql: expand(reversing(func(back reverser) string { return back("$1") }), t.text(x)), typ: stringType}, scalars("reverse", x)
 	}
 	c, _ := elements.of(x)
 	c.tokens = "list_reverse(" + c.tokens + ")"
@@ -247,6 +247,15 @@ func reverse(t *translator, a []expr) (expr, error) {
 // keeps together what is shown as one, such as a letter and its accent.
 func backwards(text string) string {
 	return "list_aggr(list_reverse(string_split(" + text + ", '')), 'string_agg', '')"
+}
+
+// reverser is SQL for a text in reverse.
+type reverser func(text string) string
+
+// reversing is SQL that reverses $1 or parts of it, by the engine's function if that is right for $1.
+func reversing(sql func(reverser) string) string {
+	fast := func(text string) string { return "reverse(" + text + ")" }
+	return "(CASE WHEN strlen($1) = length($1) THEN " + sql(fast) + " ELSE " + sql(backwards) + " END)"
 }
 
 // concatWith is concat_ws, which joins the elements of an array like arguments, also of one in a
@@ -305,7 +314,8 @@ func allMatches(t *translator, a []expr) (expr, error) {
 func splitPart(t *translator, a []expr) (expr, error) {
 	part := "string_split($1, $2)[$3]"
 	if n, ok := digitsArg(a[2]); (!ok || n < 0) && utf8.RuneCountInString(literalText(a[1])) != 1 {
-		part = "CASE WHEN $3 < 0 THEN " + backwards("string_split("+backwards("$1")+", "+backwards("$2")+")[-$3]") + " ELSE " + part + " END"
+		fromRight := reversing(func(back reverser) string { return back("string_split(" + back("$1") + ", " + back("$2") + ")[-$3]") })
+		part = "CASE WHEN $3 < 0 THEN " + fromRight + " ELSE " + part + " END"
 	}
 	return formula(stringType, "CASE WHEN $2 = '' AND $3 <> 0 THEN left($1, 0) WHEN contains($1, $2) THEN "+part+" END", aText, aText, aCount).build(t, a)
 }
@@ -398,8 +408,9 @@ func substringIndex(t *translator, a []expr) (expr, error) {
 	}
 	// DuckDB joins with a constant only, so this adds up lengths.
 	length := "length(list_aggr(string_split($1, $2)[:$3], 'string_agg', '')) + (len(string_split($1, $2)[:$3]) - 1) * length($2)"
+	fromRight := reversing(func(back reverser) string { return expand(length, back("$1"), back("$2"), "-$3") })
 	return formula(stringType, "CASE WHEN $1 IS NULL OR $2 IS NULL OR $3 IS NULL THEN NULL WHEN $2 = '' OR $3 = 0 THEN '' WHEN $3 > 0 THEN left($1, "+length+
-		") ELSE right($1, "+expand(length, backwards("$1"), backwards("$2"), "-$3")+") END", aText, aText, aCount).build(t, a)
+		") ELSE right($1, "+fromRight+") END", aText, aText, aCount).build(t, a)
 }
 
 // trimChars removes one string (blanks without it) from the ends, as often as

@@ -38,7 +38,7 @@ var timeFuncs = map[string]function{
 const maxTime = "3020399000000"
 
 // timeForm matches the spellings of value.ParseTime that have no date. Eight digits or more are a date.
-const timeForm = `^ *([-+]?(?:[0-9]{1,7}|[0-9]{1,2} [0-9:]+|[0-9]{1,3}:[0-9:]+)(?:\.[0-9]*)?) *$`
+const timeForm = `^ *[-+]?(?:[0-9]{1,7}|[0-9]{1,2} [0-9:]+|[0-9]{1,3}:[0-9:]+)(?:\.[0-9]*)? *$`
 
 var timeFormRegexp = regexp.MustCompile(timeForm)
 
@@ -60,7 +60,7 @@ func parsedTime(x expr) string {
 	}
 	// The engine reads the usual spelling faster, and up to 999 hours.
 	return expand(`COALESCE(epoch_us(TRY_CAST(regexp_extract($1, '^-?[0-9]{1,3}:[0-5]?[0-9](:[0-5]?[0-9](\.[0-9]+)?)?$') AS INTERVAL)), `+
-		"CAST(time_micros(ltrim(regexp_extract($1, $2, 1), '+'), '6') AS BIGINT))", asText(unquoted(x)), quote(timeForm))
+		"CASE WHEN regexp_matches($1, $2) THEN CAST(time_micros(ltrim(trim($1, ' '), '+'), '6') AS BIGINT) END)", asText(unquoted(x)), quote(timeForm))
 }
 
 // aTime is the microseconds of a time, or those since midnight of a date.

@@ -96,6 +96,9 @@ func unixTimestamp(t *translator, a []expr) (expr, error) {
 		if err != nil {
 			return expr{}, err
 		}
+		if s.class() == clock { // without a date it lies before 1970, not in the present day
+			s = expr{sql: "(TIMESTAMP '0001-01-01' + to_microseconds(" + s.sql + "))", typ: datetime(s.typ.Scale)}
+		}
 		a = []expr{s}
 	}
 	m, err := t.moment(a[0])
