@@ -89,7 +89,7 @@ func (f *File) isLog() bool {
 		return !g.headed || !g.even
 	case g.headed:
 		return false
-	case stamped, tags && (!g.even || !g.typed || most(commaInPath.MatchString)), levelled && (!g.even || wordy && !g.typed), eventful && (g.width < 2 && !g.listed || g.spaced):
+	case stamped, tags && (!g.even || !g.typed || most(commaInPath.MatchString)), levelled && (!g.even || wordy && !g.typed && level.MatchString(lines[0])), eventful && (g.width < 2 && !g.listed || g.spaced):
 		return true
 	case g.width < 2:
 		return strings.Contains(strings.TrimSpace(lines[0]), " ") && !isUsualName(lines[0]) && !g.listed

@@ -108,7 +108,7 @@ func (t title) firstOf(records []record, separator string, columns []column) int
 		case valued && filled > 1, bad == 0 && good > 0 && !apart && (filled > 1 || !isYear(r.raw)):
 		case !r.hasValue() && filled > 1 && run > 1 && (filled > 2 || run > maxPairs || !apart):
 		default:
-			if lone == 0 && filled > 1 && !r.isCaption() && (!apart || !captioned) {
+			if lone == 0 && filled > 1 && !r.isCaption() && (!apart || !captioned && run > 1) {
 				lone = r.line
 			}
 			continue

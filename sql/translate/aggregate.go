@@ -240,6 +240,9 @@ func (t *translator) groupConcat(g *syntax.Call, args []expr, sc *scope) (expr, 
 		separator, err = stringLiteral(g.Separator.Value)
 	} else if len(args) == 2 && (args[1].class() == text || args[1].null) { // as Doris writes it
 		separator, args = args[1], args[:1]
+		if _, column := g.Args[1].(*syntax.Column); column {
+			t.warn("group_concat takes its second argument as the separator, unlike MySQL: to join two columns, write group_concat(concat(a, b))")
+		}
 	}
 	if err != nil {
 		return expr{}, err

@@ -29,10 +29,11 @@ func TestStrictCasts(t *testing.T) {
 	}
 }
 
-func TestOtherCharsetsWarn(t *testing.T) {
+func TestWarningsWhereMySQLAnswersOtherwise(t *testing.T) {
 	for sql, want := range map[string]int{
 		"convert('a' USING gbk)": 1, "cast('a' AS CHAR CHARACTER SET gbk)": 1, "convert('a', CHAR(2) CHARSET latin1)": 1,
 		"convert('a' USING UTF8MB4)": 0, "convert('a' USING binary)": 0, "cast('a' AS CHAR)": 0,
+		"group_concat(a, b) FROM (SELECT 'x' a, 'y' b) t": 1, "group_concat(a, char(10)) FROM (SELECT 'x' a) t": 0, "group_concat(a, b) FROM (SELECT 'x' a, 1 b) t": 0,
 	} {
 		tr, err := translate.Select("SELECT "+sql, &translate.Env{})
 		if err != nil {
