@@ -126,8 +126,12 @@ faults: build
 ## race: the tests under the race detector, in the packages whose code or tests have goroutines, locks
 ## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest ones start first.
 RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
-# Long sweeps over inputs, in one goroutine.
-SWEEPS = ^Test(DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements)$$
+# The detector makes these tests ten times slower, so only make test runs them: long sweeps over inputs or crash
+# points in one goroutine, and simulations that repeat one fault in many variants. SWEEPS= skips none.
+INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements
+STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
+FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart
+SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
 race: compiler
 	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 30m ./test/testcluster ./test/sim ./storage \
 	  $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
