@@ -107,6 +107,8 @@ func (t title) firstOf(records []record, separator string, columns []column) int
 			continue
 		case valued && filled > 1, bad == 0 && good > 0 && !apart && (filled > 1 || !isYear(r.raw)):
 		case !r.hasValue() && filled > 1 && run > 1 && (filled > 2 || run > maxPairs || !apart):
+		case len(r.cells) == len(columns) && r.namesGroups():
+			continue
 		default:
 			if lone == 0 && filled > 1 && !r.isCaption() && (!apart || !captioned && run > 1) {
 				lone = r.line
@@ -124,6 +126,17 @@ var captionWord = regexp.MustCompile(`(?i)\b(report|export|list|summary|statemen
 // isCaption reports whether a record of several cells speaks of the file, as "Author,Ann" does.
 func (r record) isCaption() bool {
 	return r.filled() > 1 && (r.isLabel() || captionWord.MatchString(r.cells[0].text))
+}
+
+// namesGroups reports whether a record looks like merged cells above a header. A spreadsheet
+// exports them with empty cells between the names, and pandas repeats the names.
+func (r *record) namesGroups() bool {
+	for i := 1; i < len(r.cells); i++ {
+		if before := r.cells[i-1].text; r.cells[i].text != "" && (before == "" || before == r.cells[i].text) {
+			return true
+		}
+	}
+	return false
 }
 
 // namesValuesOf reports whether a record has a usual name of a column above a number or date of a row.
