@@ -1,6 +1,7 @@
 version: "2"
 run:
-  timeout: 30m
+  # CI runs the linter at the lowest priority, where it may get little CPU time until the tests have ended.
+  timeout: 80m
   build-tags: [netgo, osusergo, grpcnotrace, engines]
 linters:
   default: none
