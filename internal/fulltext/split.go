@@ -100,7 +100,8 @@ func (s *Splitter) lower() {
 
 // normalizeASCII is the part of normalize that is fast. It reports whether that is all.
 func (s *Splitter) normalizeASCII(text []byte) bool {
-	if s.set(text); s.Parser == None {
+	s.set(text)
+	if s.Parser == None {
 		return true
 	}
 	for i := range len(s.Replaced) {
