@@ -92,23 +92,16 @@ func (e *Engine) Written(partitionID, after int64, txns []int64) ([]Written, err
 				add(rs.TabletID, rs.RowsetID, 0)
 			}
 		}
-		e.eachPending(id, func(rs *pendingRowset) {
+		tx := e.lockTxn(id)
+		for _, rs := range tx.rowsets {
 			if rs.PartitionID == partitionID && !rs.damaged {
 				add(rs.TabletID, rs.ID, rs.OwnerEpoch)
 			}
-		})
+		}
+		tx.unlock()
 	}
 	for i := range out {
 		slices.SortFunc(out[i].Rowsets, func(a, b RowsetID) int { return slices.Compare(a[:], b[:]) })
 	}
 	return out, nil
-}
-
-// eachPending visits what is pending of a transaction.
-func (e *Engine) eachPending(txnID int64, visit func(*pendingRowset)) {
-	tx := e.lockTxn(txnID)
-	defer tx.unlock()
-	for _, rs := range tx.rowsets {
-		visit(rs)
-	}
 }

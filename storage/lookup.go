@@ -102,7 +102,11 @@ const maxFileLookups = 2
 // lookupStored is lookup for the newest rows of a row store. An iterator is a moment of its
 // own; to pin every rowset and a snapshot would cost as much as the search.
 func (e *Engine) lookupStored(ctx context.Context, l Lookup, search func(*pk.View, *rowio.Answer) error) (*block.Block, error) {
-	v, err := e.newestView(ctx, l)
+	t, err := e.forRead(ctx, l.PartitionID, l.TabletID, l.Version)
+	if t == nil {
+		return nil, cmp.Or(err, rowio.ErrNeedsRowsets)
+	}
+	v, err := t.NewestIndex(l.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -111,14 +115,6 @@ func (e *Engine) lookupStored(ctx context.Context, l Lookup, search func(*pk.Vie
 		return nil, err
 	}
 	return a.Finish(ctx)
-}
-
-func (e *Engine) newestView(ctx context.Context, l Lookup) (*pk.View, error) {
-	t, err := e.forRead(ctx, l.PartitionID, l.TabletID, l.Version)
-	if t == nil {
-		return nil, cmp.Or(err, rowio.ErrNeedsRowsets)
-	}
-	return t.NewestIndex(l.Version)
 }
 
 // maxAnswerBytes bounds the rows of one lookup.
