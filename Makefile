@@ -130,7 +130,7 @@ RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|
 # points in one goroutine, and simulations that repeat one fault in many variants. SWEEPS= skips none.
 INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements
 STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
-FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart
+FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
 race: compiler
 	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 30m ./test/testcluster ./test/sim ./storage \

@@ -44,6 +44,7 @@ import (
 //   - a small commit is VISIBLE at once, and a commit may begin the next transaction;
 //   - commands of transactions share entries of the log;
 //   - a table may bound its size;
+//   - a salvage may supersede replicas;
 //   - Routine Load.
 var FeatureLevel = 3 + uint32(len(trial))
 

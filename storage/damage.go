@@ -48,35 +48,27 @@ func logDamage(t *replica.Replica, rs *tablet.Rowset, args ...any) {
 // which replaces all that is there. doriserr.Conflict says that this BE has
 // another replica.
 func (e *Engine) Distrust(_ context.Context, partitionID int64, r TabletReplica) error {
-	part := e.partition(partitionID)
-	r.FromClone = true // so that one of which nothing is here lacks everything
-	if err := part.findTablets([]TabletReplica{r}); err != nil {
+	return e.partition(partitionID).withReplica(r, func(t *replica.Replica) error {
+		t.Root.Log.Error("tablet is out of service on this backend: its rows differ from the other replicas",
+			"tablet_id", t.TabletID, "replica_id", r.ReplicaID, "root", t.Root.Path)
+		return t.ChangeSync(func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })
+	})
+}
+
+// withReplica calls f under the locks for a change of a replica's record. A replica that is not here
+// is created first, and lacks everything.
+func (p *partition) withReplica(r TabletReplica, f func(*replica.Replica) error) error {
+	r.FromClone = true
+	if err := p.findTablets([]TabletReplica{r}); err != nil {
 		return err
 	}
-	part.mu.Lock()
-	defer part.mu.Unlock()
-	e.dropMu.RLock()
-	defer e.dropMu.RUnlock()
-	t := e.tablets.get(r.TabletID)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.e.dropMu.RLock()
+	defer p.e.dropMu.RUnlock()
+	t := p.e.tablets.get(r.TabletID)
 	if t == nil || t.Dropped() {
 		return replica.DroppedError("tablet", r.TabletID)
 	}
-	err := t.Root.WriteSync(func(b *record.Batch) {
-		t.Change(b, func(rec *record.Tablet) { rec.Hole, rec.Added = 2, true })
-	})
-	if err != nil {
-		return err
-	}
-	e.opts.Logger.Error("tablet is out of service on this backend: its rows differ from the other replicas",
-		"tablet_id", t.TabletID, "replica_id", r.ReplicaID, "root", t.Root.Path)
-	return nil
-}
-
-// GiveUpDamaged is Distrust for a replica that is out of service, after another one was salvaged:
-// it must not keep rows that the other has lost.
-func (e *Engine) GiveUpDamaged(ctx context.Context, partitionID int64, r TabletReplica) error {
-	if t := e.tablets.get(r.TabletID); t != nil && t.Hole() == 0 {
-		return conflict("this backend's replica of tablet %d is in service", r.TabletID)
-	}
-	return e.Distrust(ctx, partitionID, r)
+	return f(t)
 }

@@ -63,7 +63,7 @@
 //	rowio       reads, merges and checks the rows of a tablet's rowsets, without locks
 //	compaction  when to merge, and how much to slow down loads
 //	mend        repairs Pebble's files, and repair makes a root's records and files agree
-//	salvage     gives up the damaged rows of an only replica
+//	salvage     gives up the damaged rows of a tablet without a sound replica
 //
 // Two more build on the engine: clone copies a tablet to another backend or a backup, and
 // export offers it to Iceberg's readers.

@@ -20,7 +20,7 @@ import (
 // A clone restores all of it; RebuildIndex is for those that have no other replica.
 func (e *Engine) LostIndexes() (ids []int64) {
 	for _, t := range e.tablets.sorted() {
-		if loss, _ := t.IndexLoss(); loss != nil {
+		if loss, _ := t.IndexLoss(); loss != nil && !t.Record().Superseded() {
 			ids = append(ids, t.TabletID)
 		}
 	}
@@ -91,7 +91,7 @@ func keptEntries(part *partition, r *disk.Root) (map[int64]*record.Entry, error)
 func (p *partition) resume(t *replica.Replica, hole int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := t.CountDead(); err != nil || t.Record().Added {
+	if err := t.CountDead(); err != nil || t.Record().Added || t.Record().Superseded() {
 		return err
 	}
 	if err := p.setHoleSync(t, hole, t.Index().Found); err != nil {

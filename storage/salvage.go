@@ -16,22 +16,35 @@ import (
 
 // Salvage is salvage.Run for a replica, which must be published through a version.
 // doriserr.Conflict says that this BE has another one.
-func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica, version int64, accept bool) ([]salvage.LostRowset, error) {
+func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica, version int64, o salvage.Options) (none salvage.Result, _ error) {
 	if have := e.PublishedVersion(partitionID); have < version {
-		return nil, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
+		return none, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
 	}
 	t := e.tablets.get(r.TabletID)
 	switch {
 	case t == nil && e.tablets.wasRemoved(r.TabletID, 0):
-		return nil, salvage.LacksMoreError(r.TabletID, "all of its rows")
+		return none, salvage.LacksMoreError(r.TabletID, "all of its rows")
 	case t == nil:
-		return nil, nil
+		return none, nil
 	case t.PartitionID != partitionID || !t.Record().Is(r.ReplicaID):
-		return nil, errOtherReplica(r.TabletID, r.ReplicaID)
+		return none, errOtherReplica(r.TabletID, r.ReplicaID)
 	case t.Root.Err() != nil:
-		return nil, t.Root.Err()
+		return none, t.Root.Err()
 	}
-	return salvage.Run(ctx, salvageEngine{e, e.partition(partitionID), t}, t, accept)
+	return salvage.Run(ctx, salvageEngine{e, e.partition(partitionID), t}, t, o)
+}
+
+// Supersede notes durably that a salvage has chosen another replica. This one keeps its files, but stays out
+// of service until a full clone replaces them or a later salvage reinstates it. It must have a hole at or
+// below the version, so that it cannot be the source of such a clone itself.
+func (e *Engine) Supersede(partitionID int64, r TabletReplica, version, salvageID int64) error {
+	return e.partition(partitionID).withReplica(r, func(t *replica.Replica) error {
+		if hole := t.Hole(); hole == 0 || hole > version {
+			return replica.ChangedError(t.TabletID)
+		}
+		t.Root.Log.Warn("a salvage has chosen another replica: this one waits for a full clone", "tablet_id", t.TabletID)
+		return t.ChangeSync(func(rec *record.Tablet) { rec.SupersededBy, rec.SupersededAt = salvageID, version })
+	})
 }
 
 // salvageEngine is the engine as package salvage sees it.
@@ -133,8 +146,11 @@ func (s salvageEngine) Resume(ctx context.Context) error {
 	if err := s.part.lockAndFill(s.t); err != nil {
 		return err
 	}
-	if hole := s.t.Hole(); hole != 0 {
-		return s.lacks(hole)
+	switch rec := s.t.Record(); {
+	case rec.Superseded():
+		return replica.ChangedError(s.t.TabletID)
+	case rec.Hole != 0:
+		return s.lacks(rec.Hole)
 	}
 	return s.t.Root.Sync()
 }

@@ -39,13 +39,15 @@ func (s *Server) DistrustReplica(ctx context.Context, r *bepb.DistrustReplicaReq
 // Salvage implements bepb.BackendServer.
 func (s *Server) Salvage(ctx context.Context, r *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
 	replica, reply := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}, &bepb.SalvageReply{}
-	if r.Step == bepb.SalvageRequest_GIVE_UP {
-		return reply, doriserr.ToStatus(s.Engine.GiveUpDamaged(ctx, r.PartitionId, replica))
+	if r.Step == bepb.SalvageRequest_SUPERSEDE {
+		return reply, doriserr.ToStatus(s.Engine.Supersede(r.PartitionId, replica, r.Version, r.SalvageId))
 	}
-	lost, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() ([]salvage.LostRowset, error) {
-		return s.Engine.Salvage(ctx, r.PartitionId, replica, r.Version, r.Step == bepb.SalvageRequest_ACCEPT_LOSS)
+	o := salvage.Options{Accept: r.Step == bepb.SalvageRequest_ACCEPT_LOSS, Reinstate: r.Reinstate}
+	res, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() (salvage.Result, error) {
+		return s.Engine.Salvage(ctx, r.PartitionId, replica, r.Version, o)
 	})
-	for _, l := range lost {
+	reply.SupersededBy = res.SupersededBy
+	for _, l := range res.Lost {
 		reply.Lost = append(reply.Lost, &bepb.LostRowset{
 			Path: strings.ToValidUTF8(l.Path, "?"), KeysPath: strings.ToValidUTF8(l.KeysPath, "?"), Start: l.Start, End: l.End, Rows: l.Rows,
 			FirstKey: []byte(l.FirstKey), LastKey: []byte(l.LastKey), Unpublished: l.Unpublished,

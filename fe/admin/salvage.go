@@ -3,8 +3,9 @@ package admin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"math"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,8 @@ const (
 	salvageTimeout = time.Hour
 	// repairedWait is how long it waits for the heartbeat that reports the replica as repaired.
 	repairedWait = 10 * time.Second
+	// supersedeLevel is the feature level from which every backend can read the record of a superseded replica.
+	supersedeLevel = 3
 )
 
 // Salvage has a row for each damaged rowset of a tablet that no replica can make up for. If the
@@ -46,17 +49,21 @@ func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSa
 	if err != nil {
 		return nil, err
 	}
-	best, lost, err := j.choose(ctx)
-	if err == nil && accept && len(lost) > 0 {
-		lost, err = j.accept(ctx, best)
+	best, err := j.choose(ctx)
+	if err != nil {
+		return nil, err
+	}
+	givesUp, comesBack := accept && len(best.lost) > 0, len(best.lost) == 0 && best.supersededBy != 0
+	if givesUp || comesBack {
+		err = j.keepOnly(ctx, best, accept)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if accept || len(lost) == 0 {
+	if accept || len(best.lost) == 0 {
 		j.awaitRepaired(ctx, best)
 	}
-	return j.rows(best, lost, accept), nil
+	return j.rows(best, accept), nil
 }
 
 func acceptsLoss(props []ddl.Property) (accept bool, err error) {
@@ -75,17 +82,25 @@ func acceptsLoss(props []ddl.Property) (accept bool, err error) {
 // salvageJob is that of one tablet.
 type salvageJob struct {
 	*Server
-	table                      *meta.Table
-	partition, tablet, version int64
-	// replicas can be salvaged. clones do not count yet, but have some of the rows.
-	replicas, clones []salvagedReplica
-	// damage is by backend.
-	damage map[int64][]*bepb.LostRowset
+	table                          *meta.Table
+	id, partition, tablet, version int64
+	// replicas can be salvaged. clones do not count yet, but may have some of the rows.
+	replicas, clones []*salvagedReplica
 }
 
 type salvagedReplica struct {
 	id int64
 	on *meta.Backend
+	// lost and supersededBy are from its backend's last reply.
+	lost         []*bepb.LostRowset
+	supersededBy int64
+}
+
+func (r *salvagedReplica) lostRows() (n int64) {
+	for _, l := range r.lost {
+		n += l.Rows
+	}
+	return n
 }
 
 func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
@@ -96,18 +111,18 @@ func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
 			return
 		}
 		v, _ := st.PartitionVersion(p.ID)
-		j = &salvageJob{Server: s, table: t, partition: p.ID, tablet: tabletID, version: v.Visible, damage: map[int64][]*bepb.LostRowset{}}
+		j = &salvageJob{Server: s, table: t, id: 1 + rand.Int64N(math.MaxInt64), partition: p.ID, tablet: tabletID, version: v.Committed}
 		for _, r := range tablet.Replicas {
 			switch be := st.Backend(r.BackendID); {
-			case be == nil || r.Cloning && st.GapFree(p.ID, tabletID, be.ID) == txn.FirstVersion:
+			case be == nil || !be.Alive && r.Cloning && st.GapFree(p.ID, tabletID, be.ID) == txn.FirstVersion:
 			case !be.Alive:
 				err = doriserr.New(doriserr.NoBackend, "backend %d (%s) is not alive, and may have all rows of tablet %d: start it, or drop it first", be.ID, be.Host, tabletID)
 			case r.Cloning && st.FirstMissing(p.ID, tabletID, be.ID) == 0:
 				err = doriserr.New(doriserr.Blocked, "backend %d (%s) has a complete copy of tablet %d, which takes over if the others are damaged: give nothing up", be.ID, be.Host, tabletID)
 			case r.Cloning:
-				j.clones = append(j.clones, salvagedReplica{r.ID, be})
+				j.clones = append(j.clones, &salvagedReplica{id: r.ID, on: be})
 			default:
-				j.replicas = append(j.replicas, salvagedReplica{r.ID, be})
+				j.replicas = append(j.replicas, &salvagedReplica{id: r.ID, on: be})
 			}
 		}
 	})
@@ -117,66 +132,66 @@ func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
 	return j, err
 }
 
-func (j *salvageJob) ask(ctx context.Context, r salvagedReplica, step bepb.SalvageRequest_Step) ([]*bepb.LostRowset, error) {
+// ask has a replica take a step, and keeps the reply in r. A second call reinstates a superseded replica.
+func (j *salvageJob) ask(ctx context.Context, r *salvagedReplica, step bepb.SalvageRequest_Step) error {
 	reply, err := j.Backends.Salvage(ctx, r.on, &bepb.SalvageRequest{
-		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.id, Version: j.version, Step: step,
+		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.id, Version: j.version, Step: step, SalvageId: j.id, Reinstate: r.supersededBy,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("backend %d (%s): %w", r.on.ID, r.on.Host, err)
+		return fmt.Errorf("backend %d (%s): %w", r.on.ID, r.on.Host, err)
 	}
-	return reply.Lost, nil
+	r.lost, r.supersededBy = reply.Lost, reply.SupersededBy
+	return nil
 }
 
-// choose finds the replica that loses the fewest rows.
-func (j *salvageJob) choose(ctx context.Context) (best salvagedReplica, least []*bepb.LostRowset, _ error) {
+// choose finds a replica that is in service, or else the one that loses the fewest rows.
+func (j *salvageJob) choose(ctx context.Context) (best *salvagedReplica, _ error) {
 	var hopeless error
 	for _, r := range j.replicas {
-		lost, err := j.ask(ctx, r, bepb.SalvageRequest_LIST)
-		j.damage[r.on.ID] = lost
+		err := j.ask(ctx, r, bepb.SalvageRequest_LIST)
 		switch {
 		case doriserr.Is(err, doriserr.Corrupt):
 			hopeless = err
-		case err != nil || len(lost) == 0:
-			return r, nil, err
-		case best.on == nil || lostRows(lost) < lostRows(least):
-			best, least = r, lost
+		case err != nil || len(r.lost) == 0 && r.supersededBy == 0:
+			return r, err
+		case best == nil || len(r.lost) == 0 || r.lostRows() < best.lostRows():
+			best = r
 		}
 	}
-	if best.on == nil {
-		return best, nil, hopeless
+	if best == nil {
+		return nil, hopeless
 	}
-	return best, least, nil
+	return best, nil
 }
 
-func lostRows(list []*bepb.LostRowset) (n int64) {
-	for _, l := range list {
-		n += l.Rows
+// keepOnly puts one replica back into service, and has the others cloned from it in full. They are
+// superseded first, so that none can keep rows that it gives up, wherever this is interrupted.
+func (j *salvageJob) keepOnly(ctx context.Context, best *salvagedReplica, accept bool) error {
+	var level uint32
+	j.Catalog.View(func(st *meta.State) { level = st.FeatureLevel() })
+	others := slices.DeleteFunc(slices.Concat(j.replicas, j.clones), func(r *salvagedReplica) bool { return r == best })
+	if len(others) > 0 && level < supersedeLevel {
+		return doriserr.New(doriserr.Unsupported, "salvaging a tablet with several replicas needs feature level %d, and this cluster is at %d: finish its upgrade", supersedeLevel, level)
 	}
-	return n
-}
-
-// accept salvages a replica, and has the others cloned from it as a whole.
-func (j *salvageJob) accept(ctx context.Context, best salvagedReplica) ([]*bepb.LostRowset, error) {
-	lost, err := j.ask(ctx, best, bepb.SalvageRequest_ACCEPT_LOSS)
-	if err != nil || len(lost) == 0 {
-		return nil, err
+	for _, r := range others {
+		if err := j.ask(ctx, r, bepb.SalvageRequest_SUPERSEDE); err != nil {
+			return fmt.Errorf("the salvage of tablet %d has stopped before giving up any row, and can be repeated: %w", j.tablet, err)
+		}
 	}
-	j.Logger.Error("rows are LOST: a damaged tablet was salvaged", "table_id", j.table.ID, "tablet_id", j.tablet, "backend_id", best.on.ID, "rows", lostRows(lost))
-	// Not the client's context: replicas that missed this would differ.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
-	defer cancel()
-	for _, r := range slices.DeleteFunc(slices.Concat(j.replicas, j.clones), func(r salvagedReplica) bool { return r == best }) {
-		_, failed := j.ask(ctx, r, bepb.SalvageRequest_GIVE_UP)
-		err = errors.Join(err, failed)
+	if !accept {
+		return j.ask(ctx, best, bepb.SalvageRequest_LIST)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%d rows of tablet %d were given up, but other replicas may keep some: run ADMIN CHECK TABLET once all are in service: %w", lostRows(lost), j.tablet, err)
+	if err := j.ask(ctx, best, bepb.SalvageRequest_ACCEPT_LOSS); err != nil {
+		return fmt.Errorf("the salvage of tablet %d may have given up %d rows, and must be repeated: %w", j.tablet, best.lostRows(), err)
 	}
-	return lost, nil
+	if len(best.lost) > 0 {
+		j.Logger.Error("rows are LOST: a damaged tablet was salvaged", "table_id", j.table.ID, "tablet_id", j.tablet, "backend_id", best.on.ID, "rows", best.lostRows())
+	}
+	return nil
 }
 
 // awaitRepaired lets the client's next statement find the tablet in service.
-func (j *salvageJob) awaitRepaired(ctx context.Context, r salvagedReplica) {
+func (j *salvageJob) awaitRepaired(ctx context.Context, r *salvagedReplica) {
 	ctx, cancel := context.WithTimeout(ctx, repairedWait)
 	defer cancel()
 	for range retry.NowAndEvery(ctx, 50*time.Millisecond) {
@@ -188,13 +203,13 @@ func (j *salvageJob) awaitRepaired(ctx context.Context, r salvagedReplica) {
 	}
 }
 
-func (j *salvageJob) rows(r salvagedReplica, lost []*bepb.LostRowset, accepted bool) (rows [][]string) {
+func (j *salvageJob) rows(r *salvagedReplica, accepted bool) (rows [][]string) {
 	state := "DAMAGED"
 	if accepted {
 		state = "GIVEN UP"
 	}
 	text := func(n int64) string { return strconv.FormatInt(n, 10) }
-	for _, l := range lost {
+	for _, l := range r.lost {
 		effect := j.effect(l)
 		if other := j.soundOn(l); other != nil && !accepted {
 			effect += fmt.Sprintf("; backend %d (%s) has them in sound files, and other damage: copy its directory of the tablet before you accept the loss", other.ID, other.Host)
@@ -210,8 +225,7 @@ func (j *salvageJob) rows(r salvagedReplica, lost []*bepb.LostRowset, accepted b
 // soundOn is a backend whose damage is in other versions than a lost rowset's, or nil.
 func (j *salvageJob) soundOn(l *bepb.LostRowset) *meta.Backend {
 	for _, r := range j.replicas {
-		damage := j.damage[r.on.ID]
-		if len(damage) > 0 && !slices.ContainsFunc(damage, func(d *bepb.LostRowset) bool { return d.Start <= l.End && l.Start <= d.End }) {
+		if len(r.lost) > 0 && !slices.ContainsFunc(r.lost, func(d *bepb.LostRowset) bool { return d.Start <= l.End && l.Start <= d.End }) {
 			return r.on
 		}
 	}

@@ -142,6 +142,12 @@ var mutations = []mutation{
 	{"bad-rows-follow: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
 	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/admin/partition_upkeep.go", "r.ModIndex\n\tif drop > 0 {\n\t\tif err := s.checkClock(now)", "r.ModIndex\n\tif drop > 0 {\n\t\tif err := error(nil)", "fe/exec", "TestTrimBadRows"},
 
+	{"superseded-replicas: a clone keeps nothing", "storage/replica/clone.go", `ends = []int64{1}`, `_ = ends`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
+	{"superseded-replicas: an earlier clone is discarded", "storage/replica/clone.go", `t.rec.SupersededBy != c.supersededBy`, `false`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
+	{"superseded-replicas: no clone from another one", "storage/replica/clone.go", `max(t.graph.Last(), t.rec.SupersededAt)`, `t.graph.Last()`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
+	{"superseded-replicas: a late write fills nothing", "storage/replica/damage.go", `t.rec.Superseded() || t.rec.Hole`, `t.rec.Hole`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
+	{"superseded-replicas: one of two salvages", "storage/salvage/salvage.go", `rec.SupersededBy != supersededBy || `, ``, "storage", "TestOnlyTheLastSalvageIsTakenBack"},
+
 	{"associative-aggregates: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
 	{"associative-aggregates: also if its rows arrive after the publish", "storage/holes.go", `version, entry.CountsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
 	{"associative-aggregates: and in a clone", "storage/clone/target.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},

@@ -30,8 +30,8 @@ const (
 	SalvageRequest_LIST SalvageRequest_Step = 0
 	// ACCEPT_LOSS gives that up, and puts the replica back into service.
 	SalvageRequest_ACCEPT_LOSS SalvageRequest_Step = 1
-	// GIVE_UP has a replica that is out of service cloned as a whole, since another was salvaged.
-	SalvageRequest_GIVE_UP SalvageRequest_Step = 2
+	// SUPERSEDE keeps a replica out of service until a full clone, since another one is to be salvaged.
+	SalvageRequest_SUPERSEDE SalvageRequest_Step = 2
 )
 
 // Enum value maps for SalvageRequest_Step.
@@ -39,12 +39,12 @@ var (
 	SalvageRequest_Step_name = map[int32]string{
 		0: "LIST",
 		1: "ACCEPT_LOSS",
-		2: "GIVE_UP",
+		2: "SUPERSEDE",
 	}
 	SalvageRequest_Step_value = map[string]int32{
 		"LIST":        0,
 		"ACCEPT_LOSS": 1,
-		"GIVE_UP":     2,
+		"SUPERSEDE":   2,
 	}
 )
 
@@ -3811,9 +3811,13 @@ type SalvageRequest struct {
 	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
 	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
 	ReplicaId   int64                  `protobuf:"varint,3,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
-	// The visible version.
-	Version       int64               `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
-	Step          SalvageRequest_Step `protobuf:"varint,5,opt,name=step,proto3,enum=dorisgo.bepb.SalvageRequest_Step" json:"step,omitempty"`
+	// The committed version.
+	Version int64               `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	Step    SalvageRequest_Step `protobuf:"varint,5,opt,name=step,proto3,enum=dorisgo.bepb.SalvageRequest_Step" json:"step,omitempty"`
+	// A positive number that is drawn for each statement.
+	SalvageId int64 `protobuf:"varint,6,opt,name=salvage_id,json=salvageId,proto3" json:"salvage_id,omitempty"`
+	// As in salvage.Options.
+	Reinstate     int64 `protobuf:"varint,7,opt,name=reinstate,proto3" json:"reinstate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3883,9 +3887,25 @@ func (x *SalvageRequest) GetStep() SalvageRequest_Step {
 	return SalvageRequest_LIST
 }
 
+func (x *SalvageRequest) GetSalvageId() int64 {
+	if x != nil {
+		return x.SalvageId
+	}
+	return 0
+}
+
+func (x *SalvageRequest) GetReinstate() int64 {
+	if x != nil {
+		return x.Reinstate
+	}
+	return 0
+}
+
 type SalvageReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Lost          []*LostRowset          `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Lost  []*LostRowset          `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
+	// As in salvage.Result.
+	SupersededBy  int64 `protobuf:"varint,2,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3925,6 +3945,13 @@ func (x *SalvageReply) GetLost() []*LostRowset {
 		return x.Lost
 	}
 	return nil
+}
+
+func (x *SalvageReply) GetSupersededBy() int64 {
+	if x != nil {
+		return x.SupersededBy
+	}
+	return 0
 }
 
 // LostRowset is salvage.LostRowset.
@@ -6586,20 +6613,24 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\ttablet_id\x18\x05 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x06 \x01(\x03R\treplicaId\"\x16\n" +
-	"\x14DistrustReplicaReply\"\xf0\x01\n" +
+	"\x14DistrustReplicaReply\"\xaf\x02\n" +
 	"\x0eSalvageRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x03 \x01(\x03R\treplicaId\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x03R\aversion\x125\n" +
-	"\x04step\x18\x05 \x01(\x0e2!.dorisgo.bepb.SalvageRequest.StepR\x04step\".\n" +
+	"\x04step\x18\x05 \x01(\x0e2!.dorisgo.bepb.SalvageRequest.StepR\x04step\x12\x1d\n" +
+	"\n" +
+	"salvage_id\x18\x06 \x01(\x03R\tsalvageId\x12\x1c\n" +
+	"\treinstate\x18\a \x01(\x03R\treinstate\"0\n" +
 	"\x04Step\x12\b\n" +
 	"\x04LIST\x10\x00\x12\x0f\n" +
-	"\vACCEPT_LOSS\x10\x01\x12\v\n" +
-	"\aGIVE_UP\x10\x02\"<\n" +
+	"\vACCEPT_LOSS\x10\x01\x12\r\n" +
+	"\tSUPERSEDE\x10\x02\"a\n" +
 	"\fSalvageReply\x12,\n" +
-	"\x04lost\x18\x01 \x03(\v2\x18.dorisgo.bepb.LostRowsetR\x04lost\"\xd3\x01\n" +
+	"\x04lost\x18\x01 \x03(\v2\x18.dorisgo.bepb.LostRowsetR\x04lost\x12#\n" +
+	"\rsuperseded_by\x18\x02 \x01(\x03R\fsupersededBy\"\xd3\x01\n" +
 	"\n" +
 	"LostRowset\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +

@@ -39,7 +39,7 @@ func (c *Target) Complete(version int64) bool { return c.into.Hole == 0 && c.int
 
 // Least is the version that a source must have to be of use, if version is wanted. The switch
 // removes what the replica has published above its hole, and the metadata count on those versions.
-func (c *Target) Least(version int64) int64 { return max(version, c.into.Last) }
+func (c *Target) Least(version int64) int64 { return max(version, c.into.Least) }
 
 // Ends are the versions, ascending, after which the source's rowsets can begin.
 func (c *Target) Ends() []int64 { return c.into.Ends }

@@ -16,8 +16,9 @@ import (
 // Version starts every record without a version of its own. A newer one is refused.
 const Version = 1
 
-// tabletVersion starts a tablet's record. Version 1 ended before the replica.
-const tabletVersion = 2
+// tabletVersion starts a tablet's record. Version 1 ended before the replica. Only the record of a
+// superseded replica has supersededVersion, which needs feature level 3.
+const tabletVersion, supersededVersion = 2, 3
 
 // Tablet is what a root keeps of a tablet.
 type Tablet struct {
@@ -40,7 +41,13 @@ type Tablet struct {
 	// Added says that the replica was added to a tablet that may have had rows
 	// and waits for its first clone: nothing else fills its hole.
 	Added bool
+	// SupersededBy is the id of a salvage that has chosen another replica, or 0. This one may have rows that
+	// were given up, so only a full clone fills its hole, and that clone must reach the version SupersededAt.
+	SupersededBy, SupersededAt int64
 }
+
+// Superseded reports whether a salvage has chosen another replica of the tablet.
+func (r Tablet) Superseded() bool { return r.SupersededBy != 0 }
 
 // Dropped reports whether the tablet was dropped, or its replica removed.
 func (r Tablet) Dropped() bool { return r.DroppedMs != 0 }
@@ -65,7 +72,11 @@ func (r Tablet) GapFree(published int64) int64 {
 
 // Encode returns the stored form.
 func (r Tablet) Encode() []byte {
-	b := encodeNumbers(tabletVersion, r.PartitionID, r.Base, int64(r.Gen), r.DroppedMs, r.Replica, r.Hole, r.Cloned)
+	version, numbers := byte(tabletVersion), []int64{r.PartitionID, r.Base, int64(r.Gen), r.DroppedMs, r.Replica, r.Hole, r.Cloned}
+	if r.Superseded() {
+		version, numbers = supersededVersion, append(numbers, r.SupersededBy, r.SupersededAt)
+	}
+	b := encodeNumbers(version, numbers...)
 	if r.Added {
 		return append(b, 1)
 	}
@@ -74,10 +85,13 @@ func (r Tablet) Encode() []byte {
 
 // DecodeTablet reads the stored form.
 func DecodeTablet(b []byte) (r Tablet, err error) {
-	in, version := versioned(b, tabletVersion)
+	in, version := versioned(b, supersededVersion)
 	r.PartitionID, r.Base, r.Gen, r.DroppedMs = in.Int64(), in.Int64(), uint32(in.Int64()), in.Int64()
 	if version > 1 {
 		r.Replica, r.Hole, r.Cloned = in.Int64(), in.Int64(), in.Int64()
+		if version == supersededVersion {
+			r.SupersededBy, r.SupersededAt = in.Int64(), in.Int64()
+		}
 		r.Added = in.Byte() != 0
 	}
 	return r, wrapRecord("tablet", in.Done())

@@ -47,6 +47,9 @@ func TestRecords(t *testing.T) {
 
 	checkDecode(t, tab, tab.Encode(), DecodeTablet)
 	checkOld(t, "01c801010380d095ffbc31", Tablet{PartitionID: 200, Base: 1, Gen: 3, DroppedMs: 1_700_000_000_000}, DecodeTablet)
+	tab.SupersededBy, tab.SupersededAt = 77, 10
+	checkDecode(t, tab, tab.Encode(), DecodeTablet)
+	checkOld(t, "03c801010380d095ffbc31bc0509084d0a01", tab, DecodeTablet)
 	checkDecode(t, par, par.Encode(), DecodePartition)
 	checkDecode(t, entry, entry.Encode(), DecodeEntry)
 	checkDecode(t, Entry{TxnID: 1}, Entry{TxnID: 1}.Encode(), DecodeEntry)

@@ -56,10 +56,12 @@ func NoSourceError(tabletID, through, least int64) error {
 // It belongs to one goroutine.
 type Clone struct {
 	Replica *Replica
-	// Hole and Through are as in Info, and Last is the last version that brought the replica rows.
-	Hole, Through, Last int64
+	// Hole and Through are as in Info, and Least is the version that the source must have.
+	Hole, Through, Least int64
 	// Ends are the versions, ascending, after which the source's rowsets can begin.
 	Ends []int64
+	// supersededBy is as in record.Tablet.
+	supersededBy int64
 
 	// Rowsets have arrived, in order. Data has the rows of the inline ones and the sums of the files.
 	Rowsets []*tablet.Rowset
@@ -83,8 +85,12 @@ func (t *Replica) BeginClone() (*Clone, error) {
 	}
 	t.cloning = true
 	through := t.rec.GapFree(published)
+	ends := t.graph.Ends(through)
+	if t.rec.Superseded() {
+		ends = []int64{1}
+	}
 	return &Clone{
-		Replica: t, Hole: t.rec.Hole, Through: through, Last: t.graph.Last(), Ends: t.graph.Ends(through),
+		Replica: t, Hole: t.rec.Hole, Through: through, Least: max(t.graph.Last(), t.rec.SupersededAt), Ends: ends, supersededBy: t.rec.SupersededBy,
 		Data: map[rowset.ID][]byte{}, Columns: disk.NewColumns{}, Index: t.index(t.indexGen + 1),
 	}, nil
 }
@@ -116,6 +122,9 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	if t.rec.Hole == 0 && have >= through {
 		return false, nil
 	}
+	if t.rec.SupersededBy != c.supersededBy {
+		return false, doriserr.New(doriserr.VersionGone, "tablet %d was salvaged during the clone", t.TabletID)
+	}
 	old, ok := t.graph.After(keep)
 	if !ok || keep > have {
 		return false, doriserr.New(doriserr.VersionGone, "tablet %d has changed: version %d no longer begins a rowset", t.TabletID, keep)
@@ -125,6 +134,7 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	}
 	rec, now := t.rec, t.env.Now().UnixMilli()
 	rec.Cloned, rec.Hole, rec.Added = through, 0, false
+	rec.SupersededBy, rec.SupersededAt = 0, 0
 	if through < entries.Through {
 		rec.Hole = through + 1 // the engine checks whether it lacks that version
 	}

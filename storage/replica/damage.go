@@ -61,7 +61,7 @@ func (t *Replica) mayRecover() bool { return t.rec.Hole != 0 && !t.rec.Added && 
 func (t *Replica) FillableHole() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.mayRecover() || t.rec.Hole <= max(t.graph.Last(), t.rec.Base) {
+	if !t.mayRecover() || t.rec.Superseded() || t.rec.Hole <= max(t.graph.Last(), t.rec.Base) {
 		return 0
 	}
 	return t.rec.Hole
@@ -70,7 +70,7 @@ func (t *Replica) FillableHole() int64 {
 // suspects are the rowsets whose damage keeps the replica out of service. After a start, only the
 // hole shows which one that is. t.mu is held.
 func (t *Replica) suspects() []*tablet.Rowset {
-	if !t.mayRecover() {
+	if !t.mayRecover() || t.rec.Superseded() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Collect(t.graph.Live()), func(rs *tablet.Rowset) bool { return !rs.Damaged && rs.Start != t.rec.Hole })
@@ -155,7 +155,7 @@ func (t *Replica) ReplaceByEmpty(ctx context.Context, rs *tablet.Rowset, lock fu
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rec, resume := t.rec, t.resumeAt()
-	if resume == 0 || !rs.Damaged || !t.graph.Replaceable(inputs) {
+	if resume == 0 || rec.Superseded() || !rs.Damaged || !t.graph.Replaceable(inputs) {
 		err = ChangedError(t.TabletID)
 	} else {
 		err = setAside()

@@ -160,6 +160,11 @@ func (t *Replica) Change(b *record.Batch, change func(*record.Tablet)) {
 	})
 }
 
+// ChangeSync is Change in a synced batch of its own.
+func (t *Replica) ChangeSync(change func(*record.Tablet)) error {
+	return t.Root.WriteSync(func(b *record.Batch) { t.Change(b, change) })
+}
+
 // SetHole is Change for the first version that the replica lacks, 0 for none.
 func (t *Replica) SetHole(b *record.Batch, version int64) {
 	t.Change(b, func(rec *record.Tablet) { rec.Hole = version })

@@ -1,4 +1,4 @@
-// Package salvage is the last resort for a tablet whose only replica is damaged: it names the rows that are
+// Package salvage is the last resort for a tablet without a sound replica: it names the rows that are
 // lost, and on the operator's word gives them up, so that the others can be read again.
 package salvage
 
@@ -33,29 +33,49 @@ type Engine interface {
 	Resume(ctx context.Context) error
 }
 
-// Run reads all data of a replica, and says which rows are lost with those that are damaged. With accept
+// Options say what Run may change.
+type Options struct {
+	// Accept gives up the damaged rows.
+	Accept bool
+	// Reinstate is an earlier Result.SupersededBy. The caller has since superseded all other replicas.
+	Reinstate int64
+}
+
+// Result is what Run has found.
+type Result struct {
+	Lost []LostRowset
+	// SupersededBy is as in record.Tablet. Unless it is 0, the replica stays out of service even if nothing is lost.
+	SupersededBy int64
+}
+
+// Run reads all data of a replica, and says which rows are lost with those that are damaged. With o.Accept
 // it gives them up: empty rowsets take their place, their files go to a directory of the trash that does
 // not expire, and the replica is in service again. In a UNIQUE tablet their keys then count as deleted,
 // so that no older row comes back.
 //
 // doriserr.Corrupt says that the replica lacks more than that. A call that was cut off can be repeated.
-func Run(ctx context.Context, e Engine, t *replica.Replica, accept bool) (_ []LostRowset, err error) {
+func Run(ctx context.Context, e Engine, t *replica.Replica, o Options) (res Result, err error) {
 	s := &salvage{e: e, t: t, view: t.ViewLive(), dir: t.Root.TrashPath(t.Root.KeptName())}
 	defer func() { err = errors.Join(err, s.view.Close()) }()
-	if err := s.findDamage(ctx); err != nil {
-		return nil, err
+	err = s.findDamage(ctx)
+	if err == nil && (o.Accept || o.Reinstate != 0) {
+		err = s.reinstate(o.Reinstate)
 	}
-	lost, err := s.describe(ctx, accept)
-	if err == nil && accept {
+	if err != nil {
+		return Result{}, err
+	}
+	res.Lost, err = s.describe(ctx, o.Accept)
+	if err == nil && o.Accept {
 		err = s.giveUp(ctx)
 	}
-	if err == nil && (accept || len(lost) == 0) {
+	res.SupersededBy = t.Record().SupersededBy
+	if err == nil && (o.Accept || len(res.Lost) == 0 && res.SupersededBy == 0) {
 		err = e.Resume(ctx)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot salvage tablet %d: %w", t.TabletID, err)
+		return Result{}, fmt.Errorf("cannot salvage tablet %d: %w", t.TabletID, err)
 	}
-	return lost, nil
+	return res, nil
 }
 
 // LacksMoreError says that a replica has lost something other than the data of its rowsets.
@@ -105,6 +125,16 @@ func (s *salvage) damagedOf(ctx context.Context, rowsets []*tablet.Rowset) (dama
 		damaged = append(damaged, rs)
 	}
 	return damaged, nil
+}
+
+// reinstate fails if another salvage has superseded the replica since the caller saw supersededBy.
+// So of two salvages that choose different replicas at the same time, at most one continues.
+func (s *salvage) reinstate(supersededBy int64) error {
+	defer s.e.Lock()()
+	if rec := s.t.Record(); rec.SupersededBy != supersededBy || rec.Dropped() {
+		return replica.ChangedError(s.t.TabletID)
+	}
+	return s.t.ChangeSync(func(rec *record.Tablet) { rec.SupersededBy, rec.SupersededAt = 0, 0 })
 }
 
 // giveUp empties the damaged rowsets. The replica is still out of service afterwards.

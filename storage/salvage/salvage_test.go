@@ -11,6 +11,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/salvage"
 	"dorisgo/value"
 )
 
@@ -67,7 +68,8 @@ func TestOnlyAcceptedLossesAreGivenUp(t *testing.T) {
 			fs := vfs.NewMem()
 			e, path := filled(t, fs)
 			must(t, c.damage(fs, path))
-			lost, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, c.accept)
+			res, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, salvage.Options{Accept: c.accept})
+			lost := res.Lost
 			if err != nil || len(lost) != 1 || lost[0].Start != 3 || lost[0].End != 3 || lost[0].Rows != 3 {
 				t.Fatalf("lost %+v, %v", lost, err)
 			}
@@ -84,9 +86,9 @@ func TestOnlyAcceptedLossesAreGivenUp(t *testing.T) {
 
 func TestASoundReplicaLosesNothing(t *testing.T) {
 	e, _ := filled(t, vfs.NewMem())
-	lost, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, true)
-	if err != nil || len(lost) != 0 || e.Replicas()[0].Rows != 9 {
-		t.Errorf("lost %+v, %v; left %+v", lost, err, e.Replicas())
+	res, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, salvage.Options{Accept: true})
+	if err != nil || len(res.Lost) != 0 || e.Replicas()[0].Rows != 9 {
+		t.Errorf("lost %+v, %v; left %+v", res.Lost, err, e.Replicas())
 	}
 }
 
@@ -94,7 +96,7 @@ func TestADistrustedReplicaIsRefused(t *testing.T) {
 	e, _ := filled(t, vfs.NewMem())
 	r := storage.TabletReplica{TabletID: 1}
 	must(t, e.Distrust(t.Context(), 1, r))
-	if _, err := e.Salvage(t.Context(), 1, r, 4, true); !doriserr.Is(err, doriserr.Corrupt) || e.Replicas()[0].Hole != 2 {
+	if _, err := e.Salvage(t.Context(), 1, r, 4, salvage.Options{Accept: true}); !doriserr.Is(err, doriserr.Corrupt) || e.Replicas()[0].Hole != 2 {
 		t.Errorf("%v; left %+v", err, e.Replicas())
 	}
 }

@@ -1,0 +1,86 @@
+package storage_test
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/doriserr"
+	"dorisgo/storage"
+	"dorisgo/storage/clone"
+	"dorisgo/storage/salvage"
+)
+
+var replica11 = storage.TabletReplica{TabletID: 11}
+
+// missing has the versions 2 to 5 of tablet 11, but for the rows of one. Version v brings the row base+v.
+func missing(t *testing.T, version, base int64) (vfs.FS, *storage.Engine) {
+	fs := vfs.NewMem()
+	e := opened(t, options(fs))
+	for v := int64(2); v <= 5; v++ {
+		rs := rows(v, v, 11, base+v)
+		if v != version {
+			write(t, e, v, rs)
+		}
+		_, err := e.Publish(t.Context(), order(v, v, rs))
+		noError(t, err)
+	}
+	return fs, e
+}
+
+func TestOnlyAReplicaThatLacksTheVersionIsSuperseded(t *testing.T) {
+	for hole, refused := range map[int64]bool{0: true, 5: true, 4: false} {
+		_, e := missing(t, hole, 0)
+		if err := e.Supersede(part, replica11, 4, 7); doriserr.Is(err, doriserr.Conflict) != refused || !refused && err != nil {
+			t.Errorf("with the hole %d: %v", hole, err)
+		}
+	}
+}
+
+func TestOnlyANewFullCloneRepairsASupersededReplica(t *testing.T) {
+	fs, e := missing(t, 3, 0)
+	_, other := missing(t, 5, 0)
+	_, salvaged := missing(t, 0, 10)
+
+	early, err := clone.Begin(t.Context(), e, part, 0, replica11)
+	noError(t, err)
+	src, err := clone.Open(t.Context(), other, part, 11, early.Ends(), early.Least(3))
+	noError(t, err)
+	noError(t, fetch(t.Context(), src, early))
+	noError(t, src.Close())
+	noError(t, e.Supersede(part, replica11, 5, 7))
+	if _, err := early.Finish(t.Context(), src.Keep, src.Through); !doriserr.Is(err, doriserr.VersionGone) {
+		t.Errorf("a clone that began earlier: %v", err)
+	}
+	noError(t, early.Close())
+
+	if _, err := cloneFrom(t.Context(), other, e, 0, replica11, 3); !doriserr.Is(err, doriserr.VersionGone) {
+		t.Errorf("a clone from a replica that is out of service too: %v", err)
+	}
+	write(t, e, 3, rows(3, 3, 11, 3))
+	wantReplica(t, e, 11, 0, 3, 2)
+
+	wantClone(t, salvaged, e, 0, replica11, 3, 5)
+	wantRows(t, fs, e, 11, 5, 12, 13, 14, 15)
+	if res, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{}); err != nil || res.SupersededBy != 0 {
+		t.Errorf("after the clone: %+v, %v", res, err)
+	}
+}
+
+func TestOnlyTheLastSalvageIsTakenBack(t *testing.T) {
+	fs, e := missing(t, 3, 0)
+	noError(t, e.Supersede(part, replica11, 5, 7))
+	noError(t, e.Supersede(part, replica11, 5, 8))
+	write(t, e, 3, rows(3, 3, 11, 3))
+	for _, o := range []salvage.Options{{Accept: true}, {Reinstate: 7}, {Accept: true, Reinstate: 7}} {
+		if _, err := e.Salvage(t.Context(), part, replica11, 5, o); !doriserr.Is(err, doriserr.Conflict) {
+			t.Errorf("%+v: %v", o, err)
+		}
+	}
+	res, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{})
+	noError(t, err)
+	wantReplica(t, e, 11, 0, 3, 2)
+	_, err = e.Salvage(t.Context(), part, replica11, 5, salvage.Options{Reinstate: res.SupersededBy})
+	noError(t, err)
+	wantRows(t, fs, e, 11, 5, 2, 3, 4, 5)
+}

@@ -1,0 +1,226 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dorisgo/fe/admin"
+	"dorisgo/internal/fsutil"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// repairTime is enough for the leader to notice damage, and to order the clones that it can.
+const repairTime = 6 * time.Second
+
+// damagedTablet has three files, with one, two and four rows, so the number of rows that are left
+// says which files were given up. At first, file i is damaged on backend i.
+type damagedTablet struct {
+	c     *cluster
+	table string
+	id    int64
+	be    []*node
+	// paths are by backend and file.
+	paths [3][]string
+}
+
+func withFiles(s settings) settings {
+	s.buckets, s.beKeys = 1, []string{"inline_rowset_max_bytes=1"}
+	return s
+}
+
+func (c *cluster) damagedTablet(name, model string) *damagedTablet {
+	cl := c.client()
+	cl.mustExec(fmt.Sprintf("CREATE TABLE d.%s (k BIGINT NOT NULL, n BIGINT) %s KEY(k) DISTRIBUTED BY HASH(k) %s)", name, model, c.tableProperties()))
+	for _, rows := range []string{"(1, 1)", "(2, 2), (3, 2)", "(4, 3), (5, 3), (6, 3), (7, 3)"} {
+		cl.mustExec("INSERT INTO d." + name + " VALUES " + rows)
+	}
+	time.Sleep(time.Second) // for the slowest replica
+	table, version := c.table(name)
+	p := table.Partitions[0]
+	d := &damagedTablet{c: c, table: name, id: p.Tablets[0].ID, be: c.nodes()[len(c.fe):]}
+	for i, n := range d.be {
+		s, err := n.backend().Engine.Snapshot(c.users.ctx, p.ID, d.id, version)
+		d.must(err)
+		for _, f := range s.Files() {
+			d.paths[i] = append(d.paths[i], f.Path)
+		}
+		d.must(s.Close())
+		d.flip(i, i)
+	}
+	return d
+}
+
+func (d *damagedTablet) must(err error) {
+	d.c.t.Helper()
+	if err != nil {
+		d.c.t.Fatal(err)
+	}
+}
+
+// flip damages a file, or makes it sound again, unless a salvage has set it aside.
+func (d *damagedTablet) flip(backend, file int) {
+	fs, path := d.be[backend].present().disk, d.paths[backend][file]
+	if b, err := readFile(fs, path); err == nil {
+		b[30] ^= 1
+		d.must(fsutil.WriteFile(fs, path, b))
+	}
+}
+
+func (d *damagedTablet) salvage(frontend int, accept bool) error {
+	cl := d.c.clientOf(d.c.fe[frontend])
+	cl.maxWait = 5 * time.Minute
+	return cl.exec(fmt.Sprintf(`ADMIN SALVAGE TABLET %d PROPERTIES ("accept_loss" = "%t")`, d.id, accept))
+}
+
+// steppedBackends stops after each call of a salvage, until it is told the call's error.
+type steppedBackends struct {
+	admin.Backends
+	called chan struct{}
+	result chan error
+}
+
+func (b steppedBackends) Salvage(ctx context.Context, be *meta.Backend, r *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
+	reply, err := b.Backends.Salvage(ctx, be, r)
+	b.called <- struct{}{}
+	if lost := <-b.result; lost != nil {
+		return nil, lost
+	}
+	return reply, err
+}
+
+// salvageWith runs a fault after the n-th call of a salvage, and reports whether there were as many.
+// An error of the fault takes the place of that call's reply.
+func (d *damagedTablet) salvageWith(n int, fault func(*damagedTablet) error) (reached bool, _ error) {
+	server := d.c.fe[0].frontend().Admin
+	b, done := steppedBackends{server.Backends, make(chan struct{}), make(chan error)}, make(chan error, 1)
+	server.Backends = b
+	defer func() { server.Backends = b.Backends }()
+	go func() { done <- d.salvage(0, true) }()
+	for call := 1; ; call++ {
+		select {
+		case err := <-done:
+			return call > n, err
+		case <-b.called:
+		}
+		var err error
+		if call == n {
+			err = fault(d)
+		}
+		b.result <- err
+	}
+}
+
+// wantRows waits for three healthy replicas. They must be equal, and have one of some numbers of rows.
+func (d *damagedTablet) wantRows(counts ...int) {
+	d.c.t.Helper()
+	d.c.until(3*time.Minute, "three replicas of "+d.table+" can be read", func() bool {
+		table, version := d.c.table(d.table)
+		replicas := table.Partitions[0].Tablets[0].Replicas
+		return len(replicas) == 3 && !slices.ContainsFunc(replicas, func(r meta.Replica) bool {
+			_, err := d.c.replica(r.BackendID, table, d.id, version)
+			return err != nil
+		})
+	})
+	if rows := d.c.rows(d.table); !slices.Contains(counts, len(rows)) {
+		d.c.problem("%s has %v, want one of %v rows", d.table, rows, counts)
+	}
+}
+
+func loseReply(*damagedTablet) error { return errors.New("the reply is lost") }
+
+// No replica keeps rows that the others have given up, and a salvage that failed can be repeated.
+func TestASalvageIsInterruptedAtEveryStep(t *testing.T) {
+	for name, tc := range map[string]struct {
+		fault func(*damagedTablet) error
+		// harmless says that the statement must succeed.
+		harmless bool
+		rows     []int
+	}{
+		"clones run meanwhile": {harmless: true, rows: []int{6}, fault: func(*damagedTablet) error {
+			time.Sleep(repairTime)
+			return nil
+		}},
+		"a reply is lost": {rows: []int{6}, fault: loseReply},
+		"the backends lose power": {rows: []int{6}, fault: func(d *damagedTablet) error {
+			for _, n := range d.be {
+				n.powerOff()
+				n.start()
+			}
+			d.c.until(time.Minute, "all nodes are up", d.c.up)
+			time.Sleep(repairTime)
+			return nil
+		}},
+		"another replica's file is put back": {rows: []int{6, 7}, fault: func(d *damagedTablet) error {
+			d.flip(1, 1)
+			time.Sleep(repairTime)
+			return nil
+		}},
+		"the chosen replica is destroyed": {rows: []int{5}, fault: func(d *damagedTablet) error {
+			d.be[0].destroy()
+			d.c.replace(d.be[0])
+			d.c.awaitRepair()
+			return nil
+		}},
+		"a second salvage chooses another replica": {rows: []int{5}, fault: func(d *damagedTablet) error {
+			d.flip(0, 2)
+			d.must(d.salvage(1, true))
+			return nil
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, withFiles(defaults), func(c *cluster) {
+				for _, model := range []string{"DUPLICATE", "UNIQUE"} {
+					// The first three calls only list the damage.
+					for n := 3; ; n++ {
+						d := c.damagedTablet(fmt.Sprint(model, n), model)
+						reached, err := d.salvageWith(n, tc.fault)
+						if !reached {
+							d.wantRows(6)
+							break
+						}
+						if tc.harmless {
+							d.must(err)
+						}
+						time.Sleep(repairTime)
+						d.must(d.salvage(0, true))
+						d.wantRows(tc.rows...)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A salvage has superseded two replicas and stopped. One of them is then made sound.
+func TestASupersededReplicaComesBackWithoutLoss(t *testing.T) {
+	simulate(t, withFiles(defaults), func(c *cluster) {
+		d := c.damagedTablet("t", "DUPLICATE")
+		if _, err := d.salvageWith(5, loseReply); err == nil {
+			c.problem("the salvage succeeds")
+		}
+		d.flip(2, 2)
+		d.must(d.salvage(0, false))
+		d.wantRows(7)
+	})
+}
+
+func TestASalvageOfSeveralReplicasWaitsForTheUpgrade(t *testing.T) {
+	s := withFiles(defaults)
+	s.upgrading = true
+	simulate(t, s, func(c *cluster) {
+		d := c.damagedTablet("t", "DUPLICATE")
+		d.must(d.salvage(0, false))
+		if err := d.salvage(0, true); err == nil || !strings.Contains(err.Error(), "finish its upgrade") {
+			c.problem("the salvage is %s", describe(err))
+		}
+		c.finishUpgrade()
+		d.must(d.salvage(0, true))
+		d.wantRows(6)
+	})
+}
