@@ -47,7 +47,7 @@ type FE struct {
 	HTTPQuery     Bool `key:"enable_sql_over_http" default:"true" doc:"run statements that are sent to /api/query on the HTTP port; connectors change schemas this way"`
 	Iceberg       Bool `key:"enable_iceberg_catalog" default:"true" doc:"offer the tables to other engines through an Iceberg REST catalog at /iceberg on the HTTP port"`
 	Tickets       Bool `key:"enable_redirect_ticket" default:"true" mutable:"true" doc:"put a short-lived [ticket](security.md#tickets) into the address to which a load is redirected, for clients that drop their login on a redirect"`
-	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse unencrypted connections to the MySQL port, the web page, the Iceberg catalog and SQL over HTTP"`
+	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse unencrypted connections to the MySQL port, Flight SQL, the web page, the Iceberg catalog and SQL over HTTP"`
 	HTTPS         Bool `key:"enable_https" default:"false" doc:"serve HTTPS on https_port; http_port then redirects there, except for health checks and metrics. Set the same value on every node"`
 	Cert          Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate and chain that the node shows to clients"`
 	CertKey       Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; leave it empty if the certificate's file contains the key"`

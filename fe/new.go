@@ -166,7 +166,7 @@ func protocol(c *conf.FE, log *slog.Logger) (mysql.Options, error) {
 	return o, nil
 }
 
-const onlyByCert = "ssl_force_client_auth demands a certificate, which only the MySQL port checks"
+const onlyByCert = "ssl_force_client_auth demands a certificate, which the HTTP port does not check"
 
 // newHTTP makes the HTTP server by its keys.
 func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
