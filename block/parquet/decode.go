@@ -7,14 +7,11 @@ import (
 	"sync"
 
 	"github.com/parquet-go/bitpack/unsafecast"
-	"github.com/parquet-go/parquet-go/encoding/delta"
 	"github.com/parquet-go/parquet-go/format"
 
 	"dorisgo/block"
 	"dorisgo/value"
 )
-
-var lengthDeltas delta.LengthByteArrayEncoding
 
 // decoder turns a chunk that an encoder made into a column. The pages have checksums, so what
 // does not fit is a header or a footer that is damaged.
@@ -24,11 +21,9 @@ type decoder struct {
 	rows, present int
 	valid         []byte
 
-	words   []int64
-	narrow  []int32
-	offsets []uint32
-	text    []byte
-	spans   []span
+	words  []int64
+	narrow []int32
+	spans  []span
 	pages
 }
 
@@ -39,8 +34,8 @@ type span struct{ from, to uint32 }
 
 func errPage() error { return corrupt("a page does not have the values that the footer names") }
 
-// decode fills an empty column from d.stored.
-func (d *decoder) decode(c *block.Column, m *chunkMeta) (err error) {
+// decode fills an empty column from d.stored. rows are as in Reader.ReadRows.
+func (d *decoder) decode(c *block.Column, m *chunkMeta, rows []int32) (err error) {
 	var dictionary, page []byte
 	var h pageHeader
 	rest := d.stored
@@ -60,10 +55,12 @@ func (d *decoder) decode(c *block.Column, m *chunkMeta) (err error) {
 		return errPage()
 	case as == format.ByteArray || as == format.FixedLenByteArray:
 		if page, ok = d.findTexts(as, encoding, dictionary, page); ok {
+			d.spans = pick(d, d.spans, rows)
 			ok = d.storeTexts(c, page)
 		}
 	default:
 		if ok = d.findWords(as, encoding, dictionary, page); ok {
+			d.words = pick(d, d.words, rows)
 			d.storeWords(c)
 		}
 	}
@@ -91,6 +88,31 @@ func (d *decoder) levels(page []byte) ([]byte, bool) {
 }
 
 func (d *decoder) null(row int) bool { return d.valid != nil && d.valid[row>>3]&(1<<(row&7)) == 0 }
+
+// pick narrows the chunk to some of its rows, unless those are nil. It takes and returns the values that are not NULL.
+func pick[T any](d *decoder, values []T, rows []int32) []T {
+	if rows == nil {
+		return values
+	}
+	valid, picked := make([]byte, (len(rows)+7)/8), values[:0]
+	passed, nulls := 0, 0
+	for i, row := range rows {
+		for ; d.valid != nil && passed < int(row); passed++ {
+			if d.null(passed) {
+				nulls++
+			}
+		}
+		if !d.null(int(row)) {
+			valid[i>>3] |= 1 << (i & 7)
+			picked = append(picked, values[int(row)-nulls])
+		}
+	}
+	d.rows, d.present, d.valid = len(rows), len(picked), nil
+	if d.present < d.rows {
+		d.valid = valid
+	}
+	return picked
+}
 
 // ids reads each value's place in a dictionary of size entries.
 func (d *decoder) ids(page []byte, size int) ([]int32, bool) {
@@ -203,14 +225,7 @@ func (d *decoder) findTexts(as format.Type, encoding format.Encoding, dictionary
 	case encoding == format.Plain:
 		return page, d.plainTexts(as, page) && len(d.spans) == d.present
 	case encoding == format.DeltaLengthByteArray && as == format.ByteArray:
-		var err error
-		if d.text, d.offsets, err = lengthDeltas.DecodeByteArray(d.text, page, d.offsets); err != nil || len(d.offsets) != d.present+1 {
-			return nil, false
-		}
-		for i := range d.present {
-			d.spans = append(d.spans, span{d.offsets[i], d.offsets[i+1]})
-		}
-		return d.text, true
+		return d.deltaTexts(page)
 	case encoding != format.RLEDictionary || !d.plainTexts(as, dictionary):
 		return nil, false
 	}
@@ -221,6 +236,25 @@ func (d *decoder) findTexts(as format.Type, encoding format.Encoding, dictionary
 	}
 	d.spans = d.spans[:copy(d.spans, d.spans[entries:])]
 	return dictionary, ok
+}
+
+// deltaTexts is findTexts for a page that begins with all lengths and ends with all texts.
+// The library's decoder would copy the texts.
+func (d *decoder) deltaTexts(page []byte) ([]byte, bool) {
+	var err error
+	d.narrow, err = deltas.DecodeInt32(d.narrow, page)
+	if err != nil || len(d.narrow) != d.present {
+		return nil, false
+	}
+	size := 0
+	for _, n := range d.narrow {
+		if n < 0 || int(n) > len(page)-size {
+			return nil, false
+		}
+		d.spans = append(d.spans, span{uint32(size), uint32(size + int(n))})
+		size += int(n)
+	}
+	return page[len(page)-size:], true
 }
 
 // plainTexts appends to d.spans those of a page in the plain encoding.

@@ -82,6 +82,30 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
+func TestReadRows(t *testing.T) {
+	cols := blocktest.Columns(blocktest.Types...)
+	for seed := range uint64(60) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		b := blocktest.Random(r, cols, 1+r.IntN(1<<r.IntN(10)))
+		in := open(t, file(t, cols, 1<<20, func(w *Writer) error { return w.Write(b) }), cols)
+		got := block.New(value.Types(cols))
+		for _, oneIn := range []int{1, 2, 50} {
+			rows := []int32{}
+			for row := range int32(in.Groups()[0].Rows) {
+				if r.IntN(oneIn) == 0 {
+					rows = append(rows, row)
+				}
+			}
+			if err := in.ReadRows(got, 0, cols, rows); err != nil {
+				t.Fatalf("seed %d, rows %v: %v", seed, rows, err)
+			}
+			if diff := blocktest.Diff(got, b.Gather(rows)); diff != "" {
+				t.Fatalf("seed %d, rows %v: %s", seed, rows, diff)
+			}
+		}
+	}
+}
+
 func sample() ([]value.Column, *block.Block) {
 	cols := blocktest.Columns(slices.Concat(blocktest.Types, blocktest.Types)...)
 	cols[0].Key = true

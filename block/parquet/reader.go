@@ -197,6 +197,11 @@ func (r *Reader) Stored(wanted []value.Column) []value.Column {
 
 // ReadGroup puts a row group into b, in place of what b had. cols are b's, and among the file's.
 func (r *Reader) ReadGroup(b *block.Block, group int, cols []value.Column) error {
+	return r.ReadRows(b, group, cols, nil)
+}
+
+// ReadRows is ReadGroup for some rows, whose numbers in the group are strictly ascending. nil stands for all.
+func (r *Reader) ReadRows(b *block.Block, group int, cols []value.Column, rows []int32) error {
 	d := decoders.Get().(*decoder)
 	defer decoders.Put(d)
 	b.Reset()
@@ -210,13 +215,17 @@ func (r *Reader) ReadGroup(b *block.Block, group int, cols []value.Column) error
 		d.stored = resize(d.stored, int(m.Size)+slack)[:m.Size]
 		err := r.read(d.stored, m.start())
 		if err == nil {
-			err = d.decode(b.Col(i), m)
+			err = d.decode(b.Col(i), m, rows)
 		}
 		if err != nil {
 			return fmt.Errorf("column %q of row group %d: %w", cols[i].Name, group, err)
 		}
 	}
-	b.EndRows(int(g.Rows))
+	n := len(rows)
+	if rows == nil {
+		n = int(g.Rows)
+	}
+	b.EndRows(n)
 	return nil
 }
 

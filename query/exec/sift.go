@@ -15,10 +15,8 @@ import (
 	"dorisgo/value"
 )
 
-// siftedGroup holds a row group, of megabytes, while some of its rows are picked.
-type siftedGroup struct{ texts, others block.Block }
-
-var siftedGroups = sync.Pool{New: func() any { return new(siftedGroup) }}
+// siftedTexts hold the texts of a row group, of megabytes, while some of its rows are picked.
+var siftedTexts = sync.Pool{New: func() any { return new(block.Block) }}
 
 // sift yields, as rows of cols, the live rows of a file that may meet words.
 func (f *fragment) sift(ctx context.Context, c *candidate, cols []value.Column, words *fulltext.Condition) rowBlocks {
@@ -89,15 +87,15 @@ func newSifter(r *parquet.Reader, c *candidate, cols []value.Column, words *full
 
 // group returns the rows of a group that begins at a position.
 func (s *sifter) group(group int, position int64) (_ *block.Block, err error) {
-	all := siftedGroups.Get().(*siftedGroup)
-	defer siftedGroups.Put(all)
-	all.texts.Reuse(value.Types(s.texts))
-	if err := s.r.ReadGroup(&all.texts, group, s.texts); err != nil {
+	texts := siftedTexts.Get().(*block.Block)
+	defer siftedTexts.Put(texts)
+	texts.Reuse(value.Types(s.texts))
+	if err := s.r.ReadGroup(texts, group, s.texts); err != nil {
 		return nil, err
 	}
 	var rows []int32
-	for row := range all.texts.Rows() {
-		if !s.sieve.Passes(func(column int) []byte { return all.texts.Col(column).Raw(row) }) {
+	for row := range texts.Rows() {
+		if !s.sieve.Passes(func(column int) []byte { return texts.Col(column).Raw(row) }) {
 			continue
 		}
 		if _, deleted := slices.BinarySearch(s.file.Deleted, uint32(position)+uint32(row)); !deleted {
@@ -107,11 +105,11 @@ func (s *sifter) group(group int, position int64) (_ *block.Block, err error) {
 	if rows == nil {
 		return block.New(value.Types(s.wanted)), nil
 	}
-	all.others.Reuse(value.Types(s.others))
-	if err := s.r.ReadGroup(&all.others, group, s.others); err != nil {
+	others := block.New(value.Types(s.others))
+	if err := s.r.ReadRows(others, group, s.others, rows); err != nil {
 		return nil, err
 	}
-	have, b := slices.Concat(s.texts, s.others), all.texts.Gather(rows).Beside(all.others.Gather(rows))
+	have, b := slices.Concat(s.texts, s.others), texts.Gather(rows).Beside(others)
 	if s.file.Dead != nil {
 		b = withoutDead(b, s.file.Dead)
 	}

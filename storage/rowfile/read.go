@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
@@ -71,28 +70,21 @@ func readOwn(ctx context.Context, f File, cols []value.Column, yield func(*block
 	return nil
 }
 
-// listedGroups hold a row group while some of its rows are picked. A partial update reads one
-// after the other, each of megabytes.
-var listedGroups = sync.Pool{New: func() any { return new(block.Block) }}
-
 // listedRows reads the rows that f.Deleted or f.Dead list, from the row groups that may have their keys.
 func listedRows(r *parquet.Reader, f File, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
 		l, end := newListing(f), 0
-		group := listedGroups.Get().(*block.Block)
-		defer listedGroups.Put(group)
-		group.Reuse(value.Types(cols))
 		for i, g := range r.Groups() {
 			end += g.Rows
 			rows, err := l.in(r, i, end-g.Rows)
-			if err == nil && len(rows) > 0 {
-				err = r.ReadGroup(group, i, cols)
+			if err == nil && len(rows) == 0 {
+				continue
 			}
-			if err != nil {
-				yield(nil, err)
-				return
+			b := block.New(value.Types(cols))
+			if err == nil {
+				err = r.ReadRows(b, i, cols, rows)
 			}
-			if len(rows) > 0 && !yield(group.Gather(rows), nil) {
+			if !yield(b, err) || err != nil {
 				return
 			}
 		}
