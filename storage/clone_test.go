@@ -461,3 +461,37 @@ func TestWritten(t *testing.T) {
 		}
 	})
 }
+
+func TestAnAuditSparesTheIndexOfALaterClone(t *testing.T) {
+	from, r := newUnique(t, vfs.NewMem(), 1, 21).start(), newUnique(t, vfs.NewMem(), 1, 21).start()
+	defer from.stop()
+	defer r.stop()
+	from.load(2, 21)
+	r.load(2, 20)
+	noError(t, storage.DeleteIndexKeys(r.Engine, uniqueTablet, "k", "l"))
+	s, err := r.Snapshot(t.Context(), part, uniqueTablet, 20)
+	noError(t, err)
+	defer s.Close()
+	r.publish(21, 21)
+	r.clone(from, 21)
+	if err := storage.AuditIndex(r.Engine, t.Context(), s); err == nil || r.hole() != 0 {
+		t.Errorf("the audit of the old index: %v, and the hole is %d", err, r.hole())
+	}
+	r.check(21, 21)
+}
+
+func TestAnAbandonedCloneLeavesNoIndex(t *testing.T) {
+	from, to := newUnique(t, vfs.NewMem(), 1, 5).start(), opened(t, options(vfs.NewMem()))
+	defer from.stop()
+	from.load(2, 5)
+	c, err := clone.Begin(t.Context(), to, part, 0, storage.TabletReplica{TabletID: uniqueTablet, FromClone: true})
+	noError(t, err)
+	src, err := clone.Open(t.Context(), from.Engine, part, uniqueTablet, c.Ends(), 5)
+	noError(t, err)
+	noError(t, errors.Join(fetch(t.Context(), src, c), src.Close()))
+	arrived := storage.HasIndex(to)
+	noError(t, c.Close())
+	if left := storage.HasIndex(to); !arrived || left {
+		t.Errorf("an index has arrived: %t, and is left: %t", arrived, left)
+	}
+}

@@ -151,3 +151,11 @@ func PartitionLocked(e *Engine, partitionID int64) bool {
 
 // Detached returns a function that reports whether the engine has let go of a tablet's present replica.
 func Detached(e *Engine, tabletID int64) func() bool { return e.tablets.get(tabletID).Detached.Load }
+
+// AuditIndex is the last step of a scrub.
+var AuditIndex = (*Engine).auditIndex
+
+// OnFileAdded calls f whenever a replica asks for a compaction, as it does at once for each file that it gets.
+func OnFileAdded(e *Engine, f func(hole int64)) {
+	e.env.WantCompaction = func(tabletID int64) { f(e.tablets.get(tabletID).Hole()) }
+}

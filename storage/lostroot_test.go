@@ -97,7 +97,11 @@ func TestLoseRoot(t *testing.T) {
 	if err := e.SyncPublished(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	lost, kept := storage.Detached(e, 11), storage.Detached(e, 12)
 	loseRoot(t, e, b)
+	if !lost() || kept() {
+		t.Errorf("detached: %t on the lost root, %t on the other", lost(), kept())
+	}
 	for _, tablet := range []int64{11, 13, 15} {
 		wantHole(t, e, tablet, 100+tablet, 2)
 	}

@@ -356,3 +356,16 @@ func TestHoleOfNewTablet(t *testing.T) {
 		})
 	}
 }
+
+// Reads take no lock of the partition, and would miss rows if the hole moved first.
+func TestAFillAddsRowsBeforeItMovesTheHole(t *testing.T) {
+	e, late := opened(t, options(vfs.NewMem())), many(2, 2, 11, 0)
+	wantHoles(t, e, order(2, 2, late), map[int64]int64{11: 2})
+	var holes []int64
+	storage.OnFileAdded(e, func(hole int64) { holes = append(holes, hole) })
+	write(t, e, 2, late)
+	if len(holes) != 1 || holes[0] != 2 {
+		t.Errorf("the holes were %v when the file was added", holes)
+	}
+	wantReplica(t, e, 11, 0, 0, 2)
+}
