@@ -96,7 +96,7 @@ func TestSalvageUnique(t *testing.T) {
 			all := files(t, r.Engine, uniqueTablet, last)
 			rewrite(t, fs, all[int(seed)%len(all)].Path, flip)
 			run := func(accept bool) []salvage.LostRowset {
-				res, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, last, salvage.Options{Accept: accept})
+				res, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, last, salvage.Options{Accept: accept, MaxRows: 1000})
 				noError(t, err)
 				return res.Lost
 			}
@@ -145,7 +145,7 @@ func TestSalvageUnpublished(t *testing.T) {
 		}
 		r.publish(4, 3)
 		r.load(5, 6)
-		res, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, 3, salvage.Options{Accept: true})
+		res, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, 3, salvage.Options{Accept: true, MaxRows: 1000})
 		lost := res.Lost
 		if err != nil || len(lost) == 0 || !lost[0].Unpublished || lost[0].End != 4 || r.hole() != 0 {
 			t.Errorf("seed %d: %+v, %v, hole %d", seed, lost, err, r.hole())
@@ -178,7 +178,7 @@ func TestASalvageWritesItsFileWithoutLocks(t *testing.T) {
 	load(t, e, 2, 2, many(2, 2, 11, 0))
 	rewrite(t, fs, files(t, e, 11, 2)[0].Path, flip)
 	locked = nil
-	_, err := e.Salvage(t.Context(), part, storage.TabletReplica{TabletID: 11}, 2, salvage.Options{Accept: true})
+	_, err := e.Salvage(t.Context(), part, storage.TabletReplica{TabletID: 11}, 2, salvage.Options{Accept: true, MaxRows: 1000})
 	if err != nil || !slices.Equal(locked, []bool{false}) {
 		t.Errorf("the partition was locked during the writes: %v; %v", locked, err)
 	}

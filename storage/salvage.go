@@ -34,15 +34,15 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 	return salvage.Run(ctx, salvageEngine{e, e.partition(partitionID), t}, t, o)
 }
 
-// Supersede notes durably that a salvage has chosen another replica. This one keeps its files, but stays out
-// of service until a full clone replaces them or a later salvage reinstates it. It must have a hole at or
+// Supersede durably marks a replica of a tablet that is about to be salvaged. It keeps its files, but stays out
+// of service until a full clone replaces them or the salvage reinstates it. It must have a hole at or
 // below the version, so that it cannot be the source of such a clone itself.
 func (e *Engine) Supersede(partitionID int64, r TabletReplica, version, salvageID int64) error {
 	return e.partition(partitionID).withReplica(r, func(t *replica.Replica) error {
-		if hole := t.Hole(); hole == 0 || hole > version {
+		if rec := t.Record(); rec.Hole == 0 || rec.Hole > version || rec.SupersededAt > version {
 			return replica.ChangedError(t.TabletID)
 		}
-		t.Root.Log.Warn("a salvage has chosen another replica: this one waits for a full clone", "tablet_id", t.TabletID)
+		t.Root.Log.Warn("a salvage has begun: this replica stays out of service until it is salvaged or cloned in full", "tablet_id", t.TabletID)
 		return t.ChangeSync(func(rec *record.Tablet) { rec.SupersededBy, rec.SupersededAt = salvageID, version })
 	})
 }
@@ -110,7 +110,7 @@ func (s salvageEngine) EmptyWaiting(was *tablet.Rowset, setAside func() error) e
 	s.e.dropMu.RLock()
 	defer s.e.dropMu.RUnlock()
 	rs := tx.rowsets[was.ID]
-	if rs == nil || s.t.Dropped() {
+	if rs == nil || s.t.Dropped() || s.t.Record().Superseded() {
 		return replica.ChangedError(s.t.TabletID)
 	}
 	if err := setAside(); err != nil {

@@ -62,7 +62,7 @@ func TestOnlyANewFullCloneRepairsASupersededReplica(t *testing.T) {
 
 	wantClone(t, salvaged, e, 0, replica11, 3, 5)
 	wantRows(t, fs, e, 11, 5, 12, 13, 14, 15)
-	if res, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{}); err != nil || res.SupersededBy != 0 {
+	if res, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{}); err != nil || res.Superseded {
 		t.Errorf("after the clone: %+v, %v", res, err)
 	}
 }
@@ -71,16 +71,51 @@ func TestOnlyTheLastSalvageIsTakenBack(t *testing.T) {
 	fs, e := missing(t, 3, 0)
 	noError(t, e.Supersede(part, replica11, 5, 7))
 	noError(t, e.Supersede(part, replica11, 5, 8))
+	if err := e.Supersede(part, replica11, 4, 6); !doriserr.Is(err, doriserr.Conflict) {
+		t.Errorf("a late mark with an older version: %v", err)
+	}
 	write(t, e, 3, rows(3, 3, 11, 3))
-	for _, o := range []salvage.Options{{Accept: true}, {Reinstate: 7}, {Accept: true, Reinstate: 7}} {
+	for _, o := range []salvage.Options{{Accept: true}, {Accept: true, ID: 7}} {
 		if _, err := e.Salvage(t.Context(), part, replica11, 5, o); !doriserr.Is(err, doriserr.Conflict) {
 			t.Errorf("%+v: %v", o, err)
 		}
 	}
-	res, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{})
-	noError(t, err)
+	if res, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{}); err != nil || !res.Superseded {
+		t.Errorf("the list: %+v, %v", res, err)
+	}
 	wantReplica(t, e, 11, 0, 3, 2)
-	_, err = e.Salvage(t.Context(), part, replica11, 5, salvage.Options{Reinstate: res.SupersededBy})
+	_, err := e.Salvage(t.Context(), part, replica11, 5, salvage.Options{Accept: true, ID: 8})
 	noError(t, err)
 	wantRows(t, fs, e, 11, 5, 2, 3, 4, 5)
+}
+
+func TestARebuiltIndexLeavesAReplicaSuperseded(t *testing.T) {
+	r := newUnique(t, vfs.NewMem(), 1, 20).start()
+	defer r.stop()
+	r.load(2, 20)
+	noError(t, storage.DeleteIndexKeys(r.Engine, uniqueTablet, "k", "l"))
+	if err := r.Scrub(t.Context(), uniqueTablet); len(r.LostIndexes()) != 1 {
+		t.Fatalf("the index is not lost: %v", err)
+	}
+	noError(t, r.Supersede(part, storage.TabletReplica{TabletID: uniqueTablet}, 20, 7))
+	noError(t, r.RebuildIndex(t.Context(), uniqueTablet))
+	if r.hole() != 2 || r.LostIndexes() != nil {
+		t.Errorf("the hole is %d, and the indexes to rebuild are %v", r.hole(), r.LostIndexes())
+	}
+}
+
+func TestASalvageStopsWhenAnotherMarksItsReplica(t *testing.T) {
+	fs, meanwhile := vfs.NewMem(), func() {}
+	o := options(fs)
+	o.WrapCodec = func(c storage.Codec) storage.Codec { return watchedCodec{c, func() { meanwhile() }} }
+	e := opened(t, o)
+	load(t, e, 2, 2, many(2, 2, 11, 0))
+	path := files(t, e, 11, 2)[0].Path
+	rewrite(t, fs, path, flip)
+	meanwhile = func() { noError(t, e.Supersede(part, replica11, 2, 7)) }
+	if _, err := e.Salvage(t.Context(), part, replica11, 2, salvage.Options{Accept: true, MaxRows: 200}); !doriserr.Is(err, doriserr.Conflict) {
+		t.Errorf("the salvage: %v", err)
+	}
+	_, err := fs.Stat(path)
+	noError(t, err)
 }

@@ -42,11 +42,11 @@ func (s *Server) Salvage(ctx context.Context, r *bepb.SalvageRequest) (*bepb.Sal
 	if r.Step == bepb.SalvageRequest_SUPERSEDE {
 		return reply, doriserr.ToStatus(s.Engine.Supersede(r.PartitionId, replica, r.Version, r.SalvageId))
 	}
-	o := salvage.Options{Accept: r.Step == bepb.SalvageRequest_ACCEPT_LOSS, Reinstate: r.Reinstate}
+	o := salvage.Options{Accept: r.Step == bepb.SalvageRequest_ACCEPT_LOSS, MaxRows: r.MaxRows, ID: r.SalvageId}
 	res, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() (salvage.Result, error) {
 		return s.Engine.Salvage(ctx, r.PartitionId, replica, r.Version, o)
 	})
-	reply.SupersededBy = res.SupersededBy
+	reply.Superseded = res.Superseded
 	for _, l := range res.Lost {
 		reply.Lost = append(reply.Lost, &bepb.LostRowset{
 			Path: strings.ToValidUTF8(l.Path, "?"), KeysPath: strings.ToValidUTF8(l.KeysPath, "?"), Start: l.Start, End: l.End, Rows: l.Rows,

@@ -66,7 +66,7 @@ func (s *Salvage) WriteText(w io.Writer) error {
 	}
 	switch {
 	case len(s.Lost) == 0:
-		fmt.Fprintf(&b, "Tablet %d has a sound replica: no row is lost.\n", s.Tablet)
+		fmt.Fprintf(&b, "Tablet %d has a sound replica: there is nothing to give up.\n", s.Tablet)
 	case s.GivenUp:
 		fmt.Fprintf(&b, "These rows were given up. Tablet %d is in service with all others.\n", s.Tablet)
 	default:

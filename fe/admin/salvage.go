@@ -16,7 +16,6 @@ import (
 	"dorisgo/fe/result"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
-	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 )
@@ -53,9 +52,9 @@ func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSa
 	if err != nil {
 		return nil, err
 	}
-	givesUp, comesBack := accept && len(best.lost) > 0, len(best.lost) == 0 && best.supersededBy != 0
+	givesUp, comesBack := accept && len(best.lost) > 0, len(best.lost) == 0 && best.superseded
 	if givesUp || comesBack {
-		err = j.keepOnly(ctx, best, accept)
+		err = j.keepOnly(ctx, best)
 	}
 	if err != nil {
 		return nil, err
@@ -82,18 +81,19 @@ func acceptsLoss(props []ddl.Property) (accept bool, err error) {
 // salvageJob is that of one tablet.
 type salvageJob struct {
 	*Server
-	table                          *meta.Table
-	id, partition, tablet, version int64
-	// replicas can be salvaged. clones do not count yet, but may have some of the rows.
-	replicas, clones []*salvagedReplica
+	table                      *meta.Table
+	partition, tablet, version int64
+	replicas                   []*salvagedReplica
+	// id is in the marks of the replicas, once they are superseded.
+	id int64
 }
 
 type salvagedReplica struct {
-	id int64
+	meta.Replica
 	on *meta.Backend
-	// lost and supersededBy are from its backend's last reply.
-	lost         []*bepb.LostRowset
-	supersededBy int64
+	// lost and superseded are as its backend last listed them.
+	lost       []*bepb.LostRowset
+	superseded bool
 }
 
 func (r *salvagedReplica) lostRows() (n int64) {
@@ -111,48 +111,48 @@ func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
 			return
 		}
 		v, _ := st.PartitionVersion(p.ID)
-		j = &salvageJob{Server: s, table: t, id: 1 + rand.Int64N(math.MaxInt64), partition: p.ID, tablet: tabletID, version: v.Committed}
+		j = &salvageJob{Server: s, table: t, partition: p.ID, tablet: tabletID, version: v.Committed}
 		for _, r := range tablet.Replicas {
 			switch be := st.Backend(r.BackendID); {
-			case be == nil || !be.Alive && r.Cloning && st.GapFree(p.ID, tabletID, be.ID) == txn.FirstVersion:
+			case be == nil:
 			case !be.Alive:
 				err = doriserr.New(doriserr.NoBackend, "backend %d (%s) is not alive, and may have all rows of tablet %d: start it, or drop it first", be.ID, be.Host, tabletID)
 			case r.Cloning && st.FirstMissing(p.ID, tabletID, be.ID) == 0:
 				err = doriserr.New(doriserr.Blocked, "backend %d (%s) has a complete copy of tablet %d, which takes over if the others are damaged: give nothing up", be.ID, be.Host, tabletID)
-			case r.Cloning:
-				j.clones = append(j.clones, &salvagedReplica{id: r.ID, on: be})
 			default:
-				j.replicas = append(j.replicas, &salvagedReplica{id: r.ID, on: be})
+				j.replicas = append(j.replicas, &salvagedReplica{Replica: r, on: be})
 			}
 		}
 	})
-	if err == nil && len(j.replicas) == 0 {
-		err = doriserr.New(doriserr.Corrupt, "no replica of tablet %d is left: restore the table from a backup, or give it up with TRUNCATE TABLE", tabletID)
-	}
 	return j, err
 }
 
-// ask has a replica take a step, and keeps the reply in r. A second call reinstates a superseded replica.
+// ask has a replica take a step, and keeps in r what it lists.
 func (j *salvageJob) ask(ctx context.Context, r *salvagedReplica, step bepb.SalvageRequest_Step) error {
 	reply, err := j.Backends.Salvage(ctx, r.on, &bepb.SalvageRequest{
-		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.id, Version: j.version, Step: step, SalvageId: j.id, Reinstate: r.supersededBy,
+		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.ID, Version: j.version, Step: step, SalvageId: j.id, MaxRows: r.lostRows(),
 	})
 	if err != nil {
 		return fmt.Errorf("backend %d (%s): %w", r.on.ID, r.on.Host, err)
 	}
-	r.lost, r.supersededBy = reply.Lost, reply.SupersededBy
+	if step != bepb.SalvageRequest_SUPERSEDE {
+		r.lost, r.superseded = reply.Lost, reply.Superseded
+	}
 	return nil
 }
 
 // choose finds a replica that is in service, or else the one that loses the fewest rows.
 func (j *salvageJob) choose(ctx context.Context) (best *salvagedReplica, _ error) {
-	var hopeless error
+	var hopeless error = doriserr.New(doriserr.Corrupt, "no replica of tablet %d is left: restore the table from a backup, or give it up with TRUNCATE TABLE", j.tablet)
 	for _, r := range j.replicas {
+		if r.Cloning {
+			continue
+		}
 		err := j.ask(ctx, r, bepb.SalvageRequest_LIST)
 		switch {
 		case doriserr.Is(err, doriserr.Corrupt):
 			hopeless = err
-		case err != nil || len(r.lost) == 0 && r.supersededBy == 0:
+		case err != nil || len(r.lost) == 0 && !r.superseded:
 			return r, err
 		case best == nil || len(r.lost) == 0 || r.lostRows() < best.lostRows():
 			best = r
@@ -164,25 +164,34 @@ func (j *salvageJob) choose(ctx context.Context) (best *salvagedReplica, _ error
 	return best, nil
 }
 
-// keepOnly puts one replica back into service, and has the others cloned from it in full. They are
-// superseded first, so that none can keep rows that it gives up, wherever this is interrupted.
-func (j *salvageJob) keepOnly(ctx context.Context, best *salvagedReplica, accept bool) error {
+// supersede marks all replicas, so that none can keep rows that the best one gives up. The best one comes
+// first: of two salvages that choose different replicas, one then finds its own mark overwritten.
+func (j *salvageJob) supersede(ctx context.Context, best *salvagedReplica) error {
+	others := slices.DeleteFunc(slices.Clone(j.replicas), func(r *salvagedReplica) bool { return r == best })
+	if len(others) == 0 && !best.superseded {
+		return nil
+	}
 	var level uint32
 	j.Catalog.View(func(st *meta.State) { level = st.FeatureLevel() })
-	others := slices.DeleteFunc(slices.Concat(j.replicas, j.clones), func(r *salvagedReplica) bool { return r == best })
-	if len(others) > 0 && level < supersedeLevel {
-		return doriserr.New(doriserr.Unsupported, "salvaging a tablet with several replicas needs feature level %d, and this cluster is at %d: finish its upgrade", supersedeLevel, level)
+	if level < supersedeLevel {
+		return doriserr.New(doriserr.Unsupported, "a tablet with several replicas needs feature level %d, and this cluster is at %d: finish its upgrade", supersedeLevel, level)
 	}
-	for _, r := range others {
+	j.id = 1 + rand.Int64N(math.MaxInt64)
+	for _, r := range slices.Insert(others, 0, best) {
 		if err := j.ask(ctx, r, bepb.SalvageRequest_SUPERSEDE); err != nil {
-			return fmt.Errorf("the salvage of tablet %d has stopped before giving up any row, and can be repeated: %w", j.tablet, err)
+			return err
 		}
 	}
-	if !accept {
-		return j.ask(ctx, best, bepb.SalvageRequest_LIST)
+	return nil
+}
+
+// keepOnly puts one replica back into service without the rows that it has listed, and has the others cloned from it.
+func (j *salvageJob) keepOnly(ctx context.Context, best *salvagedReplica) error {
+	if err := j.supersede(ctx, best); err != nil {
+		return fmt.Errorf("the salvage of tablet %d has given up no rows, and must be repeated: %w", j.tablet, err)
 	}
 	if err := j.ask(ctx, best, bepb.SalvageRequest_ACCEPT_LOSS); err != nil {
-		return fmt.Errorf("the salvage of tablet %d may have given up %d rows, and must be repeated: %w", j.tablet, best.lostRows(), err)
+		return fmt.Errorf("the salvage of tablet %d may have given up %d rows (see the backend's log), and must be repeated: %w", j.tablet, best.lostRows(), err)
 	}
 	if len(best.lost) > 0 {
 		j.Logger.Error("rows are LOST: a damaged tablet was salvaged", "table_id", j.table.ID, "tablet_id", j.tablet, "backend_id", best.on.ID, "rows", best.lostRows())
@@ -211,8 +220,8 @@ func (j *salvageJob) rows(r *salvagedReplica, accepted bool) (rows [][]string) {
 	text := func(n int64) string { return strconv.FormatInt(n, 10) }
 	for _, l := range r.lost {
 		effect := j.effect(l)
-		if other := j.soundOn(l); other != nil && !accepted {
-			effect += fmt.Sprintf("; backend %d (%s) has them in sound files, and other damage: copy its directory of the tablet before you accept the loss", other.ID, other.Host)
+		if other := j.elsewhere(l); other != "" && !accepted {
+			effect += "; " + other + ": copy its directory of the tablet before you accept the loss"
 		}
 		rows = append(rows, []string{
 			text(j.tablet), text(r.on.ID), state, text(l.Rows), text(l.Start), text(l.End), cmp.Or(string(l.FirstKey), result.Null), cmp.Or(string(l.LastKey), result.Null),
@@ -222,14 +231,17 @@ func (j *salvageJob) rows(r *salvagedReplica, accepted bool) (rows [][]string) {
 	return rows
 }
 
-// soundOn is a backend whose damage is in other versions than a lost rowset's, or nil.
-func (j *salvageJob) soundOn(l *bepb.LostRowset) *meta.Backend {
+// elsewhere names another backend that has the rows of a lost rowset, or else one that may. It is empty if none does.
+func (j *salvageJob) elsewhere(l *bepb.LostRowset) (text string) {
 	for _, r := range j.replicas {
-		if len(r.lost) > 0 && !slices.ContainsFunc(r.lost, func(d *bepb.LostRowset) bool { return d.Start <= l.End && l.Start <= d.End }) {
-			return r.on
+		switch {
+		case len(r.lost) > 0 && !slices.ContainsFunc(r.lost, func(d *bepb.LostRowset) bool { return d.Start <= l.End && l.Start <= d.End }):
+			return fmt.Sprintf("backend %d (%s) has them in sound files, and other damage", r.on.ID, r.on.Host)
+		case len(r.lost) == 0:
+			text = fmt.Sprintf("backend %d (%s) may have them in an incomplete replica or on a failed disk", r.on.ID, r.on.Host)
 		}
 	}
-	return nil
+	return text
 }
 
 // effect says what the loss of a rowset does to the table.

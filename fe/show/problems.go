@@ -125,7 +125,7 @@ func damagedTablets(st *meta.State) (list []Problem) {
 		list = append(list, Problem{
 			Kind: problemDamaged, On: on,
 			What: fmt.Sprintf("every replica of %d tablets of %s is damaged or lost, first of tablet %d: queries and loads that need them fail", len(ids), table, ids[0]),
-			Cure: fmt.Sprintf("dorisgo tablet salvage %d names the damaged files. Put copies of them back, and the tablet heals by itself, "+
+			Cure: fmt.Sprintf("dorisgo tablet salvage %d names the damaged files. Put copies of them back and run it again, "+
 				"or give up only their rows with --accept-loss. A lost key index is rebuilt by itself. If more is lost, restore the table from a backup", ids[0]),
 		})
 	}

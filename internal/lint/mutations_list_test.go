@@ -146,7 +146,7 @@ var mutations = []mutation{
 	{"superseded-replicas: an earlier clone is discarded", "storage/replica/clone.go", `t.rec.SupersededBy != c.supersededBy`, `false`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
 	{"superseded-replicas: no clone from another one", "storage/replica/clone.go", `max(t.graph.Last(), t.rec.SupersededAt)`, `t.graph.Last()`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
 	{"superseded-replicas: a late write fills nothing", "storage/replica/damage.go", `t.rec.Superseded() || t.rec.Hole`, `t.rec.Hole`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
-	{"superseded-replicas: one of two salvages", "storage/salvage/salvage.go", `rec.SupersededBy != supersededBy || `, ``, "storage", "TestOnlyTheLastSalvageIsTakenBack"},
+	{"superseded-replicas: one of two salvages", "storage/salvage/salvage.go", `rec.SupersededBy != o.ID || `, ``, "storage", "TestOnlyTheLastSalvageIsTakenBack"},
 
 	{"associative-aggregates: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
 	{"associative-aggregates: also if its rows arrive after the publish", "storage/holes.go", `version, entry.CountsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},

@@ -30,7 +30,7 @@ const (
 	SalvageRequest_LIST SalvageRequest_Step = 0
 	// ACCEPT_LOSS gives that up, and puts the replica back into service.
 	SalvageRequest_ACCEPT_LOSS SalvageRequest_Step = 1
-	// SUPERSEDE keeps a replica out of service until a full clone, since another one is to be salvaged.
+	// SUPERSEDE keeps a replica out of service until a full clone or ACCEPT_LOSS.
 	SalvageRequest_SUPERSEDE SalvageRequest_Step = 2
 )
 
@@ -3814,10 +3814,9 @@ type SalvageRequest struct {
 	// The committed version.
 	Version int64               `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	Step    SalvageRequest_Step `protobuf:"varint,5,opt,name=step,proto3,enum=dorisgo.bepb.SalvageRequest_Step" json:"step,omitempty"`
-	// A positive number that is drawn for each statement.
-	SalvageId int64 `protobuf:"varint,6,opt,name=salvage_id,json=salvageId,proto3" json:"salvage_id,omitempty"`
 	// As in salvage.Options.
-	Reinstate     int64 `protobuf:"varint,7,opt,name=reinstate,proto3" json:"reinstate,omitempty"`
+	SalvageId     int64 `protobuf:"varint,6,opt,name=salvage_id,json=salvageId,proto3" json:"salvage_id,omitempty"`
+	MaxRows       int64 `protobuf:"varint,7,opt,name=max_rows,json=maxRows,proto3" json:"max_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3894,9 +3893,9 @@ func (x *SalvageRequest) GetSalvageId() int64 {
 	return 0
 }
 
-func (x *SalvageRequest) GetReinstate() int64 {
+func (x *SalvageRequest) GetMaxRows() int64 {
 	if x != nil {
-		return x.Reinstate
+		return x.MaxRows
 	}
 	return 0
 }
@@ -3905,7 +3904,7 @@ type SalvageReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Lost  []*LostRowset          `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
 	// As in salvage.Result.
-	SupersededBy  int64 `protobuf:"varint,2,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
+	Superseded    bool `protobuf:"varint,2,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3947,11 +3946,11 @@ func (x *SalvageReply) GetLost() []*LostRowset {
 	return nil
 }
 
-func (x *SalvageReply) GetSupersededBy() int64 {
+func (x *SalvageReply) GetSuperseded() bool {
 	if x != nil {
-		return x.SupersededBy
+		return x.Superseded
 	}
-	return 0
+	return false
 }
 
 // LostRowset is salvage.LostRowset.
@@ -6613,7 +6612,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\ttablet_id\x18\x05 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x06 \x01(\x03R\treplicaId\"\x16\n" +
-	"\x14DistrustReplicaReply\"\xaf\x02\n" +
+	"\x14DistrustReplicaReply\"\xac\x02\n" +
 	"\x0eSalvageRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
@@ -6622,15 +6621,17 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x04 \x01(\x03R\aversion\x125\n" +
 	"\x04step\x18\x05 \x01(\x0e2!.dorisgo.bepb.SalvageRequest.StepR\x04step\x12\x1d\n" +
 	"\n" +
-	"salvage_id\x18\x06 \x01(\x03R\tsalvageId\x12\x1c\n" +
-	"\treinstate\x18\a \x01(\x03R\treinstate\"0\n" +
+	"salvage_id\x18\x06 \x01(\x03R\tsalvageId\x12\x19\n" +
+	"\bmax_rows\x18\a \x01(\x03R\amaxRows\"0\n" +
 	"\x04Step\x12\b\n" +
 	"\x04LIST\x10\x00\x12\x0f\n" +
 	"\vACCEPT_LOSS\x10\x01\x12\r\n" +
-	"\tSUPERSEDE\x10\x02\"a\n" +
+	"\tSUPERSEDE\x10\x02\"\\\n" +
 	"\fSalvageReply\x12,\n" +
-	"\x04lost\x18\x01 \x03(\v2\x18.dorisgo.bepb.LostRowsetR\x04lost\x12#\n" +
-	"\rsuperseded_by\x18\x02 \x01(\x03R\fsupersededBy\"\xd3\x01\n" +
+	"\x04lost\x18\x01 \x03(\v2\x18.dorisgo.bepb.LostRowsetR\x04lost\x12\x1e\n" +
+	"\n" +
+	"superseded\x18\x02 \x01(\bR\n" +
+	"superseded\"\xd3\x01\n" +
 	"\n" +
 	"LostRowset\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +

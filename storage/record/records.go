@@ -41,12 +41,12 @@ type Tablet struct {
 	// Added says that the replica was added to a tablet that may have had rows
 	// and waits for its first clone: nothing else fills its hole.
 	Added bool
-	// SupersededBy is the id of a salvage that has chosen another replica, or 0. This one may have rows that
-	// were given up, so only a full clone fills its hole, and that clone must reach the version SupersededAt.
+	// SupersededBy is the id of a salvage that has marked the replica, or 0. It may have rows that another
+	// replica gives up, so only a full clone fills its hole, and that clone must reach the version SupersededAt.
 	SupersededBy, SupersededAt int64
 }
 
-// Superseded reports whether a salvage has chosen another replica of the tablet.
+// Superseded reports whether a salvage has marked the replica.
 func (r Tablet) Superseded() bool { return r.SupersededBy != 0 }
 
 // Dropped reports whether the tablet was dropped, or its replica removed.

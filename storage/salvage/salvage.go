@@ -35,17 +35,18 @@ type Engine interface {
 
 // Options say what Run may change.
 type Options struct {
-	// Accept gives up the damaged rows.
-	Accept bool
-	// Reinstate is an earlier Result.SupersededBy. The caller has since superseded all other replicas.
-	Reinstate int64
+	// Accept gives up the damaged rows, unless they are more than MaxRows.
+	Accept  bool
+	MaxRows int64
+	// ID is that of the salvage which has superseded all replicas of the tablet. It is 0 if none had to be.
+	ID int64
 }
 
 // Result is what Run has found.
 type Result struct {
 	Lost []LostRowset
-	// SupersededBy is as in record.Tablet. Unless it is 0, the replica stays out of service even if nothing is lost.
-	SupersededBy int64
+	// Superseded says that the replica stays out of service even if nothing is lost.
+	Superseded bool
 }
 
 // Run reads all data of a replica, and says which rows are lost with those that are damaged. With o.Accept
@@ -57,19 +58,18 @@ type Result struct {
 func Run(ctx context.Context, e Engine, t *replica.Replica, o Options) (res Result, err error) {
 	s := &salvage{e: e, t: t, view: t.ViewLive(), dir: t.Root.TrashPath(t.Root.KeptName())}
 	defer func() { err = errors.Join(err, s.view.Close()) }()
-	err = s.findDamage(ctx)
-	if err == nil && (o.Accept || o.Reinstate != 0) {
-		err = s.reinstate(o.Reinstate)
-	}
-	if err != nil {
+	if err := s.findDamage(ctx); err != nil {
 		return Result{}, err
 	}
 	res.Lost, err = s.describe(ctx, o.Accept)
 	if err == nil && o.Accept {
+		err = s.reinstate(res.Lost, o)
+	}
+	if err == nil && o.Accept {
 		err = s.giveUp(ctx)
 	}
-	res.SupersededBy = t.Record().SupersededBy
-	if err == nil && (o.Accept || len(res.Lost) == 0 && res.SupersededBy == 0) {
+	res.Superseded = t.Record().Superseded()
+	if err == nil && (o.Accept || len(res.Lost) == 0 && !res.Superseded) {
 		err = e.Resume(ctx)
 	}
 	if err != nil {
@@ -127,11 +127,15 @@ func (s *salvage) damagedOf(ctx context.Context, rowsets []*tablet.Rowset) (dama
 	return damaged, nil
 }
 
-// reinstate fails if another salvage has superseded the replica since the caller saw supersededBy.
-// So of two salvages that choose different replicas at the same time, at most one continues.
-func (s *salvage) reinstate(supersededBy int64) error {
+// reinstate removes the mark of this salvage. It fails if the choice of the replica no longer holds,
+// because it has more damage now, or because another salvage has marked it since.
+func (s *salvage) reinstate(lost []LostRowset, o Options) error {
+	var rows int64
+	for _, l := range lost {
+		rows += l.Rows
+	}
 	defer s.e.Lock()()
-	if rec := s.t.Record(); rec.SupersededBy != supersededBy || rec.Dropped() {
+	if rec := s.t.Record(); rows > o.MaxRows || rec.SupersededBy != o.ID || rec.Dropped() {
 		return replica.ChangedError(s.t.TabletID)
 	}
 	return s.t.ChangeSync(func(rec *record.Tablet) { rec.SupersededBy, rec.SupersededAt = 0, 0 })

@@ -68,7 +68,7 @@ func TestOnlyAcceptedLossesAreGivenUp(t *testing.T) {
 			fs := vfs.NewMem()
 			e, path := filled(t, fs)
 			must(t, c.damage(fs, path))
-			res, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, salvage.Options{Accept: c.accept})
+			res, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, salvage.Options{Accept: c.accept, MaxRows: 1000})
 			lost := res.Lost
 			if err != nil || len(lost) != 1 || lost[0].Start != 3 || lost[0].End != 3 || lost[0].Rows != 3 {
 				t.Fatalf("lost %+v, %v", lost, err)
@@ -86,7 +86,7 @@ func TestOnlyAcceptedLossesAreGivenUp(t *testing.T) {
 
 func TestASoundReplicaLosesNothing(t *testing.T) {
 	e, _ := filled(t, vfs.NewMem())
-	res, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, salvage.Options{Accept: true})
+	res, err := e.Salvage(t.Context(), 1, storage.TabletReplica{TabletID: 1}, 4, salvage.Options{Accept: true, MaxRows: 1000})
 	if err != nil || len(res.Lost) != 0 || e.Replicas()[0].Rows != 9 {
 		t.Errorf("lost %+v, %v; left %+v", res.Lost, err, e.Replicas())
 	}
@@ -96,7 +96,7 @@ func TestADistrustedReplicaIsRefused(t *testing.T) {
 	e, _ := filled(t, vfs.NewMem())
 	r := storage.TabletReplica{TabletID: 1}
 	must(t, e.Distrust(t.Context(), 1, r))
-	if _, err := e.Salvage(t.Context(), 1, r, 4, salvage.Options{Accept: true}); !doriserr.Is(err, doriserr.Corrupt) || e.Replicas()[0].Hole != 2 {
+	if _, err := e.Salvage(t.Context(), 1, r, 4, salvage.Options{Accept: true, MaxRows: 1000}); !doriserr.Is(err, doriserr.Corrupt) || e.Replicas()[0].Hole != 2 {
 		t.Errorf("%v; left %+v", err, e.Replicas())
 	}
 }

@@ -27,10 +27,21 @@ type damagedTablet struct {
 	be    []*node
 	// paths are by backend and file.
 	paths [3][]string
+	// frontend takes the statements.
+	frontend int
+}
+
+// elsewhere is the tablet as a second operator reaches it.
+func (d *damagedTablet) elsewhere() *damagedTablet {
+	other := *d
+	other.frontend++
+	return &other
 }
 
 func withFiles(s settings) settings {
 	s.buckets, s.beKeys = 1, []string{"inline_rowset_max_bytes=1"}
+	// The nightly comparison would repair replicas that differ, and so hide them.
+	s.feKeys = []string{"consistency_check_start_time=12", "consistency_check_end_time=13"}
 	return s
 }
 
@@ -72,8 +83,8 @@ func (d *damagedTablet) flip(backend, file int) {
 	}
 }
 
-func (d *damagedTablet) salvage(frontend int, accept bool) error {
-	cl := d.c.clientOf(d.c.fe[frontend])
+func (d *damagedTablet) salvage(accept bool) error {
+	cl := d.c.clientOf(d.c.fe[d.frontend])
 	cl.maxWait = 5 * time.Minute
 	return cl.exec(fmt.Sprintf(`ADMIN SALVAGE TABLET %d PROPERTIES ("accept_loss" = "%t")`, d.id, accept))
 }
@@ -94,18 +105,20 @@ func (b steppedBackends) Salvage(ctx context.Context, be *meta.Backend, r *bepb.
 	return reply, err
 }
 
-// salvageWith runs a fault after the n-th call of a salvage, and reports whether there were as many.
-// An error of the fault takes the place of that call's reply.
-func (d *damagedTablet) salvageWith(n int, fault func(*damagedTablet) error) (reached bool, _ error) {
-	server := d.c.fe[0].frontend().Admin
+// salvageWith runs a fault after the n-th call of a salvage. An error of the fault takes the place of that call's reply.
+func (d *damagedTablet) salvageWith(n int, fault func(*damagedTablet) error) error {
+	server := d.c.fe[d.frontend].frontend().Admin
 	b, done := steppedBackends{server.Backends, make(chan struct{}), make(chan error)}, make(chan error, 1)
 	server.Backends = b
 	defer func() { server.Backends = b.Backends }()
-	go func() { done <- d.salvage(0, true) }()
+	go func() { done <- d.salvage(true) }()
 	for call := 1; ; call++ {
 		select {
 		case err := <-done:
-			return call > n, err
+			if call <= n {
+				d.c.problem("the salvage ends after %d calls: %v", call-1, err)
+			}
+			return err
 		case <-b.called:
 		}
 		var err error
@@ -129,6 +142,13 @@ func (d *damagedTablet) wantRows(counts ...int) {
 	})
 	if rows := d.c.rows(d.table); !slices.Contains(counts, len(rows)) {
 		d.c.problem("%s has %v, want one of %v rows", d.table, rows, counts)
+	}
+}
+
+func (d *damagedTablet) wantRefusal(err error, text string) {
+	d.c.t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		d.c.problem("the salvage is %s, want %q", describe(err), text)
 	}
 }
 
@@ -167,28 +187,34 @@ func TestASalvageIsInterruptedAtEveryStep(t *testing.T) {
 			d.c.awaitRepair()
 			return nil
 		}},
+		"the chosen replica's file reads well for a while": {rows: []int{6, 7}, fault: func(d *damagedTablet) error {
+			d.flip(0, 0)
+			time.Sleep(2 * repairTime)
+			d.flip(0, 0)
+			return nil
+		}},
+		"the chosen replica gets more damage": {rows: []int{5}, fault: func(d *damagedTablet) error {
+			d.flip(0, 2)
+			return nil
+		}},
 		"a second salvage chooses another replica": {rows: []int{5}, fault: func(d *damagedTablet) error {
 			d.flip(0, 2)
-			d.must(d.salvage(1, true))
+			d.must(d.elsewhere().salvage(true))
 			return nil
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, withFiles(defaults), func(c *cluster) {
-				for _, model := range []string{"DUPLICATE", "UNIQUE"} {
-					// The first three calls only list the damage.
-					for n := 3; ; n++ {
+				// Three calls list the damage, three supersede the replicas, and the last gives up the rows.
+				for model, calls := range map[string][]int{"DUPLICATE": {3, 4, 5, 6, 7}, "UNIQUE": {6}} {
+					for _, n := range calls {
 						d := c.damagedTablet(fmt.Sprint(model, n), model)
-						reached, err := d.salvageWith(n, tc.fault)
-						if !reached {
-							d.wantRows(6)
-							break
-						}
+						err := d.salvageWith(n, tc.fault)
 						if tc.harmless {
 							d.must(err)
 						}
 						time.Sleep(repairTime)
-						d.must(d.salvage(0, true))
+						d.must(d.salvage(true))
 						d.wantRows(tc.rows...)
 					}
 				}
@@ -197,16 +223,53 @@ func TestASalvageIsInterruptedAtEveryStep(t *testing.T) {
 	}
 }
 
-// A salvage has superseded two replicas and stopped. One of them is then made sound.
+// A salvage has superseded the replicas and stopped. One of them is then made sound.
 func TestASupersededReplicaComesBackWithoutLoss(t *testing.T) {
 	simulate(t, withFiles(defaults), func(c *cluster) {
 		d := c.damagedTablet("t", "DUPLICATE")
-		if _, err := d.salvageWith(5, loseReply); err == nil {
-			c.problem("the salvage succeeds")
-		}
+		d.wantRefusal(d.salvageWith(6, loseReply), "has given up no rows")
 		d.flip(2, 2)
-		d.must(d.salvage(0, false))
+		d.must(d.salvage(false))
 		d.wantRows(7)
+	})
+}
+
+// The second salvage has marked every replica when the first one gives up its rows.
+func TestAnOvertakenSalvageStops(t *testing.T) {
+	simulate(t, withFiles(defaults), func(c *cluster) {
+		d := c.damagedTablet("t", "DUPLICATE")
+		err := d.salvageWith(6, func(d *damagedTablet) error {
+			d.wantRefusal(d.elsewhere().salvageWith(6, loseReply), "has given up no rows")
+			return nil
+		})
+		d.wantRefusal(err, "has changed meanwhile")
+		d.must(d.salvage(true))
+		d.wantRows(6)
+	})
+}
+
+// The leader may not have heard that a new replica is complete, so even an empty one counts.
+func TestASalvageIncludesNewReplicas(t *testing.T) {
+	simulate(t, withFiles(defaults), func(c *cluster) {
+		d := c.damagedTablet("t", "DUPLICATE")
+		d.flip(1, 0)
+		d.must(d.salvage(false))
+		d.be[2].destroy()
+		c.replace(d.be[2])
+		c.awaitRepair()
+		row, err := c.client().query(fmt.Sprint("ADMIN SALVAGE TABLET ", d.id))
+		if !strings.Contains(row["Effect"], "may have them in an incomplete replica") {
+			c.problem("the list is %v, %v", row, err)
+		}
+		added := c.be[3]
+		added.kill()
+		d.wantRefusal(d.salvage(true), added.ip.String())
+		c.until(time.Minute, "it counts as dead", func() bool { return c.dead(added) })
+		d.wantRefusal(d.salvage(true), "is not alive")
+		added.start()
+		c.awaitRepair()
+		d.must(d.salvage(true))
+		d.wantRows(6)
 	})
 }
 
@@ -215,12 +278,10 @@ func TestASalvageOfSeveralReplicasWaitsForTheUpgrade(t *testing.T) {
 	s.upgrading = true
 	simulate(t, s, func(c *cluster) {
 		d := c.damagedTablet("t", "DUPLICATE")
-		d.must(d.salvage(0, false))
-		if err := d.salvage(0, true); err == nil || !strings.Contains(err.Error(), "finish its upgrade") {
-			c.problem("the salvage is %s", describe(err))
-		}
+		d.must(d.salvage(false))
+		d.wantRefusal(d.salvage(true), "finish its upgrade")
 		c.finishUpgrade()
-		d.must(d.salvage(0, true))
+		d.must(d.salvage(true))
 		d.wantRows(6)
 	})
 }
