@@ -15,6 +15,9 @@ func timed(b *testing.B) *storage.Engine {
 	})
 }
 
+// tabletOf takes a writer's n-th load. Nothing merges here, so it changes before it has too many versions.
+func tabletOf(writer, n int64) int64 { return (1+n/1000)<<20 | writer }
+
 // BenchmarkWritePublish is one transaction of one row in each of n tablets.
 func BenchmarkWritePublish(b *testing.B) {
 	for _, tablets := range []int64{1, 32} {
@@ -26,7 +29,7 @@ func BenchmarkWritePublish(b *testing.B) {
 			for b.Loop() {
 				txn++
 				for i := range rowsets {
-					rowsets[i] = rows(txn*100+int64(i), txn, 1000+int64(i), txn)
+					rowsets[i] = rows(txn*100+int64(i), txn, tabletOf(int64(i), txn), txn)
 				}
 				write(b, e, txn, rowsets...)
 				publish(b, e, order(txn+1, txn, rowsets...))
@@ -55,7 +58,7 @@ func BenchmarkParallel(b *testing.B) {
 		p := next.Add(1)
 		for n := int64(1); pb.Next(); n++ {
 			txn := p<<32 | n
-			rs := rows(txn, txn, 1000+p, n)
+			rs := rows(txn, txn, tabletOf(p, n), n)
 			rs.PartitionID = p
 			pub := order(n+1, txn, rs)
 			pub.PartitionID = p
