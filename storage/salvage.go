@@ -36,7 +36,7 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 
 // Supersede durably marks a replica of a tablet that is about to be salvaged. It keeps its files, but stays out
 // of service until a full clone replaces them or the salvage reinstates it. It must have a hole at or
-// below the version, so that it cannot be the source of such a clone itself.
+// below the version, so that it cannot be the source of such a clone itself, and no mark of a later version.
 func (e *Engine) Supersede(partitionID int64, r TabletReplica, version, salvageID int64) error {
 	return e.partition(partitionID).withReplica(r, func(t *replica.Replica) error {
 		if rec := t.Record(); rec.Hole == 0 || rec.Hole > version || rec.SupersededAt > version {

@@ -89,6 +89,32 @@ func TestOnlyTheLastSalvageIsTakenBack(t *testing.T) {
 	wantRows(t, fs, e, 11, 5, 2, 3, 4, 5)
 }
 
+func TestAReplicaIsSupersededBelowTheFloodStage(t *testing.T) {
+	fs := vfs.NewMem()
+	o := options(fs)
+	o.MinFreeBytes = 100 << 20
+	e := opened(t, o)
+	wantHoles(t, e, order(2, 2, rows(2, 2, 11, 0)), map[int64]int64{11: 2})
+	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: 90 << 20, TotalBytes: 1 << 40})
+	storage.PollSpace(e)
+	noError(t, e.Supersede(part, replica11, 2, 7))
+}
+
+func TestARefusedSalvageLeavesNoListOfKeys(t *testing.T) {
+	fs := vfs.NewMem()
+	r := newUnique(t, fs, 1, 6).start()
+	defer r.stop()
+	r.load(2, 6)
+	flush(t, r.Engine, uniqueTablet)
+	for _, f := range files(t, r.Engine, uniqueTablet, 6) {
+		rewrite(t, fs, f.Path, flip)
+	}
+	_, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, 6, salvage.Options{Accept: true})
+	if left := list(t, fs, "/r1/trash/"+list(t, fs, "/r1/trash")[0]); !doriserr.Is(err, doriserr.Conflict) || len(left) > 0 {
+		t.Errorf("%v, and the trash has %v", err, left)
+	}
+}
+
 func TestARebuiltIndexLeavesAReplicaSuperseded(t *testing.T) {
 	r := newUnique(t, vfs.NewMem(), 1, 20).start()
 	defer r.stop()

@@ -70,7 +70,7 @@ func (s *Salvage) WriteText(w io.Writer) error {
 	case s.GivenUp:
 		fmt.Fprintf(&b, "These rows were given up. Tablet %d is in service with all others.\n", s.Tablet)
 	default:
-		b.WriteString("Nothing was given up. Put copies of the files back, or repeat with --accept-loss.\n")
+		b.WriteString("Nothing was given up. Put copies of the files back and run this again, or repeat with --accept-loss.\n")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

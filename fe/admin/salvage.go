@@ -62,7 +62,7 @@ func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSa
 	if accept || len(best.lost) == 0 {
 		j.awaitRepaired(ctx, best)
 	}
-	return j.rows(best, accept), nil
+	return j.rows(best, givesUp || comesBack), nil
 }
 
 func acceptsLoss(props []ddl.Property) (accept bool, err error) {
@@ -176,10 +176,13 @@ func (j *salvageJob) supersede(ctx context.Context, best *salvagedReplica) error
 	if level < supersedeLevel {
 		return doriserr.New(doriserr.Unsupported, "a tablet with several replicas needs feature level %d, and this cluster is at %d: finish its upgrade", supersedeLevel, level)
 	}
-	j.id = 1 + rand.Int64N(math.MaxInt64)
-	for _, r := range slices.Insert(others, 0, best) {
-		if err := j.ask(ctx, r, bepb.SalvageRequest_SUPERSEDE); err != nil {
-			return err
+	// Until the last replica is marked it may heal, and a clone from it removes a mark. The second round finds that.
+	for range 2 {
+		j.id = 1 + rand.Int64N(math.MaxInt64)
+		for _, r := range append([]*salvagedReplica{best}, others...) {
+			if err := j.ask(ctx, r, bepb.SalvageRequest_SUPERSEDE); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -42,7 +42,7 @@ type Tablet struct {
 	// and waits for its first clone: nothing else fills its hole.
 	Added bool
 	// SupersededBy is the id of a salvage that has marked the replica, or 0. It may have rows that another
-	// replica gives up, so only a full clone fills its hole, and that clone must reach the version SupersededAt.
+	// replica gives up, so only that salvage, or a full clone that reaches the version SupersededAt, fills its hole.
 	SupersededBy, SupersededAt int64
 }
 

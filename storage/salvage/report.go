@@ -97,6 +97,16 @@ func (s *salvage) saveKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset
 	return errors.Join(s.listKeys(ctx, rs, l, w), w.Flush(), f.Sync(), f.Close(), fsutil.SyncDir(fs, s.dir), fsutil.SyncDir(fs, fs.PathDir(s.dir)))
 }
 
+// removeKeys undoes saveKeys, since the rows are not given up after all.
+func (s *salvage) removeKeys(lost []LostRowset) (err error) {
+	for _, l := range lost {
+		if l.KeysPath != "" {
+			err = errors.Join(err, s.t.Root.FS.Remove(l.KeysPath))
+		}
+	}
+	return err
+}
+
 // listKeys writes the keys whose live rows a rowset of a UNIQUE tablet has, and counts them in l.
 func (s *salvage) listKeys(ctx context.Context, rs *tablet.Rowset, l *LostRowset, w io.Writer) (err error) {
 	now := s.t.ViewLive() // versions may have been published until the damage was noted

@@ -63,9 +63,9 @@ func Run(ctx context.Context, e Engine, t *replica.Replica, o Options) (res Resu
 	}
 	res.Lost, err = s.describe(ctx, o.Accept)
 	if err == nil && o.Accept {
-		err = s.reinstate(res.Lost, o)
-	}
-	if err == nil && o.Accept {
+		if err := s.reinstate(res.Lost, o); err != nil {
+			return Result{}, errors.Join(err, s.removeKeys(res.Lost))
+		}
 		err = s.giveUp(ctx)
 	}
 	res.Superseded = t.Record().Superseded()

@@ -205,8 +205,9 @@ func TestASalvageIsInterruptedAtEveryStep(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, withFiles(defaults), func(c *cluster) {
-				// Three calls list the damage, three supersede the replicas, and the last gives up the rows.
-				for model, calls := range map[string][]int{"DUPLICATE": {3, 4, 5, 6, 7}, "UNIQUE": {6}} {
+				// Three calls list the damage, six supersede the replicas, and the last gives up the rows.
+				// After the seventh and the eighth, the replicas are as they were after the sixth, but for the ids.
+				for model, calls := range map[string][]int{"DUPLICATE": {3, 4, 5, 6, 9, 10}, "UNIQUE": {9}} {
 					for _, n := range calls {
 						d := c.damagedTablet(fmt.Sprint(model, n), model)
 						err := d.salvageWith(n, tc.fault)
@@ -234,11 +235,32 @@ func TestASupersededReplicaComesBackWithoutLoss(t *testing.T) {
 	})
 }
 
+// The last replica heals before its mark, is the source of a clone, and is damaged again.
+func TestACloneRemovesTheMarkOfASalvage(t *testing.T) {
+	simulate(t, withFiles(defaults), func(c *cluster) {
+		d := c.damagedTablet("t", "DUPLICATE")
+		err := d.salvageWith(5, func(d *damagedTablet) error {
+			c.cut(d.be[0], d.be[1:]...)
+			defer c.mend()
+			d.flip(1, 1)
+			d.flip(2, 2)
+			time.Sleep(30 * time.Second)
+			for i := 1; i <= 2; i++ {
+				d.flip(i, i)
+				_ = d.be[i].backend().Engine.Scrub(c.users.ctx, d.id) // fails on the one that was not cloned
+			}
+			return nil
+		})
+		d.wantRefusal(err, "has given up no rows")
+		d.wantRows(7)
+	})
+}
+
 // The second salvage has marked every replica when the first one gives up its rows.
 func TestAnOvertakenSalvageStops(t *testing.T) {
 	simulate(t, withFiles(defaults), func(c *cluster) {
 		d := c.damagedTablet("t", "DUPLICATE")
-		err := d.salvageWith(6, func(d *damagedTablet) error {
+		err := d.salvageWith(9, func(d *damagedTablet) error {
 			d.wantRefusal(d.elsewhere().salvageWith(6, loseReply), "has given up no rows")
 			return nil
 		})
