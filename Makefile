@@ -132,8 +132,9 @@ INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|
 STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
+# CI runs this at a low priority, so the timeout includes the wait for its other steps.
 race: compiler
-	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 30m ./test/testcluster ./test/sim ./storage \
+	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 60m ./test/testcluster ./test/sim ./storage \
 	  $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
