@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"testing"
 	"time"
 
 	"dorisgo/meta"
@@ -16,42 +17,67 @@ const calm = time.Minute
 // reported is how many of the ledger's findings are shown.
 const reported = 20
 
+// reporter takes what a check finds.
+type reporter func(format string, args ...any)
+
 // check is the end of every run.
 func (c *cluster) check() {
 	c.heal()
-	time.Sleep(calm)
+	const step = 5 * time.Second
+	for range calm / step {
+		time.Sleep(step)
+		// The rest of the minute is heartbeats, which are most of a run's cost under the race detector.
+		if testing.Short() && c.recovered() {
+			return
+		}
+	}
 	c.note("sim", "a calm minute has passed")
 	c.until(0, "all nodes are up", c.up)
-	c.checkLeftovers()
+	c.checkLeftovers(c.problem)
 	c.checkMetadata()
-	tables := map[string][]row{}
-	for _, name := range tableNames {
-		tables[name] = c.rows(name)
-	}
-	if c.topic != nil {
-		c.topic.check()
-	}
-	wrong := c.ledger.check(tables)
-	for _, w := range wrong[:min(len(wrong), reported)] {
-		c.problem("%s", w)
-	}
+	c.checkRows(c.problem)
 	if !c.t.Failed() {
 		c.checkService()
 	}
 }
 
-func (c *cluster) checkLeftovers() {
+// recovered reports whether all nodes are up, nothing is left over, and all rows are right.
+func (c *cluster) recovered() bool {
+	ok := c.up()
+	for _, check := range []func(reporter){c.checkLeftovers, c.checkRows} {
+		if ok {
+			check(func(string, ...any) { ok = false })
+		}
+	}
+	return ok
+}
+
+func (c *cluster) checkRows(report reporter) {
+	tables := map[string][]row{}
+	for _, name := range tableNames {
+		tables[name] = c.rows(name, report)
+	}
+	if c.topic != nil {
+		c.topic.check(report)
+	}
+	wrong := c.ledger.check(tables)
+	for _, w := range wrong[:min(len(wrong), reported)] {
+		report("%s", w)
+	}
+}
+
+func (c *cluster) checkLeftovers(report reporter) {
 	c.view(func(st *meta.State) {
 		for _, b := range st.Backends() {
 			for _, g := range st.Groups(b.ID) {
-				c.problem("the record of group %s is left: transaction %d, %s", g.Label, g.ID, g.State)
+				report("the record of group %s is left: transaction %d, %s", g.Label, g.ID, g.State)
 			}
 		}
 		for _, t := range slices.Concat(st.UndecidedTxns(), st.CommittedTxns()) {
-			c.problem("transaction %d is still %s: label %s, owner %+v", t.ID, t.State, t.Label, t.Owner)
+			report("transaction %d is still %s: label %s, owner %+v", t.ID, t.State, t.Label, t.Owner)
 		}
 		if n := st.LostCount(); n > 0 && !slices.ContainsFunc(c.ledger.loads, func(l *load) bool { return l.lost }) {
-			c.problem("%d groups are LOST", n)
+			report("%d groups are LOST", n)
 		}
 	})
 	for _, n := range c.be {
@@ -62,7 +88,7 @@ func (c *cluster) checkLeftovers() {
 		for _, name := range filesIn(n.present().disk, walDir) {
 			// A file with a torn tail is kept for a few days after its replay.
 			if path.Dir(name) != walDir && path.Ext(name) != ".torn" {
-				c.problem("%s still has %s", n.name, name)
+				report("%s still has %s", n.name, name)
 			}
 		}
 		// A late write is removed at the second sweep that sees it, up to a minute after it came.
@@ -70,7 +96,7 @@ func (c *cluster) checkLeftovers() {
 			time.Sleep(time.Second)
 		}
 		if ids := b.Engine.PendingTxns(); len(ids) > 0 {
-			c.problem("%s still has pending rowsets of the transactions %v", n.name, ids)
+			report("%s still has pending rowsets of the transactions %v", n.name, ids)
 		}
 	}
 }
@@ -128,22 +154,26 @@ func (c *cluster) visible(l *load) bool {
 }
 
 // rows reads a table from the storage of the backends, and compares its replicas.
-func (c *cluster) rows(name string) (all []row) {
+func (c *cluster) rows(name string, report reporter) (all []row) {
 	table, version := c.table(name)
+	if table == nil {
+		report("cannot read %s: no frontend leads", name)
+		return nil
+	}
 	for _, tablet := range table.Partitions[0].Tablets {
 		if len(tablet.Replicas) != int(table.Props.ReplicationNum) {
-			c.problem("tablet %d of %s has the replicas %+v", tablet.ID, name, tablet.Replicas)
+			report("tablet %d of %s has the replicas %+v", tablet.ID, name, tablet.Replicas)
 		}
 		var first []row
 		for i, r := range tablet.Replicas {
 			rows, err := c.replica(r.BackendID, table, tablet.ID, version)
 			switch {
 			case err != nil:
-				c.problem("cannot read tablet %d of %s on backend %d: %v", tablet.ID, name, r.BackendID, err)
+				report("cannot read tablet %d of %s on backend %d: %v", tablet.ID, name, r.BackendID, err)
 			case i == 0:
 				first = rows
 			case !slices.Equal(rows, first):
-				c.problem("the replicas of tablet %d of %s differ: %d rows on backend %d, %d on backend %d",
+				report("the replicas of tablet %d of %s differ: %d rows on backend %d, %d on backend %d",
 					tablet.ID, name, len(first), tablet.Replicas[0].BackendID, len(rows), r.BackendID)
 			}
 		}

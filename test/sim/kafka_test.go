@@ -106,11 +106,11 @@ func (k *topic) awaitState(state meta.RoutineState, reason string) {
 }
 
 // check wants each message in the table once.
-func (k *topic) check() {
-	got := k.c.rows("fed")
+func (k *topic) check(report reporter) {
+	got := k.c.rows("fed", report)
 	slices.SortFunc(got, func(a, b row) int { return slices.Compare(a[:], b[:]) })
 	if !slices.Equal(got, k.want) {
-		k.c.problem("the table has %d rows, %d of them different, for %d messages: the job is %+v", len(got), len(slices.Compact(got)), len(k.want), k.job())
+		report("the table has %d rows, %d of them different, for %d messages: the job is %+v", len(got), len(slices.Compact(got)), len(k.want), k.job())
 	}
 }
 

@@ -140,7 +140,7 @@ func (d *damagedTablet) wantRows(counts ...int) {
 			return err != nil
 		})
 	})
-	if rows := d.c.rows(d.table); !slices.Contains(counts, len(rows)) {
+	if rows := d.c.rows(d.table, d.c.problem); !slices.Contains(counts, len(rows)) {
 		d.c.problem("%s has %v, want one of %v rows", d.table, rows, counts)
 	}
 }
