@@ -1,5 +1,5 @@
 # Plain go commands need none of these flags, which make the binary static and smaller. They are
-# the same for build, test and lint, since differing flags compile everything again.
+# the same for build, test and lint in all modules, since differing flags compile everything again.
 export GOFLAGS = -trimpath -tags=netgo,osusergo,grpcnotrace
 export CGO_ENABLED = 1
 
@@ -13,7 +13,9 @@ STATIC = $(if $(filter Linux,$(shell uname -s)),-linkmode external -extldflags "
 LDFLAGS = -s -w $(STATIC) -X dorisgo/internal/version.Version=$(VERSION)
 # The analyzer cgocall opens sources by the path in cgo's cached output. With -trimpath that may be the
 # path of another checkout, which is gone. The runtime checks the same rule at each call.
-VET = go vet -cgocall=false
+VET = $(LESS_GC) go vet -cgocall=false
+# With half as much memory again, the compiler and the linters take a third less time. Tests do not get it.
+LESS_GC = env GOGC=400 GOMEMLIMIT=4GiB
 DATA_DIR ?= data
 PREFIX ?= /usr/local
 
@@ -49,7 +51,7 @@ dist: build nfpm $(addprefix cross-,$(filter-out $(ARCH),$(ARCHS)))
 	./packaging/dist $(VERSION) $(ARCHS)
 
 nfpm:
-	cd tools/package && GOFLAGS=-trimpath go build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
+	cd tools/package && $(LESS_GC) go build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
 
 cross-%: ARCH = $*
 cross-amd64 cross-arm64: cross-%:
@@ -90,7 +92,7 @@ FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
 TEST_LDFLAGS = -compressdwarf=false$(if $(STATIC), -extldflags=-Wl$(COMMA)--no-export-dynamic)
 COMMA = ,
 # VET has all checks that go test would run again.
-GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -ldflags '$(TEST_LDFLAGS)'
+GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)'
 # Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
 # the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
 TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
@@ -132,10 +134,22 @@ INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|
 STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
-# CI runs this at a low priority, so the timeout includes the wait for its other steps.
-race: compiler
-	$(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 60m ./test/testcluster ./test/sim ./storage \
-	  $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -v '/e2e$$'); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 60m
+RACY_PACKAGES = $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -vE '/test/(e2e|sim)$$'); do \
+  ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+.PHONY: race-sim race-others race-compile
+race: race-sim race-others
+
+# The simulation has a fake clock, so it can run at a low priority. Other tests would miss real deadlines.
+race-sim: compiler
+	$(RACE_TEST) ./test/sim
+
+race-others: compiler
+	$(RACE_TEST) ./test/testcluster ./storage $(RACY_PACKAGES)
+
+# Fills the build cache for race-others.
+race-compile: compiler
+	$(LESS_GC) go list -race -test -export $(RACY_PACKAGES) >/dev/null
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
@@ -144,12 +158,12 @@ clients: build
 .PHONY: browser
 ## browser: the web page in a headless Chromium; pictures go to test/browser/screenshots.
 browser: build
-	cd test/browser && CGO_ENABLED=0 GOFLAGS=-trimpath go test -count=1 .
+	cd test/browser && $(GO_TEST) -count=1 .
 
 .PHONY: lakehouse iceberg-spec bench-lakehouse
 ## lakehouse: Apache's clients of Iceberg and Flight SQL against real processes.
 lakehouse: build
-	cd test/lakehouse && go test -count=1 .
+	cd test/lakehouse && $(GO_TEST) -count=1 .
 
 ## iceberg-spec: the catalog's traffic against ICEBERG_SPEC, a copy of open-api/rest-catalog-open-api.yaml of apache/iceberg.
 iceberg-spec: build
@@ -205,8 +219,8 @@ lint: GOFLAGS += $(foreach package,./query/duck/... ./cmd/dorisgo,-gcflags=$(pac
 ## lint: golangci-lint, ruff and mypy at the versions pinned in tools/lint, shellcheck, javac, and tsc and eslint for the web page.
 lint:
 	./tools/provide golangci-lint
-	./bin/golangci-lint run
-	./tools/lint/new.sh
+	$(LESS_GC) ./bin/golangci-lint run
+	$(LESS_GC) ./tools/lint/new.sh
 	./tools/lint/js/check.sh
 
 .PHONY: smalldisk
@@ -248,7 +262,7 @@ next: compiler
 ## FROM=0.3.0 or FROM=last starts them on that release.
 chaos: build next
 	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)
-	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) GOFLAGS=-trimpath go test -exec '$(RETRY)' -count=1 -timeout 0 -v .
+	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) $(GO_TEST) -exec '$(RETRY)' -count=1 -timeout 0 -v .
 
 .PHONY: mutations
 ## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=write-order takes those of one rule.
@@ -258,7 +272,7 @@ mutations: compiler
 .PHONY: chart kube-images kube-test
 ## chart: renders the Helm chart for many values and checks every object.
 chart:
-	cd helm/test && CGO_ENABLED=0 GOFLAGS=-trimpath go test -count=1 .
+	cd helm/test && $(GO_TEST) -count=1 .
 
 ## kube-images: the images of kube-test. Number 2 stands for the next release.
 kube-images: next
@@ -270,7 +284,7 @@ kube-images: next
 ## example by kind load docker-image. TEST=TestDrain runs one test alone, TEST=page the page.
 kube-test:
 ifneq ($(TEST),page)
-	cd helm/test && CGO_ENABLED=0 GOFLAGS=-trimpath go test -count=1 -timeout 0 -v -run '$(or $(TEST),.)' ./cluster
+	cd helm/test && go test -count=1 -timeout 0 -v -run '$(or $(TEST),.)' ./cluster
 endif
 ifeq ($(or $(TEST),page),page)
 	./examples/pages.sh docs/kubernetes.md

@@ -33,7 +33,7 @@ lint_go() {
     # Loading the dependencies of a module can take minutes.
     [ -n "$touched" ] || continue
     echo "lint $dir"
-    (cd "$dir" && CGO_ENABLED=0 GOFLAGS=-trimpath "$top/bin/golangci-lint" run --config "$top/.golangci.yml" --new-from-rev $release_0_2)
+    (cd "$dir" && "$top/bin/golangci-lint" run --config "$top/.golangci.yml" --new-from-rev $release_0_2)
   done
 }
 
@@ -49,7 +49,7 @@ lint_python() {
   echo "ruff and mypy: ${files[*]:-no new Python}"
   [ ${#files[@]} -gt 0 ] || return 0
   [ -x $tools/bin/pip ] || python3 -m venv $tools
-  $tools/bin/pip install --quiet --disable-pip-version-check -r tools/lint/python/requirements.txt
+  $tools/bin/pip install --quiet --no-compile --disable-pip-version-check -r tools/lint/python/requirements.txt
   $tools/bin/ruff check --config tools/lint/python/ruff.toml "${files[@]}"
   $tools/bin/ruff format --config tools/lint/python/ruff.toml --diff "${files[@]}"
   # One at a time, since scripts in different folders may have the same name.
