@@ -443,18 +443,18 @@ func (n *Node) serve() error {
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.HandleBatch)
 	n.rpc.HandleMessages(peer.WitnessService, n.serveCopies)
+	n.executor = &exec.Executor{
+		Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
+		Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
+		Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
+	}
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,
-		Exec: &exec.Executor{
-			Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
-			Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
-			Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
-		},
+		Exec: n.executor,
 	}
-	n.executor = server.Exec
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
-	server.ServeInsert = ingest.NewInserter(n.loads, server.Exec.Query, int(cfg.BlockBytes/2)).Serve
+	server.ServeInsert = ingest.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve
 	server.ServeLoadData = ingest.Relay{Service: n.loads, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
 	server.ServeDirect = n.serveDirect
 	server.Copy = ingest.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet

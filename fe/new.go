@@ -13,6 +13,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/doriserr"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/autotable"
 	"dorisgo/fe/exec"
 	fehttp "dorisgo/fe/http"
 	"dorisgo/fe/mysql"
@@ -117,7 +118,7 @@ func limits(c *conf.FE) func() admin.Limits {
 			ReplicationNum: int32(c.Replicas.Get()), IntervalMs: int32(c.IntervalMs.Get()), DataBytes: int32(c.DataBytes.Get()),
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
 			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
-			MaxAutoDatabases: c.MaxAutoDatabases.Int(), MaxAutoTables: c.MaxAutoTables.Int(), MaxAutoColumns: c.MaxAutoColumns.Int(),
+			Auto:           autotable.Limits{MaxDatabases: c.MaxAutoDatabases.Int(), MaxTables: c.MaxAutoTables.Int(), MaxColumns: c.MaxAutoColumns.Int()},
 			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(), MaxRoutineLoads: c.MaxRoutineLoads.Int(),
 		}
 	}

@@ -18,19 +18,33 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
-	"dorisgo/query/exec"
-	"dorisgo/query/files"
+	"dorisgo/internal/filestore"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
 )
 
+type sendChunk = func(*bepb.QueryChunk) error
+
+// Executor answers queries and reads by key. It and Files are interfaces so that tests of
+// replication need not link DuckDB.
+type Executor interface {
+	Query(context.Context, *bepb.QueryRequest, sendChunk) error
+	Lookup(context.Context, *bepb.LookupRequest) (*bepb.LookupReply, error)
+}
+
+// Files writes the results of queries to users' files, and opens backup repositories.
+type Files interface {
+	Export(ctx context.Context, r *bepb.QueryRequest, query func(context.Context, *bepb.QueryRequest, sendChunk) error, send sendChunk) error
+	OpenRepository(uri string, properties map[string]string) (store filestore.Store, folder string, err error)
+}
+
 // Server implements bepb.BackendServer.
 type Server struct {
 	bepb.UnimplementedBackendServer
 	Engine      *storage.Engine
-	Exec        *exec.Executor
+	Exec        Executor
 	Pins        *pins.Registry
 	Kafka       *kafka.Service
 	Catalog     *catalog.Catalog
@@ -42,7 +56,7 @@ type Server struct {
 	ServeInsert   func(bepb.Backend_InsertServer) error
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
 	ServeDirect   func(bepb.Backend_DirectWriteServer) error
-	Files         *files.Service
+	Files         Files
 	// Copy runs CopyTablet.
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
 	// Index runs BuildIndex.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/autotable"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
@@ -25,8 +26,8 @@ type Limits struct {
 	MaxBuckets int
 	// MaxAutoPartitions is max_auto_partition_num.
 	MaxAutoPartitions int
-	// MaxAutoDatabases, MaxAutoTables and MaxAutoColumns bound what direct writes create.
-	MaxAutoDatabases, MaxAutoTables, MaxAutoColumns int
+	// Auto bounds what direct writes create.
+	Auto autotable.Limits
 	// MaxRoutineLoads is max_routine_load_job_num.
 	MaxRoutineLoads int
 	// KeepPartitions is dynamic_partition_enable, KeepPartitionsEvery its interval.

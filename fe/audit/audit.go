@@ -13,10 +13,28 @@ import (
 	"sync"
 	"time"
 
-	"dorisgo/fe/exec"
 	"dorisgo/internal/retry"
 	"dorisgo/sql/token"
 )
+
+// Recorder receives each finished statement.
+type Recorder interface {
+	Statement(e *Entry)
+}
+
+// Entry is one line of the audit log.
+type Entry struct {
+	Time       time.Time
+	ConnID     uint32
+	User, DB   string
+	RemoteHost string
+	QueryID    string
+	Statement  []byte
+	Elapsed    time.Duration
+	Rows       int64
+	Prepared   bool
+	Err        error
+}
 
 // maxStatement is how much of a statement's text is kept.
 const maxStatement = 4096
@@ -34,7 +52,7 @@ type Log struct {
 	buf bytes.Buffer
 }
 
-var _ exec.Auditor = (*Log)(nil)
+var _ Recorder = (*Log)(nil)
 
 // flushAt is how many bytes are written without waiting for the next second.
 const flushAt = 64 << 10
@@ -67,8 +85,8 @@ func (l *Log) flush() error {
 	return err
 }
 
-// Statement implements exec.Auditor.
-func (l *Log) Statement(e *exec.AuditEntry) {
+// Statement implements Recorder.
+func (l *Log) Statement(e *Entry) {
 	text := string(token.WithoutKeys(e.Statement[:min(len(e.Statement), maxStatement)]))
 	state := "OK"
 	if e.Err != nil {

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"dorisgo/fe/exec"
 )
 
 // file notes each write; one that is full loses it.
@@ -35,7 +33,7 @@ func TestEachWriteIsOfWholeLines(t *testing.T) {
 	const n = 1000
 	long := strings.Repeat("x", 2*maxStatement)
 	for range n {
-		l.Statement(&exec.AuditEntry{User: "u", Statement: []byte("INSERT INTO t VALUES ('" + long + "')"), Err: errors.New("boom")})
+		l.Statement(&Entry{User: "u", Statement: []byte("INSERT INTO t VALUES ('" + long + "')"), Err: errors.New("boom")})
 	}
 	if err := l.Close(); err != nil || !f.closed {
 		t.Errorf("close: %v, closed %v", err, f.closed)
@@ -56,7 +54,7 @@ func TestAFullDiskLosesLinesAlone(t *testing.T) {
 	f := &file{full: true}
 	l := New(f)
 	for range 1000 {
-		l.Statement(&exec.AuditEntry{Statement: []byte(strings.Repeat("x", maxStatement))})
+		l.Statement(&Entry{Statement: []byte(strings.Repeat("x", maxStatement))})
 	}
 	l.mu.Lock()
 	held := l.buf.Len()

@@ -13,25 +13,27 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"dorisgo/doriserr"
-	"dorisgo/fe/admin"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
+// Limits bound what direct writes may create.
+type Limits struct{ MaxDatabases, MaxTables, MaxColumns int }
+
 // Maker runs on the leader. It is safe for concurrent use.
 type Maker struct {
 	view     func(func(*meta.State))
 	sessions *mysql.Server
-	limits   func() admin.Limits
+	limits   func() Limits
 	// turn lets one request work at a time. Of a hundred that bring the same column, only the
 	// first finds it missing, and no two pass a limit together.
 	turn *semaphore.Weighted
 }
 
 // New returns a maker that reads the metadata through view.
-func New(view func(func(*meta.State)), sessions *mysql.Server, limits func() admin.Limits) *Maker {
+func New(view func(func(*meta.State)), sessions *mysql.Server, limits func() Limits) *Maker {
 	return &Maker{view, sessions, limits, semaphore.NewWeighted(1)}
 }
 
@@ -74,20 +76,20 @@ type plan struct {
 
 func refuse(format string, args ...any) plan { return plan{refusal: fmt.Sprintf(format, args...)} }
 
-func planFor(st *meta.State, r *fepb.EnsureTableRequest, l admin.Limits) (p plan) {
+func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	if db := st.DatabaseByName(r.Db); db == nil {
-		if len(st.Databases()) >= l.MaxAutoDatabases {
-			return refuse("there is no database %s, and max_auto_database_num (%d) allows no more", r.Db, l.MaxAutoDatabases)
+		if len(st.Databases()) >= l.MaxDatabases {
+			return refuse("there is no database %s, and max_auto_database_num (%d) allows no more", r.Db, l.MaxDatabases)
 		}
 		p.statements = []string{createDatabase(r)}
 	} else if t := st.Relation(db.ID, r.Table); t != nil {
 		return planColumns(t, r, l)
 	}
 	switch {
-	case countTables(st, r.Db) >= l.MaxAutoTables:
-		return refuse("there is no table %s, and max_auto_table_num (%d) allows no more in database %s", r.Table, l.MaxAutoTables, r.Db)
-	case len(r.Columns) > l.MaxAutoColumns:
-		return refuse("table %s would have %d columns, and max_auto_column_num is %d", r.Table, len(r.Columns), l.MaxAutoColumns)
+	case countTables(st, r.Db) >= l.MaxTables:
+		return refuse("there is no table %s, and max_auto_table_num (%d) allows no more in database %s", r.Table, l.MaxTables, r.Db)
+	case len(r.Columns) > l.MaxColumns:
+		return refuse("table %s would have %d columns, and max_auto_column_num is %d", r.Table, len(r.Columns), l.MaxColumns)
 	}
 	p.statements = append(p.statements, createTable(r))
 	return p
@@ -102,7 +104,7 @@ func countTables(st *meta.State, name string) int {
 	return len(slices.DeleteFunc(st.Tables(db.ID), (*meta.Table).IsRejected))
 }
 
-func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l admin.Limits) plan {
+func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {
 	missing := slices.DeleteFunc(slices.Clone(r.Columns), func(c *fepb.WantedColumn) bool {
 		return slices.ContainsFunc(t.Columns, func(has meta.Column) bool { return strings.EqualFold(has.Name, c.Name) })
 	})
@@ -113,8 +115,8 @@ func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l admin.Limits) plan
 		return plan{}
 	case t.Keys == meta.AggregateKeys || !t.Props.LightSchemaChange:
 		return refuse("adding a column would rewrite table %s: add it with ALTER TABLE", t.Name)
-	case total > l.MaxAutoColumns:
-		return refuse("table %s would have %d columns, and max_auto_column_num is %d", t.Name, total, l.MaxAutoColumns)
+	case total > l.MaxColumns:
+		return refuse("table %s would have %d columns, and max_auto_column_num is %d", t.Name, total, l.MaxColumns)
 	case t.Rewrite != nil:
 		return plan{busy: true}
 	}

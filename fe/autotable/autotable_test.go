@@ -3,7 +3,6 @@ package autotable
 import (
 	"testing"
 
-	"dorisgo/fe/admin"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -13,7 +12,7 @@ func TestNewColumnWaitsForARewrite(t *testing.T) {
 	table := &meta.Table{Columns: []meta.Column{{Name: "old"}}, Props: meta.Properties{LightSchemaChange: true}, Rewrite: &meta.Rewrite{}}
 	for column, busy := range map[string]bool{"old": false, "new": true} {
 		r := &fepb.EnsureTableRequest{Columns: []*fepb.WantedColumn{{Name: column, Type: "DOUBLE"}}}
-		if p := planColumns(table, r, admin.Limits{MaxAutoColumns: 2}); p.busy != busy || p.refusal != "" || p.statements != nil {
+		if p := planColumns(table, r, Limits{MaxColumns: 2}); p.busy != busy || p.refusal != "" || p.statements != nil {
 			t.Errorf("column %s: %+v", column, p)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/audit"
 	"dorisgo/fe/change"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/dispatch"
@@ -23,24 +24,11 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-// Auditor hears of finished statements.
-type Auditor interface {
-	Statement(e *AuditEntry)
-}
-
-// AuditEntry is one line of the audit log.
-type AuditEntry struct {
-	Time       time.Time
-	ConnID     uint32
-	User, DB   string
-	RemoteHost string
-	QueryID    string
-	Statement  []byte
-	Elapsed    time.Duration
-	Rows       int64
-	Prepared   bool
-	Err        error
-}
+// Programs that set standalone.Config.Audit know the audit log's types by these names.
+type (
+	Auditor    = audit.Recorder
+	AuditEntry = audit.Entry
+)
 
 // Config is what a Server works with.
 type Config struct {

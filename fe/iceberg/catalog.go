@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"dorisgo/fe/access"
+	"dorisgo/fe/audit"
 	"dorisgo/fe/dispatch"
-	"dorisgo/fe/exec"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/s3serve"
 	"dorisgo/rpc/fepb"
@@ -41,7 +41,7 @@ type Config struct {
 	// FromOther recognizes such a request, which goes no further and is audited where it came in.
 	FromOther func(context.Context) bool
 	// Audit is called for each request that gives access to rows; it may be nil.
-	Audit  exec.Auditor
+	Audit  audit.Recorder
 	Logger *slog.Logger
 }
 

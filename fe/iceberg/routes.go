@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/fe/exec"
+	"dorisgo/fe/audit"
 	"dorisgo/internal/iceberg"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -102,7 +102,7 @@ func (c *Catalog) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	answer, err := e.handle(c, &call{r, user, priv.Of(c.cfg.Catalog.Snapshot(), user.Name)})
 	if e.audit != "" && c.cfg.Audit != nil && !c.cfg.FromOther(r.Context()) {
 		db := r.PathValue("namespace")
-		c.cfg.Audit.Statement(&exec.AuditEntry{
+		c.cfg.Audit.Statement(&audit.Entry{
 			Time: start, User: user.Name, DB: db, RemoteHost: remoteHost(r),
 			Statement: []byte(e.audit + " " + db + "." + r.PathValue("table")), Elapsed: time.Since(start), Err: err,
 		})

@@ -17,8 +17,8 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
+	"dorisgo/fe/audit"
 	"dorisgo/fe/dispatch"
-	"dorisgo/fe/exec"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -122,7 +122,7 @@ func (w *world) View(f func(*meta.State))         { f(w.state) }
 func (w *world) AppliedIndex() uint64             { return w.state.Index() }
 func (w *world) TryCatchUp(context.Context) error { return nil }
 
-func (w *world) Statement(e *exec.AuditEntry) {
+func (w *world) Statement(e *audit.Entry) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.audited = append(w.audited, fmt.Sprintf("%s %s %t", e.User, e.Statement, e.Err == nil))

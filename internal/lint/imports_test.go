@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -100,6 +101,27 @@ func TestEnginesHaveOneDoor(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// Linking DuckDB takes seconds for each test binary, and again under the race detector.
+func TestFewTestsLinkDuckDB(t *testing.T) {
+	allowed := strings.Fields(`be client/sniff cmd/dorisgo docs fe fe/change fe/exec fe/page query/duck query/exec query/files
+		standalone storage/export test/randtest test/sim test/sqltest test/testcluster`)
+	const format = `{{range .Deps}}{{if eq . "github.com/duckdb/duckdb-go-bindings"}}{{$.ImportPath}}{{end}}{{end}}`
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-test", "-f", format, "dorisgo/...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var linked []string
+	for path := range strings.FieldsSeq(string(out)) {
+		if pkg, ok := strings.CutSuffix(path, ".test"); ok {
+			linked = append(linked, strings.TrimPrefix(pkg, module))
+		}
+	}
+	slices.Sort(linked)
+	if !slices.Equal(linked, allowed) {
+		t.Errorf("the tests of these packages link DuckDB:\n%v\nwant:\n%v\nIf a package runs no queries, give it an interface instead of the import. Otherwise update the list.", linked, allowed)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/autotable"
 	fehttp "dorisgo/fe/http"
 )
 
@@ -70,7 +71,7 @@ func directOptions(frontends, backends int) Options {
 	return Options{
 		Frontends: frontends, Backends: backends,
 		DefaultLimits: admin.Limits{
-			ReplicationNum: int32(backends), IntervalMs: 100, DataBytes: 64 << 20, MaxAutoDatabases: 100, MaxAutoTables: 7, MaxAutoColumns: 25,
+			ReplicationNum: int32(backends), IntervalMs: 100, DataBytes: 64 << 20, Auto: autotable.Limits{MaxDatabases: 100, MaxTables: 7, MaxColumns: 25},
 		},
 		TuneBackend: func(cfg *be.Config) {
 			cfg.Loads.MemoryBytes = 16 << 20
@@ -222,7 +223,9 @@ func otlpSignals(s *session, w sender) {
 // TestDirectWritesToAnyNode: a hundred senders bring a database, a table and new columns at once.
 func TestDirectWritesToAnyNode(t *testing.T) {
 	t.Parallel()
-	c := startWith(t, directOptions(2, 3))
+	o := directOptions(2, 3)
+	o.Faults = true
+	c := startWith(t, o)
 	nodes := []sender{toFrontend(t, c, 0), toFrontend(t, c, 1), toBackend(t, c, 0), toBackend(t, c, 1), toBackend(t, c, 2)}
 	var senders sync.WaitGroup
 	for i := range 100 {
