@@ -1,7 +1,6 @@
 version: "2"
 run:
-  # CI runs the linter at the lowest priority, where it may get little CPU time until the tests have ended.
-  timeout: 80m
+  timeout: 30m
   build-tags: [netgo, osusergo, grpcnotrace, engines]
 linters:
   default: none

@@ -19,11 +19,15 @@ LESS_GC = env GOGC=400 GOMEMLIMIT=4GiB
 DATA_DIR ?= data
 PREFIX ?= /usr/local
 
-.PHONY: run build test race clients bench lint proto compiler clean
+.PHONY: run help build test race clients bench lint proto compiler clean
 
 ## run: build the binary and start one FE and one BE in this shell.
 run: build
 	@./bin/dorisgo standalone --data-dir $(DATA_DIR) --hints
+
+## help: list the targets.
+help:
+	@awk -v first='run build test lint install' -f tools/help.awk Makefile
 
 ## build: the static binary bin/dorisgo, and the licences of what is in it.
 build: compiler
@@ -36,6 +40,7 @@ build: compiler
 install: $(if $(and $(SUDO_USER),$(wildcard bin/licenses.txt)),,build)
 	./packaging/install '$(DESTDIR)' '$(PREFIX)'
 
+## uninstall: remove what make install has installed.
 uninstall:
 	cd '$(DESTDIR)$(PREFIX)/' && rm -rf bin/dorisgo lib/systemd/system/dorisgo.service lib/systemd/system/dorisgo@.service \
 	  share/doc/dorisgo share/man/man1/dorisgo.1.gz share/man/man1/dorisgo-*.1.gz share/bash-completion/completions/dorisgo \
@@ -63,7 +68,7 @@ install-test:
 	$(MAKE) dist ARCHS=$(ARCH)
 	./packaging/test
 
-## compiler: DuckDB needs a C++ compiler; on Debian it is installed when missing.
+# DuckDB needs a C++ compiler; on Debian it is installed when missing.
 compiler:
 	@command -v g++ >/dev/null 2>&1 || command -v c++ >/dev/null 2>&1 || { \
 	  if [ -f /etc/debian_version ] && [ "$$(id -u)" = 0 ]; then \
@@ -83,7 +88,7 @@ image: build
 	install -m 644 bin/licenses.txt bin/image
 	docker build -q -t $(IMAGE) --build-arg VERSION=$(VERSION) --build-arg REVISION=$$(git rev-parse HEAD) .
 
-# Some twenty test binaries contain DuckDB. Mold links one in little more than half of the default
+# Mold links a test binary that contains DuckDB in little more than half of the default
 # linker's CPU time, and gold, which Debian's binutils have, in two thirds.
 GOLD_amd64 = $(wildcard /usr/lib/gold-ld)
 FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
@@ -92,7 +97,7 @@ FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
 TEST_LDFLAGS = -compressdwarf=false$(if $(STATIC), -extldflags=-Wl$(COMMA)--no-export-dynamic)
 COMMA = ,
 # VET has all checks that go test would run again.
-GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)'
+GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -timeout 30m -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)'
 # Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
 # the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
 TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
@@ -105,28 +110,37 @@ export RAPID_SEED ?= 1
 # leaves such faults to test/sim and test/testcluster.
 FAULT_TESTS = ^Test(CrashBackend|CrashFrontend|CrashReplicas|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
 
-.PHONY: test-e2e test-cluster test-others faults
-## test: what needs nothing but Go and a C++ compiler, except make faults. Two packages take longest
-## and often wait, so all others run beside them.
+# The tests of these packages run frontends or backends on the real clock, so each package runs alone.
+CLUSTER_PACKAGES = be fe standalone cmd/dorisgo test/testcluster
+UNIT_PACKAGES = $(filter-out $(addprefix dorisgo/,$(CLUSTER_PACKAGES) test/e2e),$(shell GOFLAGS='$(GOFLAGS)' go list ./...))
+
+.PHONY: test-unit test-cluster test-e2e faults contract
+## test: go vet, test-unit, test-cluster and test-e2e. Needs Go, a C++ compiler, curl and openssl.
 test: compiler
 	$(VET) ./...
-	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=3 test-e2e test-cluster test-others
+	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster test-e2e
 
+## test-unit: the tests that start no real cluster, the simulation among them.
+test-unit: compiler
+	@$(GO_TEST) ./test/sim $(UNIT_PACKAGES)
+
+## test-cluster: the tests that run frontends and backends in their own process.
+test-cluster: compiler
+	$(GO_TEST) -p 1 $(addprefix ./,$(CLUSTER_PACKAGES))
+
+## test-e2e: the tests of the real binary, except those of make faults.
 test-e2e: build
 	$(E2E_TEST) -skip '$(FAULT_TESTS)'
 
-test-cluster:
-	$(GO_TEST) ./test/testcluster
-
-test-others:
-	$(GO_TEST) $$(go list ./... | grep -vE '/test/(e2e|testcluster)$$')
+## contract: 500 clients check the write contract while a backend and the leader are killed.
+contract: build
+	$(RETRY) ./examples/contract.sh
 
 ## faults: kills, pauses and restarts the nodes of real clusters under load.
 faults: build
 	E2E_CRASH_ROUNDS=4 $(E2E_TEST) -run '$(FAULT_TESTS)'
 
-## race: the tests under the race detector, in the packages whose code or tests have goroutines, locks
-## or unsafe pointers, which it checks too. test/e2e runs a binary without it. The longest ones start first.
+# The race detector runs where code or tests have goroutines, locks or unsafe pointers, which it checks too.
 RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
 # The detector makes these tests ten times slower, so only make test runs them: long sweeps over inputs or crash
 # points in one goroutine, and simulations that repeat one fault in many variants. SWEEPS= skips none.
@@ -134,22 +148,27 @@ INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|
 STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
-RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 60m
-RACY_PACKAGES = $$(for dir in $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./... | grep -vE '/test/(e2e|sim)$$'); do \
-  ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
-.PHONY: race-sim race-others race-compile
-race: race-sim race-others
+RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
+RACY_PACKAGES = $$(for dir in $(UNIT_PACKAGES:dorisgo/%=./%); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
-# The simulation has a fake clock, so it can run at a low priority. Other tests would miss real deadlines.
-race-sim: compiler
-	$(RACE_TEST) ./test/sim
+.PHONY: race-unit race-cluster
+## race: race-unit and race-cluster. SWEEPS= includes the long sweeps.
+race:
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster
 
-race-others: compiler
-	$(RACE_TEST) ./test/testcluster ./storage $(RACY_PACKAGES)
+## race-unit: test-unit under the race detector.
+race-unit: compiler
+	@$(RACE_TEST) ./test/sim ./storage $(RACY_PACKAGES)
 
-# Fills the build cache for race-others.
-race-compile: compiler
-	$(LESS_GC) go list -race -test -export $(RACY_PACKAGES) >/dev/null
+## race-cluster: test-cluster under the race detector.
+race-cluster: compiler
+	$(RACE_TEST) -p 1 $(addprefix ./,$(CLUSTER_PACKAGES))
+
+.PHONY: release-check
+## release-check: every check that .ci/run leaves out; needs root on Debian (docs/internals/testing.md).
+## ONLY='faults chaos' runs some checks, and RESUME=1 skips those that have passed.
+release-check:
+	@./tools/release-check $(if $(RESUME),--resume) $(ONLY)
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build
@@ -175,7 +194,7 @@ bench-lakehouse: build
 
 .PHONY: engines
 ## engines: other makers' engines, connectors and drivers at pinned versions; needs Java, Maven and Python.
-## ONLY=spark runs some, and SHORT=1 the short pass of CI.
+## ONLY=spark runs some.
 engines: build
 	./test/engines/run $(ONLY)
 
@@ -235,7 +254,7 @@ proto:
 	$(MAKE) -C tools/proto
 
 .PHONY: add-release check-proto
-## add-release: freezes what release RELEASE, built from COMMIT, stores and offers (docs/releases.md).
+## add-release: freezes what release RELEASE, built from COMMIT, stores and offers (docs/internals/releasing.md).
 add-release: compiler
 	./tools/release add $(RELEASE) $(COMMIT)
 
@@ -243,6 +262,7 @@ add-release: compiler
 check-proto:
 	./tools/release check-proto
 
+## clean: remove bin/ and dist/.
 clean:
 	rm -rf bin dist
 
@@ -259,7 +279,7 @@ next: compiler
 
 .PHONY: chaos
 ## chaos: three FEs and three BEs in containers under load and faults for DURATION (docs/internals/testing.md).
-## FROM=0.3.0 or FROM=last starts them on that release.
+## FROM=0.4.0 or FROM=last starts them on that release.
 chaos: build next
 	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)
 	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) $(GO_TEST) -exec '$(RETRY)' -count=1 -timeout 0 -v .
@@ -267,7 +287,7 @@ chaos: build next
 .PHONY: mutations
 ## mutations: break rules on purpose, one by one, and expect a test to fail; RULE=write-order takes those of one rule.
 mutations: compiler
-	go test -count 1 -timeout 0 -v -run 'TestMutations/($(RULE))' ./internal/lint -mutations
+	$(GO_TEST) -count 1 -timeout 0 -v -run 'TestMutations/($(RULE))' ./internal/lint -mutations
 
 .PHONY: chart kube-images kube-test
 ## chart: renders the Helm chart for many values and checks every object.
@@ -275,13 +295,15 @@ chart:
 	cd helm/test && $(GO_TEST) -count=1 .
 
 ## kube-images: the images of kube-test. Number 2 stands for the next release.
+## KUBE_LOAD='kind load docker-image' is a command that hands them to the cluster.
 kube-images: next
 	$(MAKE) image IMAGE=registry.example/dorisgo:1
 	$(MAKE) image IMAGE=registry.example/dorisgo:2 BINARY=bin/dorisgo-next
+	$(if $(KUBE_LOAD),$(KUBE_LOAD) registry.example/dorisgo:1 registry.example/dorisgo:2)
 
 ## kube-test: the chart under load in the cluster that KUBECONFIG names, and what
-## docs/kubernetes.md has a reader type. The cluster needs the images of make kube-images, for
-## example by kind load docker-image. TEST=TestDrain runs one test alone, TEST=page the page.
+## docs/kubernetes.md has a reader type. The cluster needs the images of make kube-images.
+## TEST=TestDrain runs one test alone, TEST=page the page.
 kube-test:
 ifneq ($(TEST),page)
 	cd helm/test && go test -count=1 -timeout 0 -v -run '$(or $(TEST),.)' ./cluster

@@ -23,7 +23,7 @@ func TestFrozenFiles(t *testing.T) {
 		if data, err := os.ReadFile(filepath.Join(root, path)); err != nil {
 			t.Error(err)
 		} else if fmt.Sprintf("%x", sha256.Sum256(data)) != want {
-			t.Errorf("%s is frozen: restore it, and put the new form into a new file beside it (docs/releases.md)", path)
+			t.Errorf("%s is frozen: restore it, and put the new form into a new file beside it (docs/internals/releasing.md)", path)
 		}
 	}
 	released, err := filepath.Glob(filepath.Join(root, "test/e2e/testdata/releases/*/*"))

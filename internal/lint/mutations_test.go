@@ -58,6 +58,7 @@ func TestMutations(t *testing.T) {
 	}
 	for _, m := range allMutations() {
 		t.Run(m.rule, func(t *testing.T) {
+			t.Parallel()
 			path := filepath.Join(root, m.file)
 			source, err := m.edit(root)
 			if err != nil {
@@ -73,7 +74,10 @@ func TestMutations(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-timeout=5m", "-run", "^"+m.test+"$", "./"+m.pkg)
+			// Most mutants take far longer to build than to fail, so they are not optimized.
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay,
+				"-gcflags=dorisgo/...=-N -l -dwarf=false", "-ldflags=-compressdwarf=false", "-toolexec=env GOGC=400",
+				"-vet=off", "-count=1", "-failfast", "-timeout=5m", "-run", "^"+m.test+"$", "./"+m.pkg)
 			cmd.Dir = root
 			cmd.Env = append(cmd.Environ(), randomEnv...)
 			out, err := cmd.CombinedOutput()

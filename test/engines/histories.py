@@ -3,7 +3,6 @@
 The arguments are the reader and a prefix for new databases. readers.sh sets the environment.
 """
 
-import os
 import re
 import sys
 import time
@@ -14,10 +13,8 @@ from urllib.request import urlopen
 
 from readers import canonical, connect, open_reader
 
-SHORT = bool(os.environ.get("SHORT"))
 HERE = Path(__file__).parent
 SCRIPTS = [*sorted(HERE.parent.glob("lakehouse/testdata/*.sql")), HERE / "large.sql"]
-SHORT_SCRIPTS = ["alter_unique", "types", "large"]
 # Readers skip files, row groups and pages by bounds, dictionaries and Bloom filters. These go with types.sql.
 FILTERS = [
     "id = 4321",
@@ -82,7 +79,7 @@ def play(reader, db, script):
             if line.endswith(";"):
                 cursor.execute(statement)
                 statement = ""
-    if script.stem == "types" and not SHORT:
+    if script.stem == "types":
         for where in FILTERS:
             assert agree(reader, cursor, db, where) > 0, where
 
@@ -116,7 +113,7 @@ def beside_loads(reader, db, definition, value):
             seen = set(sums.values())
             assert len(sums) == keys and len(seen) == 1, f"{len(sums)} keys have the sums {seen}"
             assert done <= min(seen) <= done + loads_per_read, f"read load {seen} after load {done}"
-            if read >= (1 if SHORT else 10) and compactions(cursor) > before:
+            if read >= 10 and compactions(cursor) > before:
                 return
     raise AssertionError("no file was compacted")
 
@@ -124,8 +121,7 @@ def beside_loads(reader, db, definition, value):
 def main(name, prefix):
     reader = open_reader(name)
     for script in SCRIPTS:
-        if script.stem in SHORT_SCRIPTS or not SHORT:
-            play(reader, f"{prefix}_{script.stem}", script)
+        play(reader, f"{prefix}_{script.stem}", script)
     for model, definition, value in [
         ("duplicate", "(k INT, v INT) DUPLICATE KEY(k)", "1"),
         ("unique", "(k INT, v INT) UNIQUE KEY(k)", "{n}"),

@@ -28,8 +28,6 @@ python_reader() {
 in_spark() {
   spark_install "$dir/spark" "${@:4}"
   configuration spark >"$SPARK_HOME/conf/spark-defaults.conf"
-  # The optimizing compiler does not pay off in a minute.
-  [ -z "$SHORT" ] || export JAVA_TOOL_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
   PYSPARK_PYTHON=$3/bin/python spark_submit "test/engines/$1" spark "$2"
 }
 spark_histories() { mixed_cluster; in_spark histories.py "$@"; }
@@ -68,14 +66,14 @@ pyiceberg="pip pyiceberg[pyarrow]==0.12.0 $for_readers"
 duckdb="pip duckdb==1.5.5 $(echo duckdb-extension-{iceberg,avro,httpfs,tpch}==1.5.5) trino==0.340.0 psutil==7.2.2 $for_readers"
 trino=('maven-tar io.trino:trino-server:476' 'conda openjdk=25.0.2')
 
-long pyiceberg 0.9.1 python_reader 'pip pyiceberg[pyarrow]==0.9.1 pymysql==1.2.4'
-short pyiceberg 0.12.0 python_reader "$pyiceberg"
-long polars 2.1.0 python_reader "pip polars[iceberg]==2.1.0 pyiceberg==0.12.0 $for_readers"
-long duckdb 1.5.5 python_reader "$duckdb"
-long pandas 3.1.1 python_reader "pip pandas==3.1.1 adbc-driver-flightsql==1.13.0 $for_readers"
-long flight-jdbc 18.3.0 flight_jdbc 'maven org.apache.arrow:flight-sql-jdbc-driver:18.3.0'
-short spark 4.1.4 spark_histories "$pyiceberg" "${spark_packages[@]}"
-long spark-tpch 4.1.4 spark_tpch "$duckdb" "${spark_packages[@]}"
-long spark-example 4.1.4 spark_example "${spark_packages[@]}"
-long trino 476 trino_histories "$duckdb" "${trino[@]}"
-long trino-tpch 476 trino_tpch "$duckdb" "${trino[@]}"
+row pyiceberg 0.9.1 python_reader 'pip pyiceberg[pyarrow]==0.9.1 pymysql==1.2.4'
+row pyiceberg 0.12.0 python_reader "$pyiceberg"
+row polars 2.1.0 python_reader "pip polars[iceberg]==2.1.0 pyiceberg==0.12.0 $for_readers"
+row duckdb 1.5.5 python_reader "$duckdb"
+row pandas 3.1.1 python_reader "pip pandas==3.1.1 adbc-driver-flightsql==1.13.0 $for_readers"
+row flight-jdbc 18.3.0 flight_jdbc 'maven org.apache.arrow:flight-sql-jdbc-driver:18.3.0'
+row spark 4.1.4 spark_histories "$pyiceberg" "${spark_packages[@]}"
+row spark-tpch 4.1.4 spark_tpch "$duckdb" "${spark_packages[@]}"
+row spark-example 4.1.4 spark_example "${spark_packages[@]}"
+row trino 476 trino_histories "$duckdb" "${trino[@]}"
+row trino-tpch 476 trino_tpch "$duckdb" "${trino[@]}"

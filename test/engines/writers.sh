@@ -26,22 +26,22 @@ jvm() {
 connector_j() { jdbc "$2/*" ConnectorJ "$(port mysql)" "$1"; }
 hikari() { jvm Hikari "${@:2}" && kills "${java[@]}"; }
 driver='maven com.mysql:mysql-connector-j'
-long connector-j 8.0.33 connector_j "$driver:8.0.33"
-long connector-j 9.1.0 connector_j "$driver:9.1.0"
-short connector-j 26.10.0 connector_j "$driver:26.10.0"
+row connector-j 8.0.33 connector_j "$driver:8.0.33"
+row connector-j 9.1.0 connector_j "$driver:9.1.0"
+row connector-j 26.10.0 connector_j "$driver:26.10.0"
 for version in 8.0.33 26.10.0; do
-  long 'connector-j with hikaricp 7.1.0, kills' $version hikari "$driver:$version" 'maven com.zaxxer:HikariCP:7.1.0'
+  row 'connector-j with hikaricp 7.1.0, kills' $version hikari "$driver:$version" 'maven com.zaxxer:HikariCP:7.1.0'
 done
 
 connector_python() { standalone "$2/bin/python" test/engines/connector_python.py "$1"; }
 connector_python_kills() { kills "$2/bin/python" test/engines/write.py connector-python; }
-long connector-python 26.10.0 connector_python 'pip mysql-connector-python==26.10.0'
-long 'connector-python, kills' 26.10.0 connector_python_kills 'pip mysql-connector-python==26.10.0'
+row connector-python 26.10.0 connector_python 'pip mysql-connector-python==26.10.0'
+row 'connector-python, kills' 26.10.0 connector_python_kills 'pip mysql-connector-python==26.10.0'
 
 mysql2() { NODE_PATH=$2/node_modules standalone node test/engines/mysql2.js check "$1"; }
 mysql2_kills() { NODE_PATH=$2/node_modules kills node test/engines/mysql2.js write; }
-long mysql2 3.26.1 mysql2 'npm mysql2@3.26.1'
-long 'mysql2, kills' 3.26.1 mysql2_kills 'npm mysql2@3.26.1'
+row mysql2 3.26.1 mysql2 'npm mysql2@3.26.1'
+row 'mysql2, kills' 3.26.1 mysql2_kills 'npm mysql2@3.26.1'
 
 mysql_tools() {
   export CLIENT=$2/bin/mysql DUMP=$2/bin/mysqldump
@@ -52,21 +52,21 @@ mysql_tools() {
   "$CLIENT" "${at[@]}" <"$scratch/dump"
 }
 mysql_kills() { kills python3 test/engines/write.py shell "$2/bin/mysql"; }
-long 'mysql and mysqldump' 9.7.1 mysql_tools 'conda mysql-client=9.7.1'
-long 'mysql, kills' 9.7.1 mysql_kills 'conda mysql-client=9.7.1'
+row 'mysql and mysqldump' 9.7.1 mysql_tools 'conda mysql-client=9.7.1'
+row 'mysql, kills' 9.7.1 mysql_kills 'conda mysql-client=9.7.1'
 
 flink() { jvm FlinkConnector "${@:2}" && standalone "${java[@]}" check "$1"; }
 flink_kills() { jvm FlinkConnector "${@:2}" && kills "${java[@]}" write "$(mktemp -d -p "$scratch")"; }
 packages=("maven $(echo org.apache.flink:flink-{clients,table-api-java-bridge,table-planner-loader,table-runtime,connector-base}:1.20.3) org.slf4j:slf4j-simple:1.7.36"
   "$driver:26.10.0" 'maven org.apache.doris:flink-doris-connector-1.20:25.0.0')
-short 'doris-flink on flink 1.20.3' 25.0.0 flink "${packages[@]}"
-long 'doris-flink on flink 1.20.3, kills' 25.0.0 flink_kills "${packages[@]}"
+row 'doris-flink on flink 1.20.3' 25.0.0 flink "${packages[@]}"
+row 'doris-flink on flink 1.20.3, kills' 25.0.0 flink_kills "${packages[@]}"
 
 doris_spark() { jvm SparkConnector "${@:2}" && SPARK_LOCAL_IP=127.0.0.1 standalone "${java[@]}" check "$1"; }
 doris_spark_kills() { jvm SparkConnector "${@:2}" && SPARK_LOCAL_IP=127.0.0.1 kills "${java[@]}" write; }
 packages=('maven org.apache.spark:spark-sql_2.12:3.5.10' "$driver:26.10.0" 'maven org.apache.doris:spark-doris-connector-spark-3.5:25.1.0')
-long 'doris-spark on spark 3.5.10' 25.1.0 doris_spark "${packages[@]}"
-long 'doris-spark on spark 3.5.10, kills' 25.1.0 doris_spark_kills "${packages[@]}"
+row 'doris-spark on spark 3.5.10' 25.1.0 doris_spark "${packages[@]}"
+row 'doris-spark on spark 3.5.10, kills' 25.1.0 doris_spark_kills "${packages[@]}"
 
 # dbt writes into its project. Without --version, it does not look for updates.
 dbt_project() {
@@ -83,20 +83,20 @@ dbt() {
 }
 dbt_kills() { dbt_project "$1" && kills "$2/bin/python" test/engines/write.py dbt; }
 packages=('pip dbt-doris==1.0.0 dbt-core==1.10.15 mysql-connector-python==26.10.0')
-long 'dbt-doris on dbt 1.10.15' 1.0.0 dbt "${packages[@]}"
-long 'dbt-doris on dbt 1.10.15, kills' 1.0.0 dbt_kills "${packages[@]}"
+row 'dbt-doris on dbt 1.10.15' 1.0.0 dbt "${packages[@]}"
+row 'dbt-doris on dbt 1.10.15, kills' 1.0.0 dbt_kills "${packages[@]}"
 
 pydoris() { standalone "$2/bin/python" test/engines/pydoris_check.py "$1"; }
 pydoris_kills() { kills "$2/bin/python" test/engines/write.py pydoris; }
-long pydoris 1.2.0 pydoris 'pip pydoris==1.2.0'
-long 'pydoris, kills' 1.2.0 pydoris_kills 'pip pydoris==1.2.0'
+row pydoris 1.2.0 pydoris 'pip pydoris==1.2.0'
+row 'pydoris, kills' 1.2.0 pydoris_kills 'pip pydoris==1.2.0'
 
 # Only its pages report their use, and none is opened. It needs cachetools without saying so, and fails with a newer flask-caching.
 superset() {
   SUPERSET_HOME=$scratch/$1 SUPERSET_SECRET_KEY=a-key-of-the-tests-with-more-than-32-bytes SCARF_ANALYTICS=false DO_NOT_TRACK=1 \
     standalone "$2/bin/python" test/engines/superset_check.py "$1"
 }
-long superset 6.1.0 superset 'pip apache-superset==6.1.0 pydoris==1.2.0 flask-caching==2.3.1 cachetools==6.2.1'
+row superset 6.1.0 superset 'pip apache-superset==6.1.0 pydoris==1.2.0 flask-caching==2.3.1 cachetools==6.2.1'
 
 seaweedfs() { e2e TestObjectStore "$2/bin/weed"; }
-long 'seaweedfs, kills' 4.18 seaweedfs 'conda seaweedfs=4.18'
+row 'seaweedfs, kills' 4.18 seaweedfs 'conda seaweedfs=4.18'
