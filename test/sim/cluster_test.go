@@ -34,8 +34,8 @@ type settings struct {
 	snapshotEvery uint64
 	// feKeys and beKeys are key=value.
 	feKeys, beKeys []string
-	// upgrading starts at the feature level of the last release, until finishUpgrade.
-	upgrading bool
+	// oldLevel, unless it is 0, is the cluster's feature level until finishUpgrade.
+	oldLevel uint32
 
 	// The rest is for the tables.
 	interval string
@@ -182,8 +182,8 @@ func (c *cluster) propose(command meta.Command) {
 
 // finishUpgrade raises the feature level to that of this build.
 func (c *cluster) finishUpgrade() {
-	if c.upgrading {
-		c.upgrading = false
+	if c.oldLevel != 0 {
+		c.oldLevel = 0
 		c.propose(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
 		c.note("sim", "the feature level is raised")
 	}
@@ -191,7 +191,7 @@ func (c *cluster) finishUpgrade() {
 
 func (c *cluster) found() {
 	c.note("sim", "%+v", c.settings)
-	if c.upgrading {
+	if c.oldLevel != 0 {
 		c.feKeys = append(slices.Clip(c.feKeys), meta.ConfigHoldLevel+"=true")
 	}
 	c.net = newNetwork(c.random("network"), c.delay)
@@ -208,9 +208,9 @@ func (c *cluster) found() {
 		c.addBackend()
 	}
 	c.until(time.Minute, "all nodes are up", c.up)
-	if c.upgrading {
+	if c.oldLevel != 0 {
 		c.propose(&meta.SetConfig{Key: meta.ConfigHoldLevel, Value: "false"})
-		c.propose(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel - 1})
+		c.propose(&meta.RaiseFeatureLevel{Level: c.oldLevel})
 	}
 	props := c.tableProperties()
 	byKey := fmt.Sprintf(`UNIQUE KEY(k) DISTRIBUTED BY HASH(k) %s, "store_row_column" = `, props)

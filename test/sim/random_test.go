@@ -84,7 +84,9 @@ func randomSettings(seed uint64) settings {
 		rowStore:      rng.IntN(2) == 0,
 		oneCopy:       rng.IntN(4) == 0,
 	}
-	s.upgrading = rng.IntN(4) == 0
+	if rng.IntN(4) == 0 { // an upgrade to the newest level
+		s.oldLevel = meta.FeatureLevel - 1
+	}
 	if rng.IntN(2) == 0 { // files, flushes and merges
 		s.beKeys = []string{"inline_rowset_max_bytes=300", "tablet_flush_rowsets=8", "compaction_min_files=3"}
 	}
@@ -212,7 +214,7 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		retry.Sleep(ctx, upTo(rng, 2*time.Second))
 	}
 	steps := []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long, loop}
-	if !c.upgrading {
+	if c.oldLevel == 0 || c.oldLevel >= 3 { // Routine Load needs level 3
 		k := c.feed(4, "")
 		steps = append(steps, func(_ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })
 	}

@@ -55,6 +55,9 @@ func (c *cluster) damagedTablet(name, model string) *damagedTablet {
 	table, version := c.table(name)
 	p := table.Partitions[0]
 	d := &damagedTablet{c: c, table: name, id: p.Tablets[0].ID, be: c.nodes()[len(c.fe):]}
+	d.be = slices.DeleteFunc(d.be, func(n *node) bool {
+		return !slices.ContainsFunc(p.Tablets[0].Replicas, func(r meta.Replica) bool { return r.BackendID == n.backend().ID })
+	})
 	for i, n := range d.be {
 		s, err := n.backend().Engine.Snapshot(c.users.ctx, p.ID, d.id, version)
 		d.must(err)
@@ -129,13 +132,13 @@ func (d *damagedTablet) salvageWith(n int, fault func(*damagedTablet) error) err
 	}
 }
 
-// wantRows waits for three healthy replicas. They must be equal, and have one of some numbers of rows.
+// wantRows waits until all replicas are healthy. They must be equal, and have one of some numbers of rows.
 func (d *damagedTablet) wantRows(counts ...int) {
 	d.c.t.Helper()
-	d.c.until(3*time.Minute, "three replicas of "+d.table+" can be read", func() bool {
+	d.c.until(3*time.Minute, "all replicas of "+d.table+" can be read", func() bool {
 		table, version := d.c.table(d.table)
 		replicas := table.Partitions[0].Tablets[0].Replicas
-		return len(replicas) == 3 && !slices.ContainsFunc(replicas, func(r meta.Replica) bool {
+		return len(replicas) == len(d.be) && !slices.ContainsFunc(replicas, func(r meta.Replica) bool {
 			_, err := d.c.replica(r.BackendID, table, d.id, version)
 			return err != nil
 		})
@@ -297,12 +300,23 @@ func TestASalvageIncludesNewReplicas(t *testing.T) {
 
 func TestASalvageOfSeveralReplicasWaitsForTheUpgrade(t *testing.T) {
 	s := withFiles(defaults)
-	s.upgrading = true
+	s.oldLevel = 2
 	simulate(t, s, func(c *cluster) {
 		d := c.damagedTablet("t", "DUPLICATE")
 		d.must(d.salvage(false))
 		d.wantRefusal(d.salvage(true), "finish its upgrade")
 		c.finishUpgrade()
+		d.must(d.salvage(true))
+		d.wantRows(6)
+	})
+}
+
+// A single replica gets no mark, so release 0.3.0 can still read its record.
+func TestASalvageOfOneReplicaNeedsNoUpgrade(t *testing.T) {
+	s := withFiles(oneCopy)
+	s.oldLevel, s.replicas = 2, 1
+	simulate(t, s, func(c *cluster) {
+		d := c.damagedTablet("t", "DUPLICATE")
 		d.must(d.salvage(true))
 		d.wantRows(6)
 	})

@@ -32,7 +32,7 @@ func (cl *client) warmUp(m mode) {
 // A loop of small loads takes one entry of the log for each, and three below feature level 3.
 func TestASmallLoadTakesOneEntry(t *testing.T) {
 	s := looping
-	s.upgrading = true
+	s.oldLevel = 2
 	simulate(t, s, func(c *cluster) {
 		for _, perLoad := range []uint64{3, 1} {
 			for _, m := range []mode{synced, ungroup} {
