@@ -27,21 +27,11 @@ var recordBackend = flag.Bool("record-backend", false, "record what this build's
 // releasedBackend is what the backends of the last release know, which run at releasedLevel.
 const (
 	releasedBackend = "released/backend.txt"
-	releasedLevel   = 2
+	releasedLevel   = 3
 )
 
 // optional are the additions that need no feature level, each with the reason. A call stands for its fields too.
-var optional = map[string]string{
-	"dorisgo.bepb.Backend.Trash":          "the frontend reports a backend without it as too old",
-	"dorisgo.bepb.Backend.DirectWrite":    "the frontend asks the client to retry",
-	"dorisgo.bepb.Backend.Salvage":        "an operator's command, which fails on a backend without it",
-	"dorisgo.bepb.Backend.CheckJob":       "a job cannot be created below feature level 3",
-	"dorisgo.bepb.Backend.RunTask":        "a job cannot be created below feature level 3",
-	"dorisgo.bepb.Manifest.routine_loads": "a job cannot be created below feature level 3",
-	"dorisgo.bepb.HasKeysRequest.measure": "a reply without sizes counts the stored values as empty",
-
-	"dorisgo.bepb.QueryRequest.tell_short_year": "a backend without it gives the same rows, and no warning",
-}
+var optional = map[string]string{}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
