@@ -1,4 +1,4 @@
-// Figures measures what docs/benchmarks.md compares with published results, and prints it as
+// Figures measures cases for which other databases have published results, and prints both as
 // Markdown. It runs the very commands that it prints, from the root of the repository:
 //
 //	make bench-figures [PART="kv oltp"]
