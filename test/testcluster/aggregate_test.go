@@ -33,7 +33,7 @@ func (c *Cluster) sameAggregates(t testing.TB, keys int64) {
 
 func TestAggregateKey(t *testing.T) {
 	t.Parallel()
-	r := startRewriting(t, 1, 3)
+	r := startRewriting(t, Options{Frontends: 1, Backends: 3})
 	for _, c := range []struct {
 		name string
 		run  func()
@@ -197,7 +197,7 @@ func (r *rewriting) aggregateClone() {
 func TestAReplayAddsButDoesNotReplace(t *testing.T) {
 	t.Parallel() // most of it waits for the lease
 	dir := t.TempDir()
-	c, s := startForBackups(t, 1, 3, dir)
+	c, s := startForBackups(t, Options{Frontends: 1, Backends: 3, Faults: true}, dir)
 	created(s, "d", aggregateColumns, "AGGREGATE KEY(k)"+oneBucket+")")
 	s.exec("INSERT INTO t VALUES (1, 1, 'first', 1), (2, 1, 'first', 1)")
 	s.exec(oneWALCopy)

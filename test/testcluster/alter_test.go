@@ -14,7 +14,7 @@ const alterLayout = `DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("replication_n
 
 func TestGroupsAcrossSchemaChanges(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT, s VARCHAR(3), n INT, w TINYINT", "DUPLICATE KEY(k) "+fmt.Sprintf(alterLayout, 3600_000))
 	s.exec("SET group_commit = async_mode")

@@ -28,7 +28,7 @@ func TestTheRecycleBinStopsNoDecommission(t *testing.T) {
 	}{{"TABLE t", false}, {"DATABASE d", true}} {
 		t.Run(tt.what, func(t *testing.T) {
 			t.Parallel()
-			c := start(t, 1, 3)
+			c := startForFaults(t, 1, 3)
 			s := connect(t, c, 0)
 			created(s, "d", "k INT NOT NULL, v INT", `UNIQUE KEY(k) AUTO PARTITION BY LIST(k) () DISTRIBUTED BY HASH(k) BUCKETS 3
 				PROPERTIES ("replication_num" = "2", "group_commit_interval_ms" = "3600000")`)
@@ -125,8 +125,8 @@ func TestChangesEndWithTheirClients(t *testing.T) {
 			t.Error("a change did not wait")
 		}
 	}
-	s.eventually(30*time.Second, running, "0")
-	if !poll(t, 30*time.Second, func() (ok bool) {
+	s.eventually(time.Minute, running, "0")
+	if !poll(t, time.Minute, func() (ok bool) {
 		c.FEs[0].Node.Raft.View(func(st *meta.State) { ok = len(st.UndecidedTxns()) == len(groups) })
 		return ok
 	}) {

@@ -72,7 +72,7 @@ func TestAutoIncrement(t *testing.T) {
 // TestAutomaticIDsReplaceNoRow: each explicit id is the one that another node would take next.
 func TestAutomaticIDsReplaceNoRow(t *testing.T) {
 	t.Parallel()
-	c := start(t, 3, 1)
+	c := startForFaults(t, 3, 1)
 	s, other, load := connect(t, c, 1), connect(t, c, 2), c.streamLoader(t, 0)
 	created(s, "d", "id BIGINT AUTO_INCREMENT PRIMARY KEY, v INT", `PROPERTIES ("replication_num" = "1")`)
 	for round := range 3 {

@@ -22,13 +22,11 @@ import (
 )
 
 // startForBackups starts a cluster that may use a directory, with a session on it.
-func startForBackups(t *testing.T, frontends, backends int, dir string) (*Cluster, *session) {
-	c := startWith(t, Options{
-		Frontends: frontends, Backends: backends,
-		DefaultLimits: admin.Limits{ReplicationNum: int32(backends), IntervalMs: 3600_000, DataBytes: 64 << 20, MaxBuckets: 8, OutfileToLocal: dir != ""},
-		TuneFrontend:  func(c *fe.Config) { c.DeadAfter = time.Minute },
-		TuneBackend:   func(c *be.Config) { c.UserFiles, c.Storage.InlineLimitBytes = dir, 1000 },
-	})
+func startForBackups(t *testing.T, o Options, dir string) (*Cluster, *session) {
+	o.DefaultLimits = admin.Limits{ReplicationNum: int32(o.Backends), IntervalMs: 3600_000, DataBytes: 64 << 20, MaxBuckets: 8, OutfileToLocal: dir != ""}
+	o.TuneFrontend = func(c *fe.Config) { c.DeadAfter = max(c.DeadAfter, time.Minute) }
+	o.TuneBackend = func(c *be.Config) { c.UserFiles, c.Storage.InlineLimitBytes = dir, 1000 }
+	c := startWith(t, o)
 	return c, connect(t, c, 0)
 }
 
@@ -95,7 +93,7 @@ INSERT INTO dup VALUES (2, 3, 9)`
 func TestBackupUnderLoad(t *testing.T) {
 	dir := t.TempDir()
 	repository := "REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "/vault'"
-	c, s := startForBackups(t, 1, 1, dir)
+	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, dir)
 	for statement := range strings.Lines(everyKindOfTable) {
 		s.exec(statement)
 	}
@@ -123,7 +121,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	stop.Store(true)
 	wg.Wait()
 
-	other, o := startForBackups(t, 1, 2, dir)
+	other, o := startForBackups(t, Options{Frontends: 1, Backends: 2, Faults: true}, dir)
 	o.exec("CREATE READ ONLY " + repository)
 	o.job("RESTORE SNAPSHOT e.s FROM r PROPERTIES ('replication_num' = '2')")
 	o.exec("USE e")
@@ -167,7 +165,7 @@ func TestBackupStatements(t *testing.T) {
 		names, _ := filepath.Glob(dir + "/objects/*")
 		return names
 	}
-	c, s := startForBackups(t, 1, 1, dir)
+	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, dir)
 	created(s, "d", "k INT, v STRING", "DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1")
 	s.exec("INSERT INTO t VALUES (1, " + long + ")")
 	s.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "'")
@@ -244,7 +242,7 @@ func TestBackupStatements(t *testing.T) {
 func TestRestoreJoinsItsColocation(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c, s := startForBackups(t, 1, 2, dir)
+	c, s := startForBackups(t, Options{Frontends: 1, Backends: 2}, dir)
 	const layout = ` DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("replication_num" = "1", "colocate_with" = "g")`
 	created(s, "d", "k INT NOT NULL", "AUTO PARTITION BY LIST(k) ()"+layout)
 	s.exec("CREATE TABLE u (k INT NOT NULL)" + layout)
@@ -278,7 +276,7 @@ func TestBackupJobsStartOver(t *testing.T) {
 		w.WriteHeader(http.StatusForbidden)
 		return true
 	})
-	c, s := startForBackups(t, 3, 1, "")
+	c, s := startForBackups(t, Options{Frontends: 3, Backends: 1, Faults: true}, "")
 	created(s, "d", "k INT, v INT", "UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2")
 	s.refused("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file:///a'", "user_files_secure_path")
 	s.exec(`CREATE REPOSITORY r WITH S3 ON LOCATION "s3://lake/vault" PROPERTIES ("s3.endpoint" = "http://` + bucket.Endpoint +
@@ -367,7 +365,7 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 		<-r.Context().Done()
 		return true
 	})
-	_, s := startForBackups(t, 1, 1, "")
+	_, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
 	created(s, "d", "k INT", "DISTRIBUTED BY HASH(k) BUCKETS 1")
 	s.exec("INSERT INTO t VALUES (1)")
 	s.exec(`CREATE REPOSITORY r WITH S3 ON LOCATION "s3://lake" PROPERTIES ("s3.region" = "x", "s3.endpoint" = "http://` + bucket.Endpoint + `")`)

@@ -43,7 +43,7 @@ func TestCheckTablets(t *testing.T) {
 		out, err := s.rows("SHOW TABLETS FROM t")
 		return err == nil && len(out) == 3 && strings.Contains(out[0], "NORMAL,20")
 	}
-	if !poll(t, 10*time.Second, checked) {
+	if !poll(t, time.Minute, checked) {
 		out, err := s.rows("SHOW TABLETS FROM t")
 		t.Errorf("the check left no trace: %v, %v", out, err)
 	}
@@ -68,7 +68,7 @@ func TestCheckTablets(t *testing.T) {
 		}
 		return false
 	}
-	if !poll(t, 30*time.Second, healed) {
+	if !poll(t, time.Minute, healed) {
 		t.Error("the replica was not cloned anew")
 	}
 	c.awaitHealthy(t, "t", 3)

@@ -38,6 +38,9 @@ type Options struct {
 	Logger        *slog.Logger // nil discards
 	GroupCommit   groupcommit.Options
 	DefaultLimits admin.Limits
+	// Faults gives the cluster timers that notice a silent node within seconds. A test must set it
+	// to stop, kill or freeze a node. Without it no timer runs out, however busy the machine is.
+	Faults bool
 	// NoToken leaves the cluster without a cluster_token.
 	NoToken bool
 	// TuneFrontend and TuneBackend, if set, change a node's configuration before it starts.
@@ -81,14 +84,16 @@ type Backend struct {
 // host is the name of every node; only MySQL listens on it.
 const host = "127.0.0.1"
 
-// heartbeat is the pause between heartbeats, deadAfter the silence after which
-// a backend counts as dead, and electAfter that after which the leader is replaced:
-// long enough for a busy machine.
-const (
-	heartbeat  = 50 * time.Millisecond
-	deadAfter  = 10 * time.Second
-	electAfter = 1500 * time.Millisecond
-)
+// heartbeat is the pause between a backend's heartbeats.
+const heartbeat = 50 * time.Millisecond
+
+// timers are the silence after which the leader is replaced, and that after which a backend counts as dead.
+func (c *Cluster) timers() (electAfter, deadAfter time.Duration) {
+	if c.opts.Faults {
+		return 1500 * time.Millisecond, 10 * time.Second
+	}
+	return time.Hour, time.Hour
+}
 
 // schedulerLimits are those of a cluster whose times are short.
 func schedulerLimits() tabletsched.Limits {
@@ -146,24 +151,36 @@ func (c *Cluster) pipe() (l net.Listener, port int) {
 	return c.pipes.Listen(net.JoinHostPort(host, strconv.Itoa(c.port))), c.port
 }
 
-// startFrontends starts the frontends, which found a cluster together.
+// startFrontends has the first frontend found the cluster alone, since only a single voter is elected
+// without waiting for a timer. The others join, and get their votes at once instead of after some polls.
 func (c *Cluster) startFrontends(ctx context.Context) error {
-	rpcs, ports, seeds := make([]net.Listener, c.opts.Frontends), make([]int, c.opts.Frontends), []string{}
-	for i := range rpcs {
-		rpcs[i], ports[i] = c.pipe()
-		seeds = append(seeds, net.JoinHostPort(host, strconv.Itoa(ports[i])))
-	}
 	c.FEs = make([]*Frontend, c.opts.Frontends)
-	var g errgroup.Group
-	for i := range rpcs {
-		c.FEs[i] = &Frontend{RPC: seeds[i]}
+	starts := make([]func() error, len(c.FEs))
+	for i := range c.FEs {
+		rpc, port := c.pipe()
 		pool := c.pool()
-		g.Go(func() error { return c.startFrontend(ctx, i, rpcs[i], ports[i], pool, seeds) })
+		c.FEs[i] = &Frontend{RPC: net.JoinHostPort(host, strconv.Itoa(port))}
+		starts[i] = func() error { return c.startFrontend(ctx, i, rpc, port, pool) }
 	}
-	return g.Wait()
+	if err := starts[0](); err != nil {
+		return err
+	}
+	var g errgroup.Group
+	for _, start := range starts[1:] {
+		g.Go(start)
+	}
+	if err := g.Wait(); err != nil {
+		return err
+	}
+	for _, f := range c.FEs[1:] {
+		if err := c.FEs[0].Node.Raft.AddVoter(ctx, f.Node.Raft.ID()); err != nil {
+			return fmt.Errorf("frontend %s gets no vote: %w", f.RPC, err)
+		}
+	}
+	return nil
 }
 
-func (c *Cluster) startFrontend(ctx context.Context, i int, rpc net.Listener, port int, pool *peer.Pool, seeds []string) error {
+func (c *Cluster) startFrontend(ctx context.Context, i int, rpc net.Listener, port int, pool *peer.Pool) error {
 	raft, err := listen(ctx)
 	if err != nil {
 		return err
@@ -172,11 +189,12 @@ func (c *Cluster) startFrontend(ctx context.Context, i int, rpc net.Listener, po
 	if err != nil {
 		return errors.Join(err, raft.Close())
 	}
+	electAfter, deadAfter := c.timers()
 	rc := raftfsm.DefaultConfig()
 	rc.InMemory, rc.ServerID, rc.Listener = true, "fe"+strconv.Itoa(i), raft
 	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLease = electAfter, electAfter, electAfter
 	cfg := fe.Config{
-		Raft: rc, Seeds: seeds, Expected: len(seeds), Place: fe.Place{
+		Raft: rc, Seeds: []string{c.FEs[0].RPC}, Expected: 1, Place: fe.Place{
 			RaftAddr: raft.Addr().String(), Host: host, RPC: rpc, RPCPort: port, MySQL: mysql, Pool: pool, Version: "test", Logger: c.opts.Logger.With("node", rc.ServerID),
 		},
 		Settings: noSettings{}, Limits: func() admin.Limits { return c.opts.DefaultLimits },
@@ -245,8 +263,20 @@ func (c *Cluster) StartBackend(ctx context.Context, i int) (err error) {
 	return nil
 }
 
+// needFaults keeps a test from waiting an hour for the cluster to notice its fault.
+func (c *Cluster) needFaults() {
+	if !c.opts.Faults {
+		panic("testcluster: a test that stops, kills or freezes a node must set Options.Faults")
+	}
+}
+
 // StopBackend stops a backend gracefully; ctx bounds it.
 func (c *Cluster) StopBackend(ctx context.Context, i int) error {
+	c.needFaults()
+	return c.stopBackend(ctx, i)
+}
+
+func (c *Cluster) stopBackend(ctx context.Context, i int) error {
 	b := c.BEs[i]
 	if b.Node == nil {
 		return nil
@@ -267,6 +297,7 @@ func (c *Cluster) KillBackend(i int) {
 // FreezeBackend makes a backend answer no one any more, or again. It continues to
 // send heartbeats.
 func (c *Cluster) FreezeBackend(i int, frozen bool) {
+	c.needFaults()
 	if frozen {
 		c.BEs[i].rpc.freeze()
 	} else {
@@ -276,6 +307,11 @@ func (c *Cluster) FreezeBackend(i int, frozen bool) {
 
 // StopFrontend stops a frontend for good; ctx bounds it.
 func (c *Cluster) StopFrontend(ctx context.Context, i int) error {
+	c.needFaults()
+	return c.stopFrontend(ctx, i)
+}
+
+func (c *Cluster) stopFrontend(ctx context.Context, i int) error {
 	f := c.FEs[i]
 	if f.Node == nil {
 		return nil
@@ -287,9 +323,10 @@ func (c *Cluster) StopFrontend(ctx context.Context, i int) error {
 
 // KillFrontend ends a frontend for good, without a word to the others.
 func (c *Cluster) KillFrontend(i int) {
+	c.needFaults()
 	n := c.FEs[i].Node
 	c.FEs[i].Node = nil
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	_ = n.Raft.Close(ctx)
 	cancel()
 	_ = n.Stop(ctx)
@@ -299,10 +336,14 @@ func (c *Cluster) KillFrontend(i int) {
 func (c *Cluster) Stop(ctx context.Context) error {
 	var errs []error
 	for i := range c.BEs {
-		errs = append(errs, c.StopBackend(ctx, i))
+		errs = append(errs, c.stopBackend(ctx, i))
 	}
 	for i := len(c.FEs) - 1; i >= 0; i-- {
-		errs = append(errs, c.StopFrontend(ctx, i))
+		// A leader would hand over to a frontend that has just stopped, and wait for the election timer.
+		if n := c.FEs[i].Node; n != nil && len(c.FEs) > 1 && n.Raft.IsLeader() {
+			errs = append(errs, n.Raft.Close(ctx))
+		}
+		errs = append(errs, c.stopFrontend(ctx, i))
 	}
 	for _, p := range c.pools {
 		p.Close()

@@ -19,9 +19,10 @@ const columns = `id INT, name VARCHAR(50), n INT`
 // BE forms reaches them all, a query reads them all, and a BE that is down is
 // named.
 func TestOneTableOnAllBackends(t *testing.T) {
-	c := start(t, 1, 3)
+	t.Parallel()
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
-	created(s, "d", columns, fmt.Sprintf(props, 6, 1, 50))
+	created(s, "d", columns, fmt.Sprintf(props, 6, 1, 3_600_000))
 	on := map[int64]int{}
 	for _, tablet := range c.table(t, "d", "t").Partitions[0].Tablets {
 		on[tablet.Replicas[0].BackendID]++
@@ -41,7 +42,9 @@ func TestOneTableOnAllBackends(t *testing.T) {
 			t.Fatalf("INSERT %d has label %s", i, got.label)
 		}
 	}
-	s.eventually(10*time.Second, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "n0,20,570", "n1,20,590", "n2,20,610")
+	s.exec(`ALTER TABLE t SET ("group_commit_interval_ms" = "50")`)
+	c.regroup(t, "d", "t")
+	s.eventually(time.Minute, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "n0,20,570", "n1,20,590", "n2,20,610")
 	if n := c.version(t, "d", "t") - before; n >= 60 || n < 1 {
 		t.Errorf("60 INSERTs made %d versions", n)
 	}
@@ -97,7 +100,7 @@ func TestOneTableOnAllBackends(t *testing.T) {
 	if err := c.StartBackend(t.Context(), down); err != nil {
 		t.Fatal(err)
 	}
-	s.eventually(10*time.Second, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "n0,20,570", "n1,20,590", "n2,20,610")
+	s.eventually(time.Minute, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "n0,20,570", "n1,20,590", "n2,20,610")
 	// A backend writes to no other that its own catalog calls dead.
 	for i, b := range c.BEs {
 		if !poll(t, time.Minute, func() bool { return b.Node.Catalog.Alive() == len(c.BEs) }) {
@@ -119,7 +122,7 @@ func TestOneState(t *testing.T) {
 		s.insert("INSERT INTO t VALUES (1, 'a', 1)")
 	}
 	first, _ := c.FEs[0].Node.Raft.StateHash()
-	if !poll(t, 20*time.Second, func() bool {
+	if !poll(t, time.Minute, func() bool {
 		seen := map[string]int{}
 		for _, f := range c.FEs {
 			if index, sum := f.Node.Raft.StateHash(); index > first {
@@ -134,7 +137,7 @@ func TestOneState(t *testing.T) {
 
 // TestFailedStart: a node that cannot start leaves nothing behind and says why.
 func TestFailedStart(t *testing.T) {
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	if err := c.StopBackend(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}

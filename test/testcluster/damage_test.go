@@ -54,7 +54,7 @@ func TestDamagedFilesAreReplaced(t *testing.T) {
 		t.Fatalf("%d files of %d tablets", n, len(tablets))
 	}
 	const query, want = "SELECT COUNT(*), SUM(n), MIN(name) FROM t", "1000,1000,row 0 of statement 0"
-	noticed := poll(t, 30*time.Second, func() bool {
+	noticed := poll(t, time.Minute, func() bool {
 		s.want(query, want)
 		return slices.ContainsFunc(bad.Engine.Replicas(), func(r storage.ReplicaInfo) bool { return r.Hole != 0 })
 	})
@@ -63,7 +63,7 @@ func TestDamagedFilesAreReplaced(t *testing.T) {
 	}
 	held.Store(false)
 	// Each query may notice one tablet's.
-	healed := poll(t, 60*time.Second, func() bool {
+	healed := poll(t, time.Minute, func() bool {
 		s.want(query, want)
 		for _, tablet := range tablets {
 			if bad.Engine.Scrub(t.Context(), tablet.ID) != nil {

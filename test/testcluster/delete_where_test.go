@@ -41,7 +41,8 @@ func TestDeleteWhere(t *testing.T) {
 
 // The table is never altered: a backend commits its open groups when it learns of an ALTER, which may be late.
 func TestDeleteWaitsForAcknowledgedRows(t *testing.T) {
-	c := start(t, 1, 3)
+	t.Parallel()
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", `DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2
 		PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "3600000", "group_commit_wal_replicas" = "1")`)

@@ -6,4 +6,8 @@
 //
 // A backend can be stopped gracefully, or be killed in the middle of what it does,
 // and started again on its directories; a frontend keeps nothing when it stops.
+// A test that does so sets Options.Faults.
+//
+// The clock is real and the machine may be busy, so a deadline only guards against
+// a hang. Bounds on time belong to test/sim.
 package testcluster

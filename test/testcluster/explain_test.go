@@ -15,7 +15,7 @@ import (
 // TestPlans follows statements from a follower to three backends. big has 300,000 rows.
 func TestPlans(t *testing.T) {
 	c := startWith(t, Options{
-		Frontends: 3, Backends: 3,
+		Frontends: 3, Backends: 3, Faults: true,
 		TuneBackend:  func(cfg *be.Config) { cfg.Storage.InlineLimitBytes = 1 << 10 },
 		TuneFrontend: func(cfg *fe.Config) { cfg.DeadAfter, cfg.PollEvery = time.Hour, time.Hour },
 	})

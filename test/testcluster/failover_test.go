@@ -2,6 +2,11 @@ package testcluster
 
 import (
 	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +18,7 @@ import (
 // not known to be dead yet, and without waiting for that.
 func TestQueriesOutliveABackend(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 4, 3, 50))
 	s.exec("SET group_commit = sync_mode")
@@ -33,7 +38,7 @@ func TestQueriesOutliveABackend(t *testing.T) {
 		if err := c.StartBackend(t.Context(), i); err != nil {
 			t.Fatal(err)
 		}
-		if !poll(t, 10*time.Second, func() (alive bool) {
+		if !poll(t, time.Minute, func() (alive bool) {
 			c.FEs[0].Node.Raft.View(func(st *meta.State) { alive = st.Backend(id).Alive })
 			return alive
 		}) {
@@ -47,7 +52,7 @@ func TestQueriesOutliveABackend(t *testing.T) {
 // them down the error names a tablet.
 func TestNoReplicaIsLeft(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 2, 3, 50))
 	s.exec("SET group_commit = sync_mode")
@@ -69,7 +74,11 @@ func TestNoReplicaIsLeft(t *testing.T) {
 // TestABackendThatHangs: a BE that is alive by its heartbeats and answers nobody
 // costs a query the time to take a call, and the next ones nothing.
 func TestABackendThatHangs(t *testing.T) {
-	c := start(t, 1, 3)
+	t.Parallel()
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	must(t, err)
+	t.Cleanup(func() { log.Close() })
+	c := startWith(t, Options{Frontends: 1, Backends: 3, Faults: true, Logger: slog.New(slog.NewTextHandler(log, nil))})
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 4, 2, 50))
 	s.exec("SET group_commit = sync_mode")
@@ -77,18 +86,20 @@ func TestABackendThatHangs(t *testing.T) {
 	s.want("SELECT SUM(n) FROM t", "15")
 	c.FreezeBackend(1, true)
 	defer c.FreezeBackend(1, false)
-	const takeWait = 3 * time.Second // that of frontends and backends
-	slow := 0
 	for range 12 {
-		begin := time.Now()
 		s.want("SELECT SUM(n) FROM t", "15")
-		if took := time.Since(begin); took > 10*time.Second {
-			t.Errorf("a query took %s", took)
-		} else if took >= takeWait {
-			slow++
-		}
 	}
-	if slow > 1 {
-		t.Errorf("%d of 12 queries waited for the BE that hangs", slow)
+	text, err := os.ReadFile(log.Name())
+	must(t, err)
+	// There is none if the frontend's pings have found the BE first.
+	failures := regexp.MustCompile("query failed on a backend.*").FindAllString(string(text), -1)
+	if len(failures) > 1 {
+		t.Errorf("%d of 12 queries waited for the BE that hangs: %q", len(failures), failures)
+	}
+	for _, failure := range failures {
+		// The second reason is that of a node that had no connection to it yet.
+		if !strings.Contains(failure, "did not take the call within 3s") && !strings.Contains(failure, "deadline exceeded") {
+			t.Errorf("a query gave up on the BE for another reason: %s", failure)
+		}
 	}
 }

@@ -92,7 +92,7 @@ func (c *Cluster) pinnedValues(t testing.TB, files *dispatch.TableFiles) (live [
 func TestPinnedFilesAreOneMoment(t *testing.T) {
 	t.Parallel()
 	const keys, rounds = 12, 30
-	c := startWith(t, Options{Frontends: 1, Backends: 3, TuneBackend: func(cfg *be.Config) {
+	c := startWith(t, Options{Frontends: 1, Backends: 3, Faults: true, TuneBackend: func(cfg *be.Config) {
 		cfg.Storage.FlushRowsets, cfg.Storage.CompactMinFiles = 2, 2
 	}})
 	s := connect(t, c, 0)
@@ -168,7 +168,7 @@ func TestPinnedFilesAreOneMoment(t *testing.T) {
 
 func TestPinnedFilesLeaveOutWhatIsNotVisible(t *testing.T) {
 	t.Parallel()
-	r := startRewriting(t, 1, 1)
+	r := startRewriting(t, Options{Frontends: 1, Backends: 1})
 	c, s := r.c, r.session
 	created(s, "d", "id INT, n BIGINT", `DUPLICATE KEY(id) PARTITION BY RANGE(id) (PARTITION a VALUES LESS THAN (10)) `+fmt.Sprintf(props, 2, 1, 5))
 	want := func(buckets int, values ...int64) {

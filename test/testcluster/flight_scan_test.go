@@ -52,7 +52,7 @@ func startScans(t *testing.T, o Options, encrypted bool) *scans {
 		must(t, err)
 		s.dial = []grpc.DialOption{grpc.WithTransportCredentials(credentials.NewTLS(verified))}
 	}
-	s.Cluster = startWith(t, Options{Frontends: 1, Backends: o.Backends, NoToken: o.NoToken,
+	s.Cluster = startWith(t, Options{Frontends: 1, Backends: o.Backends, Faults: o.Faults, NoToken: o.NoToken,
 		TuneFrontend: func(c *fe.Config) {
 			if c.Flight = l; encrypted {
 				c.Protocol.TLS = certs.Server()
@@ -270,7 +270,7 @@ func TestScanTickets(t *testing.T) {
 
 func TestScanFailover(t *testing.T) {
 	t.Parallel()
-	s := startScans(t, Options{Backends: 3}, false)
+	s := startScans(t, Options{Backends: 3, Faults: true}, false)
 	created(s.sql, "d", "id INT, n INT, s STRING", `DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
 	s.sql.exec(numbered(0, 600))
 	s.awaitHealthy(t, "t", 3) // a backend whose write was late would get no part of the scan

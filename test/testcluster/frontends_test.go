@@ -25,12 +25,12 @@ func (c *Cluster) holder(t *testing.T, db, label string) (id int64) {
 // TestFrontendsAgreeOnABackend: a table's loads go to one backend from every
 // frontend. They move when it stops, spread while it is saturated, and come back.
 func TestFrontendsAgreeOnABackend(t *testing.T) {
-	c := start(t, 3, 3)
+	c := startForFaults(t, 3, 3)
 	created(connect(t, c, 0), "d", "id INT, s STRING, n INT", fmt.Sprintf(props, 1, 3, 1000))
 	var clients []*session
 	for i := range c.FEs {
 		s := connect(t, c, i)
-		if !poll(t, 10*time.Second, func() bool { return s.try("USE d") == nil }) {
+		if !poll(t, time.Minute, func() bool { return s.try("USE d") == nil }) {
 			t.Fatalf("frontend %d does not hear of the database", i)
 		}
 		s.exec("SET group_commit = async_mode")
@@ -53,19 +53,19 @@ func TestFrontendsAgreeOnABackend(t *testing.T) {
 	}
 	clients[0].exec(`ALTER TABLE t SET ("group_commit_data_bytes" = "1000")`)
 	c.regroup(t, "d", "t")
-	if !poll(t, 20*time.Second, func() bool { return len(used(strings.Repeat("x", 600))) > 1 }) {
+	if !poll(t, time.Minute, func() bool { return len(used(strings.Repeat("x", 600))) > 1 }) {
 		t.Error("a saturated table stays on one backend")
 	}
 	clients[0].exec(`ALTER TABLE t SET ("group_commit_data_bytes" = "67108864")`)
 	c.regroup(t, "d", "t")
-	if !poll(t, 20*time.Second, func() bool { return slices.Equal(used("x"), first) }) {
+	if !poll(t, time.Minute, func() bool { return slices.Equal(used("x"), first) }) {
 		t.Error("the table does not come back to its backend")
 	}
 	i := slices.IndexFunc(c.BEs, func(b *Backend) bool { return b.Node.ID == first[0] })
 	if err := c.StopBackend(context.WithoutCancel(t.Context()), i); err != nil {
 		t.Fatal(err)
 	}
-	if !poll(t, 20*time.Second, func() bool { ids := used("x"); return len(ids) == 1 && ids[0] != first[0] }) {
+	if !poll(t, time.Minute, func() bool { ids := used("x"); return len(ids) == 1 && ids[0] != first[0] }) {
 		t.Error("the frontends do not agree on another backend")
 	}
 }
@@ -105,7 +105,7 @@ func TestAnyFrontendKnowsTheCluster(t *testing.T) {
 			"rows of a tablet":        column("SHOW TABLETS FROM d.t", "RowCount"),
 			"the size of a partition": column("SHOW PARTITIONS FROM d.t", "RowCount"),
 		} {
-			if got := ""; !poll(t, 20*time.Second, func() bool { got = ask(); return got == "2" }) {
+			if got := ""; !poll(t, time.Minute, func() bool { got = ask(); return got == "2" }) {
 				t.Errorf("frontend %d: %s: %q, want 2", i, what, got)
 			}
 		}
@@ -156,7 +156,7 @@ func TestJoinAfterAnUpgrade(t *testing.T) {
 	}
 	rpc, port := c.pipe()
 	c.FEs = append(c.FEs, &Frontend{})
-	if err := c.startFrontend(t.Context(), 1, rpc, port, c.pool(), []string{c.FEs[0].RPC}); err != nil {
+	if err := c.startFrontend(t.Context(), 1, rpc, port, c.pool()); err != nil {
 		t.Fatal(err)
 	}
 }

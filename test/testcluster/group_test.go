@@ -14,6 +14,7 @@ import (
 // TestWhenGroupCommitIsUsed: what cannot be merged runs as a load of its own,
 // and the label tells which way was taken.
 func TestWhenGroupCommitIsUsed(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 2, 1, 50))
@@ -98,9 +99,10 @@ func TestSyncMeansVisible(t *testing.T) {
 // TestFollowerCarriesTheSession: group commit set on a frontend that does not
 // lead counts, for texts and for prepared statements.
 func TestFollowerCarriesTheSession(t *testing.T) {
+	t.Parallel()
 	c := start(t, 2, 1)
 	s := connect(t, c, 1)
-	created(s, "d", columns, fmt.Sprintf(props, 2, 1, 200))
+	created(s, "d", columns, fmt.Sprintf(props, 2, 1, 3_600_000))
 	s.exec("SET group_commit = async_mode")
 	before := c.version(t, "d", "t")
 	for i := range 30 {
@@ -111,8 +113,9 @@ func TestFollowerCarriesTheSession(t *testing.T) {
 			t.Fatalf("a prepared statement: %+v", got)
 		}
 	}
+	c.seal(c.table(t, "d", "t"))
 	s.eventually(time.Minute, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "prepared,30,60", "text,30,30")
-	if n := c.version(t, "d", "t") - before; n > 30 {
+	if n := c.version(t, "d", "t") - before; n != 1 {
 		t.Errorf("60 INSERTs made %d versions", n)
 	}
 }
@@ -120,6 +123,7 @@ func TestFollowerCarriesTheSession(t *testing.T) {
 // TestIntervalAndSize: rows are visible an interval after they came, or when
 // there are enough of them, and ALTER TABLE counts from the next group on.
 func TestIntervalAndSize(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 1, 1, 500))
@@ -129,8 +133,8 @@ func TestIntervalAndSize(t *testing.T) {
 	defer pace.Stop()
 	rows := 0
 	for ; c.version(t, "d", "t") < 2; rows++ {
-		if rows == 1000 {
-			t.Fatal("no group was closed while rows came for 50 intervals")
+		if rows == 2400 {
+			t.Fatal("no group was closed while rows came for 120 intervals")
 		}
 		s.exec(fmt.Sprintf("INSERT INTO t VALUES (%d, 'a', 1)", rows))
 		<-pace.C
@@ -162,7 +166,7 @@ func TestIntervalAndSize(t *testing.T) {
 // the replay of its WAL do not change its rows.
 func TestReplayKeepsItsMeaning(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", `id INT, name VARCHAR(5), at DATETIME DEFAULT CURRENT_TIMESTAMP, n INT NOT NULL DEFAULT "7"`, fmt.Sprintf(props, 2, 1, 3600_000))
 	s.exec("SET time_zone = '+03:00'")
@@ -187,7 +191,7 @@ func TestReplayKeepsItsMeaning(t *testing.T) {
 	if err := c.StartBackend(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}
-	s.eventually(10*time.Second, "SELECT id, name, n FROM t ORDER BY id", "1,abcde,7", "2,a'b,7")
+	s.eventually(time.Minute, "SELECT id, name, n FROM t ORDER BY id", "1,abcde,7", "2,a'b,7")
 	s.want("SELECT at FROM t WHERE id = 1", "2024-01-01 13:00:00")
 	got, err := s.rows("SELECT at FROM t WHERE id = 2")
 	if err != nil || len(got) != 1 || got[0] < before || got[0] > after {
@@ -199,7 +203,7 @@ func TestReplayKeepsItsMeaning(t *testing.T) {
 // replayed together, each row as it was sent.
 func TestReplayOfManyWALs(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", `id INT, name VARCHAR(50) DEFAULT "none", n INT DEFAULT "7"`, fmt.Sprintf(props, 2, 1, 3600_000))
 	s.exec(`CREATE TABLE u (id BIGINT, s STRING, x DECIMAL(9, 2) DEFAULT "1.5") ` + fmt.Sprintf(props, 3, 1, 3600_000))
@@ -217,9 +221,9 @@ func TestReplayOfManyWALs(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.eventually(10*time.Second, "SELECT id, name, n FROM t ORDER BY id", "1,none,7", "2,none,20", "3,three,30", "4,NULL,NULL")
-	s.eventually(10*time.Second, "SELECT id, s, x FROM u ORDER BY id", "1,a,1.50", "2,b,2.25")
-	if !poll(t, 10*time.Second, func() bool { return len(c.BEs[0].Node.WALs.Counts()) == 0 }) {
+	s.eventually(time.Minute, "SELECT id, name, n FROM t ORDER BY id", "1,none,7", "2,none,20", "3,three,30", "4,NULL,NULL")
+	s.eventually(time.Minute, "SELECT id, s, x FROM u ORDER BY id", "1,a,1.50", "2,b,2.25")
+	if !poll(t, time.Minute, func() bool { return len(c.BEs[0].Node.WALs.Counts()) == 0 }) {
 		t.Errorf("WALs are left: %v", c.BEs[0].Node.WALs.Counts())
 	}
 }

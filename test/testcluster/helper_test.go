@@ -17,10 +17,16 @@ import (
 	"dorisgo/meta"
 )
 
-// start starts a cluster for the length of the test.
+// start starts a cluster for the length of a test that causes no fault.
 func start(t *testing.T, frontends, backends int) *Cluster {
 	t.Helper()
 	return startWith(t, Options{Frontends: frontends, Backends: backends})
+}
+
+// startForFaults starts a cluster whose nodes the test may stop, kill or freeze.
+func startForFaults(t *testing.T, frontends, backends int) *Cluster {
+	t.Helper()
+	return startWith(t, Options{Frontends: frontends, Backends: backends, Faults: true})
 }
 
 func startWith(t testing.TB, o Options) *Cluster {
@@ -43,7 +49,7 @@ func startWith(t testing.TB, o Options) *Cluster {
 			default:
 			}
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 30*time.Second)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Minute)
 		defer cancel()
 		if err := c.Stop(ctx); err != nil {
 			t.Error(err)
@@ -250,6 +256,13 @@ func (c *Cluster) regroup(t *testing.T, db, name string) {
 			t.Fatalf("backend %d does not hear of the settings of %s", i, name)
 		}
 		be.Node.Groups.Seal(want.ID)
+	}
+}
+
+// seal ends a table's open groups on all backends.
+func (c *Cluster) seal(table *meta.Table) {
+	for _, be := range c.BEs {
+		be.Node.Groups.Seal(table.ID)
 	}
 }
 

@@ -167,7 +167,7 @@ func TestStatementsThatWriteResults(t *testing.T) {
 // while it writes stores nothing, and its label is good for a second run.
 func TestInsertSelectIsInterrupted(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 2)
+	c := startForFaults(t, 1, 2)
 	s, other := connect(t, c, 0), connect(t, c, 0)
 	created(s, "d", "id INT", "DISTRIBUTED BY HASH(id) BUCKETS 1")
 	s.exec(`CREATE TABLE copy (id INT) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ("replication_num" = "2")`)

@@ -3,7 +3,7 @@ package testcluster
 import (
 	"context"
 	"fmt"
-	"strings"
+	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -13,7 +13,7 @@ import (
 // leaves a place for a new one. While a table needs it, it stays, and may be wanted again.
 func TestBackendLeaves(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 4, 3, 100))
 	s.exec("SET group_commit = async_mode")
@@ -49,11 +49,22 @@ func TestBackendLeaves(t *testing.T) {
 	}
 }
 
+func listens(t *testing.T, address string) bool {
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+	if err != nil {
+		return false
+	}
+	conn.Close()
+	return true
+}
+
 // TestFrontendsLeave: two of three may go at the same time, each after its clients have their
 // answers, and the last one continues. Statements at one that is being removed must not hang.
 func TestFrontendsLeave(t *testing.T) {
-	c := start(t, 3, 1)
-	created(connect(t, c, 2), "d", columns, fmt.Sprintf(props, 1, 1, 2000))
+	t.Parallel()
+	c := startForFaults(t, 3, 1)
+	created(connect(t, c, 2), "d", columns, fmt.Sprintf(props, 1, 1, 3_600_000))
+	table := c.table(t, "d", "t")
 	done, inserts := make(chan error, 2), make(chan error, 2)
 	for i := range 2 {
 		s := connect(t, c, i)
@@ -62,10 +73,7 @@ func TestFrontendsLeave(t *testing.T) {
 		// As text: between PREPARE and EXECUTE the connection is idle, and would be closed.
 		go func() { inserts <- s.try(fmt.Sprintf("INSERT INTO t VALUES (%d, 'a', 1)", i)) }()
 	}
-	if !poll(t, 20*time.Second, func() bool {
-		list, err := connect(t, c, 2).rows("SHOW PROCESSLIST")
-		return err == nil && strings.Count(strings.Join(list, "\n"), "INSERT INTO t") == 2
-	}) {
+	if !poll(t, time.Minute, func() bool { return c.BEs[0].Node.Groups.Counters().Loads.Load() == 2 }) {
 		t.Fatal("the INSERTs do not run")
 	}
 	for i := range 2 {
@@ -77,6 +85,13 @@ func TestFrontendsLeave(t *testing.T) {
 			done <- err
 		}()
 	}
+	// The INSERTs wait for their group until both frontends take no more clients.
+	for i := range 2 {
+		if !poll(t, time.Minute, func() bool { return !listens(t, c.FEs[i].MySQL) }) {
+			t.Fatalf("frontend %d still takes clients", i)
+		}
+	}
+	c.seal(table)
 	for range 2 {
 		select {
 		case err := <-done:

@@ -189,7 +189,7 @@ func TestTableLifecycleModel(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			m := &lifecycleModel{
-				rewriting: startRewriting(t, 1, 1), Rand: rand.New(rand.NewPCG(seed, 0)), unique: seed%2 == 1,
+				rewriting: startRewriting(t, Options{Frontends: 1, Backends: 1, Faults: true}), Rand: rand.New(rand.NewPCG(seed, 0)), unique: seed%2 == 1,
 				live: map[int]modelPartition{}, bin: map[int][]modelPartition{},
 			}
 			m.create("p INT NOT NULL, k INT", []string{"DUPLICATE", "UNIQUE"}[seed%2]+" KEY(p, k) AUTO PARTITION BY LIST(p) ()"+oneBucket+")")

@@ -27,7 +27,7 @@ func (s *session) lastTxn() string {
 
 func TestReadOwnWrites(t *testing.T) {
 	t.Parallel()
-	c := start(t, 3, 3)
+	c := startForFaults(t, 3, 3)
 	t.Run("every statement", func(t *testing.T) { everyStatementReadsOwnWrites(t, c) })
 	t.Run("many sessions", func(t *testing.T) { manyReadOwnWrites(t, c) })
 	t.Run("dead backend", func(t *testing.T) { ownWritesOnADeadBackend(t, c) })
@@ -35,10 +35,12 @@ func TestReadOwnWrites(t *testing.T) {
 
 // everyStatementReadsOwnWrites runs at a frontend that follows.
 func everyStatementReadsOwnWrites(t *testing.T, c *Cluster) {
+	// A group whose witness is a second late is committed at once, and its rows would be visible too early.
+	const noWitness = `, "group_commit_wal_replicas" = "1"`
 	s, other := connect(t, c, 1), connect(t, c, 2)
-	created(s, "d", "id INT", never+")")
+	created(s, "d", "id INT", never+noWitness+")")
 	// With a sequence column its groups live for longer than 5 s.
-	s.exec("CREATE TABLE u (id INT, n INT) UNIQUE KEY(id) " + never + `, "store_row_column" = "true", "function_column.sequence_col" = "n")`)
+	s.exec("CREATE TABLE u (id INT, n INT) UNIQUE KEY(id) " + never + noWitness + `, "store_row_column" = "true", "function_column.sequence_col" = "n")`)
 	s.exec("CREATE TABLE copy (id INT) " + never + ")")
 	s.exec("CREATE VIEW v AS SELECT max(id) m FROM t")
 	other.exec("USE d")

@@ -85,6 +85,7 @@ func rootUntil(c *Cluster, d time.Duration) string {
 }
 
 func TestPage(t *testing.T) {
+	t.Parallel()
 	var log refusals
 	c := startWith(t, Options{Frontends: 3, Backends: 1, TuneFrontend: func(c *fe.Config) { c.Audit = &log }, TuneBackend: func(c *be.Config) { c.LoadRecords = 2 }})
 	visit := func(frontend int) visitor {
@@ -174,7 +175,7 @@ func TestPage(t *testing.T) {
 	s.exec("SET PASSWORD FOR ann = PASSWORD('other')")
 	s.exec("DROP USER bob")
 	for i, v := range []visitor{ann, bob} {
-		if !poll(t, 10*time.Second, func() bool { return v.ask("/ui/sql", query).StatusCode == 401 }) {
+		if !poll(t, time.Minute, func() bool { return v.ask("/ui/sql", query).StatusCode == 401 }) {
 			t.Fatalf("ticket %d is still good", i)
 		}
 		if _, err := io.Copy(io.Discard, streams[i].Body); err != nil {

@@ -24,7 +24,7 @@ func TestPartitions(t *testing.T) {
 // The rows wait in the WAL of a dead backend while their partitions and their table come and go.
 func TestWALsFollowTheirPartitions(t *testing.T) {
 	t.Parallel() // it waits out the lifetime of a group
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", `UNIQUE KEY(k) AUTO PARTITION BY LIST(k) () DISTRIBUTED BY HASH(k) PROPERTIES ("group_commit_interval_ms" = "3600000")`)
 	s.exec("SET group_commit = async_mode")
@@ -45,7 +45,7 @@ func TestWALsFollowTheirPartitions(t *testing.T) {
 
 func TestLoadsMakePartitionsWithoutOneBackend(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", "d DATE NOT NULL", `AUTO PARTITION BY RANGE(date_trunc(d, 'day')) () DISTRIBUTED BY RANDOM PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "5")`)
 	dead := &meta.SetBackendAlive{ID: c.BEs[2].Node.ID, BootEpoch: c.BEs[2].Node.Epoch}

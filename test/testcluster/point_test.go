@@ -192,7 +192,7 @@ func TestShortCircuitAgrees(t *testing.T) {
 }
 
 func TestShortCircuit(t *testing.T) {
-	c := start(t, 2, 2)
+	c := startForFaults(t, 2, 2)
 	s, other, server := connect(t, c, 0), connect(t, c, 1), c.FEs[0].Node.Exec
 	layout := fmt.Sprintf(rowLayout, "k", "k", 2)
 	created(s, "d", "k INT, v STRING", layout)

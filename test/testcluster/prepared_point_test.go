@@ -43,7 +43,7 @@ func (s *session) prepare(query string) func(args ...any) string {
 }
 
 func TestPreparedReadByKey(t *testing.T) {
-	c := start(t, 2, 1)
+	c := startForFaults(t, 2, 1)
 	s, other := connect(t, c, 0), connect(t, c, 1)
 	layout := fmt.Sprintf(rowLayout, "k, s", "k", 1)
 	created(s, "d", "k INT, s VARCHAR(3), v STRING", layout)

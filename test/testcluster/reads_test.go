@@ -38,7 +38,7 @@ func TestEveryFrontendShowsWhatWasAcknowledged(t *testing.T) {
 // label is unknown.
 func TestAFrontendAloneSaysSo(t *testing.T) {
 	t.Parallel()
-	c := start(t, 3, 0)
+	c := startForFaults(t, 3, 0)
 	s := connect(t, c, 0)
 	s.exec("CREATE DATABASE d")
 	for i := 1; i < 3; i++ {
@@ -46,7 +46,7 @@ func TestAFrontendAloneSaysSo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !poll(t, 10*time.Second, func() bool { return !c.FEs[0].Node.Raft.IsLeader() }) {
+	if !poll(t, time.Minute, func() bool { return !c.FEs[0].Node.Raft.IsLeader() }) {
 		t.Fatal("one of three still leads")
 	}
 	s.refused("SHOW DATABASES", "ask again: no frontend leads")

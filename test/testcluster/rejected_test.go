@@ -21,7 +21,7 @@ func TestBadRows(t *testing.T) {
 const keepsBadRows = `DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("bad_rows_table" = "true")`
 
 func TestBadRowsOutliveTheirBackend(t *testing.T) {
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", keepsBadRows)
 	s.exec("SET group_commit = async_mode")
@@ -132,7 +132,7 @@ func TestBadRowsAreTrimmed(t *testing.T) {
 func TestBadRowsInBackups(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	_, s := startForBackups(t, 1, 1, dir)
+	_, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, dir)
 	created(s, "d", "k INT", keepsBadRows)
 	s.exec("CREATE TABLE other LIKE t")
 	s.exec("INSERT INTO t VALUES (1), ('saved')")

@@ -84,7 +84,7 @@ func TestClientsThatRememberATable(t *testing.T) {
 // TestWALsOfReplacedRows: what a dead backend has acknowledged shares the fate of the rows around it.
 func TestWALsOfReplacedRows(t *testing.T) {
 	t.Parallel() // it waits out the lifetime of a group
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", `UNIQUE KEY(k) PARTITION BY RANGE(k) (FROM (0) TO (40) INTERVAL 10) DISTRIBUTED BY HASH(k) BUCKETS 1
 		PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "3600000", "group_commit_wal_replicas" = "1")`)
@@ -176,7 +176,8 @@ func TestReplacingUnderLoad(t *testing.T) {
 
 // TestOverwriteLosesItsFrontend: the old rows stay, and nothing else does.
 func TestOverwriteLosesItsFrontend(t *testing.T) {
-	c := start(t, 3, 2)
+	t.Parallel()
+	c := startForFaults(t, 3, 2)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", `DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("replication_num" = "2")`)
 	s.exec("CREATE TABLE source (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1")

@@ -75,7 +75,7 @@ func (c *Cluster) hole(tabletID, backend int64) int64 {
 func (c *Cluster) awaitHealthy(t *testing.T, name string, n int) {
 	t.Helper()
 	why := ""
-	ok := poll(t, 30*time.Second, func() bool {
+	ok := poll(t, time.Minute, func() bool {
 		why = ""
 		table := c.table(t, "d", name)
 		c.FEs[0].Node.Raft.View(func(s *meta.State) {
@@ -142,7 +142,7 @@ const manyWALs = "Too many group commit async WALs"
 
 // inserter inserts one row after the other until ctx ends, and tells how many
 // were acknowledged. A row that is refused for too many WALs is sent again, as a
-// client would.
+// client would. It tries ten times at least, also on a machine so slow that ctx has ended by then.
 func inserter(ctx context.Context, t *testing.T, c *Cluster, mode string, first int) func() int64 {
 	s := connect(t, c, 0)
 	s.exec("USE d")
@@ -150,7 +150,7 @@ func inserter(ctx context.Context, t *testing.T, c *Cluster, mode string, first 
 	var wg sync.WaitGroup
 	n := int64(0)
 	wg.Go(func() {
-		for i := first; ctx.Err() == nil; i++ {
+		for i, tries := first, 0; tries < 10 || ctx.Err() == nil; i, tries = i+1, tries+1 {
 			err := s.try(fmt.Sprintf("INSERT INTO t VALUES (%d, 'x', 1)", i))
 			switch {
 			case err == nil:
@@ -207,7 +207,7 @@ func TestReplicasMove(t *testing.T) {
 	for _, wait := range waits {
 		rows += wait()
 	}
-	s.eventually(10*time.Second, "SELECT COUNT(*), COUNT(DISTINCT id) FROM t", fmt.Sprintf("%d,%d", rows, rows))
+	s.eventually(time.Minute, "SELECT COUNT(*), COUNT(DISTINCT id) FROM t", fmt.Sprintf("%d,%d", rows, rows))
 	c.awaitHealthy(t, "t", 3)
 	c.sameRows(t, "t", rows)
 }
@@ -216,7 +216,7 @@ func TestReplicasMove(t *testing.T) {
 func (c *Cluster) awaitReplicaCount(t *testing.T, n int) {
 	t.Helper()
 	why := errors.New("")
-	if !poll(t, 30*time.Second, func() bool {
+	if !poll(t, time.Minute, func() bool {
 		for _, tablet := range c.table(t, "d", "t").Partitions[0].Tablets {
 			if len(tablet.Replicas) != n || slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return r.Cloning }) {
 				why = fmt.Errorf("tablet %d has the replicas %+v", tablet.ID, tablet.Replicas)

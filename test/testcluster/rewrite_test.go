@@ -38,10 +38,10 @@ type rewriting struct {
 	stop atomic.Pointer[stop]
 }
 
-func startRewriting(t *testing.T, frontends, backends int) *rewriting {
+func startRewriting(t *testing.T, o Options) *rewriting {
 	r := &rewriting{}
 	r.stop.Store(&stop{lifted: make(chan struct{})})
-	r.c = startWith(t, Options{Frontends: frontends, Backends: backends, TuneFrontend: func(cfg *fe.Config) {
+	o.TuneFrontend = func(cfg *fe.Config) {
 		cfg.BeforeRewriteStep = func(ctx context.Context, step meta.RewriteStep) {
 			if s := r.stop.Load(); s.step == step {
 				s.reached.Store(true)
@@ -51,7 +51,8 @@ func startRewriting(t *testing.T, frontends, backends int) *rewriting {
 				}
 			}
 		}
-	}})
+	}
+	r.c = startWith(t, o)
 	r.session = connect(t, r.c, 0)
 	return r
 }
@@ -127,7 +128,7 @@ const (
 
 func TestRewrite(t *testing.T) {
 	t.Parallel()
-	r := startRewriting(t, 1, 1)
+	r := startRewriting(t, Options{Frontends: 1, Backends: 1, Faults: true})
 	for _, c := range []struct {
 		name string
 		run  func()
@@ -412,7 +413,7 @@ func TestRewriteSurvives(t *testing.T) {
 	for _, step := range rewriteSteps {
 		t.Run(string(step), func(t *testing.T) {
 			t.Parallel()
-			r := startRewriting(t, 3, 3)
+			r := startRewriting(t, Options{Frontends: 3, Backends: 3, Faults: true})
 			leader := -1
 			poll(t, time.Minute, func() bool {
 				leader = slices.IndexFunc(r.c.FEs, func(f *Frontend) bool { return f.Node.Raft.IsLeader() })
@@ -489,7 +490,7 @@ func (r *rewriting) keepLoading() func() []string {
 // A database remembers only so many labels of clients, and their retries depend on them.
 func TestRewriteUsesNoClientLabels(t *testing.T) {
 	t.Parallel()
-	r := startRewriting(t, 1, 1)
+	r := startRewriting(t, Options{Frontends: 1, Backends: 1})
 	r.runTo(jobEnd, "CREATE DATABASE d", "USE d", "CREATE TABLE t (k INT) DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1",
 		"INSERT INTO t VALUES (1)", "ALTER TABLE t DISTRIBUTED BY HASH(k) BUCKETS 2")
 	db := r.c.table(t, "d", "t").DBID

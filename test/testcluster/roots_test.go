@@ -34,9 +34,9 @@ func (b *brokenDisk) MaybeError(op errorfs.Op) error {
 func TestABackendLosesADisk(t *testing.T) {
 	dir := t.TempDir()
 	disk := &brokenDisk{dir: filepath.Join(dir, "be0", "storage")}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	c, err := Start(ctx, Options{Dir: dir, Frontends: 1, Backends: 3, Roots: 2, FS: func(i int) vfs.FS {
+	c, err := Start(ctx, Options{Dir: dir, Frontends: 1, Backends: 3, Faults: true, Roots: 2, FS: func(i int) vfs.FS {
 		if i == 0 {
 			return errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(disk.MaybeError))
 		}

@@ -65,7 +65,7 @@ func (s *session) wantSalvage(tablet int64, accept bool, want string) {
 // awaitDamage has a tablet checked until the status names it.
 func (s *session) awaitDamage(t *testing.T, tablet int64) {
 	t.Helper()
-	if !poll(t, 20*time.Second, func() bool {
+	if !poll(t, time.Minute, func() bool {
 		s.exec(fmt.Sprintf(`ADMIN CHECK TABLET (%d) PROPERTIES ("type" = "consistency")`, tablet))
 		problems, err := s.rows("SHOW PROC '/cluster_health/problems'")
 		return err == nil && strings.Contains(fmt.Sprint(problems), fmt.Sprint("tablet salvage ", tablet))
@@ -89,7 +89,7 @@ func TestOnlyReplicaIsDamaged(t *testing.T) {
 		s.awaitDamage(t, tablet)
 		flip()
 		s.want(fmt.Sprint("ADMIN SALVAGE TABLET ", tablet))
-		s.eventually(20*time.Second, "SELECT max(n) FROM "+table, "30")
+		s.eventually(time.Minute, "SELECT max(n) FROM "+table, "30")
 
 		flip()
 		s.awaitDamage(t, tablet)
@@ -106,7 +106,7 @@ func TestOnlyReplicaIsDamaged(t *testing.T) {
 	s.exec(`CREATE TABLE a (id INT, n INT SUM) AGGREGATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ("replication_num" = "1")`)
 	s.exec("INSERT INTO a VALUES (1, 1), (1, 2)")
 	e, p := c.BEs[0].Node.Engine, c.table(t, "d", "a").Partitions[0]
-	if !poll(t, 20*time.Second, func() bool {
+	if !poll(t, time.Minute, func() bool {
 		snapshot, err := e.Snapshot(t.Context(), p.ID, p.Tablets[0].ID, 2)
 		if err != nil {
 			t.Fatal(err)
@@ -136,7 +136,7 @@ func TestReplicasAreDamaged(t *testing.T) {
 	c.flipper(t, 0, "t", 0)()
 	s.exec(fmt.Sprintf(`ADMIN CHECK TABLET (%d) PROPERTIES ("type" = "consistency")`, tablet))
 	p := c.table(t, "d", "t").Partitions[0]
-	if !poll(t, 30*time.Second, func() bool {
+	if !poll(t, time.Minute, func() bool {
 		var files []string
 		for _, e := range []int{0, 1} {
 			other, err := c.BEs[e].Node.Engine.Snapshot(t.Context(), p.ID, tablet, 3)
@@ -158,7 +158,7 @@ func TestReplicasAreDamaged(t *testing.T) {
 	}
 	s.wantSalvage(tablet, false, "has them in sound files")
 	s.wantSalvage(tablet, true, "GIVEN UP,2,")
-	if !poll(t, 30*time.Second, func() bool {
+	if !poll(t, time.Minute, func() bool {
 		for _, b := range c.BEs {
 			if sum, err := b.Node.Engine.Checksum(t.Context(), p.ID, tablet, 0, 3); err != nil || sum.Rows != 2 {
 				return false

@@ -32,7 +32,7 @@ CREATE TABLE copied DISTRIBUTED BY HASH(k) BUCKETS 1 AS SELECT k, v + 1 AS w FRO
 
 func TestShowCreateTableMakesTheSameTable(t *testing.T) {
 	t.Parallel()
-	_, s := startForBackups(t, 1, 1, "")
+	_, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
 	for statement := range strings.Lines(everyKindOfTable + "\nSET group_commit = off_mode\n" + moreKindsOfTable) {
 		s.exec(statement)
 	}

@@ -118,7 +118,7 @@ func (s *session) load(where string) (l load) {
 // TestWhereIsMyRow follows a row whose backend dies, and its retry at another one.
 func TestWhereIsMyRow(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 1, 3, 3_600_000))
 	s.exec(oneWALCopy)
@@ -172,7 +172,7 @@ func TestWhereIsMyRow(t *testing.T) {
 // TestATokenInTwoTables: tokens belong to tables, so the load into one says nothing about the other.
 func TestATokenInTwoTables(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 1)
+	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", columns, fmt.Sprintf(props, 1, 1, 3_600_000))
 	s.exec("CREATE TABLE u LIKE t")

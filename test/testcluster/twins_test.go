@@ -39,8 +39,8 @@ const twinsPatience = 5 * time.Minute
 func startTwins(t testing.TB, backends int, tune func(*be.Config)) *twins {
 	t.Helper()
 	c := startWith(t, Options{Frontends: 1, Backends: backends, TuneBackend: tune, TuneFrontend: func(cfg *fe.Config) {
-		// Heavy queries delay heartbeats, and a tablet that moves would count as traffic.
-		cfg.DeadAfter, cfg.PollEvery, cfg.CompareEvery = time.Hour, time.Hour, time.Hour
+		// A tablet that moves would count as traffic.
+		cfg.PollEvery, cfg.CompareEvery = time.Hour, time.Hour
 	}})
 	w := &twins{session: connect(t, c, 0), cluster: c, stock: openStock(t)}
 	w.loader = c.BEs[0].Node.Handler(behttp.Options{})

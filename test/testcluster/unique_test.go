@@ -61,7 +61,7 @@ func TestUpsertsKeepTheirOrder(t *testing.T) {
 // replace what came before them and nothing else, also on its own, repaired replicas.
 func TestAReplayLosesToLaterWrites(t *testing.T) {
 	t.Parallel() // most of it waits for the lease
-	c := start(t, 2, 3)
+	c := startForFaults(t, 2, 3)
 	s, other := connect(t, c, 0), connect(t, c, 1)
 	created(s, "d", "k INT, v VARCHAR(9)", fmt.Sprintf(uniqueLayout, 3600_000))
 	s.exec("INSERT INTO t VALUES (1, 'first'), (2, 'first')")

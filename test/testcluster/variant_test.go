@@ -124,7 +124,7 @@ const variantsKeepTheirTypes = `
 func TestVariant(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c, s := startForBackups(t, 1, 2, dir)
+	c, s := startForBackups(t, Options{Frontends: 1, Backends: 2}, dir)
 	created(s, "d", `k INT, v VARIANT, INDEX i (v) USING INVERTED PROPERTIES ("parser" = "english")`, "DUPLICATE KEY(k) "+variantTable+")")
 	s.script(variantQueries)
 	s.script(strings.ReplaceAll(variantChanges, "$DIR", dir))

@@ -18,7 +18,7 @@ const oneWALCopy = `ALTER TABLE t SET ("group_commit_wal_replicas" = "1")`
 // TestABackendIsLostForGood goes the way of an operator.
 func TestABackendIsLostForGood(t *testing.T) {
 	t.Parallel()
-	c := start(t, 1, 3)
+	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT, v VARCHAR(9)", fmt.Sprintf(uniqueLayout, 3600_000))
 	s.exec("INSERT INTO t VALUES (1, 'first')")
