@@ -34,7 +34,7 @@ func golden(t *testing.T, path string) []byte {
 
 func TestEverySampleHasEveryCommand(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range slices.Concat(samples(), unreleasedSamples, replaceSamples(), indexSamples(), routineSamples()) {
+	for _, c := range slices.Concat(samples(), level2Samples, replaceSamples(), indexSamples(), routineSamples()) {
 		seen[CommandName(c)] = true
 	}
 	fields := (&metapb.Command{}).ProtoReflect().Descriptor().Oneofs().ByName("body").Fields()
@@ -102,8 +102,8 @@ func TestFirstReleaseIsRead(t *testing.T) {
 	}
 }
 
-// unreleasedSamples have the commands and fields of the newest feature level.
-var unreleasedSamples = []Command{
+// level2Samples have commands and fields of feature level 2.
+var level2Samples = []Command{
 	&BeginTxn{Group: &txn.GroupRecord{Reclaimed: true, Copies: []txn.Copy{{BackendID: 1}, {BackendID: 2, State: txn.Gone}}}, WitnessBootEpoch: 3},
 	&TakeOver{Spoiled: true, WallMs: 1},
 	&BuryGroup{DBID: 1, TableID: 2, Label: "l", BackendID: 3, BootEpoch: 4, WallMs: 5},
@@ -122,7 +122,7 @@ func TestOptionalFieldsSurviveTheLog(t *testing.T) {
 		&RegisterBackend{UUID: "u", FeatureLevel: 8},
 		&InitCluster{ClusterID: "c", MetaEpoch: 1, Config: map[string]string{"k": "v", "a": "b"}, NativeHash: []byte{1}, SHA2Hash: []byte{2}},
 		&Statement{Frontend: "fe", BootEpoch: 7, Seq: 8, Done: 9, Command: &DropTable{Name: "t", WallMs: 10, TableID: 11}},
-	}, unreleasedSamples...) {
+	}, level2Samples...) {
 		data, err := EncodeCommand(c, 1)
 		if err != nil {
 			t.Fatal(err)

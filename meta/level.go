@@ -23,7 +23,7 @@ import (
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts
 // as dead. That of an error is not.
 //
-// Levels 1 and 2 are released, and so frozen (docs/releases.md): a new rule joins level 3.
+// Levels 1 to 3 are released, and so frozen (docs/releases.md): the next new rule takes level 4.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
@@ -34,7 +34,7 @@ import (
 //   - columns of type VARIANT, and tickets in the redirects of loads;
 //   - replicas get a large rowset as its finished file, and its checksum is that of the file.
 //
-// Level 3 brings:
+// Level 3 is that of 0.4.0, and brings:
 //
 //   - the publish log waits for a replica that a clone has completed;
 //   - a new replica counts only once the loads that lack it are decided;

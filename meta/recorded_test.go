@@ -23,9 +23,9 @@ import (
 var record = flag.Bool("record", false, "record logs at the newest feature level, unless a release has it")
 
 // releasedLevel is the newest feature level that a release has.
-const releasedLevel = 2
+const releasedLevel = 3
 
-// A file of recorded logs is compressed; each log is the number of its commands, these
+// A file of recorded logs is compressed; each log is the number of its entries, these
 // with their lengths, and the hash of what they came to.
 
 // outcome applies a log and hashes its answers and the state that it leads to.
@@ -33,17 +33,22 @@ func outcome(t *testing.T, log [][]byte) []byte {
 	t.Helper()
 	s, h := New(), sha256.New()
 	for i, data := range log {
-		c, err := DecodeCommand(data)
+		commands, err := DecodeEntry(data)
 		if err != nil {
-			t.Fatalf("command %d: %v", i, err)
+			t.Fatalf("entry %d: %v", i, err)
 		}
-		res, err := s.Apply(uint64(i)+1, c)
-		answer, encErr := EncodeResult(&res)
-		if encErr != nil {
-			t.Fatal(encErr)
+		for _, c := range commands {
+			res, err := s.Apply(uint64(i)+1, c)
+			answer, encErr := EncodeResult(&res)
+			if encErr != nil {
+				t.Fatal(encErr)
+			}
+			h.Write(answer)
+			fmt.Fprint(h, err != nil, doriserr.KindOf(err))
+			if res.Next != nil { // EncodeResult leaves it out
+				fmt.Fprint(h, res.Next.ID)
+			}
 		}
-		h.Write(answer)
-		fmt.Fprint(h, err != nil, doriserr.KindOf(err))
 	}
 	sum, err := s.Snapshot().Hash()
 	if err != nil {
@@ -130,6 +135,7 @@ func recordLogs(t *testing.T) {
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })
 	witnessed := rapid.Custom(func(t *rapid.T) [][]byte { return runWitnesses(t).log })
+	var logs [][][]byte
 	for seed := range 234 {
 		var log [][]byte
 		switch {
@@ -150,6 +156,9 @@ func recordLogs(t *testing.T) {
 		default:
 			log = routineLogs(t).Example(seed)
 		}
+		logs = append(logs, log)
+	}
+	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {
 			b = append(binary.AppendUvarint(b, uint64(len(data))), data...)
