@@ -12,7 +12,8 @@ import (
 const clusterArchive = "cluster.tar.gz"
 
 // TestReleasedDataOfACluster: the async rows that a release had acknowledged when all its nodes were
-// killed are committed once, from two copies of their WALs or from the witnesses' alone.
+// killed are committed once, from two copies of their WALs or from the witnesses' alone. The second
+// case also goes without the snapshot, so that this build applies the whole log.
 func TestReleasedDataOfACluster(t *testing.T) {
 	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join(releasesDir, "*", clusterArchive))
@@ -29,6 +30,7 @@ func TestReleasedDataOfACluster(t *testing.T) {
 					for _, path := range c.originWALs() {
 						must(t, os.Remove(path))
 					}
+					must(t, os.RemoveAll(filepath.Join(c.player.metaDir, "snapshots")))
 				}
 				c.start()
 				c.awaitReplay()
@@ -52,6 +54,7 @@ func recordCluster(t *testing.T, exe, dir string) {
 	}
 	archive := filepath.Join(dir, clusterArchive)
 	runTar(t, "-czf", archive, "-C", c.player.base, "meta", "be1", "be2", "be3")
+	checkContents(t, c.player.metaDir, c.be[0].root, c.be[1].root, c.be[2].root)
 
 	c = openCluster(t, exe, archive)
 	c.start()
@@ -69,9 +72,9 @@ type releasedCluster struct {
 // newReleasedCluster has a backend on each host, and starts nothing.
 func newReleasedCluster(t *testing.T, exe string, hosts ...string) *releasedCluster {
 	t.Helper()
-	base := t.TempDir()
-	c := newFrontend(t, base)
-	c.fe.exe = exe
+	base, broker := t.TempDir(), startFeed(t)
+	c := newFrontend(t, base, "default_replication_num = 3", "edit_log_roll_num = 100")
+	c.fe.exe, c.fe.env = exe, []string{onlyBroker(broker)}
 	for i, host := range hosts {
 		name := fmt.Sprint("be", i+1)
 		b := newBackend(t, base, name, filepath.Join(base, name), c.rpc, "listen_host = "+host, "advertise_host = "+host,
@@ -80,7 +83,7 @@ func newReleasedCluster(t *testing.T, exe string, hosts ...string) *releasedClus
 		c.be = append(c.be, b)
 	}
 	ports := &alone{mysql: c.mysql, feHTTP: c.feHTTP, beHTTP: c.be[0].http}
-	return &releasedCluster{c, &player{alone: ports, t: t, base: base, beHost: hosts[0]}}
+	return &releasedCluster{c, &player{alone: ports, t: t, base: base, beHost: hosts[0], metaDir: filepath.Join(base, "meta"), broker: broker}}
 }
 
 func openCluster(t *testing.T, exe, archive string) *releasedCluster {

@@ -57,7 +57,8 @@ func TestReleasedInterface(t *testing.T) {
 	}
 	for _, name := range []string{
 		"command bench none", "flag sql --none", "flag sql -9", "key fe none", "route fe GET /api/none", "route be GET /api/none",
-		"route fe DELETE /metrics", "metric doris_none", "variable none", "value be.none", "go conf.FE.None",
+		"route fe POST /none", "route be POST /none/db/_bulk", "route fe DELETE /metrics",
+		"metric doris_none", "variable none", "value be.none", "go conf.FE.None",
 	} {
 		if has(name) {
 			t.Errorf("the test cannot tell that %s is missing", name)
@@ -94,6 +95,10 @@ func interfaceOf(p *player, src string) []string {
 		}
 		routes := cmp.Or(section("http.md"), strings.ReplaceAll(read(t, src, role, "http", "routes.go"), "\t{\"", "### `"))
 		names = append(names, matches("route "+role+" ", "^### `([A-Z]+ /[^`\"]*)", routes)...)
+		// Both roles serve the direct writes, which the page has in a table. A path without a method takes any.
+		page := read(t, src, "docs", "http.md")
+		names = append(names, matches("route "+role+" ", "^\\| `([A-Z]+ /[^`]*)` \\|", page)...)
+		names = append(names, matches("route "+role+" POST ", "^\\| `(/[^`]*)` \\|", page)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -161,7 +166,7 @@ func (p *player) metrics(src string) []string {
 }
 
 func (p *player) serves(role, method, pattern string) bool {
-	path := strings.NewReplacer("{db}", "db", "{table}", "t", "{file}", "alerts.yml").Replace(pattern)
+	path := strings.NewReplacer("{db}", "db", "{table}", "t", "{file}", "alerts.yml", "{signal}", "logs").Replace(pattern)
 	if path == "/api/_load_error_log" { // without a file it is not found either
 		r, err := streamLoad(p.t.Context(), p.beHTTP, "db", "t", strings.NewReader("too\tmany\tfields\n"))
 		must(p.t, err)

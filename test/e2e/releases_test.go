@@ -14,9 +14,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/client"
 )
 
-// releasesDir has a frozen folder for each release; docs/releases.md describes them.
+// releasesDir has a frozen folder for each release; docs/internals/releasing.md describes them.
 const releasesDir = "testdata/releases"
 
 var (
@@ -45,7 +47,7 @@ func TestReleasedData(t *testing.T) {
 				t.Parallel()
 				p := openArchive(t, binary, dir)
 				if from == "log" {
-					must(t, os.RemoveAll(filepath.Join(p.dir, "fe", "snapshots")))
+					must(t, os.RemoveAll(filepath.Join(p.metaDir, "snapshots")))
 				}
 				p.start()
 				p.expect(filepath.Join(dir, "answers.txt"))
@@ -65,8 +67,24 @@ func TestAddRelease(t *testing.T) {
 		t.Fatalf("%s exists, and a release is frozen", out)
 	}
 	old, dir := filepath.Join(*newSource, "bin", "dorisgo"), t.TempDir()
-	recordCluster(t, old, dir)
+	t.Run("record", func(t *testing.T) { // each waits minutes for its snapshot
+		t.Run("cluster", func(t *testing.T) {
+			t.Parallel()
+			recordCluster(t, old, dir)
+		})
+		t.Run("standalone", func(t *testing.T) {
+			t.Parallel()
+			recordStandalone(t, old, dir)
+		})
+	})
+	if !t.Failed() {
+		must(t, os.CopyFS(out, os.DirFS(dir)))
+	}
+}
 
+// recordStandalone writes a standalone's archive, its recordings and the interface into the folder of a new release.
+func recordStandalone(t *testing.T, old, dir string) {
+	t.Helper()
 	p := newPlayer(t, old)
 	p.start()
 	p.record("fill.txt", filepath.Join(dir, "filled.txt"))
@@ -75,14 +93,12 @@ func TestAddRelease(t *testing.T) {
 		t.Fatal("the directory lacks a WAL or a Parquet file")
 	}
 	runTar(t, "-czf", filepath.Join(dir, "data.tar.gz"), "-C", p.base, "data", "files")
+	checkContents(t, p.metaDir, filepath.Join(p.dir, "be", "storage"))
 
 	p = openArchive(t, old, dir)
 	p.start()
 	p.record("ask.txt", filepath.Join(dir, "answers.txt"))
 	must(t, os.WriteFile(filepath.Join(dir, "interface.txt"), []byte(strings.Join(interfaceOf(p, *newSource), "\n")+"\n"), 0o644))
-	if !t.Failed() {
-		must(t, os.CopyFS(out, os.DirFS(dir)))
-	}
 }
 
 // numbers are the parts of a release's number.
@@ -138,18 +154,24 @@ type player struct {
 	base string
 	// beHost is where loads go.
 	beHost string
+	// metaDir is the frontend's directory.
+	metaDir string
+	// broker is the address of a mock of Kafka.
+	broker string
 	root   *session
 }
 
 func newPlayer(t *testing.T, exe string) *player {
 	t.Helper()
-	base := t.TempDir()
+	base, broker := t.TempDir(), startFeed(t)
 	must(t, os.Mkdir(filepath.Join(base, "files"), 0o755))
 	a := newAloneAt(t, "standalone", base, filepath.Join(base, "data"),
 		"storage_ballast_bytes=-1", "inline_rowset_max_bytes=4096", "edit_log_roll_num=100")
 	// Unlike --set, the environment may name keys that a release lacks.
-	a.exe, a.env = exe, []string{"DORISGO_ENABLE_OUTFILE_TO_LOCAL=true", "DORISGO_USER_FILES_SECURE_PATH=" + filepath.Join(base, "files"), "DORISGO_ENABLE_PPROF=true"}
-	return &player{alone: a, t: t, base: base, beHost: "127.0.0.1"}
+	a.exe, a.env = exe, []string{
+		"DORISGO_ENABLE_OUTFILE_TO_LOCAL=true", "DORISGO_USER_FILES_SECURE_PATH=" + filepath.Join(base, "files"), "DORISGO_ENABLE_PPROF=true", onlyBroker(broker),
+	}
+	return &player{alone: a, t: t, base: base, beHost: "127.0.0.1", metaDir: filepath.Join(a.dir, "fe"), broker: broker}
 }
 
 func openArchive(t *testing.T, exe, release string) *player {
@@ -192,14 +214,18 @@ func (p *player) expect(path string) {
 //	load TABLE KEY:VALUE… "…"   a Stream Load of the quoted text
 //	commit LABEL                the second phase of a load
 //	metric NAME                 a metric of the frontend
-//	snapshot                    wait for a snapshot of the metadata
+//	columns NAME,… SQL          some columns of the answer
+//	burst MODE SQL              the statement 30 times, from several sessions in a mode of group commit
+//	post PATH MODE BODY         a direct write; \n in the body ends a line
+//	produce PARTITION MESSAGE…  append to the topic of the broker at $BROKER
+//	snapshot SQL                wait for a snapshot of the metadata, and repeat the INSERT meanwhile
 func (p *player) play(text string) string {
 	t := p.t
 	t.Helper()
 	if p.root == nil {
 		p.root = connect(t, p.address(""))
 	}
-	text = strings.ReplaceAll(text, "$FILES", filepath.Join(p.base, "files"))
+	text = strings.NewReplacer("$FILES", filepath.Join(p.base, "files"), "$BROKER", p.broker).Replace(text)
 	word, rest, _ := strings.Cut(text, " ")
 	arg, rest, _ := strings.Cut(rest, " ")
 	switch word {
@@ -218,18 +244,58 @@ func (p *player) play(text string) string {
 		return fmt.Sprintln(status)
 	case "metric":
 		return fmt.Sprintln(metric(t, p.feHTTP, arg))
+	case "columns":
+		return p.columns(strings.Split(arg, ","), rest)
+	case "burst":
+		p.burst(arg, rest)
+		return ""
+	case "post":
+		return p.post(arg, rest)
+	case "produce":
+		p.produce(arg, rest)
+		return ""
 	case "snapshot":
-		for range 100 {
-			p.root.run("SET GLOBAL init_connect = ''")
-		}
-		// Raft looks at the length of its log every one to two minutes.
-		eventually(t, 3*time.Minute, "a snapshot", func() (bool, string) {
-			found, err := filepath.Glob(filepath.Join(p.dir, "fe", "snapshots", "*[0-9]", "state.bin"))
-			return len(found) > 0, fmt.Sprint(err)
-		})
+		p.awaitSnapshot(arg + " " + rest)
 		return ""
 	}
 	return answer(p.root.run(text))
+}
+
+// awaitSnapshot waits for a new snapshot. Each round of INSERTs leaves a transaction that was begun
+// ahead for ten seconds, so the snapshot has one.
+func (p *player) awaitSnapshot(insert string) {
+	p.t.Helper()
+	before := snapshotsIn(p.t, p.metaDir)
+	for range 100 {
+		p.root.run("SET GLOBAL init_connect = ''")
+	}
+	// Raft looks at the length of its log every one to two minutes.
+	eventually(p.t, 3*time.Minute, "a snapshot", func() (bool, string) {
+		for range 6 { // two for each backend of a cluster
+			p.root.run(insert)
+		}
+		time.Sleep(3 * time.Second)
+		return !slices.Equal(snapshotsIn(p.t, p.metaDir), before), "no new one"
+	})
+}
+
+func (p *player) columns(names []string, stmt string) string {
+	p.t.Helper()
+	ctx, cancel := context.WithTimeout(p.t.Context(), statementTime)
+	defer cancel()
+	r, err := client.Run(ctx, p.root.conn, stmt)
+	must(p.t, err)
+	picked := make([][]string, len(r.Rows))
+	for _, name := range names {
+		at := slices.Index(r.Columns, name)
+		if at < 0 {
+			p.t.Fatalf("%s has no column %s", stmt, name)
+		}
+		for i, row := range texts(r.Rows) {
+			picked[i] = append(picked[i], row[at])
+		}
+	}
+	return answer(picked)
 }
 
 func answer(rows [][]string) string {

@@ -1,0 +1,139 @@
+package e2e
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/storage/record"
+	"dorisgo/storage/rowset"
+)
+
+// contents says for each thing that an archive must have whether it was found. No answer shows how
+// a row was committed or where it is kept, and some of that depends on the timing of the recording.
+type contents map[string]bool
+
+func (c contents) note(what string, found bool) { c[what] = c[what] || found }
+
+// checkContents reads the directories of killed nodes, once they are archived.
+func checkContents(t *testing.T, metaDir string, roots ...string) {
+	t.Helper()
+	snapshots := snapshotsIn(t, metaDir)
+	if len(snapshots) == 0 {
+		t.Fatalf("%s has no snapshot", metaDir)
+	}
+	var newest raft.SnapshotMeta
+	for _, dir := range snapshots {
+		var m raft.SnapshotMeta
+		must(t, json.Unmarshal([]byte(read(t, dir, "meta.json")), &m))
+		if m.Index > newest.Index {
+			newest = m
+		}
+	}
+	state, err := meta.Restore(strings.NewReader(read(t, metaDir, "snapshots", newest.ID, "state.bin")))
+	must(t, err)
+
+	c := contents{}
+	log := readEntries(t, metaDir)
+	c.noteEntries("before the snapshot", log[:newest.Index])
+	c.noteEntries("after the snapshot", log[newest.Index:])
+	c.noteState("in the snapshot", state)
+	for i := newest.Index; i < uint64(len(log)); i++ {
+		for _, command := range log[i] {
+			_, _ = state.Apply(i+1, command) // a log has refused commands too
+		}
+	}
+	c.noteState("at the end of the log", state)
+	for _, root := range roots {
+		c.noteRowsets(t, root)
+	}
+	for what, found := range c {
+		if !found {
+			t.Errorf("the archive lacks %s", what)
+		}
+	}
+}
+
+// snapshotsIn lists the directories of the finished snapshots.
+func snapshotsIn(t *testing.T, metaDir string) []string {
+	t.Helper()
+	dirs, err := filepath.Glob(filepath.Join(metaDir, "snapshots", "*[0-9]"))
+	must(t, err)
+	return dirs
+}
+
+// readEntries returns the commands of each entry of the log, from the first one on.
+func readEntries(t *testing.T, metaDir string) [][]meta.Command {
+	t.Helper()
+	store, err := raftboltdb.NewBoltStore(filepath.Join(metaDir, "raft.db"))
+	must(t, err)
+	defer store.Close()
+	last, err := store.LastIndex()
+	must(t, err)
+	entries := make([][]meta.Command, last)
+	for i := range last {
+		var entry raft.Log
+		must(t, store.GetLog(i+1, &entry))
+		if entry.Type == raft.LogCommand {
+			entries[i], err = meta.DecodeEntry(entry.Data)
+			must(t, err)
+		}
+	}
+	return entries
+}
+
+func (c contents) noteEntries(where string, entries [][]meta.Command) {
+	c.note("a shared entry "+where, slices.ContainsFunc(entries, func(e []meta.Command) bool { return len(e) > 1 }))
+	for _, command := range slices.Concat(entries...) {
+		if s, ok := command.(*meta.Statement); ok {
+			command = s.Command
+		}
+		commit, ok := command.(*meta.CommitTxn)
+		c.note("a load in one entry "+where, ok && commit.Small && commit.Name != nil && commit.Next != [16]byte{})
+		c.note("a batch of a job "+where, ok && commit.Progress != nil)
+		backup, ok := command.(*meta.BeginBackupJob)
+		if ok {
+			c.note("the partitions of a backup", len(backup.Job.PartitionIDs) > 0)
+		}
+	}
+}
+
+func (c contents) noteState(where string, s *meta.State) {
+	// Unnamed transactions are not listed, but one of them follows a transaction that is.
+	c.note("an unused transaction that was begun ahead "+where, slices.ContainsFunc(s.Txns(0), func(x *txn.Txn) bool {
+		next := s.Txn(x.ID + 1)
+		return next != nil && next.Unnamed()
+	}))
+	c.note("a job with offsets and a secret "+where, slices.ContainsFunc(s.RoutineLoads(), func(j *meta.RoutineLoad) bool {
+		return j.Cursor(0).Next > 0 && j.Cursor(1).Next > 0 && j.TopicID != [16]byte{} && len(j.Secrets) > 0
+	}))
+	c.note("the time of a password "+where, slices.ContainsFunc(s.Users(), func(u *meta.User) bool { return u.PasswordIndex > 0 }))
+}
+
+func (c contents) noteRowsets(t *testing.T, root string) {
+	t.Helper()
+	db, err := pebble.Open(filepath.Join(root, "meta"), &pebble.Options{ReadOnly: true})
+	must(t, err)
+	defer db.Close()
+	live := record.Key(record.KeyLive)
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: live, UpperBound: record.PrefixEnd(live)})
+	must(t, err)
+	defer it.Close()
+	files, mixed := map[int64]bool{}, false
+	for it.First(); it.Valid(); it.Next() {
+		r, err := rowset.DecodeRecord(it.Value())
+		must(t, err)
+		tablet := record.KeyNum(it.Key(), 0)
+		mixed = mixed || files[tablet] && r.Kind == rowset.Inline
+		files[tablet] = files[tablet] || r.Kind == rowset.File
+	}
+	c.note("a tablet with unflushed rowsets after a file in "+root, mixed)
+}
