@@ -27,7 +27,8 @@ import (
 // directory with the configuration of the frontends and of be1, and with its storage in be.
 func TestAdmin(t *testing.T) {
 	t.Parallel()
-	fes, be1 := startFrontends(t, 3)
+	// Leadership is to move only on request. A still longer timer would delay the first election.
+	fes, be1 := startFrontends(t, 3, noFaults, "election_timeout_ms=2000")
 	be2 := startBackend(t, t.TempDir(), "be2", fes[0].rpc)
 	dir := filepath.Dir(be1.root)
 	n := &names{}

@@ -11,7 +11,7 @@ import (
 // row twice, for a user who may only load.
 func TestLoadCommandAfterTruncate(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("CREATE USER loader")
@@ -52,7 +52,7 @@ func TestLoadCommandAfterTruncate(t *testing.T) {
 // name lines of the file, not of a chunk.
 func TestLoadCommandMakesTheTable(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	file := filepath.Join(t.TempDir(), "people.csv")
 	writeFile(t, file, []byte("People\r\n\r\nid;Full Name;born;price\r\n1;\"Lee; Zo\xeb\";17.05.1990;1.234,50\r\n2;Bob;01.02.2001;n/a\r\n"))
 	load := []string{"load", "--url", fmt.Sprintf("127.0.0.1:%d", a.feHTTP), "--db", "db", "--max_byte_per_task", "1", file}

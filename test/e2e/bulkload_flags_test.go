@@ -15,7 +15,7 @@ import (
 // a terminal.
 func TestLoadCommandFlags(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE bulk")
 	s.run("CREATE TABLE bulk.t (id INT NOT NULL, note STRING) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")

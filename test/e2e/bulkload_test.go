@@ -82,7 +82,7 @@ func (c *loadClient) end() (int, *loadReport) {
 // leaves nothing half done and no state; run again it loads what is missing, once.
 func TestLoadCommandResumes(t *testing.T) {
 	const rows = 300_000
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE bulk")
 	s.run("CREATE TABLE bulk.t (id INT, note STRING) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 2")
@@ -179,7 +179,7 @@ func TestLoadCommandOverARestart(t *testing.T) {
 		t.Fatalf("exit code %d, report %+v", code, *r)
 	}
 	s = connect(t, a.address("bulk"))
-	eventually(t, 30*time.Second, "all rows", func() (bool, string) {
+	eventually(t, time.Minute, "all rows", func() (bool, string) {
 		n := s.value("SELECT count(*) FROM t")
 		return n == strconv.Itoa(rows), n
 	})

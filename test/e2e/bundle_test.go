@@ -17,7 +17,7 @@ import (
 func TestBundle(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"
-	a := newAlone(t, "enable_pprof=true", "initial_root_password="+secret+"-root", "sys_log_level=DEBUG")
+	a := newAlone(t, noFaults, "enable_pprof=true", "initial_root_password="+secret+"-root", "sys_log_level=DEBUG")
 	log := filepath.Join(t.TempDir(), "node.log")
 	a.args = append(a.args, "--set", "sys_log_file="+log)
 	a.start()

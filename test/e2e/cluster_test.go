@@ -33,6 +33,10 @@ type backend struct {
 // tokenLine is the line that all nodes of a cluster share.
 const tokenLine = "cluster_token = a-token-of-the-tests"
 
+// noFaults is the setting of an FE or a standalone in a test that kills and pauses no node: no BE
+// counts as dead, however busy the machine is. A single FE needs no longer election timer.
+const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
+
 // startCluster makes a cluster that serves; sets are lines of every node's
 // configuration.
 func startCluster(tb testing.TB, backends int, beSets ...string) *cluster {

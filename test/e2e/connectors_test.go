@@ -236,7 +236,7 @@ var conversations = map[string]func(*connector){
 func TestConnectors(t *testing.T) {
 	t.Parallel()
 	audit := filepath.Join(t.TempDir(), "audit.log")
-	c := startClusterWith(t, []string{"audit_log_file = " + audit, "sys_log_level = DEBUG"}, 2, "sys_log_level = DEBUG", "enable_group_commit_streamload_be_forward = true")
+	c := startClusterWith(t, []string{noFaults, "audit_log_file = " + audit, "sys_log_level = DEBUG"}, 2, "sys_log_level = DEBUG", "enable_group_commit_streamload_be_forward = true")
 	for name, talk := range conversations {
 		t.Run(name, func(t *testing.T) { talk(newConnector(t, c, name)) })
 	}
@@ -342,7 +342,7 @@ func checkHTTPPrivileges(k *connector) {
 func TestTicketsNeedAnUpgradedCluster(t *testing.T) {
 	t.Parallel()
 	for _, held := range []bool{true, false} {
-		a := startAlone(t, fmt.Sprint("hold_feature_level=", held))
+		a := startAlone(t, noFaults, fmt.Sprint("hold_feature_level=", held))
 		k := newConnector(t, &cluster{mysql: a.mysql, feHTTP: a.feHTTP}, "db")
 		k.table("DUPLICATE")
 		ticket, _ := cutTicket(k.location("/api/db/t/_stream_load"))
@@ -354,7 +354,7 @@ func TestTicketsNeedAnUpgradedCluster(t *testing.T) {
 
 func TestOperatorsTurnOffPartsOfHTTP(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t, "enable_sql_over_http=false", "enable_iceberg_catalog=false")
+	a := startAlone(t, noFaults, "enable_sql_over_http=false", "enable_iceberg_catalog=false")
 	k := newConnector(t, &cluster{mysql: a.mysql, feHTTP: a.feHTTP}, "db")
 	k.matches(k.send(http.MethodPost, queryAPI+"db", stmtBody("SELECT 1")), `"code":1,.*enable_sql_over_http is false`)
 	k.matches(k.send(http.MethodGet, "/iceberg/v1/namespaces", ""), "enable_iceberg_catalog is false")

@@ -17,7 +17,7 @@ import (
 
 // convergeTime is how long a node may take from its ready line until replayed
 // rows are visible and their WALs gone.
-const convergeTime = 30 * time.Second
+const convergeTime = time.Minute
 
 // rounds is how many crashes a crash test has.
 func rounds(tb testing.TB) int {

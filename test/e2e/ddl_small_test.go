@@ -8,7 +8,7 @@ import (
 // TestStatementsOfOtherSuites: small things at which the scripts of Doris and MariaDB stop.
 func TestStatementsOfOtherSuites(t *testing.T) {
 	t.Parallel()
-	s := connect(t, startAlone(t).address(""))
+	s := connect(t, startAlone(t, noFaults).address(""))
 	const buckets = " DISTRIBUTED BY HASH(k) BUCKETS 1"
 	for _, tt := range [][2]string{
 		{"CREATE DATABASE db"}, {"USE db"},

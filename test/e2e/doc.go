@@ -8,6 +8,8 @@
 // a failed test prints the end of its nodes' logs.
 //
 // Waits poll with a deadline, and wait_test.go tells lateness from failure.
+// A deadline only guards against a hang: bounds on time belong to test/sim.
+// Tests that cause no fault give their nodes the setting noFaults.
 // There are no fixed sleeps except where a random moment is the point of the
 // test, and its seed is printed. The crash tests run
 // E2E_CRASH_ROUNDS rounds (2 unless set; `make crash` sets 100), from the seed

@@ -50,7 +50,7 @@ func TestEncryptedClients(t *testing.T) {
 	t.Parallel()
 	dir := documentedCertificates(t)
 	ca, https := filepath.Join(dir, "ca.pem"), freePort(t)
-	a := startAlone(t, "enable_ssl=true", "require_secure_transport=true", "enable_https=true", fmt.Sprintf("https_port=%d", https),
+	a := startAlone(t, noFaults, "enable_ssl=true", "require_secure_transport=true", "enable_https=true", fmt.Sprintf("https_port=%d", https),
 		"ssl_certificate_path="+filepath.Join(dir, "cert.pem"), "ssl_private_key_path="+filepath.Join(dir, "key.pem"))
 	plain, err := client.Open(a.address(""))
 	if err != nil {
@@ -111,7 +111,7 @@ func TestEncryptedNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	mysql, http, rpc, web := freePort(t), freePort(t), freePort(t), freePort(t)
-	fe := newProcess(t, "fe", dir, "fe", "start", "--conf", writeConf(t, dir, "fe.conf", append(lines, "meta_dir = "+filepath.Join(dir, "meta"), "default_replication_num = 1",
+	fe := newProcess(t, "fe", dir, "fe", "start", "--conf", writeConf(t, dir, "fe.conf", append(lines, "meta_dir = "+filepath.Join(dir, "meta"), "default_replication_num = 1", noFaults,
 		fmt.Sprintf("query_port = %d", mysql), fmt.Sprintf("http_port = %d", http), fmt.Sprintf("rpc_port = %d", rpc), "edit_log_port = 0", "fe_gossip_port = 0")...))
 	fe.start()
 	be := newProcess(t, "be", dir, "be", "start", "--conf", writeConf(t, dir, "be.conf", append(lines, "storage_root_path = "+filepath.Join(dir, "storage"),

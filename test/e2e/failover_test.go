@@ -8,8 +8,7 @@ import (
 )
 
 // TestQueriesOutliveABackend: of three BEs one is stopped as by SIGSTOP, another
-// one killed afterwards; a table with three replicas is read all the time, and
-// no query waits for long.
+// one killed afterwards; a table with three replicas is read all the time.
 func TestQueriesOutliveABackend(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)

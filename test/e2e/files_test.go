@@ -27,7 +27,7 @@ func TestFiles(t *testing.T) {
 	})
 	keys := fmt.Sprintf(`"s3.endpoint" = "http://%s", "s3.access_key" = "id-%s", "s3.secret_key" = "%[2]s"`, lake.Endpoint, secret)
 	dir, audit := t.TempDir(), filepath.Join(t.TempDir(), "audit.log")
-	c := startClusterWith(t, []string{"enable_outfile_to_local = true", "audit_log_file = " + audit}, 2, "user_files_secure_path = "+dir)
+	c := startClusterWith(t, []string{noFaults, "enable_outfile_to_local = true", "audit_log_file = " + audit}, 2, "user_files_secure_path = "+dir)
 	s, other := connect(t, c.address("")), connect(t, c.address(""))
 	want := func(query, rows string) {
 		t.Helper()

@@ -15,7 +15,7 @@ import (
 // TestFlightPort: the flag wins over the key, and programs can find the port that it opens.
 func TestFlightPort(t *testing.T) {
 	t.Parallel()
-	a := newAlone(t, "arrow_flight_sql_port=-1")
+	a := newAlone(t, noFaults, "arrow_flight_sql_port=-1")
 	a.args = append(a.args, "--flight-port", "0")
 	a.start()
 	ports, err := os.ReadFile(filepath.Join(a.dir, "ports.json"))

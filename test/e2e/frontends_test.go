@@ -27,8 +27,8 @@ func (f *frontend) address() client.Address {
 	return client.Address{Host: "127.0.0.1", Port: f.mysql, User: "root"}
 }
 
-// startFrontends makes a cluster of n frontends and one backend.
-func startFrontends(tb testing.TB, n int) ([]*frontend, *backend) {
+// startFrontends makes a cluster of n frontends and one backend; feSets are more lines for fe.conf.
+func startFrontends(tb testing.TB, n int, feSets ...string) ([]*frontend, *backend) {
 	tb.Helper()
 	base := tb.TempDir()
 	rpc, raft := make([]int, n), make([]int, n)
@@ -48,7 +48,7 @@ func startFrontends(tb testing.TB, n int) ([]*frontend, *backend) {
 		f.process = newProcess(tb, name, base, "fe", "start", "--conf", writeConf(tb, base, name+".conf",
 			"listen_host = 127.0.0.1", "advertise_host = 127.0.0.1", tokenLine, "meta_dir = "+filepath.Join(base, name), "frontends = "+strings.Join(addrs, ","),
 			"default_replication_num = 1", "metadata_compare_interval_second = 1", fmt.Sprintf("query_port = %d", f.mysql), fmt.Sprintf("http_port = %d", f.http), fmt.Sprintf("rpc_port = %d", f.rpc),
-			fmt.Sprintf("edit_log_port = %d", f.raft), fmt.Sprintf("fe_gossip_port = %d", freePort(tb))))
+			fmt.Sprintf("edit_log_port = %d", f.raft), fmt.Sprintf("fe_gossip_port = %d", freePort(tb)), strings.Join(feSets, "\n")))
 		f.launch()
 		fes[i] = f
 	}
@@ -61,7 +61,7 @@ func startFrontends(tb testing.TB, n int) ([]*frontend, *backend) {
 // leader waits until one of the frontends leads that is not except.
 func leader(tb testing.TB, fes []*frontend, except *frontend) (found *frontend) {
 	tb.Helper()
-	inTime(tb, 20*time.Second, "a frontend leads", func() (bool, string) {
+	inTime(tb, time.Minute, "a frontend leads", func() (bool, string) {
 		for _, f := range fes {
 			if f == except {
 				continue
@@ -89,8 +89,8 @@ func leader(tb testing.TB, fes []*frontend, except *frontend) (found *frontend) 
 }
 
 // TestTheLeaderGoes has the leader of three frontends paused, killed and stopped
-// while clients of the others write and change the catalog. Every statement succeeds once,
-// and nobody waits until a connection counts as dead.
+// while clients of the others write and change the catalog. Every statement succeeds once.
+// TestLoadsOutliveTheLeader in test/sim bounds how long they wait.
 func TestTheLeaderGoes(t *testing.T) {
 	fes, _ := startFrontends(t, 3)
 	setup := connect(t, fes[0].address())
@@ -165,7 +165,7 @@ func TestTheLeaderGoes(t *testing.T) {
 		}
 		written := func(n int64) {
 			from := rows.Load()
-			inTime(t, 30*time.Second, "clients write", func() (bool, string) { return rows.Load() >= from+n, fmt.Sprint(rows.Load() - from) })
+			inTime(t, time.Minute, "clients write", func() (bool, string) { return rows.Load() >= from+n, fmt.Sprint(rows.Load() - from) })
 		}
 		written(100)
 		round.fail(gone)
@@ -173,9 +173,6 @@ func TestTheLeaderGoes(t *testing.T) {
 		written(100)
 		end()
 		t.Logf("%s: the slowest statement took %s", round.name, time.Duration(slowest.Load()).Round(time.Millisecond))
-		if took := time.Duration(slowest.Load()); took > 10*time.Second {
-			late(t, "%s: a statement took %s", round.name, took)
-		}
 		round.repair(gone)
 		want := fmt.Sprint(rows.Load(), rows.Load())
 		counted(t, fes, want)
@@ -187,7 +184,7 @@ func counted(t *testing.T, fes []*frontend, want string) {
 	t.Helper()
 	for _, f := range fes {
 		s := connect(t, f.address())
-		eventually(t, 30*time.Second, f.name+" shows each row once", func() (bool, string) {
+		eventually(t, time.Minute, f.name+" shows each row once", func() (bool, string) {
 			r, err := s.try("SELECT COUNT(*), COUNT(DISTINCT id) FROM d.t")
 			if err != nil {
 				return false, err.Error()

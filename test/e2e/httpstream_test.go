@@ -56,7 +56,7 @@ func httpStream(tb testing.TB, port int, sql, body string, headers ...string) *r
 // of commit.
 func TestHTTPStream(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")
@@ -104,7 +104,7 @@ func TestHTTPStream(t *testing.T) {
 // loaded into another table; nothing of the bodies stays behind.
 func TestParquetLoad(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t, "tablet_flush_rowsets=2")
+	a := startAlone(t, noFaults, "tablet_flush_rowsets=2")
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")

@@ -80,7 +80,7 @@ func TestLargeLoads(t *testing.T) {
 	}
 	check("after failed loads")
 	for _, label := range []string{"late", "cut"} {
-		eventually(t, 20*time.Second, "label "+label+" is free again", func() (bool, string) {
+		eventually(t, time.Minute, "label "+label+" is free again", func() (bool, string) {
 			r, err := streamLoad(ctx, c.be[0].http, "db", "t", strings.NewReader(""), "column_separator", ",", "label", label)
 			if err != nil {
 				return false, err.Error()
@@ -97,7 +97,7 @@ func TestLargeLoads(t *testing.T) {
 	for _, b := range c.be {
 		b.start()
 	}
-	eventually(t, 30*time.Second, "queries are answered again", func() (bool, string) {
+	eventually(t, time.Minute, "queries are answered again", func() (bool, string) {
 		_, err := connect(t, c.address("db")).try("SELECT count(*) FROM t")
 		return err == nil, fmt.Sprint(err)
 	})

@@ -136,6 +136,13 @@ func startWorkload(tb testing.TB, seed uint64, round int, a client.Address, http
 	return w
 }
 
+// runFor lets the clients work for a while, and on a slow machine until a load is acknowledged.
+func (w *workload) runFor(tb testing.TB, d time.Duration) {
+	tb.Helper()
+	time.Sleep(d)
+	inTime(tb, statementTime, "a load is acknowledged", func() (bool, string) { return w.ledger.acked.Load() > 0, "" })
+}
+
 // wait waits until all clients ended; one that hangs is a failure.
 func (w *workload) wait(tb testing.TB) {
 	tb.Helper()

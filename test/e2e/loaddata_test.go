@@ -19,7 +19,7 @@ func (p pause) Read([]byte) (int, error) {
 
 func TestLoadData(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s, other := connect(t, a.address("")), connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("CREATE TABLE db.t (id INT NOT NULL, s VARCHAR(9), n INT DEFAULT 7) DISTRIBUTED BY HASH(id) BUCKETS 2")

@@ -12,7 +12,7 @@ import (
 // form for each of the guide's. What dorisgo refuses there says what to use instead.
 func TestLogGuide(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 2)
+	c := startClusterWith(t, []string{noFaults}, 2)
 	s := connect(t, c.address(""))
 	const create = "CREATE TABLE web (`ts` DATETIME, `host` TEXT, `path` TEXT, `message` TEXT," +
 		" INDEX by_host (`host`) USING INVERTED, INDEX by_path (`path`) USING INVERTED," +

@@ -25,7 +25,7 @@ var example = regexp.MustCompile("(?ms)^```(sql|sh)\n(.*?)^```\n(?:\n```text\n(.
 // … stands for any text.
 func TestManual(t *testing.T) {
 	t.Parallel()
-	a := newAloneAt(t, "standalone", t.TempDir(), filepath.Join(t.TempDir(), "dorisgo-data"))
+	a := newAloneAt(t, "standalone", t.TempDir(), filepath.Join(t.TempDir(), "dorisgo-data"), noFaults)
 	a.start()
 	// A busy machine may need longer for a commit than a reader waits by default.
 	connect(t, a.address("")).run("SET GLOBAL read_own_writes_timeout_ms = 60000")

@@ -13,7 +13,7 @@ import (
 // counters, in each mode of commit.
 func TestMapping(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")
@@ -72,7 +72,7 @@ func TestMapping(t *testing.T) {
 // the machine's until it is set; with one it has its own.
 func TestLoadZone(t *testing.T) {
 	t.Parallel()
-	a := newAlone(t)
+	a := newAlone(t, noFaults)
 	a.env = []string{"TZ=Europe/Berlin"}
 	a.start()
 	s := connect(t, a.address(""))
@@ -111,7 +111,7 @@ func TestMappingTogether(t *testing.T) {
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run(`CREATE TABLE db.t (id INT NOT NULL, s VARCHAR(64) NULL, n INT NULL)
-		DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "60000")`)
+		DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "600000")`)
 	const clients, each = 8, 25
 	port := a.beHTTP
 	ctx, cancel := context.WithTimeout(t.Context(), statementTime)

@@ -10,7 +10,7 @@ import (
 // of rows and of the schema, reads by key, and loads with bad members.
 func TestNestedTypes(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")

@@ -60,7 +60,7 @@ func gzipped(text string, times int) string {
 func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	a := startAlone(t, "enable_outfile_to_local=true", "user_files_secure_path="+dir)
+	a := startAlone(t, noFaults, "enable_outfile_to_local=true", "user_files_secure_path="+dir)
 	s, root := connect(t, a.address("")), visit(t, a.feHTTP, "root")
 	s.run(`SELECT -1.5 AS d, 'x' AS s, DATE '2025-01-02' AS day INTO OUTFILE "file://` + dir + `/out" FORMAT AS parquet`)
 	parquet, err := os.ReadFile(filesBelow(t, dir)[0])
@@ -110,7 +110,7 @@ func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 
 func TestPageGuardsUploads(t *testing.T) {
 	t.Parallel()
-	a, tmp := newAlone(t), t.TempDir()
+	a, tmp := newAlone(t, noFaults), t.TempDir()
 	a.env = append(a.env, "TMPDIR="+tmp)
 	leftover := filepath.Join(tmp, "dorisgo-upload-1")
 	if err := os.Mkdir(leftover, 0o700); err != nil {

@@ -11,7 +11,7 @@ const partialTable = `CREATE TABLE p (id INT, a INT DEFAULT "5", b VARCHAR(8) NO
 
 func TestPartialLoads(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")

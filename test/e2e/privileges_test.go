@@ -21,7 +21,7 @@ func TestLoadsNeedPrivileges(t *testing.T) {
 		t.Fatal(err)
 	}
 	audit := filepath.Join(t.TempDir(), "audit.log")
-	a := startAlone(t, "cluster_token_file="+file, "audit_log_file="+audit)
+	a := startAlone(t, noFaults, "cluster_token_file="+file, "audit_log_file="+audit)
 	s := connect(t, a.address(""))
 	for _, table := range []string{"mine", "other"} {
 		createV(s, table, "id INT NOT NULL, n INT NULL", 50)

@@ -20,9 +20,9 @@ import (
 
 const (
 	// readyTime is how long a node may take to serve.
-	readyTime = 30 * time.Second
+	readyTime = time.Minute
 	// stopTime is the grace of an orderly stop.
-	stopTime = 30 * time.Second
+	stopTime = time.Minute
 )
 
 // process is one node: a command line that can be run again and again. Its

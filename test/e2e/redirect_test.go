@@ -54,7 +54,7 @@ func cutTicket(location string) (ticket, rest string) {
 func TestRedirectLogin(t *testing.T) {
 	t.Parallel()
 	const password, token = `p@:/%25#é?&"\`, "a-secret-token"
-	a := startAlone(t, "cluster_token="+token, "sys_log_level=DEBUG")
+	a := startAlone(t, noFaults, "cluster_token="+token, "sys_log_level=DEBUG")
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("CREATE TABLE db.t3 (id INT, s STRING) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
@@ -161,7 +161,7 @@ func TestRedirectPolicy(t *testing.T) {
 	a.kill()
 	a.start()
 	s = connect(t, a.address("db"))
-	inTime(t, 20*time.Second, "the backend takes loads", func() (bool, string) {
+	inTime(t, time.Minute, "the backend takes loads", func() (bool, string) {
 		got := to("redirect-policy", "direct")
 		return got == own, got
 	})

@@ -11,7 +11,7 @@ import (
 
 func TestBadRowsOfStreamLoads(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run(`CREATE TABLE db.t (k INT NOT NULL, s STRING) DISTRIBUTED BY HASH(k) BUCKETS 1

@@ -130,7 +130,7 @@ func TestLostRoot(t *testing.T) {
 	cl, c := replicaCluster(t, 4)
 	s := seed(t)
 	w := startWorkload(t, s, 0, c.address, c.http(), true, crashTables...)
-	time.Sleep(time.Second) // of load
+	w.runFor(t, time.Second)
 	w.stop()
 	w.wait(t)
 	c.converge(0, w.ledger)
@@ -165,7 +165,7 @@ func TestLostRoot(t *testing.T) {
 	cl.awaitHealthy(t)
 	// Two others go: what is read now comes from the new replicas too.
 	w = startWorkload(t, s, 1, c.address, c.http(), true, crashTables...)
-	time.Sleep(500 * time.Millisecond) // of load
+	w.runFor(t, 500*time.Millisecond)
 	w.stop()
 	w.wait(t)
 	c.converge(1, w.ledger)
@@ -257,7 +257,7 @@ func TestJoinAndLeave(t *testing.T) {
 
 // TestPausedReplica stops a BE of three for a while as an overloaded machine
 // would, while clients load: loads continue with the two others, and the third has
-// the same rows later.
+// the same rows later. TestLoadsPassASilentReplica in test/sim bounds how long they wait.
 func TestPausedReplica(t *testing.T) {
 	t.Parallel()
 	cl, c := replicaCluster(t, 3)
@@ -267,20 +267,15 @@ func TestPausedReplica(t *testing.T) {
 	victim := cl.be[1]
 	for round, pause := range []time.Duration{time.Second, 7 * time.Second} {
 		w := startWorkload(t, s, round, c.address, []int{cl.be[0].http, cl.be[2].http}, true, crashTables...)
-		time.Sleep(300 * time.Millisecond) // of load
+		w.runFor(t, 300*time.Millisecond)
 		victim.signal(syscall.SIGSTOP)
 		time.Sleep(pause)
 		// A load of its own: the first one that waited for the slow one is over.
 		start := time.Now()
-		for {
+		eventually(t, time.Minute, "a load gets through beside a backend that hangs", func() (bool, string) {
 			_, err := sql.try("INSERT INTO crash.fast (id, round) VALUES (-1, -1)")
-			if err == nil {
-				break
-			}
-			if time.Since(start) > 15*time.Second {
-				t.Fatalf("no load got through beside a backend that hangs: %s", err)
-			}
-		}
+			return err == nil, fmt.Sprint(err)
+		})
 		t.Logf("a load beside the backend that hangs took %s", time.Since(start).Round(time.Millisecond))
 		victim.signal(syscall.SIGCONT)
 		time.Sleep(300 * time.Millisecond) // of load

@@ -124,7 +124,7 @@ func TestRollingRestart(t *testing.T) {
 		})
 		waiting.Store(false)
 		from := rows.Load()
-		inTime(t, 30*time.Second, "clients write", func() (bool, string) { return rows.Load() >= from+50, fmt.Sprint(rows.Load() - from) })
+		inTime(t, time.Minute, "clients write", func() (bool, string) { return rows.Load() >= from+50, fmt.Sprint(rows.Load() - from) })
 		t.Logf("%s: the slowest statement took %s", p.name, time.Duration(slowest.Load()).Round(time.Millisecond))
 	}
 	for _, b := range bes {

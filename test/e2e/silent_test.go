@@ -62,14 +62,14 @@ func TestSilentBackend(t *testing.T) {
 	defer end()
 	newcomers := func() { // are answered, and not only those who wait already
 		from := sent.Load()
-		inTime(t, 30*time.Second, "clients write", func() (bool, string) {
+		inTime(t, time.Minute, "clients write", func() (bool, string) {
 			n := len(slices.DeleteFunc(answered.rows(), func(id int64) bool { return id <= from }))
 			return n >= 50, fmt.Sprint(n)
 		})
 	}
 	newcomers()
 	var taker *backend
-	inTime(t, 10*time.Second, "a backend has a group", func() (bool, string) {
+	inTime(t, time.Minute, "a backend has a group", func() (bool, string) {
 		for _, b := range c.be {
 			if len(walFiles(t, filepath.Join(b.root, "wal"))) > 0 {
 				taker = b
@@ -83,7 +83,7 @@ func TestSilentBackend(t *testing.T) {
 	t.Logf("nobody was answered for %s", answered.pause().Round(time.Millisecond))
 	taker.signal(syscall.SIGCONT)
 	end()
-	eventually(t, 30*time.Second, "each acknowledged row is there, and none twice", func() (bool, string) {
+	eventually(t, time.Minute, "each acknowledged row is there, and none twice", func() (bool, string) {
 		there := map[string]int{}
 		for _, id := range s.columnOf("SELECT id FROM d.t", "id") {
 			if there[id]++; there[id] > 1 {

@@ -13,7 +13,7 @@ import (
 // get all rows.
 func TestClientsThatDoNotRead(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t, "query_max_concurrency=2")
+	a := startAlone(t, noFaults, "query_max_concurrency=2")
 	s := connect(t, a.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 20)
 	s.run("SET group_commit = sync_mode")
@@ -71,7 +71,7 @@ func TestClientsThatDoNotRead(t *testing.T) {
 // fails, and the backend answers the next one.
 func TestQueriesBeyondMemory(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t, "mem_limit=300M")
+	a := startAlone(t, noFaults, "mem_limit=300M")
 	s := connect(t, a.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 20)
 	s.run("SET group_commit = sync_mode")

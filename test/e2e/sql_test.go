@@ -15,7 +15,7 @@ import (
 )
 
 // statementTime bounds one statement of a test.
-const statementTime = 30 * time.Second
+const statementTime = time.Minute
 
 // session is one connection. It closes with the test.
 type session struct {

@@ -46,7 +46,7 @@ func openWork(tb testing.TB, a client.Address, beHTTP int) *pending {
 	s := connect(tb, a)
 	s.run("CREATE DATABASE stop")
 	s.run(`CREATE TABLE stop.t (id BIGINT NOT NULL, round INT NULL, note VARCHAR(64) NULL) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 2
-		PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "20000")`)
+		PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "600000")`)
 	a.DB = "stop"
 	p := &pending{tb: tb, address: a, ledger: &ledger{}, answers: map[string]int{}}
 	s.run("USE stop")
@@ -258,7 +258,7 @@ func TestStopUnderLoad(t *testing.T) {
 	for round := range rounds(t) {
 		w := startWorkload(t, s, round, c.address, c.http(), false, crashTables...)
 		read := startReaders(t, c.address, 4)
-		time.Sleep(400 * time.Millisecond) // clients are at work
+		w.runFor(t, 400*time.Millisecond)
 		start := time.Now()
 		a.stop()
 		t.Logf("stopped in %s", time.Since(start).Round(time.Millisecond))

@@ -18,7 +18,7 @@ import (
 // rows come from standard input, and a bar is drawn.
 func TestLoadCommandOnATerminal(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE bulk")
 	s.run("CREATE TABLE bulk.t (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")

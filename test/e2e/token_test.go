@@ -11,7 +11,7 @@ import (
 // TestStreamLoadTokens: whichever way a body comes again, it is stored once.
 func TestStreamLoadTokens(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 20)
 	s.run(`ALTER TABLE t SET ("group_commit_data_bytes" = "100000")`)

@@ -25,7 +25,7 @@ func tool(t *testing.T, text string, args ...string) (code int, out, told string
 // TestSQLScripts: scripts create and fill tables, and end where they fail.
 func TestSQLScripts(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	dial := []string{"sql", "-P", fmt.Sprint(a.mysql)}
 	const script = `CREATE DATABASE db; USE db;
 -- a table;
@@ -118,7 +118,7 @@ func TestSQLLoadData(t *testing.T) {
 	}
 	script := `CREATE DATABASE db; CREATE TABLE db.t (id INT) DISTRIBUTED BY HASH(id) BUCKETS 1;
 LOAD DATA LOCAL INFILE '` + file + `' INTO TABLE db.t; SELECT sum(id) AS n FROM db.t`
-	if code, out, told := tool(t, script, "sql", "-P", fmt.Sprint(startAlone(t).mysql), "-o", "csv"); code != 0 || out != "n\n3\n" {
+	if code, out, told := tool(t, script, "sql", "-P", fmt.Sprint(startAlone(t, noFaults).mysql), "-o", "csv"); code != 0 || out != "n\n3\n" {
 		t.Errorf("exit code %d, %s\n%s", code, told, out)
 	}
 }

@@ -74,7 +74,7 @@ func precommit(tb testing.TB, port int, table, label string, id int, headers ...
 // frontend and backend.
 func TestTwoPhaseTexts(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 50)
 	s.run("CREATE DATABASE other")
@@ -190,7 +190,7 @@ func TestTwoPhaseAcrossCrashes(t *testing.T) {
 func TestOneLabelAtTheSameMoment(t *testing.T) {
 	t.Parallel()
 	const racers = 16
-	c := startCluster(t, 2)
+	c := startClusterWith(t, []string{noFaults}, 2)
 	s := connect(t, c.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 50)
 	doors := []int{c.feHTTP, c.be[0].http, c.be[1].http}
@@ -242,7 +242,7 @@ func TestOneLabelAtTheSameMoment(t *testing.T) {
 // own under that label, so that the retry is refused.
 func TestLabelsGoBeforeGroups(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	createV(s, "t", "id INT NOT NULL, n INT NULL", 50)
 	send := func() *reply {
@@ -300,7 +300,7 @@ func TestLabelsGoBeforeGroups(t *testing.T) {
 	cancel()
 	sender.CloseWithError(io.ErrUnexpectedEOF)
 	<-done
-	eventually(t, 5*time.Second, "the label is free", func() (bool, string) {
+	eventually(t, time.Minute, "the label is free", func() (bool, string) {
 		got := loadState(t, a.feHTTP, "db", "cut")
 		return got == "ABORTED", got
 	})

@@ -12,7 +12,7 @@ const uniqueTable = `CREATE TABLE %s (k INT, ver INT, v VARCHAR(8)) UNIQUE KEY(k
 // TestUniqueLoads: sequence values and deletes in Stream Loads, in each mode of commit.
 func TestUniqueLoads(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")
@@ -45,7 +45,7 @@ func TestUniqueLoads(t *testing.T) {
 
 func TestUniqueStatements(t *testing.T) {
 	t.Parallel()
-	s := connect(t, startAlone(t).address(""))
+	s := connect(t, startAlone(t, noFaults).address(""))
 	for _, step := range []struct{ sql, rows, refused string }{
 		{sql: "CREATE DATABASE db"},
 		{sql: "USE db"},

@@ -11,7 +11,7 @@ import (
 
 func TestValuesArriveOrAreReported(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")
@@ -58,7 +58,7 @@ func TestValuesArriveOrAreReported(t *testing.T) {
 // TestUnreadableValuesDestroyNothing sends one row to a table that holds the row 1, 7.
 func TestUnreadableValuesDestroyNothing(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("CREATE TABLE db.u (id INT, v INT) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")

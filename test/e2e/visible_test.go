@@ -21,7 +21,7 @@ func createV(s *session, name, columns string, intervalMs int) {
 // row at once.
 func TestSyncIsVisible(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 2)
+	c := startClusterWith(t, []string{noFaults}, 2)
 	createV(connect(t, c.address("")), "t", "id INT NOT NULL, n INT NULL", 20)
 	var wg sync.WaitGroup
 	for client := range 10 {
@@ -63,29 +63,42 @@ func TestSyncIsVisible(t *testing.T) {
 // transaction's state is the truth for them.
 func TestGroupLabel(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	setup := connect(t, a.address(""))
-	createV(setup, "t", "id INT NOT NULL, n INT NULL", 500)
 	type answer struct{ label, txn string }
-	insert := func(mode string, n int) []answer {
-		out := make([]answer, n)
-		var wg sync.WaitGroup
-		for i := range n {
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	// insert starts a client for each answer, on the table that has the name of the mode.
+	insert := func(mode string, out []answer) {
+		createV(setup, mode, "id INT NOT NULL, n INT NULL", 600_000)
+		for i := range out {
 			s := connect(t, a.address("db"))
 			s.run("SET group_commit = " + mode)
-			wg.Go(func() {
-				if _, err := s.try(fmt.Sprintf("INSERT INTO t VALUES (%d, 1)", i)); err != nil {
+			clients.Go(func() {
+				if _, err := s.try(fmt.Sprintf("INSERT INTO %s VALUES (%d, 1)", mode, i)); err != nil {
 					t.Error(err)
 					return
 				}
 				out[i] = answer{s.column("SHOW LAST INSERT", "Label"), s.column("SHOW LAST INSERT", "TransactionId")}
 			})
 		}
-		wg.Wait()
-		return out
 	}
-	for _, mode := range []string{"sync_mode", "async_mode"} {
-		got := insert(mode, 5)
+	for round, mode := range []string{"sync_mode", "async_mode"} {
+		got := make([]answer, 6)
+		insert(mode, got[1:])
+		clients.Go(func() {
+			load := mustLoad(t, a.beHTTP, "db", mode, strings.NewReader("7,7\n"), "column_separator", ",", "group_commit", mode)
+			if !load.GroupCommit {
+				t.Errorf("%s: the Stream Load is in no group", mode)
+			}
+			got[0] = answer{load.Label, fmt.Sprint(load.TxnID)}
+		})
+		eventually(t, statementTime, "all loads have joined", func() (bool, string) {
+			n := metric(t, a.beHTTP, "dorisgo_be_group_commit_loads_total")
+			return n == fmt.Sprint((round+1)*len(got)), n
+		})
+		setup.run("ALTER TABLE " + mode + ` SET ("group_commit_interval_ms" = "10")`) // a shorter interval ends the open group
+		clients.Wait()
 		for _, g := range got {
 			if g != got[0] || !strings.HasPrefix(g.label, "group_commit_") {
 				t.Errorf("%s: %v, want one group", mode, got)
@@ -100,21 +113,13 @@ func TestGroupLabel(t *testing.T) {
 			return st == "VISIBLE", st
 		})
 	}
-	got := insert("off_mode", 3)
+	got := make([]answer, 3)
+	insert("off_mode", got)
+	clients.Wait()
 	for i, g := range got {
 		if !strings.HasPrefix(g.label, "label_") || g == got[(i+1)%3] {
 			t.Errorf("without group commit: %v, want a label for each", got)
 		}
-	}
-	var load *reply
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		load = mustLoad(t, a.beHTTP, "db", "t", strings.NewReader("7,7\n"), "column_separator", ",", "group_commit", "sync_mode")
-	})
-	member := insert("sync_mode", 1)[0]
-	wg.Wait()
-	if !load.GroupCommit || load.Label != member.label || fmt.Sprint(load.TxnID) != member.txn {
-		t.Errorf("Stream Load in group %s (%d), INSERT at the same time in %v", load.Label, load.TxnID, member)
 	}
 }
 

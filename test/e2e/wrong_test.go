@@ -24,7 +24,7 @@ func createT(s *session, properties string) {
 // part that is wrong, in each mode of commit, and nothing of it is stored.
 func TestWrongStatements(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	createT(s, `, "group_commit_interval_ms" = "10"`)
 	s.run("USE db")
@@ -107,7 +107,7 @@ func connectFails(t *testing.T, a *alone, db string) {
 // make no sense are refused by name.
 func TestWrongTables(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	s.run("CREATE DATABASE db")
 	s.run("USE db")
@@ -159,7 +159,7 @@ func TestWrongTables(t *testing.T) {
 // and nothing else.
 func TestPacketTooLarge(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	limit := int(number(t, s.value("SELECT @@max_allowed_packet")))
 	// A packet is the command's byte and the statement. The frontend answers it without the engine,
@@ -183,7 +183,7 @@ func TestPacketTooLarge(t *testing.T) {
 // process that has them continues.
 func TestSecondProcess(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	base := t.TempDir()
 	same := newAloneAt(t, "same-directory", base, a.dir)
 	if out := same.fails(1); !strings.Contains(out, a.dir) || !strings.Contains(out, "in use") {
@@ -217,7 +217,7 @@ func TestSecondProcess(t *testing.T) {
 // a part, stops the start by name, and works again as it was.
 func TestWrongDirectories(t *testing.T) {
 	t.Parallel()
-	a := startAlone(t)
+	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))
 	createT(s, "")
 	s.run("INSERT INTO db.t (id) VALUES (7)")

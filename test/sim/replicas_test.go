@@ -32,6 +32,31 @@ func TestAMajorityOfReplicasIsAway(t *testing.T) {
 	})
 }
 
+// A backend that falls silent breaks no connection. Loads succeed on the two other replicas, before
+// and after it counts as dead.
+func TestLoadsPassASilentReplica(t *testing.T) {
+	s := defaults
+	s.interval = "50"
+	simulate(t, s, func(c *cluster) {
+		cl := c.client()
+		for _, silent := range c.be { // one of them takes the table's loads
+			cl.mustSend(&load{mode: synced})
+			c.isolate(silent)
+			time.Sleep(2 * time.Second) // until the frontends miss its answers to their pings
+			for range 6 {
+				start := time.Now()
+				cl.mustSend(&load{mode: synced})
+				if took := time.Since(start); took > 5*time.Second {
+					c.problem("a load beside the silent %s took %s", silent.name, took)
+				}
+				time.Sleep(time.Second)
+			}
+			c.mend()
+			c.awaitRepair()
+		}
+	})
+}
+
 // One replica reports the last load as durable seconds before the others have it. It must still
 // hear that the load became visible, or it would merge it only after the next one.
 func TestAReplicaIsAheadOfTheVisibleVersion(t *testing.T) {
