@@ -72,7 +72,7 @@ say "${CLIENTS:=500} clients begin"
 "$dir/clients" -frontends "$mysql" -clients "$CLIENTS" -for 40s &
 pid[clients]=$!
 sleep 8
-for _ in $(seq 100); do
+for _ in $(seq 400); do # as long as a client tries a load
   backend=$(sql -D demo -o csv -e "SHOW LOAD WHERE Token = '0-1'" | sed -n 's/.*"Backend"":""\([0-9]*\).*/\1/p' | head -1)
   [ -z "$backend" ] || break
   sleep 0.3

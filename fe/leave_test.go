@@ -33,7 +33,7 @@ func TestAVoterHasNotLeft(t *testing.T) {
 	}
 	select {
 	case <-raft.LeaderTerms():
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("nobody leads")
 	}
 	for _, c := range []meta.Command{&meta.RegisterFrontend{Frontend: meta.Frontend{ID: "fe", RaftAddr: "fe:1"}}, &meta.DropFrontend{ID: "fe"}} {

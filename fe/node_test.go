@@ -23,7 +23,7 @@ func TestAStartEndsWithWhatFails(t *testing.T) {
 		}
 		return l
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	pool := peer.NewPool(peer.NewSelf("token"), nil)
 	defer pool.Close()

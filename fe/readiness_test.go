@@ -100,7 +100,7 @@ func TestAClientIsSentAway(t *testing.T) {
 		}})
 		ended <- err
 	}()
-	db, err := sql.Open("mysql", "root@tcp("+clients.Addr().String()+")/?readTimeout=10s")
+	db, err := sql.Open("mysql", "root@tcp("+clients.Addr().String()+")/?readTimeout=1m")
 	if err != nil {
 		t.Fatal(err)
 	}

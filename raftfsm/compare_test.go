@@ -50,7 +50,7 @@ func TestStatesAreCompared(t *testing.T) {
 		if !strings.Contains(err.Error(), "are not those of the other frontends") {
 			t.Errorf("it stops with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("it continues with a state of its own")
 	}
 }

@@ -64,7 +64,7 @@ func mustOpen(t *testing.T, dir string, change func(*Config)) *Node {
 
 func mustClose(t *testing.T, n *Node) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Minute)
 	defer cancel()
 	if err := n.Close(ctx); err != nil {
 		t.Errorf("close: %v", err)
@@ -77,7 +77,7 @@ func leads(t *testing.T, n *Node) LeaderTerm {
 	select {
 	case term := <-n.LeaderTerms():
 		return term
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("no leader term")
 		return LeaderTerm{}
 	}

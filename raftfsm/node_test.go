@@ -194,7 +194,7 @@ func TestMetadataOfAnotherCluster(t *testing.T) {
 		if !strings.Contains(err.Error(), "belongs to cluster other, but the metadata belongs to cluster c") {
 			t.Errorf("fatal with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("it continues with the metadata of another cluster")
 	}
 }
@@ -247,7 +247,7 @@ func TestCatalogChangedIsClosedByTheNextChange(t *testing.T) {
 	propose(t, n, &meta.CreateDatabase{Name: "d"})
 	select {
 	case <-ch:
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("not closed by a command")
 	}
 }
@@ -258,7 +258,7 @@ func TestAnUnknownLogEntryStopsTheNode(t *testing.T) {
 	defer mustClose(t, n)
 	leads(t, n)
 	before := snapshotOf(t, n)
-	if err := n.raft.Apply([]byte{8, 99}, time.Second).Error(); err != nil {
+	if err := n.raft.Apply([]byte{8, 99}, time.Minute).Error(); err != nil {
 		t.Fatal(err)
 	}
 	select {
@@ -266,7 +266,7 @@ func TestAnUnknownLogEntryStopsTheNode(t *testing.T) {
 		if !errors.Is(err, meta.ErrUnknownCommand) {
 			t.Errorf("fatal with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the node continues after an entry of a newer build")
 	}
 	if _, err := n.Propose(t.Context(), &meta.CreateDatabase{Name: "d"}); !doriserr.Is(err, doriserr.Unknown) {

@@ -79,7 +79,7 @@ func TestWhatAFollowerShowedIsCurrent(t *testing.T) {
 	for changed := follower.CatalogChanged(); follower.AppliedIndex() <= before; changed = follower.CatalogChanged() {
 		select {
 		case <-changed:
-		case <-time.After(20 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("the follower has not applied it")
 		}
 	}

@@ -59,7 +59,7 @@ func TestTheRaftPortObeysMembersOnly(t *testing.T) {
 		if c.self != nil {
 			layer = &stream{ln, "x", c.self, nil}
 		}
-		from := raft.NewNetworkTransport(layer, 1, 10*time.Second, &logWriter{logger: quiet()})
+		from := raft.NewNetworkTransport(layer, 1, time.Minute, &logWriter{logger: quiet()})
 		var reply raft.InstallSnapshotResponse
 		err = from.InstallSnapshot("n", raft.ServerAddress(n.cfg.Listener.Addr().String()), &raft.InstallSnapshotRequest{
 			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, SnapshotVersion: 1, Term: 1000, LastLogIndex: 1000, LastLogTerm: 999,
@@ -84,7 +84,7 @@ func TestRaftFindsWhomItMeans(t *testing.T) {
 	self.Become(func() peer.Identity { return peer.Identity{UUID: "x", Cluster: "c", MetaEpoch: 1} })
 	s := &stream{nil, "x", self, func(string) []string { return []string{n.cfg.Listener.Addr().String()} }}
 	for id, there := range map[string]bool{n.ID(): true, "another": false} {
-		conn, err := s.Dial(raft.ServerAddress(id), 5*time.Second)
+		conn, err := s.Dial(raft.ServerAddress(id), time.Minute)
 		if (err == nil) != there {
 			t.Errorf("%s: %v", id, err)
 		}

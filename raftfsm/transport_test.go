@@ -90,10 +90,11 @@ func TestHalfASnapshotEnds(t *testing.T) {
 	defer a.Close()
 	defer voting(t, b)()
 	rest, silent := io.Pipe()
-	defer silent.Close()
+	defer silent.CloseWithError(io.ErrUnexpectedEOF) // after a failure, the sender must not wait for an answer
 	sent := make(chan error, 1)
 	go func() {
-		sent <- a.InstallSnapshot("b", b.LocalAddr(), &raft.InstallSnapshotRequest{Size: 2 << 20}, &raft.InstallSnapshotResponse{}, rest)
+		// The sender's own timeout grows with the size, here to hours: only the receiver can give up.
+		sent <- a.InstallSnapshot("b", b.LocalAddr(), &raft.InstallSnapshotRequest{Size: 1 << 30}, &raft.InstallSnapshotResponse{}, rest)
 	}()
 	if _, err := silent.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
@@ -103,7 +104,7 @@ func TestHalfASnapshotEnds(t *testing.T) {
 		if err := a.RequestVote("b", b.LocalAddr(), &raft.RequestVoteRequest{Term: 2}, &raft.RequestVoteResponse{}); err == nil {
 			break
 		}
-		if time.Since(start) > 5*rpcTime {
+		if time.Since(start) > time.Minute {
 			t.Fatalf("no vote %s after the sender of a snapshot fell silent", time.Since(start))
 		}
 	}

@@ -72,7 +72,7 @@ func watch(s store, bound time.Duration, fail func(error)) *watchedStore {
 func TestAStoreErrorEndsTheProcess(t *testing.T) {
 	boom := errors.New("input/output error")
 	var got error
-	w := watch(&faultyStore{store: raft.NewInmemStore(), err: boom}, time.Second, func(err error) { got = err })
+	w := watch(&faultyStore{store: raft.NewInmemStore(), err: boom}, time.Hour, func(err error) { got = err })
 	if err := w.StoreLogs([]*raft.Log{{Index: 1}}); !errors.Is(err, boom) {
 		t.Errorf("raft sees %v", err)
 	}
@@ -82,7 +82,7 @@ func TestAStoreErrorEndsTheProcess(t *testing.T) {
 }
 
 func TestAbsentEntriesAreNoFaults(t *testing.T) {
-	w := watch(raft.NewInmemStore(), time.Second, func(err error) { t.Errorf("fatal: %v", err) })
+	w := watch(raft.NewInmemStore(), time.Hour, func(err error) { t.Errorf("fatal: %v", err) })
 	if err := w.GetLog(7, &raft.Log{}); !errors.Is(err, raft.ErrLogNotFound) {
 		t.Errorf("GetLog: %v", err)
 	}

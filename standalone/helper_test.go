@@ -25,12 +25,15 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// noFaults keeps the backend from counting as dead on a busy machine.
+const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
+
 // serve starts a server with the table d.t, whose key is its first column. Its groups are
 // sealed by size, so that a slow machine makes the same ones.
 func serve(t testing.TB, columns int, keys, properties string) (*Standalone, *bench.Table) {
 	cfg := Config{DataDir: t.TempDir(), FE: conf.DefaultFE(), BE: conf.DefaultBE(), Host: "127.0.0.1", Logger: slog.New(slog.DiscardHandler)}
 	for _, load := range []func(conf.Source) ([]string, error){cfg.FE.Load, cfg.BE.Load} {
-		_, err := load(conf.Source{Sets: Dirs(cfg.DataDir), Shared: true})
+		_, err := load(conf.Source{Sets: append(Dirs(cfg.DataDir), noFaults), Shared: true})
 		must(t, err)
 	}
 	s, err := Start(t.Context(), cfg)

@@ -282,7 +282,7 @@ func newRig(t *testing.T, change ...func(*options)) *rig {
 	o.http.Pipeline = ingest.NewPipeline(o.Options)
 	o.http.Logger = o.Logger
 	r.s = New(o.http)
-	r.s.drainIdle = patience // a test may stall between the head and the body of a request
+	r.s.drainIdle = time.Minute // a test may stall between the head and the body of a request
 	r.server.Config = &http.Server{Handler: r.s, ConnContext: ConnContext, ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug)}
 	r.server.Start()
 	t.Cleanup(func() {

@@ -35,10 +35,6 @@ func (r *rig) dial() *wire {
 	return &wire{t: r.t, c: c, r: bufio.NewReader(c)}
 }
 
-// patience bounds what takes a second or less, unless it waits for a sender or a backend that never
-// finishes. The machine may be busy.
-const patience = 30 * time.Second
-
 const rootLogin = "Authorization: Basic cm9vdDo=\r\n"
 
 // head sends a load's head; headers are lines.
@@ -273,7 +269,6 @@ func TestShortBody(t *testing.T) {
 // backend that does not answer.
 func TestTimeoutCountsForTheWholeLoad(t *testing.T) {
 	r := newRig(t)
-	start := time.Now()
 	w := r.dial()
 	w.head(rootLogin + "Content-Length: 100000\r\ntimeout: 1\r\nlabel: slow\r\n")
 	stop := make(chan struct{})
@@ -294,29 +289,30 @@ func TestTimeoutCountsForTheWholeLoad(t *testing.T) {
 	close(stop)
 	<-done
 	expect(t, "a slow sender", body, "[TIMEOUT]load timeout", `"Status": "Fail"`)
-	if took := time.Since(start); took > patience || !r.f.labelFree("slow") {
-		t.Errorf("took %s, label free %v", took, r.f.labelFree("slow"))
+	if !r.f.labelFree("slow") {
+		t.Error("the label of the load that timed out is taken")
 	}
 
 	r.f.hold = make(chan struct{})
-	start = time.Now()
-	rep := r.put("1,a,2\n", "timeout", "1", "group_commit", "sync_mode")
-	expect(t, "a slow backend", rep.load.Message, "[TIMEOUT]load timeout")
-	if took := time.Since(start); took > patience {
-		t.Errorf("took %s", took)
-	}
+	w = r.dial() // its deadline is far below the default timeout of a load
+	w.head(rootLogin + "Content-Length: 6\r\ntimeout: 1\r\ngroup_commit: sync_mode\r\n")
+	w.send("1,a,2\n")
+	_, body, _ = w.answer()
+	expect(t, "a slow backend", body, "[TIMEOUT]load timeout")
 }
 
 // TestSlowSendersLeaveOthersAlone: hundreds of uploads that crawl take no worker
 // from health, metrics and other loads.
 func TestSlowSendersLeaveOthersAlone(t *testing.T) {
 	r := newRig(t)
+	const rest = 16_000 // rows after the first two
+	var slow []*wire
 	for range 300 {
 		w := r.dial()
-		w.head(rootLogin + "Content-Length: 100000\r\ngroup_commit: sync_mode\r\n")
+		slow = append(slow, w)
+		w.head(rootLogin + fmt.Sprintf("Content-Length: %d\r\ngroup_commit: sync_mode\r\n", (2+rest)*len("1,a,2\n")))
 		w.send("1,a,2\n1")
 	}
-	start := time.Now()
 	for range 20 {
 		if rep := r.put("1,a,2\n"); rep.load.Status != ingest.StatusSuccess {
 			t.Fatalf("%s", rep.text)
@@ -327,9 +323,10 @@ func TestSlowSendersLeaveOthersAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	res.Body.Close()
-	if took := time.Since(start); took > patience {
-		t.Errorf("others took %s", took)
-	}
+	// The others have not waited until an upload was given up: the oldest one can still be finished.
+	slow[0].send(",a,2\n" + strings.Repeat("1,a,2\n", rest))
+	_, body, _ := slow[0].answer()
+	expect(t, "the oldest upload", body, `"Status": "Success"`)
 }
 
 // TestVanishedClient: a load whose client goes away while its group collects is

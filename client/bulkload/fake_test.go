@@ -217,7 +217,7 @@ func (f *fakeDoris) options() Options {
 	}
 	f.t.Cleanup(c.Close)
 	return Options{
-		Server: c, Table: "d b.t", Prefix: "p", ChunkBytes: 100, Workers: 3, CheckUTF8: true, Timeout: 20 * time.Second,
+		Server: c, Table: "d b.t", Prefix: "p", ChunkBytes: 100, Workers: 3, CheckUTF8: true, Timeout: time.Minute,
 		Retries: 3, RetryPause: time.Minute, Rand: func() float64 { return 0 }, Sleep: func(context.Context, time.Duration) {},
 	}
 }

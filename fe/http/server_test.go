@@ -174,7 +174,7 @@ func start(t *testing.T, f *fakeFrontend, drain int64) string {
 		t.Fatal(err)
 	}
 	s := New(Options{Frontend: f, Sessions: f.sessions, Host: "the-frontend", Limits: func() Limits {
-		l := Limits{DrainBytes: drain, DrainIdle: 15 * time.Second, DrainTime: 30 * time.Second}
+		l := Limits{DrainBytes: drain, DrainIdle: time.Hour, DrainTime: time.Hour}
 		if f.limits != nil {
 			f.limits(&l)
 		}
@@ -352,7 +352,7 @@ func TestRedirectWithAndWithoutExpect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := c.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+		if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := io.WriteString(c, "PUT /api/db/t3/_stream_load HTTP/1.1\r\nHost: x\r\n"+basic("root", "")+tt.headers+"\r\n"); err != nil {

@@ -169,12 +169,19 @@ func TestNotYet(t *testing.T) {
 		from.publish(late)
 		wg.Wait()
 	}
-	// One that does not come is given up with the caller's time.
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	_, err := boxes[0].query(ctx, `SELECT 1 FROM t`, table("t", columnsPB(id1), []*bepb.ScanTablet{{PartitionId: part, TabletId: 101, Version: 99, BackendId: 1}}))
-	if err == nil || !strings.Contains(err.Error(), "tablet 101 on backend 1") {
-		t.Errorf("error %v", err)
+	// One that does not come is given up with the caller's time. On a busy machine a short time is over
+	// before the query gets to the tablet.
+	never := table("t", columnsPB(id1), []*bepb.ScanTablet{{PartitionId: part, TabletId: 101, Version: 99, BackendId: 1}})
+	for wait := 50 * time.Millisecond; ; wait *= 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), wait)
+		_, err := boxes[0].query(ctx, `SELECT 1 FROM t`, never)
+		cancel()
+		if err != nil && strings.Contains(err.Error(), "tablet 101 on backend 1") {
+			break
+		}
+		if err == nil || wait > 20*time.Second {
+			t.Fatalf("error %v", err)
+		}
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/datadriven"
 
@@ -272,11 +271,7 @@ func FuzzSelect(f *testing.F) {
 	}
 	e := env(f)
 	f.Fuzz(func(t *testing.T, sql string) {
-		start := time.Now()
-		tr, err := translate.Select(sql, e)
-		if d := time.Since(start); d > 5*time.Second {
-			t.Fatalf("%v for %d bytes", d, len(sql))
-		}
+		tr, err := translate.Select(sql, e) // the fuzzer itself reports an input that takes ten seconds
 		if err != nil {
 			return
 		}

@@ -70,11 +70,14 @@ func startCluster(t *testing.T) *cluster {
 	return c
 }
 
+// noFaults is the setting for tests that kill no node: no backend counts as dead, however busy the machine is.
+const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
+
 // startStandalone is a cluster of one process, which is its leader.
 func startStandalone(t *testing.T) *cluster {
 	c, p := &cluster{t: t}, freePorts(t, 3)
 	args := strings.Fields(fmt.Sprintf("standalone --data-dir data --fe-http-port %d --mysql-port %d --be-http-port %d --set storage_ballast_bytes=-1", p...))
-	c.leader = node{c.start("", args...), fmt.Sprint("http://127.0.0.1:", p[0])}
+	c.leader = node{c.start("", append(args, "--set", noFaults)...), fmt.Sprint("http://127.0.0.1:", p[0])}
 	c.connect(p[1], c.leader)
 	return c
 }

@@ -62,7 +62,7 @@ func TestCatalogBehindBalancer(t *testing.T) {
 
 // useCatalog has iceberg-go use all of a catalog whose frontends take turns.
 func useCatalog(t *testing.T, watch func(exchange)) {
-	c := startCluster(t)
+	c := startCluster(t, noFaults)
 	eventually(t, func() error {
 		_, err := c.db.Exec("CREATE DATABASE IF NOT EXISTS `Läden`; CREATE TABLE `Läden`.t (k INT, v DECIMAL(9, 2), s STRING COMMENT 'any') UNIQUE KEY(k)" +
 			` DISTRIBUTED BY HASH(k) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)

@@ -112,7 +112,7 @@ var connectorTypes = map[string]arrow.Type{
 
 // TestConnectorsRead sends what Doris' connectors for Flink and Spark send in their Flight mode.
 func TestConnectorsRead(t *testing.T) {
-	c := startCluster(t)
+	c := startCluster(t, noFaults)
 	c.exec(t, `CREATE DATABASE shop; CREATE TABLE shop.t (id INT, day DATE, b BOOLEAN, i1 TINYINT, i2 SMALLINT, i8 BIGINT, i16 LARGEINT, f FLOAT, d DOUBLE,
 		d9 DECIMAL(9,2), d18 DECIMAL(18,2), d38 DECIMAL(38,2), at DATETIME(3), ch CHAR(2), name VARCHAR(9), s STRING, j JSON, v VARIANT,
 		a ARRAY<INT>, m MAP<STRING,INT>, st STRUCT<x:INT>) UNIQUE KEY(id, day)

@@ -167,7 +167,7 @@ func testAccess(t *testing.T, c *cluster) {
 	}
 	expect(anns.Config, "")
 	expect(c.leader.load(t, "root", "", "accounts").Config, "AccessDenied")
-	expect(keyUntil(t, c, root.Config, time.Now().Add(time.Minute)), "")
+	expect(keyUntil(t, c, root.Config, time.Now().Add(10*time.Minute)), "")
 	expect(keyUntil(t, c, root.Config, time.Now().Add(-time.Second)), "ExpiredToken")
 	prolonged := keyUntil(t, c, root.Config, time.Now().Add(2*time.Hour))
 	prolonged["s3.secret-access-key"] = root.Config["s3.secret-access-key"]

@@ -73,6 +73,9 @@ type cluster struct {
 
 const clusterToken = "the-token-of-the-lakehouse-test"
 
+// noFaults is the setting for tests that kill no node: no backend counts as dead, however busy the machine is.
+const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
+
 // startCluster starts a leader, a frontend that never leads, and three backends. Each of keys,
 // such as "time_zone=UTC", goes into the configuration of all.
 func startCluster(t testing.TB, keys ...string) *cluster {
@@ -106,7 +109,7 @@ func startRelease(t testing.TB, release string) *cluster {
 func startStandaloneIn(t testing.TB, dataDir string, keys []string) *cluster {
 	c, p := &cluster{}, freePorts(t, 4)
 	args := strings.Fields(fmt.Sprintf("standalone --fe-http-port %d --set arrow_flight_sql_port=%d --mysql-port %d --be-http-port %d --set storage_ballast_bytes=-1", p...))
-	args = append(args, "--data-dir", dataDir)
+	args = append(args, "--data-dir", dataDir, "--set", noFaults)
 	for _, key := range keys {
 		args = append(args, "--set", key)
 	}
