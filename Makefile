@@ -149,7 +149,7 @@ STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|Damage
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
 RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
-RACY_PACKAGES = $$(for dir in $(UNIT_PACKAGES:dorisgo/%=./%); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 .PHONY: race-unit race-cluster
 ## race: race-unit and race-cluster. SWEEPS= includes the long sweeps.
@@ -231,13 +231,14 @@ bench-small: build
 bench-queries: compiler
 	go test ./test/testcluster -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 0 -scale $(or $(SCALE),1)
 
-# golangci-lint opens sources by the paths in its own cache and in cgo's cached output, which may be those of
-# another checkout (see VET). So each checkout has its own cache, and a flag that only changes cgo's cache key.
-lint: export GOLANGCI_LINT_CACHE = $(CURDIR)/bin/lint-cache
+lint: export GOLANGCI_LINT_CACHE = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dorisgo-lint
+# golangci-lint opens sources by the paths in cgo's cached output, which may be those of another
+# checkout (see VET). So each checkout has a flag that only changes cgo's cache key.
 lint: GOFLAGS += $(foreach package,./query/duck/... ./cmd/dorisgo,-gcflags=$(package)=-D=$(shell pwd | cksum | cut -d' ' -f1))
 ## lint: golangci-lint, ruff and mypy at the versions pinned in tools/lint, shellcheck, javac, and tsc and eslint for the web page.
 lint:
 	./tools/provide golangci-lint
+	./tools/lint/prune-cache.sh
 	$(LESS_GC) ./bin/golangci-lint run
 	$(LESS_GC) ./tools/lint/new.sh
 	./tools/lint/js/check.sh
