@@ -147,16 +147,18 @@ RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|
 INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements
 STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
-SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS))$$
+# These compare thousands of answers with a reference. make race runs them, but CI has no time for them.
+COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunctionHasItsType|.*MultiplyNothing|.*Changes?NoAnswer|Zones|RandomQueries
+SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS)|$(COMPARISONS))$$
 RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
 RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 .PHONY: race-unit race-cluster
 ## race: race-unit and race-cluster. SWEEPS= includes the long sweeps.
 race:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster COMPARISONS=
 
-## race-unit: test-unit under the race detector.
+## race-unit: test-unit under the race detector, without its longest tests.
 race-unit: compiler
 	@$(RACE_TEST) ./test/sim ./storage $(RACY_PACKAGES)
 
