@@ -148,7 +148,7 @@ INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|
 STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 # These compare thousands of answers with a reference. make race runs them, but CI has no time for them.
-COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunctionHasItsType|.*MultiplyNothing|.*Changes?NoAnswer|Zones|RandomQueries
+COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunctionHasItsType|.*MultiplyNothing|(BindingChanges|HiddenConditionsChange)NoAnswer|Zones|RandomQueries
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS)|$(COMPARISONS))$$
 RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
 RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
