@@ -13,7 +13,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
-	"dorisgo/storage/storagetest"
 )
 
 // mountSmall mounts a file system of its own, which takes root and a loop device.
