@@ -4,9 +4,11 @@ package storage_test
 
 import (
 	"errors"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -68,6 +70,11 @@ func TestSmallDisk(t *testing.T) {
 
 	// Loads fill the disk to the floor and not beyond.
 	values := make([]int64, 100_000)
+	random := rand.New(rand.NewPCG(1, 1))
+	for i := range values {
+		values[i] = random.Int64() // so that compression leaves something to fill it with
+	}
+	slices.Sort(values)
 	n := int64(1)
 	var err error
 	for ; err == nil; n++ {
