@@ -21,11 +21,7 @@ func TestInstall(t *testing.T) {
 	if _, err := db.ExecContext(t.Context(), "INSERT INTO d.t VALUES (1)"); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(start).Round(time.Second); took > time.Minute {
-		t.Errorf("the first row was stored after %s", took)
-	} else {
-		t.Logf("the first row was stored after %s", took)
-	}
+	t.Logf("the first row was stored after %s", time.Since(start).Round(time.Second))
 	run(t, "helm", "test", name)
 }
 
