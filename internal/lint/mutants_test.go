@@ -31,8 +31,9 @@ var activeMutant = os.Getenv("DORISGO_MUTANT")
 // mutant is a mutation that can be run.
 type mutant struct {
 	mutation
-	id    string
-	build *editedBuild
+	id string
+	// build has the edit, and may be the shared one.
+	build, shared *editedBuild
 }
 
 // prepareMutants reports all edits that no longer apply to the module in root. The builds will go to dir.
@@ -59,7 +60,7 @@ func prepareMutants(root, dir string, all []mutation) (mutants []mutant, err err
 			shared.files[m.file] = source
 			shared.files[filepath.Join(filepath.Dir(m.file), "active_mutant.go")] = fmt.Sprintf(mutantSwitch, pkg)
 		}
-		mutants = append(mutants, mutant{m, id, build})
+		mutants = append(mutants, mutant{m, id, build, shared})
 	}
 	for file, at := range branches {
 		for _, offset := range slices.Backward(slices.Sorted(maps.Keys(at))) {
@@ -92,16 +93,8 @@ func (m mutation) branch(source, id string) (pkg string, offset int, statement s
 	return "", 0, ""
 }
 
-// run returns the output of the mutant's test, or of a build that failed.
 func (m mutant) run(ctx context.Context) ([]byte, error) {
-	binary := filepath.Join(m.build.dir, m.pkg+".test")
-	if out, err := m.build.compile(ctx, m.pkg, binary); err != nil {
-		return out, err
-	}
-	cmd := exec.CommandContext(ctx, binary, "-test.failfast", "-test.timeout=5m", "-test.run=^"+m.test+"$")
-	cmd.Dir = filepath.Join(m.build.root, m.pkg)
-	cmd.Env = slices.Concat(cmd.Environ(), randomEnv, []string{"DORISGO_MUTANT=" + m.id, "RAPID_NOFAILFILE=1"})
-	return cmd.CombinedOutput()
+	return m.build.test(ctx, m.pkg, m.test, append([]string{"DORISGO_MUTANT=" + m.id}, randomEnv...)...)
 }
 
 // editedBuild makes test binaries of the module in root, with some files replaced or added.
@@ -109,6 +102,18 @@ type editedBuild struct {
 	root, dir string
 	files     map[string]string
 	mu        sync.Mutex // lets one caller compile at a time
+}
+
+// test returns the output of a test, or of a build that failed.
+func (b *editedBuild) test(ctx context.Context, pkg, name string, env ...string) ([]byte, error) {
+	binary := filepath.Join(b.dir, pkg+".test")
+	if out, err := b.compile(ctx, pkg, binary); err != nil {
+		return out, err
+	}
+	cmd := exec.CommandContext(ctx, binary, "-test.failfast", "-test.timeout=5m", "-test.run=^"+name+"$")
+	cmd.Dir = filepath.Join(b.root, pkg)
+	cmd.Env = slices.Concat(cmd.Environ(), env, []string{"RAPID_NOFAILFILE=1"})
+	return cmd.CombinedOutput()
 }
 
 // compile builds the tests of a package, unless their binary exists.

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -35,9 +36,19 @@ func TestMutations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// A test that fails anyway would seem to notice every mutation.
+	controls := map[[2]string]func() ([]byte, error){}
+	for _, m := range mutants {
+		controls[[2]string{m.pkg, m.test}] = sync.OnceValues(func() ([]byte, error) { return m.shared.test(t.Context(), m.pkg, m.test) })
+	}
+	chosen := 0
 	for _, m := range mutants {
 		t.Run(m.rule, func(t *testing.T) {
+			chosen++
 			t.Parallel()
+			if out, err := controls[[2]string{m.pkg, m.test}](); err != nil {
+				t.Fatalf("%s fails without a mutation: %v\n%s", m.test, err, out)
+			}
 			out, err := m.run(t.Context())
 			switch {
 			case err == nil:
@@ -48,5 +59,8 @@ func TestMutations(t *testing.T) {
 				t.Logf("%.800s", out)
 			}
 		})
+	}
+	if chosen == 0 {
+		t.Error("no mutation has such a rule")
 	}
 }
