@@ -170,7 +170,7 @@ race-cluster: compiler
 ## release-check: every check that .ci/run leaves out; needs root on Debian (docs/internals/testing.md).
 ## ONLY='faults chaos' runs some checks, and RESUME=1 skips those that have passed.
 release-check:
-	@./tools/release-check $(if $(RESUME),--resume) $(ONLY)
+	@./tools/release-check $(if $(filter-out 0,$(RESUME)),--resume) $(ONLY)
 
 ## clients: the stock drivers and tools of examples/clients; as root on Debian it installs them.
 clients: build

@@ -20,7 +20,8 @@ func TestReleaseCheck(t *testing.T) {
 		"tools/release-check": string(script),
 		".ci/install":         "#!/bin/sh\n" + `[ "$1" != "$UNINSTALLABLE" ]`,
 		"path/docker":         "#!/bin/sh\n",
-		"path/git":            "#!/bin/sh\necho abc123",
+		"tools/pinned":        "#!/bin/sh\n",
+		"path/git":            "#!/bin/sh\necho ${COMMIT:-abc123}",
 		"path/make":           "#!/bin/sh\n" + `echo "$1$ONLY" >>"$RAN"; [ "$1" != "$BROKEN" ]`,
 	} {
 		path := filepath.Join(root, name)
@@ -41,6 +42,7 @@ func TestReleaseCheck(t *testing.T) {
 		{"resumes", "", "--resume", 0, "chaos browser", `faults +passed +\d+ s +abc123.*KUBECONFIG is not set\n\d+ passed, 0 failed, 1 not run\n$`},
 		{"Kubernetes is missing", "", "kubernetes", 1, "", `kubernetes +not run`},
 		{"Kubernetes is there", "KUBECONFIG=config", "--resume", 0, "kube-images", `, 0 failed, 0 not run\n$`},
+		{"names outdated results", "COMMIT=def456", "--resume", 0, "", `\d+ passed at another commit than def456`},
 		{"repeats what is named", "ONLY=soak BROKEN=soak", "soak", 1, "soak", `soak +failed .*, 1 failed, 0 not run\n$`},
 		{"Docker is missing", "UNINSTALLABLE=docker", "chaos", 1, "", `chaos +not run .*no Docker engine`},
 		{"unknown name", "", "faults soap", 2, "", `^there is no check soap; the checks are: faults `},
