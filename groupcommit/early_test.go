@@ -360,10 +360,10 @@ func TestRationsOfSeals(t *testing.T) {
 		if got := p.seals(SealAuto); got < 100 || got > 100+sealBurst {
 			t.Errorf("%d seals in a second", got)
 		}
-		ack := p.mustAdd(newLoad(tableWithInterval(200, meta.AutoIntervalMs), true, 0, 1))
+		ack := p.mustAdd(newLoad(tableWithInterval(200, 10_000), true, 0, 1)) // with an automatic interval, a reader needs no ration
 		time.Sleep(10 * ms)
 		p.Want(200, ack.TxnID)
-		if took := p.untilCommitted(ack); took != 4*ms {
+		if took := p.untilCommitted(ack); took != 6*ms { // the begin of the next group, and the commit
 			t.Errorf("the reader waited %v", took)
 		}
 		time.Sleep(500 * ms)

@@ -12,7 +12,7 @@ var readMutations = []mutation{
 
 	{"own-writes: a session keeps all its transactions", "fe/dispatch/own_writes.go", `append(o.list, ownWrite{txnID: reply.TxnId})`, `append(o.list[:0], ownWrite{txnID: reply.TxnId})`, "fe/dispatch", "TestModelOfReads"},
 	{"own-writes: until they are visible", "fe/dispatch/own_writes.go", `return t == nil && err == nil`, `return (t == nil || t.State == txn.Committed) && err == nil`, "fe/dispatch", "TestModelOfReads"},
-	{"own-writes: committed is not visible", "fe/dispatch/visibility.go", `case t.State == txn.Visible:`, `case t.State != txn.Prepare:`, "fe/dispatch", "TestModelOfReads"},
+	{"own-writes: committed is not visible", "fe/dispatch/visibility.go", `case t == nil:`, `case t == nil || t.State == txn.Committed:`, "fe/dispatch", "TestModelOfReads"},
 	{"own-writes: the backend's answer ends no wait", "fe/dispatch/visibility.go", `w.err = d.awaitVisible(ctx, id)`, `d.askForSeal(ctx, id)`, "fe/dispatch", "TestModelOfReads"},
 	{"own-writes: a lost request is repeated", "fe/dispatch/visibility.go", `if err == nil ||`, `if err == nil || true ||`, "fe/dispatch", "TestModelOfReads"},
 	{"own-writes: readers share it", "fe/dispatch/visibility.go", `w == nil || w.ended()`, `true`, "fe/dispatch", "TestReadersShareARequest"},

@@ -80,6 +80,24 @@ func TestWidenedColumns(t *testing.T) {
 	}
 }
 
+// A join makes a Bloom filter only from a filtered side that has too many keys for an IN list.
+func TestJoinOfAWidenedColumn(t *testing.T) {
+	d, dir := open(t)
+	f := File{Path: filepath.Join(dir, "f"), Columns: numberCols, Rows: 20_000}
+	if _, err := d.writeFile(t.Context(), f.Path, f.Columns, sequence([]*block.Block{numbers(0, 20_000)}), nil); err != nil {
+		t.Fatal(err)
+	}
+	keys := []string{"2000000000"} // a narrow range would be joined through an array
+	for n := range 200 {
+		keys = append(keys, fmt.Sprint(7*n))
+	}
+	cols := []value.Column{{UniqueID: 1, Name: "n", Type: bigT}}
+	in := []TableInput{{Name: "t", Columns: cols, Files: []File{f}}, {Name: "u", Columns: cols, Blocks: []*block.Block{columnOf(t, bigT, keys...)}}}
+	if n := single(t, d, &Query{SQL: `SELECT count(*) FROM "t" JOIN u USING (n) WHERE u.rowid <> 1`, Tables: in}); n != 199 {
+		t.Errorf("%d rows were joined", n)
+	}
+}
+
 // The pages of the first row group are destroyed, so the engine fails if it reads them.
 func TestLookupOfAWidenedKeySkipsGroups(t *testing.T) {
 	d, dir := open(t)
