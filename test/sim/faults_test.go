@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path"
+	"runtime"
 	"slices"
 	"syscall"
 	"testing"
@@ -67,6 +68,33 @@ func TestNetworkFaults(t *testing.T) {
 			c.net.powerOn(b.node)
 			if after := read(near); !errors.Is(during, test.during) || !errors.Is(after, test.after) {
 				t.Errorf("%s: reads end with %v, then with %v", test.name, during, after)
+			}
+		})
+	}
+}
+
+// After a failed write, gRPC retries a call without a pause until the connection's reader has failed
+// too. No timer of the bubble fires meanwhile, so this test hangs if the reader needs one.
+func TestABrokenConnectionWakesItsReader(t *testing.T) {
+	for _, fault := range []func(*cluster, *node){(*cluster).reset, func(_ *cluster, n *node) { n.kill() }} {
+		synctest.Test(t, func(t *testing.T) {
+			c, a, b := twoHosts(t)
+			near, err := a.dial(context.Background(), "tcp", b.listen(mysqlPort).Addr().String())
+			if err != nil {
+				t.Fatal(err)
+			}
+			read := make(chan error, 1)
+			go func() {
+				_, err := near.Read(make([]byte, 1))
+				read <- err
+			}()
+			synctest.Wait()
+			fault(c, a.node)
+			for len(read) == 0 {
+				runtime.Gosched()
+			}
+			if <-read == nil {
+				t.Error("the read succeeded")
 			}
 		})
 	}

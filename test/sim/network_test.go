@@ -255,6 +255,7 @@ func (n *network) connect(l *incarnation, port *listener) *conn {
 	}
 	for _, c := range []*conn{a, b} {
 		c.service, c.from, c.timer = service, n.link(c.peer.incarnation.node, c.incarnation.node), time.NewTimer(0)
+		c.broken = make(chan struct{}, 1)
 		n.conns = append(n.conns, c)
 	}
 	port.conns <- b
@@ -278,6 +279,8 @@ type conn struct {
 	// timer wakes the reader.
 	timer           *time.Timer
 	readBy, writeBy time.Time
+	// broken wakes it once err is set. The timer would fire only when all goroutines are blocked.
+	broken chan struct{}
 	// err is the answer to all calls once this end is closed or reset.
 	err error
 	// silent: what it sends vanishes. unheard: it has sent to a host without power.
@@ -308,7 +311,10 @@ func (c *conn) wake() {
 	}
 	switch {
 	case c.err != nil:
-		c.timer.Reset(0)
+		select {
+		case c.broken <- struct{}{}:
+		default:
+		}
 	case at.IsZero():
 		c.timer.Stop()
 	default:
@@ -332,7 +338,10 @@ func (c *conn) Read(b []byte) (int, error) {
 		}
 		c.wake()
 		c.net.mu.Unlock()
-		<-c.timer.C
+		select {
+		case <-c.timer.C:
+		case <-c.broken:
+		}
 		c.net.mu.Lock()
 	}
 }
