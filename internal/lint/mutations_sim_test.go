@@ -12,7 +12,6 @@ func init() {
 }
 
 // Lookup`},
-		{"the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``},
 		{"no group record is left", "groupcommit/claim.go", "p.t.m.release(p.group)\n\tp.on(walGone)", "p.t.forget(p.group)\n\tp.on(walGone)"},
 		{"replicas are equal", "storage/publish.go", `s.holed = append(s.holed, state)`, ``},
 		{"metadata are equal", "raftfsm/fsm.go", `f.state, f.grown = s, 0`, `_, _ = s.Apply(s.Index(), &meta.CreateDatabase{Name: "stray"})
@@ -20,4 +19,6 @@ func init() {
 	} {
 		mutations = append(mutations, mutation{"sim: " + m.rule, m.file, m.old, m.new, "test/sim", "TestRandomFaults"})
 	}
+	// Few random runs get this far: a group can be passed only if it has no witness.
+	mutations = append(mutations, mutation{"sim: the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``, "test/sim", "TestALaterWriteBeatsTheWALOfADeadBackend"})
 }
