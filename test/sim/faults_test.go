@@ -83,6 +83,7 @@ func TestABrokenConnectionWakesItsReader(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			_ = near.SetReadDeadline(time.Now().Add(time.Hour)) // only a timer that is already set fires late
 			read := make(chan error, 1)
 			go func() {
 				_, err := near.Read(make([]byte, 1))
