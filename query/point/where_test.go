@@ -177,6 +177,15 @@ func FuzzSelect(f *testing.F) {
 	})
 }
 
+// A plan binds the bare literals, and would drop the rest of an operand.
+func TestOnlyLiteralOperandsArePlanned(t *testing.T) {
+	for operand, want := range map[string]bool{"1": true, "-1": true, "'1'": true, "abs(-1)": false, "a + 1": false, "-'1'": false} {
+		if _, p := compile("SELECT a, b FROM t WHERE a = " + operand); (p != nil) != want {
+			t.Errorf("a = %s: planned %v, want %v", operand, p != nil, want)
+		}
+	}
+}
+
 // FuzzShape: the plan of one statement answers another of its shape as that one's own plan does.
 func FuzzShape(f *testing.F) {
 	for _, pair := range [][2]string{
