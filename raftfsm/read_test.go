@@ -165,12 +165,14 @@ func TestLateAnswersGiveNoLease(t *testing.T) {
 		}{{20 * time.Millisecond, true}, {220 * time.Millisecond, false}} {
 			g.between(0, condition{delay: c.delay})
 			time.Sleep(2 * time.Second)
-			start := time.Now()
-			if _, err := g.nodes[0].ReadIndex(t.Context(), false); err != nil {
-				t.Fatal(err)
-			}
-			if took := time.Since(start); (took == 0) != c.lease {
-				t.Errorf("with a delay of %s each way a read took %s, want one round trip unless there is a lease: %t", c.delay, took, c.lease)
+			for range 2 { // the second read begins just when an answer has arrived
+				start := time.Now()
+				if _, err := g.nodes[0].ReadIndex(t.Context(), false); err != nil {
+					t.Fatal(err)
+				}
+				if took := time.Since(start); (took == 0) != c.lease {
+					t.Errorf("with a delay of %s each way a read took %s, want one round trip unless there is a lease: %t", c.delay, took, c.lease)
+				}
 			}
 		}
 	})
