@@ -110,7 +110,7 @@ func (b *editedBuild) test(ctx context.Context, pkg, name string, env ...string)
 	if out, err := b.compile(ctx, pkg, binary); err != nil {
 		return out, err
 	}
-	cmd := exec.CommandContext(ctx, binary, "-test.failfast", "-test.timeout=5m", "-test.run=^"+name+"$")
+	cmd := exec.CommandContext(ctx, binary, "-test.failfast", "-test.timeout=20m", "-test.run=^"+name+"$")
 	cmd.Dir = filepath.Join(b.root, pkg)
 	cmd.Env = slices.Concat(cmd.Environ(), env, []string{"RAPID_NOFAILFILE=1"})
 	return cmd.CombinedOutput()

@@ -102,7 +102,7 @@ var mutations = []mutation{
 	{"raft: a silent sender does not take a vote along", "raftfsm/transport.go", `if c.begun || c.bounded {`, `if false {`, "raftfsm", "TestHalfASnapshotEnds"},
 	{"raft: the log is cut in pieces", "raftfsm/watch.go", `deletePiece = 4096`, `deletePiece = 1 << 40`, "raftfsm", "TestTheLogIsDeletedInPieces"},
 	{"raft: its end from above", "raftfsm/watch.go", `from, to = max(lo, hi-min(hi, deletePiece-1)), hi`, ``, "raftfsm", "TestTheLogIsDeletedInPieces"},
-	{"raft: a snapshot is synced in pieces", "raftfsm/snapshots.go", `s.written == syncEvery && err == nil`, `false`, "raftfsm", "TestSnapshotsAreSyncedInPieces"},
+	{"raft: a snapshot is synced in pieces", "raftfsm/snapshots.go", `s.sync()`, `nil`, "raftfsm", "TestSnapshotsAreSyncedInPieces"},
 
 	{"odd-voters: the log stays for members that lag", "raftfsm/progress.go", `time.Since(m.heard) < keptFor || time.Since(p.since) < keptFor`, `false`, "raftfsm", "TestTheLogIsKeptForLiveMembers"},
 	{"odd-voters: up to a bound", "raftfsm/watch.go", `max(w.needed(keep), min(w.size.begin(), keep)) - 1`, `w.needed(keep) - 1`, "raftfsm", "TestHowMuchLogIsKept"},
