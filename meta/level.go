@@ -23,7 +23,7 @@ import (
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts
 // as dead. That of an error is not.
 //
-// Levels 1 to 3 are released, and so frozen (docs/releases.md): the next new rule takes level 4.
+// Levels 1 to 3 are released, and so frozen (docs/releases.md): new rules take level 4.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
@@ -46,7 +46,9 @@ import (
 //   - a table may bound its size;
 //   - a salvage may supersede replicas;
 //   - Routine Load.
-var FeatureLevel = 3 + uint32(len(trial))
+//
+// Level 4 is not released yet, and brings:
+var FeatureLevel = 4 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The
