@@ -64,7 +64,8 @@ func NotTable(db, name string) error {
 
 // PutView creates or replaces a view. Apply gives the ids; Result.ID is the view's.
 type PutView struct {
-	DB     string
+	DB string
+	// View has a ModIndex if it was made from the stored view, and may replace no later one.
 	View   *Table
 	Mode   ViewMode
 	WallMs int64
@@ -90,6 +91,8 @@ func (c *PutView) apply(s *State) (Result, error) {
 		return Result{ID: old.ID}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", v.Name)
 	case old.View == nil:
 		return Result{}, NotView(d.Name, v.Name)
+	case s.featureLevel >= 4 && v.ModIndex != 0 && v.ModIndex != old.ModIndex:
+		return Result{}, doriserr.New(doriserr.Conflict, "View '%s' has changed in the meantime, try again", v.Name)
 	default:
 		v.ID, v.CreatedMs = old.ID, old.CreatedMs
 		if c.Mode == AlterView {

@@ -48,6 +48,8 @@ import (
 //   - Routine Load.
 //
 // Level 4 is not released yet, and brings:
+//
+//   - a view that was made from the stored one replaces no later one;
 var FeatureLevel = 4 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows

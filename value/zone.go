@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -13,16 +14,37 @@ import (
 // maxOffset is how far from UTC an offset may be, in seconds.
 const maxOffset = 14 * 3600
 
+// SystemZone is the name of the process's time zone.
+var SystemZone = sync.OnceValue(func() string {
+	name := time.Local.String()
+	if name == "Local" {
+		if target, err := os.Readlink("/etc/localtime"); err == nil {
+			if _, zone, ok := strings.Cut(target, "zoneinfo/"); ok {
+				name = zone
+			}
+		}
+	}
+	if _, err := time.LoadLocation(name); err != nil || name == "Local" || name == "" {
+		return "Etc/UTC"
+	}
+	return name
+})
+
 // ParseZone reads a time zone, in any case and with blanks around:
 //
 //	an offset   +08:00, +8:00, +0800 or +8, also behind UTC or GMT, or 8:00
 //	UTC         also GMT, Z and Zulu
 //	a name      of the zone database; CST and PRC are China's, as in Doris
+//	SYSTEM      the zone of this process
 //
 // The result's String is the zone's one spelling, such as +08:00 or Asia/Shanghai. Store and
 // send that, for earlier releases read no other.
 func ParseZone(s string) (*time.Location, error) {
 	b := trimBlanks([]byte(s))
+	if equalFold(b, "system") {
+		s = SystemZone()
+		b = []byte(s)
+	}
 	if digitRun(b) > 0 && strings.Contains(s, ":") {
 		b = append([]byte{'+'}, b...)
 	}
