@@ -142,8 +142,6 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 	switch {
 	case r.o.StopEarly && r.firstBad > 0:
 		return false // rows are counted one by one until the load stops
-	case r.m.flexible:
-		return false // each row has its own columns
 	case r.stage != nil:
 		return r.stageBatch(batch)
 	case !r.convertBatch(r.b, batch):
@@ -171,6 +169,13 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 // or nothing if one of them is to be filtered.
 func (r *Rows) convertBatch(b *block.Block, batch *Batch) bool {
 	at, n, flaws := b.Rows(), batch.Rows(), len(r.flaws)
+	for i := 0; r.m.kept != nil && i < n; i++ {
+		cells := batch.cells.At[i*batch.cells.Stride:]
+		if r.appendOmitted(b, func(f int) bool { return cells[f].Start == block.MissingCell }) != "" {
+			b.Truncate(at)
+			return false
+		}
+	}
 	for _, t := range r.m.targets {
 		if !r.appendField(b, &batch.cells, t, n) {
 			b.Truncate(at)

@@ -38,6 +38,9 @@ type Mapping struct {
 	// omitted are the columns that rows keep in a partial update.
 	omitted           []int
 	partial, flexible bool
+	// kept is nil unless each row of a partial update may omit other columns. It says for each column
+	// whether it keeps its value then.
+	kept []bool
 	// renewable says that nothing but the templates depends on the time of the load.
 	renewable bool
 }
@@ -93,6 +96,8 @@ type MappingOptions struct {
 	// Partial makes the load a partial update. With Flexible too, its fields are all of the
 	// table's columns, each row may miss others, and there are no expressions.
 	Partial, Flexible bool
+	// Sparse says that a row may lack fields. A partial update then omits their columns from that row.
+	Sparse bool
 }
 
 // NewMapping binds a load's source fields to a table. It fails, before any byte
@@ -128,8 +133,10 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		}
 	}
 	given := make([]bool, len(m.types))
+	if o.Flexible || o.Partial && o.Sparse {
+		m.omitByRow()
+	}
 	if o.Flexible {
-		m.types = append(slices.Clip(m.types), value.Type{Kind: value.String})
 		for i := range t.Columns {
 			o.Columns = append(o.Columns, t.Columns[i].Name)
 		}
@@ -299,10 +306,10 @@ func (m *Mapping) TakesJSON(i int) bool {
 }
 
 // CanMiss is an error if no row can do without source field i, because it goes to
-// a column that is NOT NULL and has no default.
+// a column that is NOT NULL, has no default and does not keep its value.
 func (m *Mapping) CanMiss(i int) error {
 	for _, t := range m.targets {
-		if c := &m.table.Columns[t.col]; t.field == i && !c.TakesNull() && !m.hasDefault(t.col) {
+		if c := &m.table.Columns[t.col]; t.field == i && !c.TakesNull() && !m.hasDefault(t.col) && !m.keeps(t.col) {
 			return doriserr.New(doriserr.Analysis, "Column has no default value, column=%s", c.Name)
 		}
 	}

@@ -47,6 +47,8 @@ type Program struct {
 	// input has a STRING column for each of Sources, then one for each of
 	// Columns.
 	Sources, Columns []int
+	// Uses has, for each output, the indexes of the spec's sources or columns that it reads.
+	Uses [][]int
 	// Types are those of the results: the wanted type, or STRING for a text that
 	// is still to be converted.
 	Types []value.Type

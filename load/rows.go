@@ -56,6 +56,8 @@ type Rows struct {
 	firstMsg string
 	// stage has the rows that wait for their expressions, nil without any.
 	stage *stage
+	// omitted is the memory of appendOmitted.
+	omitted []byte
 
 	// in is the body of a format with lines, and firstLine the number of its first.
 	in        *Input
@@ -139,8 +141,8 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 // convert appends a row's values to b, those of derived columns excepted. If the
 // row is to be filtered it gives the reason, and leaves b with a part of the row.
 func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
-	if r.m.flexible {
-		if reason := r.appendOmitted(b, fields); reason != "" {
+	if r.m.kept != nil {
+		if reason := r.appendOmitted(b, func(f int) bool { return isMissing(fields[f]) }); reason != "" {
 			return reason
 		}
 	}
@@ -171,7 +173,7 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 // column does not take it.
 func (r *Rows) appendNothing(c *block.Column, col int, missing bool) bool {
 	switch {
-	case missing && (r.m.flexible || r.m.hasDefault(col)):
+	case missing && (r.m.keeps(col) || r.m.hasDefault(col)):
 		c.AppendFrom(r.m.templates.Col(col), 0)
 	case r.m.table.Columns[col].TakesNull():
 		c.AppendNull()

@@ -98,6 +98,9 @@ func (r *Rows) appendNulls(b *block.Block) {
 	for _, f := range r.m.fills {
 		b.Col(f.col).AppendNull()
 	}
+	if r.m.kept != nil {
+		b.Col(len(r.m.kept)).AppendNull()
+	}
 }
 
 func (r *Rows) staged(row stagedRow, line []byte) {
@@ -220,6 +223,9 @@ func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column
 	}
 	switch {
 	case row.reason != "":
+	case r.omitsDerived(i, d.col, from.IsNull(i)):
+		c.AppendFrom(r.m.templates.Col(d.col), 0)
+		return
 	case d.condition:
 		appendSign(c, isTrue(from, i))
 		return

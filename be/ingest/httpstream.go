@@ -48,7 +48,7 @@ func parseStatement(header textproto.MIMEHeader, l Limits) (*spec, error) {
 		switch {
 		case v == "" && rule.name == tokenHeader && len(header.Values(rule.name)) > 0:
 			return none, errEmptyToken
-		case v == "", rule.name == partialUpdateHeader:
+		case v == "":
 		case rule.use&inStream != 0:
 			merged.Set(rule.name, v)
 		default:

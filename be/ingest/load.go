@@ -189,6 +189,9 @@ func (l *Load) resolve(ctx context.Context, start time.Time) (err error) {
 	if err == nil {
 		err = l.spec.checkTable(l.plan.Table)
 	}
+	if err == nil && l.plan.Table.Keys == meta.UniqueKeys {
+		err = l.resolvePartial()
+	}
 	if err == nil && l.spec.parquet && l.p.o.Spool == nil {
 		return unsupported("format parquet is not supported by this backend")
 	}

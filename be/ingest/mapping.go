@@ -18,8 +18,9 @@ func (l *Load) mapping(ctx context.Context, now time.Time) (*load.Mapping, error
 	if m := l.setup.keptMapping(key, now); m != nil {
 		return m, nil
 	}
+	reusable := !l.spec.namesFromBody()
 	m, err := l.newMapping(ctx, now)
-	if err == nil && l.setup.spec != nil {
+	if err == nil && l.setup.spec != nil && reusable {
 		l.setup.mapping, l.setup.mappedBy = m, key
 	}
 	return m, err
@@ -31,6 +32,7 @@ func (l *Load) newMapping(ctx context.Context, now time.Time) (_ *load.Mapping, 
 		Derived: h.computed(l.plan.Table), Where: h.where, Strict: h.strict, Location: cmp.Or(h.location, l.plan.Location),
 		Now: now, StringLimit: l.limits.StringLimit, Partial: h.update != "", Flexible: h.update == updateFlexible,
 		Lossless: l.plan.Rejected != nil && (h.strict || !h.strictSet), JSONStrings: h.json,
+		Sparse:  h.json || h.parquet || h.arrow || h.csv.AnyWidth,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.p.o.Compile(ctx, s) },
 	}
 	if batch := l.d.Messages; batch != nil {
@@ -38,6 +40,11 @@ func (l *Load) newMapping(ctx context.Context, now time.Time) (_ *load.Mapping, 
 	}
 	if h.statement != nil {
 		return l.statementMapping(ctx, o)
+	}
+	if h.namesFromBody() {
+		if err := l.readColumns(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if o.Columns, err = h.fields(l.plan.Table); err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ var otherNames = map[string]string{
 	"row_delimiter": "line_delimiter", "skip_header": "skip_lines", "compression": "compress_type", "merge_condition": "function_column.sequence_col",
 	"separator": "column_separator", "delimiter": "column_separator", "field_delimiter": "column_separator", "column_delimiter": "column_separator",
 	"quote": "enclose", "header": "format", "strict": "strict_mode",
+	"partial": "partial_columns", partialVariable: "partial_columns", "update_mode": "unique_key_update_mode", "unique_key_partial_mode": "unique_key_update_mode",
 }
 
 // usualHeaders are ours and those that most clients send, by their canonical names.
@@ -31,16 +32,23 @@ var usualHeaders = sync.OnceValue(func() map[string]bool {
 // are none of a load's business, so they cannot be refused.
 func misnamed(header textproto.MIMEHeader) (warnings []string) {
 	for key := range header {
-		if usualHeaders()[key] {
-			continue
-		}
-		name := strings.ToLower(key)
-		if meant := meantHeader(strings.ReplaceAll(name, "-", "_")); meant != "" && header.Get(meant) == "" {
-			warnings = append(warnings, fmt.Sprintf("The header `%s` is unknown and was ignored: use `%s`.", name, meant))
+		if meant := meantBy(header, key); meant != "" {
+			warnings = append(warnings, fmt.Sprintf("The header `%s` is unknown and was ignored: use `%s`.", strings.ToLower(key), meant))
 		}
 	}
 	slices.Sort(warnings)
 	return warnings[:min(len(warnings), len(headerRules))]
+}
+
+// meantBy is the header that the sender of an unknown one seems to mean and has not sent, or "".
+func meantBy(header textproto.MIMEHeader, key string) string {
+	if usualHeaders()[key] {
+		return ""
+	}
+	if meant := meantHeader(strings.ReplaceAll(strings.ToLower(key), "-", "_")); header.Get(meant) == "" {
+		return meant
+	}
+	return ""
 }
 
 func meantHeader(name string) string {

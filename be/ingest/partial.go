@@ -43,6 +43,8 @@ type partialUpdate struct {
 	// inserted are hashes of the keys for which the load had a row that can stand alone.
 	inserted map[uint64]bool
 	seed     maphash.Seed
+	// remembers says that inserted is needed: some rows may be able to insert their keys, and others not.
+	remembers bool
 }
 
 // partialOf is the partial update that an INSERT asks for, nil for none.
@@ -75,6 +77,8 @@ func (w *Writer) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.
 	}
 	u := &partialUpdate{Partial: *p, w: w, table: t, txnID: tx.ID, epoch: tx.TableEpoch, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
 	u.keys = rowset.KeyColumns(u.cols)
+	u.remembers = u.Flexible && u.NewKeys == load.AppendNewKeys &&
+		slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return !c.Key && !c.Nullable && c.Default == nil })
 	return func(ctx context.Context) (b *block.Block, err error) {
 		if u.versions == nil {
 			if u.versions, err = w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
@@ -84,7 +88,7 @@ func (w *Writer) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.
 		if b, err = next(ctx); err != nil {
 			return nil, err
 		}
-		if u.Flexible && u.NewKeys == load.AppendNewKeys {
+		if u.remembers {
 			u.borrow(b)
 		}
 		b, toCheck := u.mark(b)
@@ -113,6 +117,8 @@ func (u *partialUpdate) mark(b *block.Block) (out *block.Block, toCheck []int32)
 			for i, omitted := range b.Col(n).Raw(row) {
 				given[i] = [...]byte{rowset.Given, rowset.Omitted}[omitted]
 			}
+		}
+		if u.remembers {
 			hash = maphash.Bytes(u.seed, b.AppendKey(nil, u.keys, row))
 		}
 		switch given[n] = rowset.MayInsert; {
@@ -121,7 +127,7 @@ func (u *partialUpdate) mark(b *block.Block) (out *block.Block, toCheck []int32)
 			if given[n] = rowset.OnlyUpdate; !u.inserted[hash] {
 				toCheck = append(toCheck, int32(row))
 			}
-		case u.Flexible && len(u.inserted) < maxInserted:
+		case u.remembers && len(u.inserted) < maxInserted:
 			u.inserted[hash] = true
 		}
 		out.Col(n).AppendBytes(given)
@@ -137,7 +143,7 @@ func (u *partialUpdate) borrow(b *block.Block) {
 	var next []int32
 	for i, c := range u.cols {
 		col := b.Col(i)
-		if c.Nullable {
+		if c.Nullable || slices.Contains(u.Omitted, i) {
 			continue
 		}
 		var from []int32 // the row whose value each row gets

@@ -80,6 +80,10 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	if t.Props.BadRows.Keep {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)
 	}
+	if t.Keys == meta.UniqueKeys {
+		p.PartialInserts, _ = r.Catalog.Global(partialVariable)
+		p.NewKeys, _ = r.Catalog.Global(newKeysVariable)
+	}
 	if zone, ok := r.Catalog.Global("time_zone"); ok {
 		if loc, err := value.ParseZone(zone); err == nil {
 			p.Location = loc

@@ -86,6 +86,9 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 	case h.json:
 		s.dec = l.setup.jsonDecoder(s.in, m, h.jsonForm)
 	default:
+		if h.update != "" {
+			h.csv.Padding = load.Missing
+		}
 		s.dec = csv.NewDecoder(s.in, m.Fields(), h.csv)
 	}
 	return s, nil

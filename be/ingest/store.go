@@ -47,6 +47,8 @@ type Plan struct {
 	// Location is the cluster's time_zone: that of a load without a timezone
 	// header. Nil means UTC.
 	Location *time.Location
+	// PartialInserts and NewKeys are the global variables for partial updates, "" if they are not set.
+	PartialInserts, NewKeys string
 }
 
 // Blocks is a pull source of blocks in the order of the body. Next is called by

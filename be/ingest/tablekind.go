@@ -16,8 +16,7 @@ const (
 	updateFlexible = "UPDATE_FLEXIBLE_COLUMNS"
 )
 
-// setPartial: partial_columns is the older word for UPDATE_FIXED_COLUMNS, and
-// counts only where the newer one is not there.
+// setPartial: partial_columns is the older word for UPDATE_FIXED_COLUMNS.
 func setPartial(h *spec, name, v string, _ Limits) error {
 	on, err := parseFlag(name, v)
 	if on {
@@ -30,15 +29,17 @@ func setPartial(h *spec, name, v string, _ Limits) error {
 // would erase the columns that its sender means to keep.
 const partialUpdateHeader = "partial_update"
 
-func setStarRocksPartial(h *spec, name, v string, _ Limits) error {
-	h.starRocksPartial, _ = parseFlag(name, v)
+func setStarRocksPartial(h *spec, _, v string, _ Limits) error {
+	h.starRocksPartial = !saysNo(v)
 	return nil
 }
 
 func setUpdateMode(h *spec, _, v string, _ Limits) error {
 	switch mode := strings.ToUpper(v); mode {
 	case "UPSERT":
-		h.update = ""
+		if h.update != "" { // of the two readings, only this one erases nothing
+			h.warnings = append(h.warnings, "The update mode UPSERT was ignored, because partial_columns is true.")
+		}
 		return nil
 	case updateFixed, updateFlexible:
 		h.update = mode

@@ -237,9 +237,15 @@ func (p *plan) lacking(t *table) {
 			names = append(names, c.name)
 		}
 	}
-	if len(names) > 0 && p.headers["partial_columns"] == "" && p.headers["unique_key_update_mode"] == "" {
+	if len(names) > 0 && !p.partial() {
 		p.warn("the file lacks the table's %s: rows get the default there, or NULL", listOf("column", names))
 	}
+}
+
+// partial reports whether the load keeps the columns that a row lacks.
+func (p *plan) partial() bool {
+	return strings.EqualFold(p.headers["partial_columns"], "true") || strings.EqualFold(p.headers["partial_update"], "true") ||
+		strings.HasPrefix(strings.ToUpper(p.headers["unique_key_update_mode"]), "UPDATE_")
 }
 
 // listOf names some things of a kind, the first few of many.

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
+	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
@@ -29,8 +30,14 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 		Db: db.Name, Table: t.Name, User: s.vars.User, Client: s.info.RemoteAddr.String(),
 		Headers: map[string][]byte{"label": []byte(txn.StreamLabel(id)), "timezone": []byte(s.vars.Location().String())},
 	}
+	if t.Keys == meta.UniqueKeys && st.Headers["columns"] != "" && s.vars.Bool("enable_unique_key_partial_update") {
+		head.Headers["partial_columns"] = []byte("true")
+	}
 	for name, v := range st.Headers {
 		head.Headers[name] = []byte(v)
+	}
+	if head.Headers["partial_columns"] != nil {
+		head.Headers["partial_update_new_key_behavior"] = []byte(s.vars.Text("partial_update_new_key_behavior"))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
 	defer cancel()

@@ -30,6 +30,8 @@ type Options struct {
 	// AnyWidth reads rows of any number of fields: those that are not there are
 	// NULL, those past the wanted ones are dropped.
 	AnyWidth bool
+	// Padding, such as load.Missing, takes the place of that NULL.
+	Padding []byte
 }
 
 // NoSeparator is the separator for a text that has no fields, such as a log. Each line is
@@ -254,7 +256,7 @@ func (d *Decoder) fit() bool {
 		return false
 	}
 	for len(d.fields) < d.want {
-		d.fields = append(d.fields, nil)
+		d.fields = append(d.fields, d.o.Padding)
 	}
 	d.fields = d.fields[:d.want]
 	return true

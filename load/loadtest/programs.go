@@ -36,7 +36,7 @@ func (f *Fake) Compile(s *load.ProgramSpec) (*load.Program, error) {
 		if !ok {
 			return nil, o.Wrap(doriserr.New(doriserr.Unsupported, "no such expression"))
 		}
-		var at []int
+		var at, read []int
 		for _, name := range e.Uses {
 			i, list := slices.IndexFunc(s.Sources, func(s string) bool { return strings.EqualFold(s, name) }), &p.Sources
 			if o.OverColumns {
@@ -52,9 +52,9 @@ func (f *Fake) Compile(s *load.ProgramSpec) (*load.Program, error) {
 			if o.OverColumns {
 				n = -1 - n
 			}
-			at = append(at, n)
+			at, read = append(at, n), append(read, i)
 		}
-		uses = append(uses, at)
+		uses, p.Uses = append(uses, at), append(p.Uses, read)
 		t := value.Type{Kind: value.String}
 		if o.Condition {
 			t.Kind = value.Boolean

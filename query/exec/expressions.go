@@ -191,7 +191,7 @@ func (e *Expressions) translate(ctx context.Context, db *duck.DB, s *load.Progra
 			return nil, false, o.Wrap(err)
 		}
 		exprs, scalars = append(exprs, x.SQL), append(scalars, x)
-		p.Types = append(p.Types, x.Type)
+		p.Types, p.Uses = append(p.Types, x.Type), append(p.Uses, x.Uses)
 		timed = timed || x.Timed
 		for _, i := range x.Uses {
 			used[i] = true

@@ -18,7 +18,7 @@ type LoadData struct {
 }
 
 // loadProperties are the headers that PROPERTIES may set.
-var loadProperties = []string{"enclose", "escape", "exec_mem_limit", "max_filter_ratio", "strict_mode", "timeout", "timezone", "trim_double_quotes"}
+var loadProperties = []string{"enclose", "escape", "exec_mem_limit", "max_filter_ratio", "partial_columns", "strict_mode", "timeout", "timezone", "trim_double_quotes"}
 
 // loadData reads what follows LOAD.
 func (p *parser) loadData() Statement {

@@ -2,8 +2,13 @@ package e2e
 
 import (
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/go-sql-driver/mysql"
 )
 
 const partialTable = `CREATE TABLE p (id INT, a INT DEFAULT "5", b VARCHAR(8) NOT NULL, c DATETIME DEFAULT CURRENT_TIMESTAMP)
@@ -51,4 +56,98 @@ func TestPartialLoads(t *testing.T) {
 	if got := fmt.Sprint(s.run("SELECT id, a, b, d FROM p ORDER BY id")); got != "[[1 9 newer and longer 6] [3 9 old 4] [8 2 late 4]]" {
 		t.Errorf("after the second phase: %s", got)
 	}
+}
+
+// sparseLoads find (1, tea, 1, 1) and (2, rice, 2, 2). Headers are separated by |.
+var sparseLoads = func() []struct{ headers, body, reply, rows string } {
+	const (
+		asJSON, named = "partial_columns:true|format:json", "partial_columns:true|format:csv_with_names"
+		stream        = " INTO db.p (id, n) SELECT c1, c2 FROM http_stream('format' = 'csv')"
+		five, same    = "[1 tea 5 1] [2 rice 2 2]", "[1 tea 1 1] [2 rice 2 2]"
+	)
+	return []struct{ headers, body, reply, rows string }{
+		{asJSON, `{"id":1,"n":5}`, "Success", five},
+		{asJSON + "|group_commit:async_mode|strict_mode:true", `{"id":1,"n":5}`, "Success", five},
+		{asJSON + "|unique_key_update_mode:UPSERT", `{"id":1,"n":5}`, "Success", five},
+		{"format:json|unique_key_update_mode:UPDATE_FIXED_COLUMNS|strip_outer_array:true", `[{"id":1,"n":5}]`, "Success", five},
+		{"format:json|partial_update:1", `{"id":1,"n":5}`, "Success", five},
+		{"format:json|partial-columns:true", `{"id":1,"n":5,"must":1}`, "use partial_columns", same},
+		{asJSON + "|columns:id,item,n", "{\"id\":1,\"n\":5}\n{\"id\":2,\"item\":null}", "Success", "[1 tea 5 1] [2 <NULL> 2 2]"},
+		{asJSON + `|columns:id,item,n|jsonpaths:["$.k","$.a.i","$.a.n"]`, `{"k":1,"a":{"n":5}}`, "Success", five},
+		{asJSON + "|max_filter_ratio:1", "{\"id\":3,\"must\":3}\n{\"id\":3,\"item\":\"new\"}\n{\"id\":4}", "Success", same + " [3 new 9 3]"},
+		{
+			asJSON + "|columns:id,s,x,item=upper(s),must=x*2,n=ifnull(x,0)|max_filter_ratio:1",
+			"{\"id\":1,\"x\":4}\n{\n{\"id\":2,\"s\":\"oil\"}", "Success", "[1 tea 4 8] [2 OIL 0 2]",
+		},
+		{asJSON + "|columns:id,s,item=upper(s)", "{\"id\":1}\n{\"id\":2,\"s\":null}", "Success", "[1 tea 1 1] [2 <NULL> 2 2]"},
+		{asJSON + "|hidden_columns:__DORIS_DELETE_SIGN__", "{\"id\":1,\"n\":5}\n{\"id\":2,\"__DORIS_DELETE_SIGN__\":1}", "Success", "[1 tea 5 1]"},
+		{named, "id\tn\n1\t5", "Success", five},
+		{named, "N\tnote\tid\tother\n5\tx\t1\t0", "Success", five},
+		{named, "id\tproduct\tcount\tmust\n1\ttea\t5\t1", "Success", five},
+		{named, "", "Success", same},
+		{"partial_columns:true", "1\t5", "too many filtered rows", same},
+		{"partial_update:true|sql:INSERT" + stream, "1\t5\n2", "Success", five},
+		{"sql:INSERT /*+ SET_VAR(enable_unique_key_partial_update = true) */" + stream, "1\t5", "Success", five},
+	}
+}()
+
+func TestAPartialUpdateKeepsWhatItDoesNotGive(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	a := startAlone(t, noFaults, "enable_outfile_to_local=true", "user_files_secure_path="+dir)
+	s := connect(t, a.address(""))
+	s.run("CREATE DATABASE db")
+	s.run("USE db")
+	s.run(`CREATE TABLE p (id INT, item VARCHAR(9), n INT DEFAULT "9", must INT NOT NULL) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1`)
+	check := func(what, rows string, load func()) {
+		s.run("INSERT OVERWRITE TABLE p VALUES (1, 'tea', 1, 1), (2, 'rice', 2, 2)")
+		load()
+		if got := fmt.Sprint(s.run("SELECT * FROM p ORDER BY id")); got != "["+rows+"]" {
+			t.Errorf("%s: %s, want %s", what, got, rows)
+		}
+	}
+	send := func(list, body, want string) {
+		var headers []string
+		for h := range strings.SplitSeq(list, "|") {
+			headers = append(headers, strings.SplitN(h, ":", 2)...)
+		}
+		var r *reply
+		var err error
+		if n := len(headers) - 2; headers[n] == "sql" {
+			r = httpStream(t, a.beHTTP, headers[n+1], body, headers[:n]...)
+		} else {
+			r, err = streamLoad(t.Context(), a.beHTTP, "db", "p", strings.NewReader(body), headers...)
+		}
+		if err != nil || !strings.Contains(r.Status+r.Message, want) {
+			t.Errorf("%s: %+v, %v, want %s", list, r, err, want)
+		}
+	}
+	for _, c := range sparseLoads {
+		check(c.headers, c.rows, func() { send(c.headers, c.body, c.reply) })
+	}
+
+	// The file has the row, although that is still in an open group.
+	const five = "[1 tea 5 1] [2 rice 2 2]"
+	s.run(`CREATE TABLE src (id INT, n INT) PROPERTIES ("group_commit_interval_ms" = "3600000")`)
+	mustLoad(t, a.beHTTP, "db", "src", strings.NewReader("1\t5"), "group_commit", "async_mode")
+	s.run(`SELECT * FROM src INTO OUTFILE "file://` + dir + `/part_" FORMAT AS parquet`)
+	files, _ := filepath.Glob(dir + "/part_*")
+	file, err := os.ReadFile(strings.Join(files, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, columns := range []string{"", "id,item,n,must"} {
+		check("Parquet "+columns, five, func() { send("partial_columns:true|format:parquet|columns:"+columns, string(file), "Success") })
+	}
+
+	mysql.RegisterReaderHandler("partial", func() io.Reader { return strings.NewReader("1\t5\n") })
+	defer mysql.DeregisterReaderHandler("partial")
+	const loadData = "LOAD DATA LOCAL INFILE 'Reader::partial' INTO TABLE p (id, n)"
+	check("LOAD DATA with the property", five, func() { s.run(loadData + " PROPERTIES ('partial_columns' = 'true')") })
+	s.run("SET GLOBAL enable_unique_key_partial_update = true")
+	check("LOAD DATA with the variable", five, func() { s.run(loadData) })
+	check("a new session", five, func() { connect(t, a.address("")).run("INSERT INTO db.p (id, n) VALUES (1, 5)") })
+	check("_http_stream with the variable", five, func() {
+		send("sql:INSERT INTO db.p (id, n) SELECT * FROM http_stream('format' = 'csv')", "1\t5", "Success")
+	})
 }

@@ -140,6 +140,10 @@ var routineFormats = []struct {
 		[]string{`{"k":1,"v":"a"}`, `{"k":1,"w":2}`}, []string{"1,a,2"}, nil,
 	},
 	{
+		"sparse", keyTable, `COLUMNS(k, v, n, w = n * 2) PROPERTIES ("format" = "json", "partial_columns" = "true")`,
+		[]string{`{"k":1,"v":"a"}`, `{"k":1,"n":2}`, `{"k":1}`}, []string{"1,a,4"}, nil,
+	},
+	{
 		"sums", `(k INT, n INT SUM) AGGREGATE KEY(k) PARTITION BY RANGE(k) (PARTITION p VALUES LESS THAN (5), PARTITION q VALUES LESS THAN (9)) DISTRIBUTED BY HASH(k) BUCKETS 1`,
 		`PARTITION(p) PROPERTIES ("max_error_number" = "1")`, []string{"1\t2", "6\t1", "1\t3"}, []string{"1,5"}, nil,
 	},
