@@ -29,7 +29,7 @@ func (t *Txn) Admits(beginBy int64) error {
 	if beginBy == 0 || t.BeginFSM <= beginBy {
 		return nil
 	}
-	return doriserr.New(doriserr.ExceededLimit, "the load was held up for more than %d s and was not stored: send it again with the same token", txn.TokenDelayMs/1000)
+	return doriserr.New(doriserr.ExceededLimit, "the load was held up for more than %d s and was not stored: send it again, with the same token if it has one", txn.TokenDelayMs/1000)
 }
 
 // tokens are the loads with a token among a group's rows.

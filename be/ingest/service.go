@@ -215,7 +215,7 @@ func (s *Service) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem
 	}
 	r := itemBegin(t, item)
 	series := seriesOf(t, item)
-	if tx, _, ok := s.w.Sink.TakeAhead(series); ok {
+	if tx, _, ok := s.w.Sink.TakeAhead(series); ok && tx.Admits(item.BeginBy) == nil {
 		if reply, ended, err := s.w.commitAhead(ctx, tx, r, t, rows, item); ended {
 			return reply, err
 		}
@@ -239,6 +239,9 @@ func (s *Service) normal(ctx context.Context, t *meta.Table, item *bepb.LoadItem
 // writeItem does what a frontend's load asks for in its transaction, and commits.
 func (s *Service) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
 	w := s.w
+	if err := tx.Admits(item.BeginBy); err != nil {
+		return sink.Outcome{}, w.abort(ctx, tx, err)
+	}
 	t, err := w.prepared(ctx, t, tx, item)
 	if err != nil {
 		return sink.Outcome{}, w.abort(ctx, tx, err)
@@ -249,7 +252,7 @@ func (s *Service) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, row
 	}
 	defer w.growing.end(tx.ID)
 	rows, err = w.partial(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
-	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err != nil {
+	if err != nil {
 		return sink.Outcome{}, w.abort(ctx, tx, err)
 	}
 	return w.writeAndCommit(ctx, tx, txn.TokenOf(item.Token), t, rows, item.Filtered, wait)

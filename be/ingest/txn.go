@@ -57,9 +57,9 @@ func (w *Writer) begin(ctx context.Context, t *meta.Table, r *fepb.BeginRequest)
 }
 
 // seriesOf is zero for a load that needs a begin of its own: what it reads, replaces or repeats
-// depends on when that was.
+// depends on when that was, or its client chose a label and may look that up while it runs.
 func seriesOf(t *meta.Table, item *bepb.LoadItem) groupcommit.Series {
-	if item.Overwrite != nil || item.Delete != nil || len(item.Token) > 0 || partialOf(item) != nil {
+	if item.Overwrite != nil || item.Delete != nil || len(item.Token) > 0 || partialOf(item) != nil || item.Label != txn.InsertLabel([16]byte(item.RequestId)) {
 		return groupcommit.Series{}
 	}
 	return groupcommit.SeriesOf(t, false)

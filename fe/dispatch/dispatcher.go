@@ -62,16 +62,20 @@ func NotStored(err error) error {
 	return err
 }
 
-// CommitError words the failure of a load that may have been committed.
+// inDoubt reports whether a load that failed with err may be stored all the same.
+func inDoubt(err error) bool {
+	return doriserr.Is(err, doriserr.Unknown) || doriserr.Is(err, doriserr.Timeout) || doriserr.Is(err, doriserr.Canceled)
+}
+
+// CommitError words the failure of a load that has begun, and may have been committed.
 func CommitError(err error, db, label string) error {
-	switch doriserr.KindOf(err) {
-	case doriserr.Unknown, doriserr.Timeout, doriserr.Canceled:
+	if inDoubt(err) {
 		return WithLookup(doriserr.New(doriserr.Unknown, "the outcome of the load is unknown: %s", err), db, label)
 	}
 	return err
 }
 
-// WithLookup adds to an error how to find the outcome of its load.
+// WithLookup adds to an error how to find the outcome of its load, whose transaction must have begun.
 func WithLookup(err error, db, label string) error {
 	return doriserr.New(doriserr.KindOf(err), "%s. Check its status with: SHOW TRANSACTION FROM %s WHERE label = '%s'", err, db, label)
 }

@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
@@ -22,15 +23,22 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 	if deadline, ok := ctx.Deadline(); ok {
 		item.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
 	}
+	alone := meta.CommitMode(item.Mode) == meta.OffMode
+	if alone && item.BeginBy == 0 { // or it could begin after the record of its abandonment is forgotten
+		d.Catalog.View(func(st *meta.State) { item.BeginBy = st.Clock() + txn.TokenDelayMs })
+	}
 	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: time.Second}
 	tried := map[int64]bool{}
 	var refused error
 	for range loadTries {
-		be, err := d.route(t, meta.CommitMode(item.Mode) != meta.OffMode, tried)
+		be, err := d.route(t, !alone, tried)
 		if err != nil {
 			return nil, err
 		}
 		reply, err := d.Backends.Load(ctx, be, item)
+		if alone && inDoubt(err) {
+			return nil, d.abandon(ctx, item, err)
+		}
 		if !doriserr.Is(err, doriserr.NotAdmitted) {
 			return reply, err
 		}

@@ -66,7 +66,7 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 	}
 	reply, err := s.send(ctx, t, item)
 	if err != nil {
-		return dispatch.CommitError(err, u.db, item.Label)
+		return err
 	}
 	return s.answer(&cachedTarget{db: u.db, table: t}, &statement{id: id}, &insert.Result{}, reply, w)
 }

@@ -29,6 +29,7 @@ import (
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
 )
 
 // world is an FE without raft and without BEs: commands are applied at once,
@@ -201,7 +202,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	}
 	s := New(Config{
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,
-		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Logger: log},
+		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Leader: func() peer.Caller { return noLeader{} }, Logger: log},
 		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w},
 		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Limits: limits, Full: routes.Full, Logger: log},
 	})
@@ -386,7 +387,13 @@ func TestALoadGoesElsewhereOnlyWhenNobodyHasIt(t *testing.T) {
 	}
 }
 
-// TestAnUnknownOutcomeNamesItsLabel, by which the client finds out.
+type noLeader struct{}
+
+func (noLeader) Call(context.Context, func(context.Context, fepb.FrontendClient) error) error {
+	return peer.NotLeaderError("")
+}
+
+// TestAnUnknownOutcomeNamesItsLabel. Without a leader the load may still begin, so a look-up would mislead.
 func TestAnUnknownOutcomeNamesItsLabel(t *testing.T) {
 	w, session := start(t)
 	run := session("root")
@@ -396,7 +403,7 @@ func TestAnUnknownOutcomeNamesItsLabel(t *testing.T) {
 			return nil, doriserr.New(doriserr.Unknown, "injected")
 		}
 		_, err := run(stmt)
-		if want := "SHOW TRANSACTION FROM db WHERE label = '" + w.loads[i].Label + "'"; err == nil || w.loads[i].Label == "" || !strings.Contains(err.Error(), want) {
+		if want := "again WITH LABEL `" + w.loads[i].Label + "`"; err == nil || w.loads[i].Label == "" || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", stmt, err, want)
 		}
 	}

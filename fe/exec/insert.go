@@ -242,7 +242,7 @@ func (s *Session) handOver(ctx context.Context, c *cachedTarget, st *statement, 
 		st.id = s.newID()
 		return s.handOver(ctx, c, st, mode, rows, res, w)
 	}
-	return nil, s.insertError(err, c, st, item.Label)
+	return nil, s.insertError(err, c, st)
 }
 
 // plan finds the table and maps the statement's columns; the same header costs
@@ -400,11 +400,8 @@ func (s *Session) send(ctx context.Context, t *meta.Table, item *bepb.LoadItem) 
 	return s.srv.Dispatch.Load(ctx, t, item)
 }
 
-// insertError words the failure of a load. label is that of a transaction of its own.
-func (s *Session) insertError(err error, c *cachedTarget, st *statement, label string) error {
-	if kind := doriserr.KindOf(err); label != "" && (kind == doriserr.Unknown || kind == doriserr.Timeout) {
-		err = dispatch.WithLookup(err, c.db, label)
-	}
+// insertError words the failure of a load.
+func (s *Session) insertError(err error, c *cachedTarget, st *statement) error {
 	if st.prepared == nil {
 		return err
 	}
