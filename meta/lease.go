@@ -31,13 +31,6 @@ func (s *State) LeaseAwaits(c *BeginTxn) (groups []*txn.Txn) {
 	return groups
 }
 
-// HasInvisibleRows reports whether async groups may have acknowledged rows of a table that
-// are not visible yet.
-func (s *State) HasInvisibleRows(tableID int64) bool {
-	return len(s.LeaseAwaits(&BeginTxn{Uses: []txn.Use{{TableID: tableID, Read: true}}, Barrier: s.NextTxnID()})) > 0 ||
-		slices.ContainsFunc(s.book.Committed(), func(t *txn.Txn) bool { return t.TableID == tableID && t.Group != nil && t.Group.Async })
-}
-
 // Bases are the committed versions of the tables that a lease reads, without partitions
 // that never had rows. visible reports whether readers see them all.
 func (s *State) Bases(uses []txn.Use) (bases []txn.Base, visible bool) {

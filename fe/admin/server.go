@@ -45,7 +45,7 @@ type Server struct {
 	Full func(backendID int64) bool
 	// Abort ends a load that is not decided, on the leader.
 	Abort func(ctx context.Context, c *meta.FinishTwoPhase) error
-	// AwaitAcknowledged waits until the async rows of tables are visible.
+	// AwaitAcknowledged waits until the acknowledged rows of tables are visible.
 	AwaitAcknowledged func(ctx context.Context, limit time.Duration, tables ...*meta.Table) error
 	Logger            *slog.Logger
 

@@ -101,24 +101,6 @@ func (d *Dispatcher) WithLease(ctx context.Context, r LeaseRequest, compute func
 	}
 }
 
-// AwaitAcknowledged returns when this frontend sees the async rows that were acknowledged
-// for tables before it last caught up. That takes a lease only if there may be any.
-func (d *Dispatcher) AwaitAcknowledged(ctx context.Context, visible time.Duration, tables ...*meta.Table) error {
-	r := LeaseRequest{Visible: visible}
-	d.Catalog.View(func(st *meta.State) {
-		for _, t := range tables {
-			if st.HasInvisibleRows(t.ID) {
-				r.Read = append(r.Read, t)
-			}
-		}
-	})
-	if len(r.Read) == 0 {
-		return nil
-	}
-	_, err := d.WithLease(ctx, r, func(context.Context, *Lease) error { return nil })
-	return err
-}
-
 // begin asks for a new transaction, which belongs to the database of the first table.
 func (r *LeaseRequest) begin(host string, wait time.Duration) *fepb.BeginRequest {
 	var id [16]byte

@@ -102,6 +102,8 @@ func (w *leaseWorld) Publish(_ context.Context, _ *meta.Backend, r *bepb.Publish
 	return reply, nil
 }
 
+func (w *leaseWorld) Seal(context.Context, *meta.Backend, *bepb.SealRequest) error { return nil }
+
 func (w *leaseWorld) Call(ctx context.Context, f func(context.Context, fepb.FrontendClient) error) error {
 	return f(ctx, fepb.NewFrontendClient(leaseConn{w: w}))
 }
@@ -340,4 +342,40 @@ func TestAChangeWaitsForAsyncRowsThatALongLeaseHoldsUp(t *testing.T) {
 		writers.Go(w.beginLoad("group_commit_1", &txn.GroupRecord{Async: true, LifeMs: 5000}))
 		update()
 	})
+}
+
+func TestAwaitAcknowledged(t *testing.T) {
+	group := func(w *leaseWorld) (commit func()) {
+		return w.beginLoad("group_commit_1", &txn.GroupRecord{Async: true, LifeMs: 5000})
+	}
+	for _, tc := range []struct {
+		name    string
+		arrange func(*leaseWorld)
+		takes   time.Duration
+		failure string
+	}{
+		{"a running load", func(w *leaseWorld) { w.beginLoad("l", nil) }, 0, ""},
+		{"a late publish", func(w *leaseWorld) {
+			w.publishTime.Store(int64(2 * time.Second))
+			go w.beginLoad("l", nil)()
+		}, 2 * time.Second, ""},
+		{"a group that stays open", func(w *leaseWorld) { group(w) }, time.Minute, "within 1m0s (label group_commit_1)"},
+		{"a group behind a long lease", func(w *leaseWorld) {
+			go w.update(w.t.Context(), func(context.Context) error { time.Sleep(90 * time.Second); return nil })
+			synctest.Wait()
+			go group(w)()
+		}, 90 * time.Second, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newLeaseWorld(t)
+			tc.arrange(w)
+			synctest.Wait()
+			start := time.Now()
+			err := w.server.AwaitAcknowledged(t.Context(), time.Minute, w.table("b"), w.table("a"))
+			if took := time.Since(start); took.Round(time.Second) != tc.takes || (err == nil) != (tc.failure == "") || err != nil && !strings.Contains(err.Error(), tc.failure) {
+				t.Errorf("%s: %v after %s", tc.name, err, took)
+			}
+			time.Sleep(time.Second) // for the writers' answers
+		})
+	}
 }

@@ -56,7 +56,7 @@ func (l *Lease) awaitBases(ctx context.Context) error {
 			return false
 		}
 		if !begun && len(x.Uses) > 1 {
-			begun, l.earlier = true, slices.DeleteFunc(st.CommittedTxns(), func(c *txn.Txn) bool { return !wroteInto(st, c, x.Uses) })
+			begun, l.earlier = true, committedInto(st, x.Uses)
 		}
 		l.catalog = st.CatalogIndex()
 		bases, visible = st.Bases(x.Uses)
@@ -66,6 +66,11 @@ func (l *Lease) awaitBases(ctx context.Context) error {
 		l.commit.Bases = append(l.commit.Bases, &fepb.Base{PartitionId: b.PartitionID, Version: b.Version})
 	}
 	return err
+}
+
+// committedInto are the transactions with rows for some tables that are committed, and not visible yet.
+func committedInto(st *meta.State, uses []txn.Use) []*txn.Txn {
+	return slices.DeleteFunc(st.CommittedTxns(), func(c *txn.Txn) bool { return !wroteInto(st, c, uses) })
 }
 
 func wroteInto(st *meta.State, c *txn.Txn, uses []txn.Use) bool {

@@ -26,6 +26,9 @@ func (s *Session) export(ctx context.Context, id [16]byte, tr *translate.Transla
 	}
 	ctx, end := w.UntilGone(ctx)
 	defer end()
+	if err := s.awaitAcknowledged(ctx, storedTables(tr)...); err != nil {
+		return 0, err
+	}
 	return s.sendRows(w, &translate.Translated{}, func(out dispatch.Sink) error { // the backend names the columns
 		return s.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
 			r.Outfile = outfile

@@ -45,9 +45,6 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	if err := c.target.CheckWidth(len(tr.Columns)); err != nil {
 		return 0, err
 	}
-	if err := s.awaitOverwritten(ctx, c, tr); err != nil {
-		return 0, err
-	}
 	if _, looks := s.onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || standsAlone(c.header)) {
 		stored, err := s.checkToken(c, st, meta.OffMode)
 		if err != nil {
@@ -71,7 +68,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	if tr.Constant != nil {
 		err = out.block(tr.Constant)
 	} else {
-		err = s.withQuery(ctx, st.id, tr, func(r *dispatch.Query) error { return s.srv.Dispatch.Read(ctx, r, dispatch.Sink{Block: out.block}) })
+		err = s.readForWrite(ctx, st.id, tr, dispatch.Sink{Block: out.block})
 	}
 	out.budget.Give(out.taken) // a transaction takes its own share
 	if err != nil {
@@ -131,6 +128,9 @@ func (in *backendInsert) run(ctx context.Context, id [16]byte, tr *translate.Tra
 	ctx, cancel := context.WithCancel(ctx) // ends the streams
 	defer cancel()
 	s := in.session
+	if err := s.awaitAcknowledged(ctx, storedTables(tr)...); err != nil {
+		return dispatch.NotStored(err)
+	}
 	if err := in.write(ctx, id, tr); err != nil {
 		return dispatch.NotStored(err)
 	}

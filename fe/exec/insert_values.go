@@ -8,7 +8,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
-	"dorisgo/fe/dispatch"
 	"dorisgo/sql/syntax"
 )
 
@@ -35,7 +34,7 @@ func (s *Session) compute(ctx context.Context, exprs [][]byte, now time.Time) (v
 			out.rows = block.New(tr.Constant.Types())
 			err = out.block(tr.Constant)
 		} else {
-			err = s.withQuery(ctx, s.newID(), tr, func(r *dispatch.Query) error { return s.srv.Dispatch.Read(ctx, r, out.sink()) })
+			err = s.readForWrite(ctx, s.newID(), tr, out.sink())
 		}
 		if taken += out.taken; err != nil {
 			return nil, err

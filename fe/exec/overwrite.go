@@ -3,7 +3,6 @@ package exec
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
@@ -11,7 +10,6 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
-	"dorisgo/sql/translate"
 )
 
 // standsAlone reports whether an INSERT writes beside the table's own partitions. Such a one is
@@ -50,15 +48,6 @@ func (s *Session) overwriteOf(h *insert.Header, t *meta.Table) *bepb.Overwrite {
 		Whole:         !t.Partitioned() || len(h.Partitions) == 0 && !h.Detect,
 		NewPartitions: s.vars.Bool("enable_auto_create_when_overwrite"),
 	}
-}
-
-// awaitOverwritten lets an INSERT OVERWRITE that reads its own table see the async rows that it
-// is going to replace.
-func (s *Session) awaitOverwritten(ctx context.Context, c *cachedTarget, tr *translate.Translated) error {
-	if !c.header.Overwrite || !slices.ContainsFunc(tr.Tables, func(r translate.TableRef) bool { return r.Table.ID == c.table.ID }) {
-		return nil
-	}
-	return dispatch.NotStored(s.srv.Dispatch.AwaitAcknowledged(ctx, s.visibleWait(), c.table))
 }
 
 // endGroups comes before the commit of an INSERT OVERWRITE.

@@ -24,10 +24,8 @@ import (
 type transaction struct {
 	change.Txn
 	terms
-	// id makes the label, unless the client names one.
+	// id is the request of its first try as a load. It makes the label, unless the client names one.
 	id [16]byte
-	// awaited are the ids of the tables that awaitAsyncRows has waited for.
-	awaited []int64
 	// savepoints are in the order in which they were set.
 	savepoints []savepoint
 	readOnly   bool
@@ -133,8 +131,8 @@ func (s *Session) sendTransaction(ctx context.Context, w *output) (reply *bepb.L
 		}
 		return reply, 0, err
 	}
-	for {
-		reply, err = s.sendAsLoad(ctx, table, rows)
+	for id := t.id; ; id = s.newID() {
+		reply, err = s.sendAsLoad(ctx, id, table, rows)
 		now := s.altered(ctx, table, err)
 		if now == nil {
 			return reply, rows.Rows(), err
@@ -147,8 +145,8 @@ func (s *Session) sendTransaction(ctx context.Context, w *output) (reply *bepb.L
 }
 
 // sendAsLoad sends the rows of a transaction that only inserts into one table.
-func (s *Session) sendAsLoad(ctx context.Context, table *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
-	t, id := s.txn, s.newID()
+func (s *Session) sendAsLoad(ctx context.Context, id [16]byte, table *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
+	t := s.txn
 	item := &bepb.LoadItem{
 		RequestId: id[:], TableId: table.ID, SchemaVersion: table.SchemaVersion, Mode: int32(t.mode),
 		Rows: int64(rows.Rows()), Bytes: int64(rows.Bytes()), Block: block.AppendEncoded(nil, rows),

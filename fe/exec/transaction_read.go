@@ -2,7 +2,6 @@ package exec
 
 import (
 	"context"
-	"slices"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -15,19 +14,6 @@ import (
 
 // hasWritten reports whether the open transaction has written to a table.
 func (s *Session) hasWritten(t *meta.Table) bool { return s.txn != nil && s.txn.Changed(t) }
-
-// awaitAsyncRows comes before the open transaction reads rows to change them. The first time for a
-// table it waits for acknowledged async rows, which the commit is going to see.
-func (s *Session) awaitAsyncRows(ctx context.Context, t *meta.Table) error {
-	if slices.Contains(s.txn.awaited, t.ID) {
-		return nil
-	}
-	if err := s.srv.Dispatch.AwaitAcknowledged(ctx, s.visibleWait(), t); err != nil {
-		return err
-	}
-	s.txn.awaited = append(s.txn.awaited, t.ID)
-	return nil
-}
 
 // addUncommitted gives a query the rows of the open transaction. The caller gives size back
 // to the budget.
@@ -60,7 +46,7 @@ func (s *Session) mayLock(ctx context.Context, db string, t *meta.Table) error {
 	if err := s.user.Check("UPDATE", meta.Scope{DB: db, Table: t.Name}); err != nil {
 		return err
 	}
-	return s.awaitAsyncRows(ctx, t)
+	return s.awaitAcknowledged(ctx, t)
 }
 
 // readOwnPoints is readPoints through the open transaction.

@@ -144,7 +144,7 @@ func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n
 	}
 	tr, err := s.translateFor(ctx, u, u.Query(0))
 	if err == nil {
-		err = s.awaitAsyncRows(ctx, u.table)
+		err = s.awaitAcknowledged(ctx, storedTables(tr)...)
 	}
 	if err != nil {
 		return n, err
@@ -168,7 +168,7 @@ func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step,
 		s.warnInvisible(reply)
 		return n, err
 	}
-	if err := s.awaitAsyncRows(ctx, t); err != nil {
+	if err := s.awaitAcknowledged(ctx, t); err != nil {
 		return n, err
 	}
 	err = s.txn.labeled(label, func() (err error) {
@@ -181,8 +181,14 @@ func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step,
 // updateUnderLease finds and changes rows while no other statement writes to their table.
 func (s *Session) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
 	tr, err := s.translateFor(ctx, u, u.Query(bulkRows))
+	// These waits come before the lease, under which the table's writers would wait as well. The lease
+	// itself follows the acknowledged rows of its table.
 	if err == nil {
-		err = s.awaitWritesFor(ctx, tr) // not under the lease, where the table's writers would wait as well
+		others := slices.DeleteFunc(storedTables(tr), func(t *meta.Table) bool { return t.ID == u.table.ID })
+		err = dispatch.NotStored(s.awaitAcknowledged(ctx, others...))
+	}
+	if err == nil {
+		err = s.awaitWritesFor(ctx, tr)
 	}
 	if err != nil {
 		return n, err
