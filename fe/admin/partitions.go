@@ -66,11 +66,12 @@ func (s *Server) awaitOlderGroups(ctx context.Context, t *meta.Table, epoch uint
 // setProperties runs ALTER TABLE ... SET, and makes the partitions that are due after it.
 // Those that have expired are left to the leader's next round.
 func (s *request) setProperties(ctx context.Context, st *ddl.AlterTableSet) error {
-	c, err := s.alterTable(st)
+	var c *meta.AlterTableProps
+	_, err := s.changeNewest(ctx, func() (_ meta.Command, err error) {
+		c, err = s.alterTable(st)
+		return c, err
+	})
 	if err != nil {
-		return err
-	}
-	if err := s.change(ctx, c); err != nil {
 		return err
 	}
 	if c.Props.Dynamic.Enable {

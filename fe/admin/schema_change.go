@@ -12,42 +12,37 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-// alterDefinition runs a schema change, or starts its job. If the table changes meanwhile, the statement
-// applies to the newer one.
+// alterDefinition runs a schema change, or starts its job.
 func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error {
 	if st.NewName.Table != "" {
 		if _, err := s.rename(st.Name, st.NewName); err != nil {
 			return err
 		}
 	}
-	change, cancel := context.WithTimeout(ctx, ChangeTimeout)
-	defer cancel()
-	for {
-		t, err := s.user.TableOf(st.Name)
-		if err != nil {
-			return err
+	var t *meta.Table
+	var warnings []string
+	res, err := s.changeNewest(ctx, func() (_ meta.Command, err error) {
+		if t, err = s.user.TableOf(st.Name); err != nil {
+			return nil, err
 		}
-		def, warnings, err := st.Build(t, time.Now().In(s.user.Vars.Location()))
-		if err != nil {
-			return err
+		var def *meta.Table
+		if def, warnings, err = st.Build(t, time.Now().In(s.user.Vars.Location())); err != nil {
+			return nil, err
 		}
 		if most := s.Limits().MaxBuckets; st.Distribution != nil && most > 0 && def.Buckets > most {
-			return doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", def.Buckets, most)
+			return nil, doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", def.Buckets, most)
 		}
-		res, err := s.Changer.Change(change, &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds(), InitialsFit: true})
-		if doriserr.Is(err, doriserr.Conflict) && change.Err() == nil && s.user.CatchUp(change) == nil {
-			continue
-		}
-		if err == nil && res.Count > 0 && t.MySQL {
-			err = s.awaitRewrite(ctx, t.ID, res.ID)
-		}
-		if err != nil {
-			return err
-		}
-		s.user.Warnings = append(s.user.Warnings, warnings...)
-		s.awaitBackends(ctx)
-		return nil
+		return &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds(), InitialsFit: true}, nil
+	})
+	if err == nil && res.Count > 0 && t.MySQL {
+		err = s.awaitRewrite(ctx, t.ID, res.ID)
 	}
+	if err != nil {
+		return err
+	}
+	s.user.Warnings = append(s.user.Warnings, warnings...)
+	s.awaitBackends(ctx)
+	return nil
 }
 
 func (s *request) renameTables(st *ddl.RenameTables) (meta.Command, error) {

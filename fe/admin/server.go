@@ -180,6 +180,23 @@ func (s *Server) change(ctx context.Context, c meta.Command) (err error) {
 	return err
 }
 
+// changeNewest is Change for a command that is built from a table's definition. If the table changes
+// meanwhile, which a new partition or a moved replica does too, the command is built again.
+func (s *request) changeNewest(ctx context.Context, build func() (meta.Command, error)) (meta.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)
+	defer cancel()
+	for warnings := s.user.Warnings; ; s.user.Warnings = warnings {
+		c, err := build()
+		if err != nil {
+			return meta.Result{}, err
+		}
+		res, err := s.Changer.Change(ctx, c)
+		if !doriserr.Is(err, doriserr.Conflict) || ctx.Err() != nil || s.user.CatchUp(ctx) != nil {
+			return res, err
+		}
+	}
+}
+
 // changeForLoads is change for commands that Stream Loads must know of.
 func (s *request) changeForLoads(ctx context.Context, commands ...meta.Command) error {
 	for _, c := range commands {
