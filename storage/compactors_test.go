@@ -162,13 +162,13 @@ func TestSlowDownGrowsWithTheBacklog(t *testing.T) {
 		for ; version <= tt.files; version++ {
 			load(t, e, version+1, version+1, finished(version+1, 1<<20))
 		}
-		if got := e.SlowDown([]storage.PendingRowset{finished(99, tt.bytes)}); got != tt.want {
+		if got := e.SlowDown(1, []storage.PendingRowset{finished(99, tt.bytes)}); got != tt.want {
 			t.Errorf("%d bytes behind %d files: %v, want %v", tt.bytes, tt.files, got, tt.want)
 		}
 		total += tt.want
 	}
 	compact(t, e, 11)
-	if got := e.SlowDown([]storage.PendingRowset{finished(99, 64<<20)}); got != 0 || e.Stats().SlowedDown != total {
+	if got := e.SlowDown(1, []storage.PendingRowset{finished(99, 64<<20)}); got != 0 || e.Stats().SlowedDown != total {
 		t.Errorf("%v after the compaction; %v in all, want %v", got, e.Stats().SlowedDown, total)
 	}
 }
@@ -182,12 +182,12 @@ func TestSmallCommitsSlowDownBeforeTheyAreRefused(t *testing.T) {
 	next := []storage.PendingRowset{rows(99, 99, 11, 1)}
 	for n := int64(1); n <= 20; n++ {
 		load(t, e, n+1, n, rows(n, n, 11, n))
-		if d, ok := want[n]; ok && e.SlowDown(next) != d {
-			t.Errorf("behind %d rowsets: %v, want %v", n, e.SlowDown(next), d)
+		if d, ok := want[n]; ok && e.SlowDown(1, next) != d {
+			t.Errorf("behind %d rowsets: %v, want %v", n, e.SlowDown(1, next), d)
 		}
 	}
 	check(t, e.Flush(t.Context(), 11))
-	if got := e.SlowDown(next); got != 0 {
+	if got := e.SlowDown(1, next); got != 0 {
 		t.Errorf("after the flush: %v", got)
 	}
 }
@@ -198,8 +198,11 @@ func TestWritesArePacedToFitIntoMemory(t *testing.T) {
 		o := options(vfs.NewMem())
 		o.RowsetMemory, o.StaleSweep = 160_000, 300*time.Second
 		e := opened(t, o)
-		if burst, next := e.SlowDown(make([]storage.PendingRowset, 100)), e.SlowDown(make([]storage.PendingRowset, 2)); burst != 0 || next != 2*time.Second {
+		if burst, next := e.SlowDown(1, make([]storage.PendingRowset, 102)), e.SlowDown(1, make([]storage.PendingRowset, 2)); burst != 0 || next != 2*time.Second {
 			t.Errorf("the burst waits %v, and the next two rowsets %v", burst, next)
+		}
+		if other := e.SlowDown(2, make([]storage.PendingRowset, 2)); other != 0 {
+			t.Errorf("another table waits %v", other)
 		}
 	})
 }
@@ -222,13 +225,13 @@ func TestStrandedFilesSlowNoLoad(t *testing.T) {
 	if did, err := e.Compact(t.Context(), 11); did || err != nil {
 		t.Fatalf("there is something to merge: %v, %v", did, err)
 	}
-	if got := e.SlowDown(next); got != 0 {
+	if got := e.SlowDown(1, next); got != 0 {
 		t.Errorf("a load waits %v for compactors that have nothing to do", got)
 	}
 	add(10, 1)
 	add(1, 200)
 	add(7, 1)
-	if got := e.SlowDown(next); got != 16*time.Millisecond {
+	if got := e.SlowDown(1, next); got != 16*time.Millisecond {
 		t.Errorf("a load waits %v behind 17 files on both sides of a full one", got)
 	}
 }
@@ -242,7 +245,7 @@ func TestInheritedFilesAloneSlowNoLoad(t *testing.T) {
 		if load(t, e, v, v, finished(v, bytes)); i == 108 {
 			want = 16 * time.Millisecond
 		}
-		if got := e.SlowDown([]storage.PendingRowset{finished(999, 1<<20)}); got != want {
+		if got := e.SlowDown(1, []storage.PendingRowset{finished(999, 1<<20)}); got != want {
 			t.Fatalf("a load waits %v behind %d files, want %v", got, i+1, want)
 		}
 	}
@@ -255,7 +258,7 @@ func TestMergedFilesCountTowardsTheBacklog(t *testing.T) {
 	for files := int64(1); files <= 18; files++ {
 		load(t, e, files+1, files+1, finished(files+1, 512<<20))
 		want := time.Duration(max(files-16, 0)) * 16 * time.Millisecond
-		if got := e.SlowDown([]storage.PendingRowset{finished(999, 1<<20)}); got != want {
+		if got := e.SlowDown(1, []storage.PendingRowset{finished(999, 1<<20)}); got != want {
 			t.Fatalf("a load waits %v behind %d files, want %v", got, files, want)
 		}
 	}

@@ -97,8 +97,8 @@ const keptRowsetBytes = 400
 
 // SlowDown is how long the writer of rowsets should wait so that compaction catches up. The writer
 // waits, not the replica, which would only be left behind.
-func (e *Engine) SlowDown(rowsets []PendingRowset) time.Duration {
-	wait := e.throttle.Wait(func(yield func(tabletID, bytes int64) bool) {
+func (e *Engine) SlowDown(tableID int64, rowsets []PendingRowset) time.Duration {
+	wait := e.throttle.Wait(tableID, func(yield func(tabletID, bytes int64) bool) {
 		for i := range rowsets {
 			if !yield(rowsets[i].TabletID, rowsets[i].Bytes) {
 				return

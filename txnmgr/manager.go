@@ -97,7 +97,13 @@ type Outcome struct {
 // decision of the FSM, NotLeader, or Unknown. A commit of two phases ends
 // PRECOMMITTED: nothing is published.
 func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Duration) (Outcome, error) {
-	if wait := m.kept.Take(1); wait > 0 {
+	var tableID int64
+	m.cfg.Node.View(func(s *meta.State) {
+		if t := s.Txn(c.TxnID); t != nil {
+			tableID = t.TableID
+		}
+	})
+	if wait := m.kept.Take(tableID, 1); wait > 0 {
 		retry.Sleep(ctx, wait) // if ctx has ended, the proposal finds out
 	}
 	if c.TwoPhase || len(c.Claim.Tokens) > 0 || c.Name != nil || c.Next != [16]byte{} {

@@ -43,13 +43,17 @@ func TestCommitsArePacedToFitIntoMemory(t *testing.T) {
 		m := New(Config{Node: c, Orders: c, Memory: 240 * keptTxnBytes, Logger: slog.New(slog.DiscardHandler)})
 		defer lead(m, 1)()
 		start := time.Now()
-		for range 70 {
+		for range 71 {
 			if _, err := m.Commit(t.Context(), c.begin("t1"), time.Minute); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if got := time.Since(start); got != 10*time.Second {
 			t.Errorf("the ten commits after the burst took %s", got)
+		}
+		start = time.Now()
+		if _, err := m.Commit(t.Context(), c.begin("t2"), time.Minute); err != nil || time.Since(start) != 0 {
+			t.Errorf("a commit into another table took %s: %v", time.Since(start), err)
 		}
 	})
 }

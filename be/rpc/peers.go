@@ -191,5 +191,5 @@ func write(ctx context.Context, e *storage.Engine, removeGone func(context.Conte
 	if err != nil || r.Replay {
 		return &bepb.WriteRowsetsReply{}, err
 	}
-	return &bepb.WriteRowsetsReply{SlowDownUs: e.SlowDown(pending).Microseconds()}, nil
+	return &bepb.WriteRowsetsReply{SlowDownUs: e.SlowDown(r.TableId, pending).Microseconds()}, nil
 }

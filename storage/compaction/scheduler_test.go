@@ -65,7 +65,7 @@ func TestThrottle(t *testing.T) {
 		{"the longest wait", &oneTablet{backlog: 1000}, 1 << 30, maxWait},
 	} {
 		throttle := Throttle{Tablets: tc.tablets, FlushRowsets: 100, MaxRowsets: 1000, Records: pace.New(0, time.Minute)}
-		if got := throttle.Wait(maps.All(map[int64]int64{1: tc.bytes})); got != tc.want {
+		if got := throttle.Wait(1, maps.All(map[int64]int64{1: tc.bytes})); got != tc.want {
 			t.Errorf("%s: %s, want %s", tc.name, got, tc.want)
 		}
 	}

@@ -26,10 +26,10 @@ type Throttle struct {
 	Records *pace.Budget
 }
 
-// Wait is for a write of some rowsets, each given as its tablet and its bytes. It grows with their
+// Wait is for a write of a table's rowsets, each given as its tablet and its bytes. It grows with their
 // size and with the backlog, so loads level off at the rate that can be merged. Small ones hardly
 // notice until their number is the trouble.
-func (t *Throttle) Wait(rowsets iter.Seq2[int64, int64]) time.Duration {
+func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) time.Duration {
 	var behind, crowded time.Duration
 	n := 0
 	for id, bytes := range rowsets {
@@ -40,7 +40,7 @@ func (t *Throttle) Wait(rowsets iter.Seq2[int64, int64]) time.Duration {
 			behind += time.Duration(files*bytes>>10) * slowStep >> 10 // in two steps, or it could overflow
 		}
 	}
-	return min(behind+max(crowded, t.Records.Take(n)), maxWait)
+	return min(behind+max(crowded, t.Records.Take(tableID, n)), maxWait)
 }
 
 // crowdedWait slows the commits of a tablet whose rowsets come faster than they are flushed and
