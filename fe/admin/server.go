@@ -111,6 +111,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		if access.IsSchema(st.Name) { // every user could read its tables
 			return nil, access.ErrSchemaTable
 		}
+		s.user.Warnings = append(s.user.Warnings, st.Lost...)
 		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists}, ddl.CheckDatabaseName(st.Name)
 	case *ddl.DropDatabase:
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, nil

@@ -43,6 +43,7 @@ func (f *Facts) Follows() bool { return f.Frontends != nil && !f.Catalog.IsLeade
 func (f *Facts) AskLeader(ctx context.Context, u *access.User, sql string, within time.Duration) (*fepb.ShowReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
+	sql = "/*+ SET_VAR(time_zone = '" + u.Vars.Text("time_zone") + "') */ " + sql // for the times in the answer
 	reply, err := f.Frontends.Show(ctx, &fepb.ShowRequest{
 		User: u.Vars.User, RemoteHost: u.Vars.RemoteHost, Db: u.Vars.DB, Statement: sql, NoBackslashEscapes: u.Vars.NoBackslashEscapes(),
 	})

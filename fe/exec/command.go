@@ -78,11 +78,14 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	}
 	switch st := stmt.(type) {
 	case *ddl.CreateTableAs:
+		s.warnOfTimeLimit()
+		s.warnOfDivision(sql)
 		return s.createTableAs(ctx, id, st, w)
 	case *ddl.AdminSalvageTablet:
 		rows, err := s.srv.Admin.Salvage(ctx, s.user, st)
 		return s.sendShown(w, &show.Result{Columns: admin.SalvageColumns, Rows: rows}, err)
 	case *ddl.PutView:
+		s.warnOfViewHints()
 		err = s.putView(ctx, st)
 	default:
 		err = s.srv.Admin.Run(ctx, s.user, st, string(sql))
@@ -154,9 +157,7 @@ func (s *Session) set(ctx context.Context, st *ddl.Set, w *output) error {
 		if err := s.setItem(ctx, item); err != nil && !s.isAuthorsCharset(st) {
 			return err
 		}
-		if item.Scope != ddl.UserScope {
-			s.warnUnkept(item.Name)
-		}
+		s.warnUnobeyed(st, item)
 		if off && s.vars.Autocommit() {
 			if err := s.commitOpen(ctx, w); err != nil {
 				return err

@@ -13,6 +13,10 @@ import (
 // Describe gives the columns of a query without running it. Parameters count as NULL. It gives
 // none for INTO OUTFILE.
 func (s *Session) Describe(ctx context.Context, sql []byte) (_ []result.Column, err error) {
+	defer s.endHints()
+	if sql, err = s.preview(sql); err != nil {
+		return nil, err
+	}
 	ctx, finish := s.queryContext(ctx)
 	defer finish(&err)
 	env := s.clientEnv()

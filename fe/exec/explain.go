@@ -6,7 +6,6 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
-	"dorisgo/fe/result"
 	"dorisgo/fe/show"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
@@ -37,8 +36,7 @@ func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *
 	if err != nil {
 		return err
 	}
-	r := show.Lines("Explain String", lines)
-	return result.WriteTexts(w.to, r.Columns, r.Rows, 0)
+	return s.sendShown(w, show.Lines("Explain String", lines), nil)
 }
 
 func (s *Session) explainInsert(ctx context.Context, id [16]byte, sql []byte) ([]string, error) {

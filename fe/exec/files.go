@@ -135,5 +135,5 @@ func (s *Session) describeFunction(ctx context.Context, st *ddl.DescribeFunction
 		return doriserr.New(doriserr.Parse, "DESC FUNCTION takes one call of local() or s3()")
 	}
 	r := show.Columns(s.user, tr.Tables[0].Table, false)
-	return result.WriteTexts(w.to, r.Columns, r.Rows, 0)
+	return result.WriteTexts(w.to, r.Columns, r.Rows, uint64(len(s.user.Warnings)))
 }

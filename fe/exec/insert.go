@@ -201,7 +201,7 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 		return int64(res.Loaded), s.addToTransaction(c, h.Label, mode, rows, &res, w)
 	}
 	if res.Loaded == 0 && !h.Overwrite {
-		return 0, w.OK(0, uint64(res.Filtered), "")
+		return 0, w.OK(0, uint64(max(res.Filtered, len(s.user.Warnings))), "")
 	}
 	ctx = s.insertContext(ctx, st, mode)
 	if err := s.endGroups(ctx, c); err != nil {
@@ -332,6 +332,7 @@ func (s *Session) block(t *meta.Table) *block.Block {
 func (s *Session) decode(ctx context.Context, h *insert.Header, st *statement, c *cachedTarget, rows *block.Block) (insert.Result, bool, error) {
 	res, err := s.decodeValues(h, st, c, rows, false)
 	if _, ok := errors.AsType[*insert.ExpressionError](err); ok {
+		s.warnOfDivision(st.text)
 		s.decoder.LastInsertID = s.vars.Int("last_insert_id")
 		s.decoder.Compute = func(exprs [][]byte, now time.Time) ([]*block.Column, error) {
 			values, err := s.compute(s.insertContext(ctx, st, meta.OffMode), exprs, now)

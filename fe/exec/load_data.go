@@ -45,7 +45,7 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 	if err != nil {
 		return err
 	}
-	s.user.Warnings = reply.Warnings
+	s.user.Warnings = append(s.user.Warnings, reply.Warnings...)
 	if !s.vars.Autocommit() {
 		s.user.Warn("LOAD DATA is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}

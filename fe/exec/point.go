@@ -11,6 +11,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/query/point"
 	"dorisgo/sql/syntax"
+	"dorisgo/sql/token"
 )
 
 const (
@@ -113,9 +114,10 @@ func (p *points) takeAhead(conn *mysql.ResultWriter, sql []byte) (q pointQuery, 
 	return q, true
 }
 
-// followingPoints are the SELECTs by key that wait right behind the present statement.
+// followingPoints are the SELECTs by key that wait right behind the present statement. They are
+// read with its variables, so none may have hints.
 func (s *Session) followingPoints(ctx context.Context, conn *mysql.ResultWriter) (following []pointQuery) {
-	if conn == nil {
+	if conn == nil || s.hints != nil {
 		return nil
 	}
 	if s.points.alone > 0 {
@@ -124,6 +126,9 @@ func (s *Session) followingPoints(ctx context.Context, conn *mysql.ResultWriter)
 	}
 	for f := range conn.Following {
 		sql := f.Text()
+		if token.MayHaveHint(sql) {
+			break
+		}
 		q, ok := s.pointQuery(ctx, sql)
 		if !ok || q.plan.Lock || s.hasWritten(q.plan.Table) || len(following) == maxAhead {
 			break

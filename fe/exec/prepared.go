@@ -14,6 +14,11 @@ import (
 
 // Prepare implements mysql.Session.
 func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
+	defer s.endHints()
+	sql, err := s.preview(sql) // as in MySQL, || keeps the meaning that it has now
+	if err != nil {
+		return nil, err
+	}
 	noBackslash := s.vars.NoBackslashEscapes()
 	if token.Classify(sql) == token.Insert {
 		rest, key, err := insert.CutToken(sql, noBackslash)
@@ -29,18 +34,18 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 			return nil, err
 		}
 		if p.Header.Select || p.Upsert {
-			return &preparedText{session: s, sql: slices.Clone(sql), params: p.Params}, nil
+			return &preparedText{session: s, sql: slices.Clone(sql), params: p.Params, hints: s.hints}, nil
 		}
 		if err := p.Check(c.target); err != nil {
 			return nil, err
 		}
-		return &preparedInsert{session: s, Prepared: p, token: key}, nil
+		return &preparedInsert{session: s, Prepared: p, token: key, hints: s.hints}, nil
 	}
 	n, err := insert.CountParams(sql, noBackslash)
 	if err != nil {
 		return nil, err
 	}
-	return &preparedText{session: s, sql: slices.Clone(sql), params: n, columns: s.resultOf(ctx, sql)}, nil
+	return &preparedText{session: s, sql: slices.Clone(sql), params: n, hints: s.hints, columns: s.resultOf(ctx, sql)}, nil
 }
 
 // resultOf gives the columns of a SELECT that is to be prepared, or nil: they may
@@ -70,6 +75,7 @@ type preparedInsert struct {
 	ran     bool
 	// token is the key of the one in its comment, or 0.
 	token uint64
+	hints []token.Hint
 }
 
 // Params implements mysql.Statement.
@@ -83,7 +89,11 @@ func (p *preparedInsert) Columns() []result.Column { return nil }
 func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, to *mysql.ResultWriter) error {
 	s, w, start := p.session, p.session.out.reset(to), time.Now()
 	p.bind(args)
-	s.user.NextStatement()
+	defer s.endHints()
+	if err := s.beginStatement(p.hints); err != nil {
+		return err
+	}
+	s.warnOfTimeLimit()
 	st := &p.running
 	*st = statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params, token: txn.Token{Key: s.tokenKey(p.token)}}
 	s.target, p.target = p.target, s.target
@@ -135,6 +145,7 @@ type preparedText struct {
 	session *Session
 	sql     []byte
 	params  int
+	hints   []token.Hint
 	columns []result.Column
 	keyed   keyedRead
 }
@@ -147,16 +158,20 @@ func (p *preparedText) Columns() []result.Column { return p.columns }
 
 // Execute implements mysql.Statement.
 func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
+	s := p.session
+	defer s.endHints()
+	if err := s.beginStatement(p.hints); err != nil {
+		return err
+	}
 	if q, ok := p.bind(args, w); ok {
-		return p.read(ctx, q, args, p.session.out.reset(w))
+		return p.read(ctx, q, args, s.out.reset(w))
 	}
 	text, err := p.Text(args)
 	if err != nil {
 		return err
 	}
-	s := p.session
 	s.points.answered = nil
-	err = s.Query(ctx, text, w)
+	err = s.run(ctx, text, w)
 	p.learn(s.points.answered)
 	return err
 }

@@ -47,14 +47,12 @@ func (p *preparedText) bind(args *mysql.ExecuteArgs, w *mysql.ResultWriter) (q p
 	return pointQuery{Query: k.Bind(s.vars.Int("sql_select_limit")), plan: k.plan}, true
 }
 
-// read is Session.Query for a query that was bound.
+// read is Session.run for a query that was bound.
 func (p *preparedText) read(ctx context.Context, q pointQuery, args *mysql.ExecuteArgs, w *output) error {
 	s, start, id, sql := p.session, time.Now(), p.session.newID(), p.sql
-	s.user.NextStatement()
-	s.text = sql
-	defer func() { s.text = nil }()
+	limit, _ := s.vars.SelectTimeout()
 	var rows int64
-	found, err := s.readPoints(s.readDeadline.of(ctx, s.vars.QueryTimeout(), start), q, nil)
+	found, err := s.readPoints(s.readDeadline.of(ctx, limit, start), q, nil)
 	if found {
 		rows, err = s.sendPoints(q, w)
 	}
@@ -65,7 +63,7 @@ func (p *preparedText) read(ctx context.Context, q pointQuery, args *mysql.Execu
 	if again {
 		rows, err = s.replanningQuery(ctx, id, sql, w)
 	} else {
-		err = s.timedOut(err, start.Add(s.vars.QueryTimeout()))
+		err = s.timedOut(err, start.Add(limit))
 	}
 	s.foundRows, s.rowCount = rows, w.affected
 	s.noteSlow(start, id, sql, rows, err)

@@ -79,10 +79,11 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *output)
 	})
 }
 
-// queryContext ends with query_timeout. finish releases it, and names the timeout in place
+// queryContext ends at a query's time limit. finish releases it, and names the timeout in place
 // of whatever failed because of it.
 func (s *Session) queryContext(ctx context.Context) (_ context.Context, finish func(*error)) {
-	deadline := time.Now().Add(s.vars.QueryTimeout())
+	limit, _ := s.vars.SelectTimeout()
+	deadline := time.Now().Add(limit)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	return ctx, func(err *error) {
 		cancel()
@@ -90,10 +91,11 @@ func (s *Session) queryContext(ctx context.Context) (_ context.Context, finish f
 	}
 }
 
-// timedOut names query_timeout in place of an error that came after its deadline.
+// timedOut names the time limit in place of an error that came after its deadline.
 func (s *Session) timedOut(err error, deadline time.Time) error {
 	if err != nil && doriserr.KindOf(err) != doriserr.Unknown && !time.Now().Before(deadline) {
-		return doriserr.New(doriserr.Timeout, "query timeout after %s: see query_timeout", s.vars.QueryTimeout())
+		limit, variable := s.vars.SelectTimeout()
+		return doriserr.New(doriserr.Timeout, "query timeout after %s: see %s", limit, variable)
 	}
 	return err
 }

@@ -5,33 +5,14 @@ import (
 
 	"dorisgo/fe/access"
 	"dorisgo/fe/dispatch"
-	"dorisgo/fe/session"
 	"dorisgo/meta"
-	"dorisgo/sql/token"
 	"dorisgo/sql/translate"
 )
-
-// reads is what the current statement waits for, by the session's variables and its own hints.
-func (s *Session) reads() (session.Reads, error) {
-	if !token.MayHaveHint(s.text) {
-		return s.vars.Reads(), nil
-	}
-	r := s.vars.Reads()
-	for name, value := range token.SetVars(s.text, s.vars.NoBackslashEscapes()) {
-		if err := r.Hint(name, value); err != nil {
-			return r, err
-		}
-	}
-	return r, nil
-}
 
 // awaitWrites comes between catching up and reading tables: it waits until the writes that
 // read_own_writes and read_after_txn name are visible here.
 func (s *Session) awaitWrites(ctx context.Context, tables ...*meta.Table) error {
-	r, err := s.reads()
-	if err != nil {
-		return err
-	}
+	r := s.vars.Reads()
 	return s.written.Await(ctx, &r, tables...)
 }
 
@@ -68,5 +49,5 @@ func storedTables(tr *translate.Translated) []*meta.Table {
 // mayWait reports whether a read by key may have to wait for writes first.
 func (s *Session) mayWait(q pointQuery) bool {
 	r := s.vars.Reads()
-	return token.MayHaveHint(q.sql) || len(s.written.Unseen(&r, q.plan.Table)) > 0
+	return len(s.written.Unseen(&r, q.plan.Table)) > 0
 }

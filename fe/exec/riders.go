@@ -52,6 +52,9 @@ func (s *Session) takeRiders(ctx context.Context, c *cachedTarget, st *statement
 	if conn == nil || !conn.Followed() || mode == meta.OffMode || st.token.Key != 0 || c.header.Select {
 		return
 	}
+	if s.hints != nil && len(s.user.Warnings) > 0 { // riders would miss the warnings about their hints
+		return
+	}
 	r := &s.riders
 	most, room := maxRiders, min(maxRideBytes, int(c.table.Props.GroupCommitDataBytes)/2)
 	if r.refused > 0 { // halving finds the statement that is to blame in a few tries
@@ -101,15 +104,19 @@ func (s *Session) readRider(ctx context.Context, next *rider, mode meta.CommitMo
 	return err == nil
 }
 
-// riderHeader fills in next.st. The result is nil unless it is an INSERT.
+// riderHeader fills in next.st. The result is nil unless it is an INSERT with the hints that are in force.
 func (s *Session) riderHeader(next *rider) *insert.Header {
 	if p, ok := next.Statement.(*preparedInsert); ok {
+		if !slices.Equal(p.hints, s.hints) {
+			return nil
+		}
 		s.riders.binding.bind(&next.Args)
 		next.st = statement{text: p.SQL, prepared: p, params: &s.riders.binding.params}
 		next.st.token.Key = p.token
 		return p.Header
 	}
-	if token.ClassifyMode(next.SQL, s.vars.NoBackslashEscapes()) != token.Insert {
+	noBackslash := s.vars.NoBackslashEscapes()
+	if token.ClassifyMode(next.SQL, noBackslash) != token.Insert || !slices.Equal(hintsOf(next.SQL, noBackslash), s.hints) {
 		return nil
 	}
 	h, err := s.parseInsert(next.SQL, &next.st)

@@ -133,6 +133,7 @@ func execution(id byte, types, values string) string {
 // TestRiders: statements that are sent together get the replies, and store the rows, that they do one by one.
 func TestRiders(t *testing.T) {
 	const tiny, text = "\x01\x00", "\xfd\x00"
+	const lax = " /*+ SET_VAR(enable_insert_strict = false) */"
 	for name, tc := range map[string]struct {
 		lines []string
 		loads string
@@ -152,6 +153,9 @@ func TestRiders(t *testing.T) {
 		"filtered":       {[]string{"SET enable_insert_strict = false", "1", "INSERT INTO t VALUES (2, 'x'), (NULL, 'x')", "3"}, "1|2 3"},
 		"not plain":      {[]string{"1", "INSERT INTO t WITH LABEL l VALUES (2, 'x')", "3", "INSERT INTO t VALUES (2 + 2, 'x')", "5", "REPLACE INTO t VALUES (0, 'x')", "6", "INSERT INTO t VALUES (0, 'x') ON DUPLICATE KEY UPDATE s = 'y'"}, "1|2|3|4|5|6"},
 		"tokens":         {[]string{"1", "2 /* group_commit_token='a' */", "3", "SET group_commit_token = 'b'", "4", "5"}, "1|2|3|4|5"},
+		"hints":          {[]string{"1", "2 /*+ SET_VAR(group_commit = off_mode) */", "3" + lax, "INSERT INTO t VALUES (4, 'long')" + lax, "INSERT INTO t VALUES (5, 'long')", "6", "7"}, "1|2|3 4|6 7"},
+		"unknown hints":  {[]string{"1 /*+ x */", "2 /*+ x */", "SHOW WARNINGS"}, "1|2"},
+		"prepared hints": {[]string{"\x16INSERT INTO t VALUES (?, 'x')" + lax, "1", execution(3, tiny, "\x02"), execution(3, "", "\x03"), execution(1, tiny, "\x04")}, "1|2 3|4"},
 		"transaction":    {[]string{"BEGIN", "1", "2", "ROLLBACK"}, ""},
 		"ids":            {[]string{"INSERT INTO a (v) VALUES (0), (0)", "INSERT INTO a (v) VALUES (0)", "INSERT INTO a VALUES (7, 0)", "SELECT LAST_INSERT_ID()"}, "1 2 3 7"},
 		"one a packet":   {[]string{"\x1b\x01\x00", "1", "2; 3", "4"}, "1|4"},

@@ -95,6 +95,10 @@ func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mys
 func (s *Server) RunForwarded(ctx context.Context, r *fepb.ShowRequest) (*fepb.ShowReply, error) {
 	user, reply := s.Catalog.NewUser(r.User, r.RemoteHost), &fepb.ShowReply{}
 	user.Vars.DB = r.Db
+	// The client's own frontend has warned of the hints.
+	if _, err := applyHints(user.Vars, hintsOf([]byte(r.Statement), r.NoBackslashEscapes)); err != nil {
+		return nil, err
+	}
 	stmt, err := ddl.ParseMode(r.Statement, r.NoBackslashEscapes)
 	if err != nil {
 		return nil, err

@@ -44,8 +44,8 @@ type Session struct {
 	riders  riders
 	// written outlives a reset: the next user of a pooled connection may be the same.
 	written *dispatch.OwnWrites
-	// text is the statement that Query runs, for its hints.
-	text []byte
+	// hints are those of the current statement, and in force in vars.
+	hints []token.Hint
 	// foundRows is how many rows the last SELECT returned.
 	foundRows int64
 	// rowCount is how many the last statement affected.
@@ -153,24 +153,48 @@ func (s *Session) Close() {
 }
 
 // Query implements mysql.Session.
-func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) (err error) {
+func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) error {
+	defer s.endHints()
+	var plain []byte
+	err := s.beginStatement(hintsOf(sql, s.vars.NoBackslashEscapes()))
+	if err == nil {
+		plain, err = s.plainText(sql)
+	}
+	if err != nil {
+		return s.refuse(sql, err)
+	}
+	return s.run(ctx, plain, to)
+}
+
+// refuse ends a statement that cannot run under its settings, like any other that fails.
+func (s *Session) refuse(sql []byte, err error) error {
+	if token.ClassifyMode(sql, s.vars.NoBackslashEscapes()) == token.Insert && !s.hasTokenComment(sql) {
+		s.vars.NextToken() // the INSERTs behind it keep their numbers when it is corrected
+	}
+	s.rowCount = -1
+	s.audit(time.Now(), s.newID(), token.WithoutSecrets(sql), 0, false, err)
+	return err
+}
+
+// run runs the plainText of a statement that has begun.
+func (s *Session) run(ctx context.Context, sql []byte, to result.Writer) (err error) {
 	start, w := time.Now(), s.out.reset(to)
 	id := s.newID()
 	rows := int64(0)
-	s.user.NextStatement()
-	s.text = sql
-	defer func() { s.text = nil }()
 	s.noticeDbt(sql)
 	class := token.ClassifyMode(sql, s.vars.NoBackslashEscapes())
 	switch class {
 	case token.Empty:
 		return doriserr.New(doriserr.Parse, "Query was empty")
 	case token.Insert:
+		s.warnOfTimeLimit()
 		rows, err = s.insert(ctx, id, sql, w)
 	case token.Query:
 		rows, err = s.replanningQuery(ctx, id, sql, w)
 		s.foundRows = rows
 	case token.Update, token.Delete:
+		s.warnOfTimeLimit()
+		s.warnOfDivision(sql)
 		if err = s.refuseToken(sql); err == nil {
 			rows, err = s.update(ctx, id, sql, w)
 		}

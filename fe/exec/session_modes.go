@@ -1,33 +1,49 @@
 package exec
 
 import (
-	"bytes"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/session"
 	"dorisgo/meta"
+	"dorisgo/sql/ddl"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
 
-// checkModes refuses a change that relies on a flag of sql_mode that has no effect. Read
+// checkModes refuses a change that relies on ANSI_QUOTES, which has no effect. Read
 // without it, WHERE "name" <> 'x' would match every row.
 func (s *Session) checkModes(sql []byte) error {
-	quotes, pipes := s.vars.ANSIMode("ANSI_QUOTES"), s.vars.ANSIMode("PIPES_AS_CONCAT")
-	if !quotes && !pipes {
+	if !s.vars.HasMode(session.ANSIQuotes) {
 		return nil
 	}
 	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
 	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
-		switch {
-		case quotes && sql[t.Pos] == '"':
+		if sql[t.Pos] == '"' {
 			return doriserr.New(doriserr.Unsupported, "sql_mode ANSI_QUOTES is not supported: put names in backticks")
-		case pipes && bytes.HasPrefix(sql[t.Pos:], []byte("||")):
-			return doriserr.New(doriserr.Unsupported, "sql_mode PIPES_AS_CONCAT is not supported: use concat()")
 		}
 	}
 	return nil
+}
+
+// warnOfDivision warns a write that relies on ERROR_FOR_DIVISION_BY_ZERO: it has a divisor that may be 0.
+func (s *Session) warnOfDivision(sql []byte) {
+	if !s.vars.HasMode(session.ErrorForDivisionByZero) {
+		return
+	}
+	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
+	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
+		if !t.Is(sql, '/') && !t.Is(sql, '%') && !t.IsWord(sql, "DIV") && !t.IsWord(sql, "MOD") {
+			continue
+		}
+		divisor := l.Peek()
+		if n, err := strconv.ParseFloat(string(sql[divisor.Pos:divisor.End]), 64); err != nil || n == 0 {
+			s.user.WarnOnce("sql_mode ERROR_FOR_DIVISION_BY_ZERO has no effect: a division by zero gives NULL")
+			return
+		}
+	}
 }
 
 // namesKey reports whether a condition mentions a column of a table's key or indexes.
@@ -44,17 +60,24 @@ func namesKey(t *meta.Table, where syntax.Expr) bool {
 	})
 }
 
-// warnUnkept warns if a variable now asks for a guarantee that transactions do not give. An
-// error would lock out mysqldump and connection pools, which set these unasked.
-func (s *Session) warnUnkept(name string) {
-	switch name = strings.ToLower(name); name {
-	case "tx_isolation", "transaction_isolation":
-		if level := s.vars.Text(name); !strings.HasPrefix(level, "READ-") {
-			s.user.Warn("isolation level " + level + " is not supported: transactions run as READ-COMMITTED")
-		}
-	case "tx_read_only", "transaction_read_only":
-		if s.vars.Bool(name) {
-			s.user.Warn("READ ONLY is not enforced: use START TRANSACTION READ ONLY, or an account without LOAD_PRIV")
-		}
+// warnUnobeyed warns if an item of SET has given a variable a value that is not obeyed.
+func (s *Session) warnUnobeyed(st *ddl.Set, item ddl.SetItem) {
+	v, err := session.Lookup(item.Name)
+	if err != nil || item.Scope == ddl.UserScope || s.isAuthorsCharset(st) || isDriversCollation(st, item) {
+		return
 	}
+	get := s.vars.Get
+	if v.Scope == session.GlobalOnly {
+		get = s.srv.Catalog.Globals().Get
+	}
+	val, _ := get(v.Name) // it exists
+	for _, text := range v.Warnings(val) {
+		s.user.WarnOnce(text)
+	}
+}
+
+// isDriversCollation reports whether an item is the COLLATE of SET NAMES, which drivers send unasked.
+// In MySQL too it does not change how columns are compared.
+func isDriversCollation(st *ddl.Set, item ddl.SetItem) bool {
+	return item.Name == "collation_connection" && slices.ContainsFunc(st.Items, func(it ddl.SetItem) bool { return it.Name == "character_set_client" })
 }

@@ -107,7 +107,7 @@ func (s *Session) addToTransaction(c *cachedTarget, label string, mode meta.Comm
 	if t.mode = min(t.mode, mode); rows.Rows() > 0 {
 		t.plan = *c
 	}
-	return w.OK(uint64(res.Loaded), uint64(res.Filtered), t.info())
+	return w.OK(uint64(res.Loaded), uint64(max(res.Filtered, len(s.user.Warnings))), t.info())
 }
 
 // sendTransaction ends the open transaction by committing it. An empty one has no reply;

@@ -20,6 +20,7 @@ func (s *Session) parseUpsert(c *cachedTarget, st *statement, pos int) (err erro
 		columns[i] = c.target.Column(i).Name
 	}
 	st.assign, err = change.ParseUpsert(&token.Lexer{Src: st.text, Pos: pos, NoBackslash: s.vars.NoBackslashEscapes()}, c.table.Name, columns)
+	s.warnOfDivision(st.text)
 	return cmp.Or(s.checkModes(st.text[pos:]), err)
 }
 

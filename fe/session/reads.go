@@ -32,30 +32,6 @@ const maxReadAfter = 256
 // Reads is what the session's variables say.
 func (s *Session) Reads() Reads { return s.reads }
 
-// Hint applies an item of a SET_VAR hint. Those of other variables have no effect.
-func (r *Reads) Hint(name, text string) error {
-	set := readSetters[strings.ToLower(name)]
-	if set == nil {
-		return nil
-	}
-	val, err := byName[strings.ToLower(name)].Convert(String(text))
-	if err == nil {
-		set(r, val)
-	}
-	return err
-}
-
-// readSetters take stored values.
-var readSetters = map[string]func(*Reads, Value){
-	readOwnWrites: func(r *Reads, v Value) { r.Own, r.Strict = v.Str != "off", v.Str == "strict" },
-	readTimeout:   func(r *Reads, v Value) { r.Timeout = time.Duration(v.Int) * time.Millisecond },
-	readAfterTxn:  func(r *Reads, v Value) { r.After, _ = parseTxnIDs(v.Str) },
-}
-
-func setReads(name string) func(*Session, Value) {
-	return func(s *Session, v Value) { readSetters[name](&s.reads, v) }
-}
-
 // checkReadOwnWrites takes strict, and whatever a boolean variable takes.
 func checkReadOwnWrites(name, text string) (string, error) {
 	if strings.EqualFold(text, "strict") {

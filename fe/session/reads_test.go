@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"dorisgo/sql/token"
 )
 
 func TestReads(t *testing.T) {
@@ -27,14 +29,15 @@ func TestReads(t *testing.T) {
 		{readAfterTxn, "1" + strings.Repeat(",1", maxReadAfter), refused},
 	} {
 		s := New(globals)
-		hinted := s.Reads()
+		hinted := New(globals)
+		_, err := hinted.Hint(token.Hint{Name: tc.name, Value: tc.value, Variable: true})
 		show := func(err error, r *Reads) string {
 			if err != nil {
 				return refused
 			}
 			return fmt.Sprint(*r)
 		}
-		if hint, set := show(hinted.Hint(tc.name, tc.value), &hinted), show(s.Set(tc.name, String(tc.value)), &s.reads); hint != tc.want || set != tc.want {
+		if hint, set := show(err, &hinted.reads), show(s.Set(tc.name, String(tc.value)), &s.reads); hint != tc.want || set != tc.want {
 			t.Errorf("%s = %.20q: %s by hint, %s by SET, want %s", tc.name, tc.value, hint, set, tc.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -10,7 +11,9 @@ type Session struct {
 	globals *Globals
 	// over has the variables that differ from globals, by number.
 	over map[int]Value
-	user map[string]Value
+	// hinted has the variables that the current statement has set by hints, as they were before.
+	hinted map[int]override
+	user   map[string]Value
 	// userBytes is the length of all texts in user.
 	userBytes int
 
@@ -32,13 +35,14 @@ type Session struct {
 	filterRatio    float64
 	autocommit     bool
 	implicitTxns   bool
-	noBackslash    bool
+	mode           Mode
 	foreignCharset string
 	// loginCharset is the foreign character set that the client named at its login.
 	loginCharset     string
 	maxAllowedPacket int
 	waitTimeout      time.Duration
 	queryTimeout     time.Duration
+	maxExecution     time.Duration
 	longQueryTime    time.Duration
 	insertTimeout    time.Duration
 	reads            Reads
@@ -94,22 +98,24 @@ var hot = map[int]func(s *Session, v Value){
 	mustID("insert_max_filter_ratio"): func(s *Session, v Value) { s.filterRatio = v.Float },
 	mustID("autocommit"):              func(s *Session, v Value) { s.autocommit = v.Int != 0 },
 	mustID(ImplicitTransactions):      func(s *Session, v Value) { s.implicitTxns = v.Int != 0 },
-	mustID("sql_mode"):                func(s *Session, v Value) { s.noBackslash = hasMode(v.Str, "NO_BACKSLASH_ESCAPES") },
+	sqlModeID:                         (*Session).setMode,
 	clientCharsetID:                   (*Session).setClientCharset,
 	mustID("max_allowed_packet"):      func(s *Session, v Value) { s.maxAllowedPacket = int(v.Int) },
 	mustID("wait_timeout"):            func(s *Session, v Value) { s.waitTimeout = seconds(v) },
-	mustID("query_timeout"):           func(s *Session, v Value) { s.queryTimeout = seconds(v) },
+	maxExecutionID:                    func(s *Session, v Value) { s.maxExecution = milliseconds(v) },
+	queryTimeoutID:                    func(s *Session, v Value) { s.queryTimeout = seconds(v) },
 	mustID("long_query_time"):         func(s *Session, v Value) { s.longQueryTime = time.Duration(v.Float * float64(time.Second)) },
 	mustID("insert_timeout"):          func(s *Session, v Value) { s.insertTimeout = seconds(v) },
 
-	mustID(readOwnWrites): setReads(readOwnWrites),
-	mustID(readTimeout):   setReads(readTimeout),
-	mustID(readAfterTxn):  setReads(readAfterTxn),
+	mustID(readOwnWrites): func(s *Session, v Value) { s.reads.Own, s.reads.Strict = v.Str != "off", v.Str == "strict" },
+	mustID(readTimeout):   func(s *Session, v Value) { s.reads.Timeout = milliseconds(v) },
+	mustID(readAfterTxn):  func(s *Session, v Value) { s.reads.After, _ = parseTxnIDs(v.Str) },
 }
 
-var groupCommitID = mustID("group_commit")
+var groupCommitID, queryTimeoutID, maxExecutionID = mustID("group_commit"), mustID("query_timeout"), mustID(MaxExecutionTime)
 
-func seconds(v Value) time.Duration { return time.Duration(v.Int) * time.Second }
+func milliseconds(v Value) time.Duration { return time.Duration(v.Int) * time.Millisecond }
+func seconds(v Value) time.Duration      { return time.Duration(v.Int) * time.Second }
 
 func (s *Session) refresh(id int) {
 	if f := hot[id]; f != nil {
@@ -152,12 +158,10 @@ func (s *Session) MaxFilterRatio() float64 {
 func (s *Session) Autocommit() bool { return s.autocommit || !s.implicitTxns }
 
 // NoBackslashEscapes reports whether sql_mode has NO_BACKSLASH_ESCAPES.
-func (s *Session) NoBackslashEscapes() bool { return s.noBackslash }
+func (s *Session) NoBackslashEscapes() bool { return s.HasMode(NoBackslashEscapes) }
 
 // NoAutoValueOnZero reports whether sql_mode has NO_AUTO_VALUE_ON_ZERO.
-func (s *Session) NoAutoValueOnZero() bool {
-	return hasMode(s.Text("sql_mode"), "NO_AUTO_VALUE_ON_ZERO")
-}
+func (s *Session) NoAutoValueOnZero() bool { return s.HasMode(NoAutoValueOnZero) }
 
 // LoadsDump reports whether the session has the settings with which dumps begin. They change
 // sql_mode for each trigger, and those of phpMyAdmin set nothing else.
@@ -165,14 +169,8 @@ func (s *Session) LoadsDump() bool {
 	return strings.EqualFold(s.Text("sql_mode"), "NO_AUTO_VALUE_ON_ZERO") || !s.Bool("unique_checks") && !s.Bool("foreign_key_checks")
 }
 
-// ANSIMode reports whether sql_mode has a flag that ANSI implies.
-func (s *Session) ANSIMode(flag string) bool {
-	modes := s.Text("sql_mode")
-	return hasMode(modes, flag) || hasMode(modes, "ANSI")
-}
-
 // OnlyFullGroupBy reports whether sql_mode has ONLY_FULL_GROUP_BY.
-func (s *Session) OnlyFullGroupBy() bool { return hasMode(s.Text("sql_mode"), "ONLY_FULL_GROUP_BY") }
+func (s *Session) OnlyFullGroupBy() bool { return s.HasMode(OnlyFullGroupBy) }
 
 // MaxAllowedPacket is max_allowed_packet, in bytes.
 func (s *Session) MaxAllowedPacket() int { return s.maxAllowedPacket }
@@ -182,6 +180,30 @@ func (s *Session) WaitTimeout() time.Duration { return s.waitTimeout }
 
 // QueryTimeout is query_timeout.
 func (s *Session) QueryTimeout() time.Duration { return s.queryTimeout }
+
+// SelectTimeout is the time limit of a query, and the variable that gives it. Of query_timeout and
+// max_execution_time, the one that was set closer to the statement counts, or else the shorter.
+func (s *Session) SelectTimeout() (limit time.Duration, variable string) {
+	if s.maxExecution > 0 && cmp.Or(s.closeness(maxExecutionID)-s.closeness(queryTimeoutID), cmp.Compare(s.queryTimeout, s.maxExecution)) > 0 {
+		return s.maxExecution, MaxExecutionTime
+	}
+	return s.queryTimeout, "query_timeout"
+}
+
+// closeness rises from a default over SET GLOBAL and SET to a hint.
+func (s *Session) closeness(id int) int {
+	_, hinted := s.hinted[id]
+	_, set := s.over[id]
+	switch {
+	case hinted:
+		return 3
+	case set:
+		return 2
+	case s.globals.set[id]:
+		return 1
+	}
+	return 0
+}
 
 // LongQueryTime is long_query_time.
 func (s *Session) LongQueryTime() time.Duration { return s.longQueryTime }

@@ -25,13 +25,7 @@ func (s *Session) Set(name string, val Value) error {
 	if val, err = v.Convert(val); err != nil {
 		return err
 	}
-	if s.over == nil {
-		s.over = make(map[int]Value)
-	}
-	for _, id := range twins(v.id) {
-		s.over[id] = val
-		s.refresh(id)
-	}
+	s.forSession(v.id, override{val, true})
 	return nil
 }
 
@@ -41,11 +35,33 @@ func (s *Session) SetDefault(name string) error {
 	if err != nil {
 		return err
 	}
-	for _, id := range twins(v.id) {
-		delete(s.over, id)
-		s.refresh(id)
-	}
+	s.forSession(v.id, override{})
 	return nil
+}
+
+// override is an entry of Session.over or, unless it is set, the lack of one.
+type override struct {
+	val Value
+	set bool
+}
+
+func (s *Session) forSession(variable int, to override) {
+	for _, id := range twins(variable) {
+		delete(s.hinted, id) // a SET outlasts its own hints
+		s.put(id, to)
+	}
+}
+
+func (s *Session) put(id int, to override) {
+	switch {
+	case !to.set:
+		delete(s.over, id)
+	case s.over == nil:
+		s.over = map[int]Value{id: to.val}
+	default:
+		s.over[id] = to.val
+	}
+	s.refresh(id)
 }
 
 func (s *Session) settable(name string) (*Variable, error) {

@@ -1,48 +1,131 @@
 package session
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
-// sqlModes are the flags of sql_mode that MySQL 5.7 and 8 and Doris know.
-// Only NO_BACKSLASH_ESCAPES, NO_AUTO_VALUE_ON_ZERO and ONLY_FULL_GROUP_BY change what a statement means.
-var sqlModes = map[string]bool{
-	"REAL_AS_FLOAT": true, "PIPES_AS_CONCAT": true, "ANSI_QUOTES": true, "IGNORE_SPACE": true, "NOT_USED": true,
-	"ONLY_FULL_GROUP_BY": true, "NO_UNSIGNED_SUBTRACTION": true, "NO_DIR_IN_CREATE": true, "POSTGRESQL": true,
-	"ORACLE": true, "MSSQL": true, "DB2": true, "MAXDB": true, "NO_KEY_OPTIONS": true, "NO_TABLE_OPTIONS": true,
-	"NO_FIELD_OPTIONS": true, "MYSQL323": true, "MYSQL40": true, "ANSI": true, "NO_AUTO_VALUE_ON_ZERO": true,
-	"NO_BACKSLASH_ESCAPES": true, "STRICT_TRANS_TABLES": true, "STRICT_ALL_TABLES": true, "NO_ZERO_IN_DATE": true,
-	"NO_ZERO_DATE": true, "ALLOW_INVALID_DATES": true, "INVALID_DATES": true, "ERROR_FOR_DIVISION_BY_ZERO": true,
-	"TRADITIONAL": true, "NO_AUTO_CREATE_USER": true, "HIGH_NOT_PRECEDENCE": true, "NO_ENGINE_SUBSTITUTION": true,
-	"PAD_CHAR_TO_FULL_LENGTH": true, "TIME_TRUNCATE_FRACTIONAL": true,
+// Mode is a set of the flags of sql_mode that statements look at.
+type Mode uint8
+
+// The flags.
+const (
+	NoBackslashEscapes Mode = 1 << iota
+	NoAutoValueOnZero
+	OnlyFullGroupBy
+	PipesAsConcat
+	// ANSIQuotes is not obeyed: a change that relies on it is refused.
+	ANSIQuotes
+	// ErrorForDivisionByZero is not obeyed. It is part of MySQL's default, which clients and dumps
+	// set unasked, so the warning comes with a write that may divide by zero.
+	ErrorForDivisionByZero
+)
+
+// modeFlag says what becomes of a flag of sql_mode.
+type modeFlag struct {
+	bit Mode
+	// combines are the flags that it stands for.
+	combines string
+	// instead is what happens although the flag is set, for a warning.
+	instead string
+	// needless is why the flag changes nothing.
+	needless string
 }
 
-// checkSQLMode brings a list of modes into upper case.
+const (
+	otherDialect   = "PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE,NO_KEY_OPTIONS,NO_TABLE_OPTIONS,NO_FIELD_OPTIONS"
+	allOptions     = "SHOW CREATE TABLE prints all options"
+	noInvalidDates = "an invalid date is a bad value"
+)
+
+// sqlModes are the flags of sql_mode that MySQL 5.7 and 8 and Doris know.
+var sqlModes = map[string]modeFlag{
+	"NO_BACKSLASH_ESCAPES":       {bit: NoBackslashEscapes},
+	"NO_AUTO_VALUE_ON_ZERO":      {bit: NoAutoValueOnZero},
+	"ONLY_FULL_GROUP_BY":         {bit: OnlyFullGroupBy},
+	"PIPES_AS_CONCAT":            {bit: PipesAsConcat},
+	"ERROR_FOR_DIVISION_BY_ZERO": {bit: ErrorForDivisionByZero},
+
+	"ANSI":        {combines: "REAL_AS_FLOAT,PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE"}, // as in MariaDB
+	"DB2":         {combines: otherDialect},
+	"MAXDB":       {combines: otherDialect},
+	"MSSQL":       {combines: otherDialect},
+	"ORACLE":      {combines: otherDialect},
+	"POSTGRESQL":  {combines: otherDialect},
+	"MYSQL323":    {combines: "HIGH_NOT_PRECEDENCE"},
+	"MYSQL40":     {combines: "HIGH_NOT_PRECEDENCE"},
+	"TRADITIONAL": {combines: "STRICT_ALL_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO"},
+
+	"ANSI_QUOTES":              {bit: ANSIQuotes, instead: `"x" is a string, so put names in backticks`},
+	"REAL_AS_FLOAT":            {instead: "REAL is DOUBLE"},
+	"HIGH_NOT_PRECEDENCE":      {instead: "NOT a = b means NOT (a = b)"},
+	"PAD_CHAR_TO_FULL_LENGTH":  {instead: "CHAR values are not padded"},
+	"TIME_TRUNCATE_FRACTIONAL": {instead: "fractions of a second are rounded"},
+	"ALLOW_INVALID_DATES":      {instead: noInvalidDates},
+	"INVALID_DATES":            {instead: noInvalidDates},
+	"NO_KEY_OPTIONS":           {instead: allOptions},
+	"NO_TABLE_OPTIONS":         {instead: allOptions},
+	"NO_FIELD_OPTIONS":         {instead: allOptions},
+
+	"STRICT_TRANS_TABLES":     {needless: "enable_insert_strict is on by default"},
+	"STRICT_ALL_TABLES":       {needless: "enable_insert_strict is on by default"},
+	"NO_ZERO_IN_DATE":         {needless: noInvalidDates},
+	"NO_ZERO_DATE":            {needless: noInvalidDates},
+	"IGNORE_SPACE":            {needless: "a space may always follow the name of a function"},
+	"NO_UNSIGNED_SUBTRACTION": {needless: "all integers are signed"},
+	"NO_DIR_IN_CREATE":        {needless: "a table cannot choose its directory"},
+	"NO_AUTO_CREATE_USER":     {needless: "GRANT creates no user"},
+	"NO_ENGINE_SUBSTITUTION":  {needless: "there is one engine"},
+	"NOT_USED":                {needless: "it means nothing in MySQL either"},
+}
+
+// checkSQLMode brings a list of modes into upper case, each once. Combinations stay as they are:
+// a client that reads ANSI_QUOTES back would start to rely on it.
 func checkSQLMode(name, text string) (string, error) {
-	if text == "" || text == "0" {
+	if text == "0" {
 		return "", nil
 	}
-	parts := strings.Split(strings.ToUpper(text), ",")
-	kept := parts[:0]
-	for _, p := range parts {
-		p = strings.TrimSpace(p)
-		switch {
-		case p == "":
-		case !sqlModes[p]:
+	var kept []string
+	for flag := range strings.SplitSeq(strings.ToUpper(text), ",") {
+		flag = strings.TrimSpace(flag)
+		switch _, known := sqlModes[flag]; {
+		case flag == "", slices.Contains(kept, flag):
+		case !known:
 			return "", errWrongValue(name, text)
 		default:
-			kept = append(kept, p)
+			kept = append(kept, flag)
 		}
 	}
 	return strings.Join(kept, ","), nil
 }
 
-// hasMode reports whether a stored sql_mode has the flag.
-func hasMode(modes, flag string) bool {
-	for len(modes) > 0 {
-		m, rest, _ := strings.Cut(modes, ",")
-		if m == flag {
-			return true
+// decodeMode gives the flags of a stored sql_mode, and warnings about those that are not obeyed.
+func decodeMode(stored string) (mode Mode, warnings []string) {
+	for name := range strings.SplitSeq(stored, ",") {
+		flag := sqlModes[name]
+		mode |= flag.bit
+		if flag.instead != "" {
+			warnings = append(warnings, "sql_mode "+name+" has no effect: "+flag.instead)
 		}
-		modes = rest
+		if flag.combines != "" {
+			parts, more := decodeMode(flag.combines)
+			mode, warnings = mode|parts, append(warnings, more...)
+		}
 	}
-	return false
+	return mode, warnings
 }
+
+// setMode leaves NO_BACKSLASH_ESCAPES alone for a hint: the client has escaped the statement's
+// strings by the session's mode.
+func (s *Session) setMode(v Value) {
+	mode, _ := decodeMode(v.Str)
+	if _, hinted := s.hinted[sqlModeID]; hinted {
+		mode = mode&^NoBackslashEscapes | s.mode&NoBackslashEscapes
+	}
+	s.mode = mode
+}
+
+var sqlModeID = mustID("sql_mode")
+
+// HasMode reports whether sql_mode has a flag, by itself or in a combination.
+func (s *Session) HasMode(flag Mode) bool { return s.mode&flag != 0 }

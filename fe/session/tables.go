@@ -42,8 +42,12 @@ func nullable(v *Variable) *Variable {
 
 func readOnly(v *Variable) *Variable { return scoped(ReadOnly, v) }
 
-func joinTables(tables ...[]*Variable) []*Variable {
-	all := slices.Concat(tables...)
+func joinTables(tables map[effect][]*Variable) (all []*Variable) {
+	for e, table := range tables {
+		for _, v := range table {
+			v.effect, all = e, append(all, v)
+		}
+	}
 	slices.SortFunc(all, func(a, b *Variable) int { return strings.Compare(a.Name, b.Name) })
 	for i, v := range all {
 		v.id = i

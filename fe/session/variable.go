@@ -3,6 +3,7 @@ package session
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,8 +26,29 @@ type Variable struct {
 	Enum []string
 	// check returns the stored form of a text.
 	check func(name, text string) (string, error)
+	// warn returns the warnings for a stored value that is not obeyed.
+	warn func(Value) []string
 
-	id int
+	id     int
+	effect effect
+}
+
+// effect says what comes of setting a variable. Each has a file vars_*.go.
+type effect uint8
+
+const (
+	obeyed effect = iota
+	unobeyed
+	harmless
+	unsettable
+)
+
+// Warnings says what is not obeyed of a stored value.
+func (v *Variable) Warnings(val Value) []string {
+	if v.warn == nil {
+		return nil
+	}
+	return v.warn(val)
 }
 
 // Scope says where a variable can be set.
@@ -46,7 +68,7 @@ const (
 
 var (
 	// variables is the table, in order of name.
-	variables = joinTables(commitVars, tokenVars, driverVars, planVars)
+	variables = joinTables(map[effect][]*Variable{obeyed: slices.Concat(obeyedVars, tokenVars), unobeyed: unobeyedVars, harmless: harmlessVars, unsettable: serverVars})
 	byName    = indexTable(variables)
 )
 

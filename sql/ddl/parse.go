@@ -140,8 +140,7 @@ func (p *parser) create() Statement {
 		return p.putView(meta.CreateView)
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		s := &CreateDatabase{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.database()}
-		p.databaseCharset()
-		s.Properties = p.optionalProperties()
+		s.Lost = p.databaseOptions()
 		return s
 	case p.accept("USER"):
 		return p.createUser()
@@ -158,17 +157,23 @@ func (p *parser) create() Statement {
 	return nil
 }
 
-// databaseCharset reads [DEFAULT] CHARACTER SET x [DEFAULT] COLLATE y, as MySQL's
-// dumps have it. They change nothing: texts are UTF-8, which has all characters.
-func (p *parser) databaseCharset() {
-	for {
+// databaseCharset reads [DEFAULT] CHARACTER SET x [DEFAULT] COLLATE y, and returns what is not kept of them.
+func (p *parser) databaseCharset() (lost []string) {
+	for more := true; more; more = p.textOption(&lost) {
 		p.accept("DEFAULT")
-		if !p.accept("CHARACTER", "SET") && p.acceptOne("CHARSET", "COLLATE") == "" {
-			return
-		}
-		p.acceptSign('=')
-		p.nameOrString()
 	}
+	return lost
+}
+
+// databaseOptions reads what follows the name in CREATE DATABASE, and returns warnings: a database keeps none of it.
+func (p *parser) databaseOptions() (lost []string) {
+	if lost = p.databaseCharset(); p.dump { // each of its tables repeats them
+		lost = nil
+	}
+	for _, kv := range p.optionalProperties() {
+		lost = append(lost, "database property "+token.Shown([]byte(kv.Key))+" is ignored: set properties on each table")
+	}
+	return lost
 }
 
 // drop reads what follows DROP.

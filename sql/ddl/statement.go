@@ -16,7 +16,8 @@ type TableName struct{ DB, Table string }
 type CreateDatabase struct {
 	Name        string
 	IfNotExists bool
-	Properties  []Property
+	// Lost are warnings about options that have no effect.
+	Lost []string
 }
 
 // DropDatabase is DROP DATABASE|SCHEMA.

@@ -41,6 +41,13 @@ func (p *parser) operator(lowest, highest level) *operator {
 	if strings.HasPrefix(p.from(p.tok.Pos), "//") {
 		p.fail(doriserr.Parse, "syntax error near '//': use DIV to divide integers, and -- for a comment")
 	}
+	if p.is("||") {
+		if p.pipes {
+			rows = rows[1:]
+		} else {
+			rows = rows[:1]
+		}
+	}
 	for i := range rows {
 		// The level comes first: each of many open calls would scan the next token, however long.
 		if o := &rows[i]; lowest <= o.level && o.level <= highest && !p.atSearchAlias() && p.accept(o.words...) {
@@ -89,9 +96,9 @@ func between(p *parser, o *operator, left Expr) Expr {
 }
 
 func like(p *parser, o *operator, left Expr) Expr {
-	b := &Binary{Op: o.op, Left: left, Right: p.exprAt(unaryLevel)}
+	b := &Binary{Op: o.op, Left: left, Right: p.exprAt(concatLevel)}
 	if p.accept("ESCAPE") {
-		b.Escape = p.exprAt(unaryLevel)
+		b.Escape = p.exprAt(concatLevel)
 	}
 	return b
 }
@@ -243,7 +250,7 @@ func (p *parser) keywordOperand() Expr {
 	case p.accept("INTERVAL"):
 		n, unit := p.interval()
 		p.expect("+")
-		date := p.exprAt(unaryLevel)
+		date := p.exprAt(concatLevel)
 		return &Call{Span: p.span(start), Name: "date_add", Args: []Expr{date, n}, Unit: unit}
 	case p.is("DEFAULT") && !p.ahead("DEFAULT", "("), lookup(niladicFuncs, p.word()):
 		return p.niladic()

@@ -94,6 +94,7 @@ const (
 	addLevel
 	mulLevel
 	bitXorLevel
+	concatLevel
 	unaryLevel
 )
 
@@ -173,6 +174,7 @@ func operatorTable() []operator {
 		{"%", Mod, mulLevel, binary},
 		{"MOD", Mod, mulLevel, binary},
 		{"^", BitXor, bitXorLevel, binary},
+		{"||", "", concatLevel, concatenation}, // in place of OR, for PipesAsConcat
 
 		{"COLLATE", Collate, unaryLevel, collate},
 		{"[", "", unaryLevel, subscript},

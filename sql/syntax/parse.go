@@ -27,15 +27,17 @@ var ErrTooLong = doriserr.New(doriserr.Analysis, "the query has more than %d tok
 
 // ParseQuery parses a statement that is a query. noBackslash is SQL mode NO_BACKSLASH_ESCAPES.
 func ParseQuery(sql string, noBackslash bool) (Query, error) {
-	return parse(parserOf(sql, noBackslash), func(p *parser) Query {
-		p.semicolons()
-		if p.isAny("INSERT", "REPLACE", "UPDATE", "DELETE", "SHOW", "SET", "CREATE", "ALTER", "DROP") {
-			p.unsupported("a statement of this kind as a query")
-		}
-		q := p.outermost()
-		p.end()
-		return q
-	})
+	return parse(parserOf(sql, noBackslash), (*parser).queryStatement)
+}
+
+func (p *parser) queryStatement() Query {
+	p.semicolons()
+	if p.isAny("INSERT", "REPLACE", "UPDATE", "DELETE", "SHOW", "SET", "CREATE", "ALTER", "DROP") {
+		p.unsupported("a statement of this kind as a query")
+	}
+	q := p.outermost()
+	p.end()
+	return q
 }
 
 // ParseChange parses a statement that is an UPDATE or a DELETE.
@@ -111,8 +113,26 @@ func read[N Node](l *token.Lexer, p *parser, rule func(*parser) N) (N, error) {
 	return n, err
 }
 
-// parse applies a rule of the grammar, and turns its failure into an error.
-func parse[N Node](p *parser, rule func(*parser) N) (_ N, err error) {
+// parse applies a rule of the grammar to the parser's text.
+func parse[N Node](p *parser, rule func(*parser) N) (tree N, err error) {
+	err = p.attempt(func() {
+		if !utf8.ValidString(p.text) {
+			p.fail(doriserr.Parse, "the statement is not valid UTF-8")
+		}
+		p.lex.Versioned, p.tok.Pos, p.tok.End = true, p.base, p.base
+		p.next()
+		n := rule(p)
+		// Chains such as a + b + c grow a tree without recursion.
+		if p.tokens > maxHeight {
+			p.checkHeight(n)
+		}
+		tree = n
+	})
+	return tree, err
+}
+
+// attempt turns a failure of the parser into an error.
+func (p *parser) attempt(read func()) (err error) {
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
@@ -122,17 +142,8 @@ func parse[N Node](p *parser, rule func(*parser) N) (_ N, err error) {
 			panic(r)
 		}
 	}()
-	if !utf8.ValidString(p.text) {
-		p.fail(doriserr.Parse, "the statement is not valid UTF-8")
-	}
-	p.lex.Versioned, p.tok.Pos, p.tok.End = true, p.base, p.base
-	p.next()
-	n := rule(p)
-	// Chains such as a + b + c grow a tree without recursion.
-	if p.tokens > maxHeight {
-		p.checkHeight(n)
-	}
-	return n, nil
+	read()
+	return nil
 }
 
 func (p *parser) checkHeight(n Node) {

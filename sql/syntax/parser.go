@@ -23,6 +23,9 @@ type parser struct {
 	inChange, inUpsert, inOther, inSecrets bool
 	// lambdaParams are those of the lambdas around the cursor.
 	lambdaParams []string
+	// pipes makes || concatenate. chains are the concatenations that have been read.
+	pipes  bool
+	chains []chain
 }
 
 // cursor is a place in the text. The parser returns to one only over a few tokens, so it

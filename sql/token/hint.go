@@ -8,31 +8,69 @@ import (
 var hintStart = []byte("/*+")
 
 // MayHaveHint is a quick test that is false for nearly all statements without a hint.
-func MayHaveHint(sql []byte) bool { return bytes.Contains(sql, hintStart) }
+// It looks for the asterisk, which rows have less often than slashes.
+func MayHaveHint(sql []byte) bool {
+	i := bytes.IndexByte(sql, '*')
+	return i >= 0 && bytes.Contains(sql[max(i-1, 0):], hintStart)
+}
 
-// SetVars yields the names and values of a statement's hints /*+ SET_VAR(name = value, …) */,
-// without their quotes. A value ends before the next "name =", so it may be a list. The value
-// of an item without one is the item itself: whoever knows the name will refuse that.
-func SetVars(sql []byte, noBackslash bool) iter.Seq2[string, string] {
-	return func(yield func(name, value string) bool) {
-		for c := range Comments(sql, noBackslash) {
-			hint, ok := bytes.CutPrefix(sql[c.Pos:c.End], hintStart)
-			if !ok {
-				continue
+// Hint is NAME or NAME(value) in a comment /*+ … */ or, with Variable, one name = value of
+// SET_VAR(…). Neither has its quotes.
+type Hint struct {
+	Name, Value string
+	Variable    bool
+}
+
+// Hints returns the hints of a statement, wherever they stand, up to a limit.
+func Hints(sql []byte, noBackslash bool, limit int) []Hint {
+	if !MayHaveHint(sql) {
+		return nil
+	}
+	var hints []Hint
+	for c := range Comments(sql, noBackslash) {
+		if body, ok := bytes.CutPrefix(sql[c.Pos:c.End], hintStart); ok {
+			l := Lexer{Src: bytes.TrimSuffix(body, []byte("*/"))}
+			if hints = l.appendHints(hints, limit); !MayHaveHint(sql[c.End:]) { // the rows of an INSERT need no lexer
+				break
 			}
-			hint = bytes.TrimSuffix(hint, []byte("*/"))
-			l := Lexer{Src: hint}
-			for t := l.Next(); t.Kind != EOF; t = l.Next() {
-				if !t.IsWord(hint, "SET_VAR") || !l.Next().Is(hint, '(') {
-					continue
-				}
-				for more := true; more; {
-					var name, value string
-					if name, value, more = l.assignment(); name != "" && !yield(name, value) {
-						return
-					}
+		}
+	}
+	return hints
+}
+
+func (l *Lexer) appendHints(hints []Hint, limit int) []Hint {
+	for t := l.Next(); t.Kind != EOF && len(hints) < limit; t = l.Next() {
+		switch {
+		case t.Kind != Word:
+		case !l.Peek().Is(l.Src, '('):
+			hints = append(hints, Hint{Name: bare(l.Src, t, t)})
+		case !t.IsWord(l.Src, "SET_VAR"):
+			hints = append(hints, Hint{Name: bare(l.Src, t, t), Value: l.arguments()})
+		default:
+			l.Next()
+			for more := true; more && len(hints) < limit; {
+				h := Hint{Variable: true}
+				if h.Name, h.Value, more = l.assignment(); h.Name != "" {
+					hints = append(hints, h)
 				}
 			}
+		}
+	}
+	return hints
+}
+
+// arguments reads a pair of parentheses, and returns what is between them.
+func (l *Lexer) arguments() string {
+	start := l.Next().End
+	for depth := 1; ; {
+		t := l.Next()
+		if t.Is(l.Src, '(') {
+			depth++
+		} else if t.Is(l.Src, ')') {
+			depth--
+		}
+		if depth == 0 || t.Kind == EOF {
+			return string(bytes.TrimSpace(l.Src[start:t.Pos]))
 		}
 	}
 }
@@ -66,7 +104,9 @@ func Comments(sql []byte, noBackslash bool) iter.Seq[Span] {
 	}
 }
 
-// assignment reads an item of SET_VAR and the sign after it; more says that another follows.
+// assignment reads an item of SET_VAR and the sign after it; more says that another follows. A value ends
+// before the next "name =", so it may be a list. The value of an item without one is the item itself:
+// whoever knows the name will refuse that.
 func (l *Lexer) assignment() (name, value string, more bool) {
 	src := l.Src
 	ends := func(t Token) bool { return t.Kind == EOF || t.Is(src, ')') }

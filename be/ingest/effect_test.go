@@ -1,0 +1,53 @@
+package ingest
+
+import (
+	"net/textproto"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dorisgo/meta/routine"
+)
+
+// harmlessOptions are the headers and job properties that are accepted and forgotten without a
+// warning, and why the rows are the same.
+var harmlessOptions = map[string]string{
+	"exec_mem_limit":         "it limits memory",
+	"num_as_string":          "numbers always keep their digits",
+	"load_to_single_tablet":  "it chooses among random buckets",
+	"send_batch_parallelism": "it tunes speed",
+}
+
+var optionValues = strings.Fields(`true false 1 0.5 sync_mode json gz gzip UTC $.a ["$.a"] UPDATE_FIXED_COLUMNS ERROR MERGE`)
+
+func changesSpec(r headerRule) bool {
+	return slices.ContainsFunc(optionValues, func(v string) bool {
+		h := &spec{}
+		return r.check(h, r.name, v, Limits{MaxTimeout: time.Hour}) == nil && !reflect.DeepEqual(h, &spec{})
+	})
+}
+
+func TestEachHeaderIsReadOrHarmless(t *testing.T) {
+	for _, r := range headerRules {
+		if read := changesSpec(r); read == (harmlessOptions[r.name] != "") {
+			t.Errorf("%s: read: %v. Add a value that it takes to optionValues, or correct harmlessOptions", r.name, read)
+		}
+	}
+}
+
+func TestEachJobPropertyIsReadOrHarmless(t *testing.T) {
+	usual, _ := routine.ParseSettings(nil)
+	for name := range routine.Defaults {
+		read := slices.ContainsFunc(optionValues, func(v string) bool {
+			given := map[string]string{name: v}
+			s, err := routine.ParseSettings(given)
+			at, isHeader := headerPlaces[textproto.CanonicalMIMEHeaderKey(name)]
+			return err == nil && (s != usual || isHeader && BatchHeader(nil, given).Get(name) == v && changesSpec(headerRules[at]))
+		})
+		if read == (harmlessOptions[name] != "") {
+			t.Errorf("%s: read: %v. Add a value that it takes to optionValues, or correct harmlessOptions", name, read)
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package syntax
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/token"
+)
+
+// PipesAsConcat rewrites a statement of any kind for the SQL mode PIPES_AS_CONCAT: a || b becomes
+// concat(a, b). Whoever reads or stores the result, as a view or a Routine Load does, need not know
+// the mode. The columns of a query keep their names.
+func PipesAsConcat(sql []byte, noBackslash bool) ([]byte, error) {
+	left := countPipes(sql, noBackslash)
+	if left == 0 {
+		return sql, nil
+	}
+	if left > MaxTokens {
+		return nil, ErrTooLong
+	}
+	p := parserOf(string(sql), noBackslash)
+	p.pipes = true
+	var names []*Item
+	if token.ClassifyMode(sql, noBackslash) == token.Query {
+		q, err := parse(p, (*parser).queryStatement)
+		if err != nil {
+			return nil, err
+		}
+		names = namingItems(q)
+	} else if kind, _ := token.Program(sql, noBackslash); kind != "" {
+		return sql, nil // a trigger or the like is never run
+	} else {
+		p.findExpressions()
+	}
+	var edits []edit
+	for _, c := range p.chains {
+		edits, left = c.appendEdits(edits, sql), left-len(c.signs)
+	}
+	if left != 0 {
+		return nil, doriserr.New(doriserr.Parse, "cannot find the operands of || (sql_mode has PIPES_AS_CONCAT): check the syntax around it, or use concat()")
+	}
+	for _, it := range names {
+		if text := []byte(it.Text); it.Alias == "" && countPipes(text, noBackslash) > 0 {
+			edits = append(edits, edit{it.End(), 0, " AS " + string(token.AppendName(nil, string(token.WithoutKeys(text))))})
+		}
+	}
+	return applyEdits(sql, edits), nil
+}
+
+var pipesSign = []byte("||")
+
+func countPipes(sql []byte, noBackslash bool) (n int) {
+	if !bytes.Contains(sql, pipesSign) {
+		return 0
+	}
+	l := token.Lexer{Src: sql, NoBackslash: noBackslash}
+	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
+		if bytes.HasPrefix(sql[t.Pos:], pipesSign) {
+			n++
+		}
+	}
+	return n
+}
+
+// namingItems is the select list that names the columns of a query.
+func namingItems(q Query) []*Item {
+	switch q := q.(type) {
+	case *SetOp:
+		return namingItems(q.Left)
+	case *Select:
+		return q.Items
+	}
+	return nil
+}
+
+// maxFalseStarts bounds the failures of findExpressions, each of which costs a pass over the text.
+const maxFalseStarts = 64
+
+// findExpressions reads the queries and expressions in a statement whose grammar it does not know.
+// It tries wherever one may begin, and continues from the token at which a try has failed.
+func (p *parser) findExpressions() {
+	p.inOther = true
+	for failures := 0; failures < maxFalseStarts && p.tok.Pos < len(p.text); {
+		p.tokens, p.depth, p.lambdaParams = 0, 0, nil
+		if p.attempt(p.nextExpression) != nil {
+			failures++
+		}
+	}
+}
+
+func (p *parser) nextExpression() {
+	switch {
+	case p.is("SELECT"):
+		p.outermost()
+	case p.accept("KEY", "UPDATE"):
+		p.inUpsert = true
+	case !p.acceptAny("(", ",", "=", ":=", "WHERE", "ON", "BY", "FILTER"):
+		p.next()
+	case !p.atQuery():
+		p.expr()
+	}
+}
+
+// chain is a || b || …, with the positions of its signs. The call serves for its span.
+type chain struct {
+	call  *Call
+	signs []int
+}
+
+func concatenation(p *parser, o *operator, left Expr) Expr {
+	c := chain{call: &Call{Name: "concat", Args: []Expr{left}}}
+	for more := true; more; more = p.accept(o.spelling) {
+		c.signs = append(c.signs, p.last-len(o.spelling))
+		c.call.Args = append(c.call.Args, p.exprAt(o.level+1))
+	}
+	p.chains = append(p.chains, c)
+	return c.call
+}
+
+func (c chain) appendEdits(edits []edit, sql []byte) []edit {
+	open := edit{c.call.Pos, 0, "concat("}
+	if token.IsWordByte(sql[max(open.pos-1, 0)]) {
+		open.text = " " + open.text
+	}
+	edits = append(edits, open)
+	for _, pos := range c.signs {
+		from := len(bytes.TrimRight(sql[:pos], " "))
+		edits = append(edits, edit{from, pos - from + len(pipesSign), ","})
+	}
+	return append(edits, edit{c.call.End(), 0, ")"})
+}
+
+// edit replaces cut bytes from pos on with a text.
+type edit struct {
+	pos, cut int
+	text     string
+}
+
+func applyEdits(sql []byte, edits []edit) (out []byte) {
+	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Compare(a.pos, b.pos) })
+	at := 0
+	for _, e := range edits {
+		out, at = append(append(out, sql[at:e.pos]...), e.text...), e.pos+e.cut
+	}
+	return append(out, sql[at:]...)
+}
