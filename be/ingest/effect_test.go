@@ -24,8 +24,8 @@ var optionValues = strings.Fields(`true false 1 0.5 sync_mode json gz gzip UTC $
 
 func changesSpec(r headerRule) bool {
 	return slices.ContainsFunc(optionValues, func(v string) bool {
-		h := &spec{}
-		return r.check(h, r.name, v, Limits{MaxTimeout: time.Hour}) == nil && !reflect.DeepEqual(h, &spec{})
+		h := &spec{token: "t"}
+		return r.check(h, r.name, v, Limits{MaxTimeout: time.Hour}) == nil && !reflect.DeepEqual(h, &spec{token: "t"})
 	})
 }
 
@@ -48,6 +48,16 @@ func TestEachJobPropertyIsReadOrHarmless(t *testing.T) {
 		})
 		if read == (harmlessOptions[name] != "") {
 			t.Errorf("%s: read: %v. Add a value that it takes to optionValues, or correct harmlessOptions", name, read)
+		}
+	}
+}
+
+func TestHintsOfAnHTTPStream(t *testing.T) {
+	const sql = `INSERT /*+ SET_VAR(time_zone = '+08:00', enable_insert_strict = false) */ INTO d.t SELECT * FROM http_stream("format" = "csv")`
+	for header, want := range map[string]string{"": "+08:00", "+01:00": "+01:00"} {
+		h, err := parseStatement(textproto.MIMEHeader{"Sql": {sql}, "Timezone": {header}}, Limits{})
+		if err != nil || h.location.String() != want || len(h.warnings) != 1 || !strings.Contains(h.warnings[0], ": enable_insert_strict.") {
+			t.Errorf("with header %q: zone %v, warnings %q, %v", header, h.location, h.warnings, err)
 		}
 	}
 }

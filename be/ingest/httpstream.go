@@ -17,6 +17,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/sql/httpstream"
+	"dorisgo/sql/token"
 )
 
 // streamProperties are the properties of http_stream: each means what the header of that name
@@ -79,7 +80,33 @@ func parseStatement(header textproto.MIMEHeader, l Limits) (*spec, error) {
 	h.warnings = misnamed(header)
 	h.statement, h.partitions, h.temporary = st, st.Partitions, st.Temporary
 	h.csv.AnyWidth = !st.Star && h.namesLines == 0
-	return h, err
+	return h, cmp.Or(err, h.applyHints(sql, l))
+}
+
+// statementHints are all hints of an HTTP stream. The size of a header bounds their number.
+func statementHints(sql string) []token.Hint { return token.Hints([]byte(sql), false, len(sql)) }
+
+// applyHints takes the time zone from a hint unless a header gives it, and warns of the hints
+// that only a session obeys.
+func (h *spec) applyHints(sql string, l Limits) error {
+	var zone string
+	var ignored []string
+	for _, hint := range statementHints(sql) {
+		switch name := strings.ToLower(hint.Name); name {
+		case "time_zone":
+			zone = hint.Value
+		case partialVariable, newKeysVariable: // they depend on the table: see applyVariables
+		default:
+			ignored = append(ignored, name)
+		}
+	}
+	if ignored != nil {
+		h.warnings = append(h.warnings, fmt.Sprintf("These hints were ignored: %.1000s. Use headers such as `strict_mode` and `group_commit`.", strings.Join(ignored, ", ")))
+	}
+	if zone == "" || h.location != nil {
+		return nil
+	}
+	return setZone(h, "time_zone", zone, l)
 }
 
 // statementMapping says which expression of the statement goes to which column.

@@ -10,7 +10,6 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
-	"dorisgo/sql/token"
 )
 
 // A load that is meant as a partial update and runs as an ordinary one erases columns. This file
@@ -46,12 +45,12 @@ func (l *Load) resolvePartial() error {
 func (l *Load) applyVariables() error {
 	h, header := l.spec, l.d.Header
 	partial, newKeys := l.plan.PartialInserts, l.plan.NewKeys
-	for name, v := range token.SetVars([]byte(header.Get("sql")), false) {
-		switch strings.ToLower(name) {
+	for _, hint := range statementHints(header.Get("sql")) {
+		switch strings.ToLower(hint.Name) {
 		case partialVariable:
-			partial = v
+			partial = hint.Value
 		case newKeysVariable:
-			newKeys = v
+			newKeys = hint.Value
 		}
 	}
 	stated := cmp.Or(header.Get("partial_columns"), header.Get("unique_key_update_mode")) != ""

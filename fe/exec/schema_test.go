@@ -3,7 +3,6 @@ package exec
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -102,7 +101,7 @@ func TestSizesComeFromTheLeader(t *testing.T) {
 		t.Errorf("sizes are %s", got)
 	}
 	must(t, run, "SELECT table_name FROM information_schema.tables")
-	if !slices.Equal(asked.statements, []string{"SHOW TABLE STATUS FROM `db`"}) {
+	if len(asked.statements) != 1 || !strings.HasSuffix(asked.statements[0], "*/ SHOW TABLE STATUS FROM `db`") {
 		t.Errorf("the leader was asked %q", asked.statements)
 	}
 	asked.err = doriserr.New(doriserr.NotLeader, "nobody")

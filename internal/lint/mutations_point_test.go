@@ -11,5 +11,6 @@ func init() {
 		{"point: a kept plan is checked", "fe/exec/point.go", `err != nil || s.barred(q)`, `err != nil`, "test/testcluster", "TestShortCircuit"},
 		{"point: a prepared read stays in its database", "fe/exec/prepared_point.go", `k.db != s.vars.DB || `, ``, "test/testcluster", "TestPreparedReadByKey"},
 		{"queries obey NO_BACKSLASH_ESCAPES", "fe/exec/query.go", `ParseQuery(string(sql), s.vars.NoBackslashEscapes())`, `ParseQuery(string(sql), false)`, "test/testcluster", "TestShortCircuit"},
+		{"riders have the same hints", "fe/exec/riders.go", ` || !slices.Equal(hintsOf(next.SQL, noBackslash), s.hints)`, ``, "fe/exec", "TestRiders"},
 	}...)
 }

@@ -103,17 +103,18 @@ func (p *parser) nextExpression() {
 	}
 }
 
-// chain is a || b || …, with the positions of its signs. The call serves for its span.
+// chain is a || b || …, with the positions of its signs. The call has only its span: with the
+// operands, the trees of all rows of an INSERT would stay in memory.
 type chain struct {
 	call  *Call
 	signs []int
 }
 
-func concatenation(p *parser, o *operator, left Expr) Expr {
-	c := chain{call: &Call{Name: "concat", Args: []Expr{left}}}
+func concatenation(p *parser, o *operator, _ Expr) Expr {
+	c := chain{call: &Call{Name: "concat"}}
 	for more := true; more; more = p.accept(o.spelling) {
 		c.signs = append(c.signs, p.last-len(o.spelling))
-		c.call.Args = append(c.call.Args, p.exprAt(o.level+1))
+		p.exprAt(o.level + 1)
 	}
 	p.chains = append(p.chains, c)
 	return c.call

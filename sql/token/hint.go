@@ -125,6 +125,10 @@ func (l *Lexer) assignment() (name, value string, more bool) {
 		if ahead := *l; t.Is(src, ',') && ahead.Next().Kind != Integer && ahead.Next().Is(src, '=') {
 			return name, bare(src, first, last), true
 		}
+		if t != first && t.Kind == Word && l.Peek().Is(src, '=') { // Doris needs no comma
+			l.Pos = t.Pos
+			return name, bare(src, first, last), true
+		}
 	}
 	return name, bare(src, first, last), false
 }

@@ -8,6 +8,7 @@ import (
 var hintCases = map[string]string{
 	"SELECT 1": "",
 	"SELECT 2*3, /*+ ORDERED, m( 5 ) f((a) b) g(1 */ /*+ x y */":       "ORDERED:;m:5;f:(a) b;g:1;x:;",
+	"SELECT /*+ SET_VAR(a='x' b=on c=1) */ 1":                          "a:x;b:on;c:1;",
 	"SELECT /*+ SET_VAR(a=57) */ 1":                                    "a:57;",
 	"/*+set_var( a = 'x, y' , `b`=on,\"c\"=\"\" )*/ SELECT 1":          "a:x, y;b:on;c:;",
 	"SELECT /*+ SET_VAR(a=57,58, b=-1) */ 1":                           "a:57,58;b:-1;",
@@ -31,6 +32,13 @@ func TestHints(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: %q, want %q", sql, got, want)
 		}
+	}
+}
+
+func TestNoHintCostsNoMemory(t *testing.T) {
+	sql := []byte("INSERT /* c */ INTO t VALUES (1, '/a/b')")
+	if n := testing.AllocsPerRun(10, func() { Hints(sql, false, 5) }); n > 0 {
+		t.Errorf("%v allocations", n)
 	}
 }
 
