@@ -15,7 +15,8 @@ import (
 
 // direct is what the node does for the direct writes that come to its own port.
 func (n *Node) direct() *direct.Node {
-	return &direct.Node{Host: n.cfg.Host, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
+	databases := func(user string) []string { return priv.Of(n.Catalog, user).Seen(n.Catalog.Databases()) }
+	return &direct.Node{Host: n.cfg.Host, Ready: n.ready, Databases: databases, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
 		return n.Resolver.Authenticate(ctx, user, password, "", priv.Purpose{})
 	}}
 }

@@ -155,6 +155,7 @@ func pinLimits(c *conf.BE) func() pins.Limits {
 func loadLimits(c *conf.BE, mem memory) ingest.Limits {
 	return ingest.Limits{
 		StreamingLoadMaxMB: c.MaxMB.Get(), StreamingLoadJSONMaxMB: c.MaxJSONMB.Get(), MaxRowBytes: int(mem.line()), StringLimit: c.StringLimit.Int(),
+		PartitionDaysAhead: c.PartitionDaysAhead.Get(), HistoryPartitions: c.HistoryPartitions.Int(),
 		Timeout: c.LoadTimeout.Seconds(), MinTimeout: c.MinTimeout.Seconds(), MaxTimeout: c.MaxTimeout.Seconds(),
 		MemoryRows: c.FilterRows.Get(), BlockBytes: min(ingest.DefaultLimits().BlockBytes, int(mem.block())),
 	}

@@ -81,6 +81,9 @@ type BE struct {
 	RowBytes      Int  `key:"max_row_bytes" default:"104857600" range:"1024..1073741824" mutable:"true" doc:"largest row that a write may produce, in bytes; the default is capped at a sixteenth of mem_limit"`
 	LineBytes     Int  `key:"csv_max_line_bytes" default:"104857600" range:"1024..1073741824" mutable:"true" doc:"longest line of a CSV body and largest batch of an Arrow body, in bytes; the default is capped at a sixteenth of mem_limit"`
 
+	PartitionDaysAhead Int `key:"max_auto_partition_days_ahead" default:"366" range:"1..100000" mutable:"true" doc:"direct writes create no partition for a row that is more than this many days in the future"`
+	HistoryPartitions  Int `key:"max_auto_history_partition_num" default:"1500" range:"0..1000000" mutable:"true" doc:"once a table has this many partitions, direct writes create more only for rows within a week of now. From a quarter of this number on, old rows get a partition for each month"`
+
 	_ struct{} `section:"Queries"`
 
 	ProcessMemory Size `key:"mem_limit" default:"90%" doc:"memory limit of the whole process, in bytes or as a percentage of the machine's memory (or of the container's, if that is less). A query or load that needs more fails. The defaults of the other memory keys shrink with it. 0 means no limit"`

@@ -7,7 +7,7 @@ func TestBulkAnswers(t *testing.T) {
 	newServer().expect(t, []exchange{
 		{"PUT" + at + "/logs/_bulk", create + "{}", 200, `{"took":0,"errors":false,"items":[{"create":{"_index":"logs","status":201}}]}`},
 		{"POST" + at + "/_bulk", `{"index":{"_index":"a"}}` + "\n{}\n" + create + "{}", 200,
-			`"errors":true,"items":[{"index":{"_index":"a","status":201}},{"create":{"status":400,"error":{"type":"document_parsing_exception","reason":"\"\" cannot name a table`},
+			`"errors":true,"items":[{"index":{"_index":"a","status":201}},{"create":{"status":400,"error":{"type":"document_parsing_exception","reason":"the name of a measurement or index`},
 		{"POST" + at + "/down/_bulk", create + "{}", 503, `"reason":"no quorum"`},
 		{"POST" + at + "/_bulk", "{}", 400, "line 1 is not an action"},
 		{"GET" + at + "/_bulk", "", 400, "takes POST and PUT"},

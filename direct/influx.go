@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,11 +31,11 @@ var influxRoutes = []Route{
 	}, protocol: influxProtocol, describe: influxWrite("bucket")},
 	{Doc: route.Doc{Pattern: "POST /write", Does: "Stores Influx lines in the database that the parameter `db` names."}, protocol: influxProtocol, describe: influxWrite("db")},
 	{Doc: route.Doc{Pattern: "GET /ping", Does: "InfluxDB's ping: answers with status 204."}, protocol: influxProtocol, probe: influxPing},
-	{Doc: route.Doc{Pattern: "GET /health", Does: "InfluxDB's health check: answers `pass`."}, protocol: influxProtocol, probe: influxHealth},
+	{Doc: route.Doc{Pattern: "GET /health", Does: "InfluxDB's health check: answers `pass`, or `fail` with status 503 while the node is not ready."}, protocol: influxProtocol, ask: influxHealth},
 	{Doc: route.Doc{
 		Pattern: "/query",
-		Does:    "Accepts InfluxQL's `CREATE DATABASE`, which some clients send first, but the database is created only by the first write. Other statements are refused.",
-	}, protocol: influxProtocol, probe: influxQuery},
+		Does:    "Answers InfluxQL's `SHOW DATABASES`. Accepts `CREATE DATABASE`, which some clients send first, but the database is created only by the first write. Other statements are refused.",
+	}, protocol: influxProtocol, ask: influxQuery},
 }
 
 // precisions are the units of timestamps, by their names in both versions of the API.
@@ -89,15 +90,26 @@ func influxPing(*http.Request) *bepb.DirectReply {
 	return &bepb.DirectReply{Status: http.StatusNoContent}
 }
 
-func influxHealth(*http.Request) *bepb.DirectReply {
-	return jsonReply(http.StatusOK, object{"name": "dorisgo", "message": "ready for writes", "status": "pass", "checks": []any{}, "version": influxVersion})
+func influxHealth(n *Node, _ string, _ *http.Request) *bepb.DirectReply {
+	status, health := http.StatusOK, object{"name": "dorisgo", "message": "ready for writes", "status": "pass", "checks": []any{}, "version": influxVersion}
+	if err := n.Ready(); err != nil {
+		status, health["status"], health["message"] = http.StatusServiceUnavailable, "fail", err.Error()
+	}
+	return jsonReply(status, health)
 }
 
-func influxQuery(r *http.Request) *bepb.DirectReply {
+func influxQuery(n *Node, user string, r *http.Request) *bepb.DirectReply {
 	r.Body = http.MaxBytesReader(nil, r.Body, 64<<10)
-	statement := strings.ToUpper(strings.TrimSpace(r.FormValue("q")))
-	if !strings.HasPrefix(statement, "CREATE DATABASE ") {
+	result := object{"statement_id": 0}
+	switch statement := strings.Join(strings.Fields(strings.ToUpper(r.FormValue("q"))), " "); {
+	case strings.TrimRight(statement, "; ") == "SHOW DATABASES":
+		rows := [][]string{}
+		for _, name := range slices.Sorted(slices.Values(n.Databases(user))) {
+			rows = append(rows, []string{name})
+		}
+		result["series"] = []object{{"name": "databases", "columns": []string{"name"}, "values": rows}}
+	case !strings.HasPrefix(statement, "CREATE DATABASE "):
 		return influxFailure(nil, http.StatusBadRequest, "dorisgo takes InfluxDB's writes, but has no InfluxQL or Flux: query the tables with SQL")
 	}
-	return jsonReply(http.StatusOK, object{"results": []object{{"statement_id": 0}}})
+	return jsonReply(http.StatusOK, object{"results": []object{result}})
 }

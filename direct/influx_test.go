@@ -1,6 +1,9 @@
 package direct
 
-import "testing"
+import (
+	"errors"
+	"testing"
+)
 
 func TestInfluxAnswers(t *testing.T) {
 	newServer().expect(t, []exchange{
@@ -13,6 +16,7 @@ func TestInfluxAnswers(t *testing.T) {
 		{"HEAD /ping", "", 204, ""},
 		{"GET /health", "", 200, `"status":"pass"`},
 		{"POST /query?q=create+database+%22d%22", "", 200, `{"results":[{"statement_id":0}]}`},
+		{"GET /query?q=show++Databases%3B", "", 200, `"series":[{"columns":["name"],"name":"databases","values":[["d"],["root"]]}]`},
 		{"GET /query?q=SELECT+1", "", 400, "query the tables with SQL"},
 	})
 }
@@ -25,4 +29,10 @@ func TestInfluxParameters(t *testing.T) {
 			t.Errorf("precision %q: %d µs in database %q", precision, got, s.head.Db)
 		}
 	}
+}
+
+func TestHealthFollowsReadiness(t *testing.T) {
+	s := newServer()
+	s.err = errors.New("no leader")
+	s.expect(t, []exchange{{"GET /health", "", 503, `"message":"no leader","name":"dorisgo","status":"fail"`}, {"GET /ping", "", 204, ""}})
 }

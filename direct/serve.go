@@ -30,6 +30,10 @@ type Node struct {
 	Host string
 	// LogIn checks a password.
 	LogIn func(ctx context.Context, user, password string) error
+	// Ready says why it should get no requests, if so.
+	Ready func() error
+	// Databases are the names of those that a user may see.
+	Databases func(user string) []string
 	// Write stores the rows of a body. Its error is that of the whole request.
 	Write func(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error)
 }
@@ -74,6 +78,9 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
 	if rt.probe != nil {
 		return rt.probe(r), nil
+	}
+	if rt.ask != nil {
+		return rt.ask(n, h.User, r), nil
 	}
 	h.Db, h.Option = record.PlainName(h.Db), valid(h.Option)
 	if ddl.CheckDatabaseName(h.Db) != nil {

@@ -35,6 +35,7 @@ func newServer() *server {
 		}
 		return nil
 	}}
+	n.Ready, n.Databases = func() error { return s.err }, func(user string) []string { return []string{user, "d"} }
 	for _, r := range Routes {
 		s.Handle(r.Pattern, r.Handler(n))
 	}
@@ -93,7 +94,7 @@ func TestRoutesDemandALogin(t *testing.T) {
 		}
 		path = strings.NewReplacer("{$}", "", "...", "", "{", "", "}", "").Replace(path)
 		open := r.Rule().Open()
-		if w := s.ask(method+" "+path, "", "Authorization", ""); (w.Code == http.StatusUnauthorized) == open || open && r.probe == nil {
+		if w := s.ask(method+" "+path, "", "Authorization", ""); (w.Code == http.StatusUnauthorized) == open || open && r.describe != nil {
 			t.Errorf("%s without a login: %d %s", r.Pattern, w.Code, w.Body)
 		}
 		if open {

@@ -10,6 +10,8 @@ import (
 
 	"dorisgo/direct"
 	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -26,7 +28,11 @@ func (s server) EnsureTable(ctx context.Context, r *fepb.EnsureTableRequest) (*f
 
 // Direct is what the node does for direct writes: it checks the login, and passes the body on.
 func (n *Node) Direct() *direct.Node {
-	return &direct.Node{Host: n.cfg.Host, Write: n.passDirect, LogIn: func(ctx context.Context, user, password string) error {
+	databases := func(user string) (names []string) {
+		n.Raft.View(func(st *meta.State) { names = priv.Of(st, user).Seen(st.Databases()) })
+		return names
+	}
+	return &direct.Node{Host: n.cfg.Host, Ready: n.readiness.ready, Databases: databases, Write: n.passDirect, LogIn: func(ctx context.Context, user, password string) error {
 		_, err := n.logIn(ctx, user, password)
 		return err
 	}}

@@ -303,7 +303,7 @@ func (n *Node) wire(members *member.Members) {
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL
-	n.autoTables = autotable.New(n.Raft.View, n.MySQL, func() autotable.Limits { return cfg.Limits().Auto })
+	n.autoTables = autotable.New(n.Raft.View, n.changer.Change, n.MySQL, func() autotable.Limits { return cfg.Limits().Auto })
 	n.Flight = n.newFlight()
 }
 

@@ -143,7 +143,7 @@ func (t *table) place(l *Load, async bool) (j joined, wait *opening, err error) 
 	if err != nil {
 		return joined{}, nil, err
 	}
-	if !async && (l.Async || l.Switched != "") {
+	if !async && (l.Async || l.Switched != "" || l.Urgent) {
 		q.want() // its client expects no wait
 	}
 	return joined{g: q.group, rows: l.Rows, pending: p, key: l.Token.Key}, nil, nil

@@ -263,6 +263,7 @@ func TestTheNextGroupBeginsBeforeTheReaderComes(t *testing.T) {
 func TestASwitchedLoadWaitsForNoInterval(t *testing.T) {
 	for name, change := range map[string]func(*paced, *Load){
 		"by the caller": func(_ *paced, l *Load) { l.Switched = SyncChunked },
+		"urgent":        func(_ *paced, l *Load) { l.Urgent = true },
 		"for want of a WAL": func(p *paced, l *Load) {
 			l.Async = true
 			_ = p.table(l.Table.DBID, l.Table.ID, l.Table.Name).pauseAsync(errNoWAL)

@@ -22,6 +22,8 @@ type Load struct {
 	// Switched is set if the client asked for async, and the caller made the load a sync one.
 	// Its group is sealed early, like that of a load that Add switches.
 	Switched SyncReason
+	// Urgent has the group of a sync load sealed early in the same way.
+	Urgent bool
 	// RequestID is the same on every repeat of one request and on no other.
 	RequestID [16]byte
 	// Token, unless it is zero, takes the place of RequestID, on all backends.

@@ -85,6 +85,9 @@ type Table struct {
 	// Temporary are sorted ByBounds. Only statements that name them read or write them.
 	Temporary  []*Partition
 	Overwrites []*Overwrite
+	// Claim is on the table itself. It and the ColumnClaims may have lapsed.
+	Claim        Claim `wire:",omitzero"`
+	ColumnClaims []Claim
 	// OfTemporary is never set in a State: see Temporaries.
 	OfTemporary bool `wire:"-"`
 	// Successor is never set in a State: see PlacedAs.

@@ -50,6 +50,7 @@ import (
 // Level 4 is not released yet, and brings:
 //
 //   - a view that was made from the stored one replaces no later one;
+//   - direct writes claim tables and columns for the names that senders use.
 var FeatureLevel = 4 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
@@ -111,6 +112,10 @@ func (s *State) MayPropose(c Command) error {
 		}
 	case *PutRoutineLoad, *SetRoutineState:
 		return s.CheckRoutineLoads()
+	case *ClaimNames:
+		if s.featureLevel < ClaimLevel {
+			return doriserr.New(doriserr.Unsupported, "claims on names need feature level %d, and this cluster is at %d", ClaimLevel, s.featureLevel)
+		}
 	case *CreateTable:
 		t = c.Table
 	case *AlterTable:

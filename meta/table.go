@@ -18,6 +18,9 @@ const (
 // a group is committed.
 const AutoIntervalMs = -1
 
+// DefaultIntervalMs is Doris' default of Properties.GroupCommitIntervalMs.
+const DefaultIntervalMs = 10000
+
 // AutoInterval reports whether the table's interval is automatic.
 func (t *Table) AutoInterval() bool { return t.Props.GroupCommitIntervalMs == AutoIntervalMs }
 

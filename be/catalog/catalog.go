@@ -220,6 +220,13 @@ func (c *Catalog) Database(name string) (*meta.Database, bool) {
 	return d, ok
 }
 
+// Databases are all of them, in no order.
+func (c *Catalog) Databases() []*meta.Database {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return slices.Collect(maps.Values(c.dbs))
+}
+
 // DatabaseByID finds a database.
 func (c *Catalog) DatabaseByID(id int64) (*meta.Database, bool) {
 	c.mu.RLock()

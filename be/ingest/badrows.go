@@ -120,6 +120,9 @@ func (b *badRows) keep(ctx context.Context, async bool) error {
 		return err
 	})
 	if err == nil {
+		if l.d.part != nil {
+			l.d.part.badKept = true
+		}
 		l.p.m.badRows.WithLabelValues("kept").Add(float64(b.list.Len()))
 		l.p.m.badRows.WithLabelValues("omitted").Add(float64(b.list.Omitted()))
 	}

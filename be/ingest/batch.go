@@ -2,10 +2,7 @@ package ingest
 
 import (
 	"context"
-	"errors"
 	"io"
-	"net"
-	"net/textproto"
 	"slices"
 	"sync"
 
@@ -14,9 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/load/record"
 	"dorisgo/meta"
-	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
-	"dorisgo/rpc/fepb"
 )
 
 // tablesAtOnce is how many of a batch's tables wait for their groups at the same time.
@@ -35,15 +30,15 @@ type BatchWrite struct {
 // Batches turns each table's part of a direct write into a load of the Pipeline. It is safe for
 // concurrent use.
 type Batches struct {
-	p      *Pipeline
-	ensure func(context.Context, *fepb.EnsureTableRequest) (refusal string, err error)
+	p *Pipeline
+	w *Writer
 	// setups holds *Cache. Most loads have the same headers, and many the same table.
 	setups sync.Pool
 }
 
-// NewBatches returns Batches that call ensure for the tables and columns that they miss.
-func NewBatches(p *Pipeline, ensure func(context.Context, *fepb.EnsureTableRequest) (string, error)) *Batches {
-	return &Batches{p: p, ensure: ensure, setups: sync.Pool{New: func() any { return &Cache{} }}}
+// NewBatches returns Batches for a pipeline that stores its rows with w.
+func NewBatches(p *Pipeline, w *Writer) *Batches {
+	return &Batches{p: p, w: w, setups: sync.Pool{New: func() any { return &Cache{} }}}
 }
 
 // Write either calls w.Done, or fails without having stored a row.
@@ -64,14 +59,11 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 	if err := w.Decode(b); err != nil {
 		return err
 	}
-	// All tables are made ready first: a client that retries would repeat the rows of the others.
-	parts := make([]tablePart, len(b.Tables))
-	for i, t := range b.Tables {
-		parts[i] = tablePart{batch: b, table: t}
-		if err := bs.prepare(ctx, w.Head, &parts[i]); err != nil && t.Good > 0 {
-			return err
-		}
+	parts, err := bs.prepareAll(ctx, w.Head, b)
+	if err != nil {
+		return err
 	}
+	bs.reportTableless(ctx, w.Head, b, parts)
 	parts = slices.DeleteFunc(parts, func(p tablePart) bool { return p.plan == nil })
 	if len(parts) == 1 {
 		bs.load(ctx, w.Head, &parts[0])
@@ -87,77 +79,61 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 	return nil
 }
 
+// prepareAll makes all tables ready before any gets a row: a client that retries would repeat
+// the rows of the others.
+func (bs *Batches) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.Batch) ([]tablePart, error) {
+	parts, denied := make([]tablePart, len(b.Tables)), 0
+	for i, t := range b.Tables {
+		p := &parts[i]
+		*p = tablePart{batch: b, table: t, rows: t.Rows}
+		err := bs.prepare(ctx, h, p)
+		switch {
+		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
+			if denied++; denied == len(parts) {
+				return nil, err
+			}
+			p.rejectAll(err.Error())
+		case err != nil:
+			return nil, err
+		case p.plan == nil:
+			p.rejectAll(p.refusal)
+		default:
+			if err := bs.addDistantPartitions(ctx, p); err != nil {
+				return nil, passing(p, err)
+			}
+		}
+	}
+	return parts, nil
+}
+
 // tablePart is one table's rows on their way into a load.
 type tablePart struct {
 	batch *record.Batch
 	table *record.Table
-	// plan is nil if there is no such table.
+	// rows are those of table.Rows that are neither stored nor kept as bad rows.
+	rows []int32
+	// plan is nil if there is no such table, or the user may not write to it.
 	plan *Plan
+	// Binding is for stored, and keys are its mergeKeys.
+	record.Binding
+	stored *meta.Table
+	keys   []int
 	// refusal is why the table, or some of its columns, could not be added.
 	refusal string
+
+	// begun says that a load has come as far as the rows, badKept that it has stored the bad ones.
+	begun, badKept bool
+	// checker is set once a load has failed for its rows: each is then checked by itself.
+	// noPartitions is the reason to filter those that need a new partition, if there is one.
+	checker      *Writer
+	noPartitions string
 }
 
 // rejectAll gives a reason to the rows that have none.
 func (p *tablePart) rejectAll(reason string) {
-	for _, i := range p.table.Rows {
+	for _, i := range p.rows {
 		if row := &p.batch.Rows[i]; row.Reason == "" {
 			row.Reason = reason
 		}
-	}
-}
-
-// prepare checks the privilege, and finds the table or has it made. Bad rows alone make nothing.
-func (bs *Batches) prepare(ctx context.Context, h *bepb.DirectHead, p *tablePart) error {
-	tables, t := bs.p.o.Tables, p.table
-	host, _, _ := net.SplitHostPort(h.Client)
-	if err := tables.Authorize(ctx, priv.Who{User: h.User, Host: host}, loadRules[StreamLoad], meta.Scope{DB: h.Db, Table: t.Name}); err != nil {
-		return err
-	}
-	plan, err := tables.Plan(ctx, h.Db, t.Name)
-	if t.Good == 0 || err == nil && !slices.Contains(columnsIn(plan.Table, t.Columns), -1) {
-		p.plan = plan
-		return err
-	}
-	r := &fepb.EnsureTableRequest{
-		User: h.User, Client: h.Client, Db: h.Db, Table: t.Name,
-		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched,
-	}
-	for _, c := range t.Columns {
-		r.Columns = append(r.Columns, &fepb.WantedColumn{Name: c.Name, Type: c.Type})
-	}
-	if p.refusal, err = bs.ensure(ctx, r); err != nil {
-		return err
-	}
-	if p.plan, err = tables.Plan(ctx, h.Db, t.Name); err != nil && p.refusal != "" {
-		p.rejectAll(p.refusal)
-		return nil
-	}
-	return err
-}
-
-// batchHeaders describe the load of a table's part, by its mode. It never fails for its bad rows:
-// the client hears of them in its own protocol.
-var batchHeaders = func() map[string]textproto.MIMEHeader {
-	headers := map[string]textproto.MIMEHeader{}
-	for _, mode := range []meta.CommitMode{meta.OffMode, meta.SyncMode, meta.AsyncMode} {
-		headers[mode.String()] = textproto.MIMEHeader{"Group_commit": {mode.String()}, "Max_filter_ratio": {"1"}, "Strict_mode": {"true"}}
-	}
-	return headers
-}()
-
-// load joins a group unless the request says otherwise: off_mode is only what a table has by default.
-func (bs *Batches) load(ctx context.Context, h *bepb.DirectHead, p *tablePart) {
-	mode := p.plan.Table.Props.CommitModeOf(h.Mode, false)
-	if mode == meta.OffMode && h.Mode == "" {
-		mode = meta.AsyncMode
-	}
-	cache := bs.setups.Get().(*Cache)
-	defer bs.setups.Put(cache)
-	d := Description{DB: h.Db, Table: p.table.Name, Header: batchHeaders[mode.String()], Length: max(p.table.Bytes, 1), ClientAddr: h.Client, Cache: cache, part: p}
-	switch err := bs.p.Run(ctx, d, User{Name: h.User}, nil).Err; {
-	case doriserr.Is(err, doriserr.DataQuality):
-		p.rejectAll(err.Error())
-	case err != nil && p.table.Good > 0:
-		p.table.Err = errors.New("cannot write to table " + p.table.Name + ": " + err.Error()) // of no kind that makes a client give up
 	}
 }

@@ -1,86 +1,133 @@
 package ingest
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"dorisgo/be/sink"
 	"dorisgo/block"
-	"dorisgo/load"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
 )
 
+// Durations in microseconds.
 const (
-	// presentDays is how far from now a row of a direct write may always have a partition made.
-	// Later rows get none.
-	presentDays = 7
-	// mostPastPartitions is the number of a table's partitions from which earlier rows get none.
-	// It leaves the rest of max_auto_partition_num to the senders whose clocks are right.
-	mostPastPartitions = 1000
-	// quarterHour is in microseconds. In no time zone does a partition begin within one.
+	// quarterHour: in no time zone does a partition begin within one.
 	quarterHour = int64(15 * time.Minute / time.Microsecond)
+	oneDay      = 24 * 4 * quarterHour
+	// present is how far from now rows count as neither history nor forecast.
+	present = 7 * oneDay
+	// lastMonth is an age from which the month of a row is over.
+	lastMonth = 32 * oneDay
 )
 
-// partitionGuard keeps a sender with a wrong clock from filling a table with partitions.
+// addDistantPartitions makes the partitions of history and forecasts, and rejects the rows that
+// get none. Those of the present are left to the load.
+func (bs *Batches) addDistantPartitions(ctx context.Context, p *tablePart) (err error) {
+	t, full := p.plan.Table, ""
+	if by := &t.Partitioning; !by.Auto || by.Kind == meta.ByList || !strings.EqualFold(t.Columns[by.Columns[0]].Name, p.table.Layout.Time) {
+		return nil
+	}
+	for range leaderTries {
+		g := partitionGuard{table: t, zone: cmp.Or(p.plan.Location, time.UTC), now: time.Now().UnixMicro(), limits: bs.p.o.Limits, full: full}
+		for _, i := range p.rows {
+			if row := &p.batch.Rows[i]; row.Reason == "" {
+				row.Reason = g.refuses(row.Micros)
+			}
+		}
+		if len(g.added) == 0 {
+			break
+		}
+		t, err = bs.w.Sink.AddPartitions(ctx, t, g.added)
+		if errors.As(err, &sink.PartitionLimitError{}) {
+			full = err.Error()
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// partitionGuard plans partitions so that neither years of history nor a wrong clock use up
+// max_auto_partition_num.
 type partitionGuard struct {
-	// m is nil if the rows' times make no partitions.
-	m   *load.Mapping
-	now int64
-	// added are the lower bounds of the past partitions that the load will make.
-	added map[string]bool
+	// table becomes a copy that has the added partitions.
+	table  *meta.Table
+	added  []*meta.Partition
+	zone   *time.Location
+	now    int64
+	limits func() Limits
+	// full is why the leader makes no more partitions, if it has said so.
+	full string
 	// probe is a row with nothing but a time. verdict is that for the quarter of an hour that it was last in.
 	probe   *block.Block
 	quarter int64
 	verdict string
 }
 
-func newPartitionGuard(m *load.Mapping, timeColumn string, now time.Time) partitionGuard {
-	t := m.Table()
-	if p := &t.Partitioning; !p.Auto || p.Kind == meta.ByList || !strings.EqualFold(t.Columns[p.Columns[0]].Name, timeColumn) {
-		return partitionGuard{}
-	}
-	return partitionGuard{m: m, now: now.UnixMicro()}
-}
-
 // refuses gives the reason to filter a row of some time, or "".
 func (g *partitionGuard) refuses(micros int64) (reason string) {
-	const present = presentDays * 24 * 4 * quarterHour
-	if g.m == nil || g.now-present <= micros && micros <= g.now+present {
+	if g.now-present <= micros && micros <= g.now+oneDay {
 		return ""
 	}
 	quarter := time.UnixMicro(micros).Truncate(15 * time.Minute).UnixMicro()
 	if g.probe == nil {
-		g.probe, g.added = block.New(g.m.Types()[:g.m.Table().Partitioning.Columns[0]+1]), map[string]bool{}
+		g.probe = block.New(g.table.Types()[:g.table.Partitioning.Columns[0]+1])
 	} else if quarter == g.quarter {
 		return g.verdict
 	}
-	g.quarter, g.verdict = quarter, g.judge(quarter)
+	g.quarter, g.verdict = quarter, g.judge(micros)
 	return g.verdict
 }
 
 func (g *partitionGuard) judge(micros int64) (reason string) {
-	t := g.m.Table()
+	t := g.table
 	g.probe.Reset()
-	if err := g.probe.Col(t.Partitioning.Columns[0]).AppendText(record.AppendTime(nil, micros), &block.ConvertOptions{Loc: g.m.Location()}); err != nil {
+	if err := g.probe.Col(t.Partitioning.Columns[0]).AppendText(record.AppendTime(nil, micros), &block.ConvertOptions{Loc: g.zone}); err != nil {
 		return err.Error()
 	}
 	g.probe.EndRow()
-	needed, err := partition.Needed(t, t.Epoch, g.probe)
+	if partition.NewLocator(t, t.Epoch).Find(g.probe, 0) != nil {
+		return ""
+	}
+	at, l := time.UnixMicro(micros).In(g.zone), g.limits()
+	switch ahead := micros - g.now; {
+	case ahead > l.PartitionDaysAhead*oneDay:
+		return fmt.Sprintf("no partition is made for %s, which is more than %d days ahead: check the sender's clock and precision, or raise max_auto_partition_days_ahead in be.conf",
+			at.Format(time.DateOnly), l.PartitionDaysAhead)
+	case len(t.Partitions) >= l.HistoryPartitions && (ahead < 0 || ahead > present):
+		return fmt.Sprintf("no partition is made for %s, since the table has %d: check the sender's clock and precision, or raise max_auto_history_partition_num in be.conf",
+			at.Format(time.DateOnly), len(t.Partitions))
+	case g.full != "":
+		return g.full
+	}
+	// Days that came in no order leave as many gaps, each of which needs a partition. So a quarter may grow to a half.
+	crowded := len(t.Partitions) >= l.HistoryPartitions/4
+	return g.add(at, crowded && micros < g.now-lastMonth && slices.Contains([]meta.TimeUnit{meta.Hour, meta.Day, meta.Week}, t.Partitioning.Unit))
+}
+
+// add plans the probe's partition. A monthly one takes what its neighbors leave of the month.
+func (g *partitionGuard) add(at time.Time, monthly bool) (reason string) {
+	next := *g.table
+	if monthly {
+		next.Partitioning.Unit = meta.Month
+	}
+	needed, err := partition.Needed(&next, next.Epoch, g.probe)
 	if err != nil {
 		return err.Error()
 	}
-	if len(needed) == 0 || g.added[needed[0].Lower.Key] {
-		return ""
+	p := needed[0]
+	if monthly {
+		p.Name = at.Format("m200601_0215") // a script that drops days by name must not drop a month
 	}
-	day := time.UnixMicro(micros).In(g.m.Location()).Format(time.DateOnly)
-	switch {
-	case micros > g.now:
-		return fmt.Sprintf("no partition is made for %s, which is more than %d days ahead: check the sender's clock and precision", day, presentDays)
-	case len(t.Partitions)+len(g.added) >= mostPastPartitions:
-		return fmt.Sprintf("no partition is made for %s, since the table has %d: check the sender's clock and precision", day, mostPastPartitions)
-	}
-	g.added[needed[0].Lower.Key] = true
+	i, _ := slices.BinarySearchFunc(next.Partitions, p, meta.ByBounds)
+	next.Partitioning, next.Partitions = g.table.Partitioning, slices.Insert(slices.Clip(next.Partitions), i, p)
+	g.table, g.added = &next, append(g.added, p)
 	return ""
 }

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"dorisgo/block"
 	"dorisgo/load"
 	"dorisgo/load/record"
 	"dorisgo/meta"
+	"dorisgo/sql/partition"
 )
 
 // partDecoder hands a table's part of a batch to its load, and notes in the batch which rows are
@@ -18,11 +20,11 @@ type partDecoder struct {
 	*tablePart
 	bad     *badRows
 	columns []meta.Column
-	// places are the indexes in columns of the part's own, -1 for those that the table lacks.
-	places []int
-	fields [][]byte
-	line   []byte
-	guard  partitionGuard
+	fields  [][]byte
+	line    []byte
+	nanos   [3]byte
+	// trial converts single rows for the checker.
+	trial *load.Rows
 	// maxRow is in bytes. A larger row would fail the whole load.
 	maxRow int
 	done   int
@@ -31,34 +33,28 @@ type partDecoder struct {
 func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 	p, t := l.d.part, m.Table()
 	l.body.bytes = p.table.Bytes
-	return &partDecoder{
-		tablePart: p, bad: &l.bad, columns: t.Visible(), places: columnsIn(t, p.table.Columns), fields: make([][]byte, m.Fields()),
-		guard: newPartitionGuard(m, p.table.Layout.Time, l.out.Start), maxRow: l.limits.MaxRowBytes,
+	p.begun = true
+	p.bindTo(t)
+	d := &partDecoder{tablePart: p, bad: &l.bad, columns: t.Visible(), fields: make([][]byte, m.Fields()), maxRow: l.limits.MaxRowBytes}
+	if p.checker != nil {
+		d.trial = load.NewRows(m, load.RowOptions{})
+		d.trial.Start(block.New(m.Types()))
 	}
-}
-
-// columnsIn finds columns among those of a table, which mostly has them in the same order.
-func columnsIn(t *meta.Table, wanted []record.Column) []int {
-	has, places, next := t.Visible(), make([]int, len(wanted)), 0
-	for i, c := range wanted {
-		if next >= len(has) || has[next].Name != c.Name {
-			next = slices.IndexFunc(has, func(h meta.Column) bool { return strings.EqualFold(h.Name, c.Name) })
-		}
-		places[i] = next
-		next++
-	}
-	return places
+	return d
 }
 
 // Decode implements load.Decoder.
 func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 	full := load.NewFull(maxBytes)
-	for d.done < len(d.table.Rows) {
-		row := &d.batch.Rows[d.table.Rows[d.done]]
+	for d.done < len(d.rows) {
+		row := &d.batch.Rows[d.rows[d.done]]
 		source := d.batch.Line(row, &d.line)
 		d.done++
 		if row.Reason == "" {
 			row.Reason = d.fill(row)
+		}
+		if row.Reason == "" && d.trial != nil {
+			row.Reason = d.checkAlone()
 		}
 		if row.Reason != "" {
 			rows.Reject(row.Reason, source)
@@ -67,7 +63,7 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 			rows.Append(d.fields, source)
 			row.Reason = d.bad.lastReason
 		}
-		if full.Add(rows, 1, len(source)) && d.done < len(d.table.Rows) {
+		if full.Add(rows, 1, len(source)) && d.done < len(d.rows) {
 			return nil
 		}
 	}
@@ -81,13 +77,14 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	}
 	const widest = 16 // of the values that are not texts
 	size := widest * len(d.fields)
-	for _, v := range d.batch.Values(row) {
-		at := d.places[v.Column]
-		if at < 0 {
-			return fmt.Sprintf("cannot add column %s: %s", d.table.Columns[v.Column].Name, cmp.Or(d.refusal, "it was dropped meanwhile"))
-		}
-		if c := &d.columns[at]; !v.Kind.Fits(c.Type) {
-			return fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, v.Kind, strings.ToUpper(c.Type.String()))
+	values := d.batch.Values(row)
+	if reason := d.tagOutsideKey(values); reason != "" {
+		return reason
+	}
+	for _, v := range values {
+		at := d.Places[v.Column]
+		if at < 0 || !v.Kind.Fits(d.columns[at].Type) {
+			return d.misfit(values, v)
 		}
 		d.fields[at] = d.batch.Bytes(v.Text)
 		size += len(d.fields[at])
@@ -95,5 +92,31 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	if size > d.maxRow {
 		return fmt.Sprintf("the row exceeds the limit of %d bytes (%s)", d.maxRow, load.RowLimit)
 	}
-	return d.guard.refuses(row.Micros)
+	return d.completeKey(row)
+}
+
+// misfit is the reason to filter a row with a value v that has no column of its type. A conflict
+// comes first, since it keeps the row's new columns from being added.
+func (d *partDecoder) misfit(values []record.Value, v record.Value) string {
+	i := slices.IndexFunc(values, d.conflicts)
+	if i < 0 {
+		return fmt.Sprintf("cannot add column %s: %s", d.columnName(int(v.Column)), cmp.Or(d.refusal, "it was dropped meanwhile"))
+	}
+	c := &d.columns[d.Places[values[i].Column]]
+	return fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, values[i].Kind, strings.ToUpper(c.Type.String()))
+}
+
+// checkAlone puts the fields of one row through the checks that fail a whole load. It gives the reason to filter the row, or "".
+func (d *partDecoder) checkAlone() (reason string) {
+	t, b := d.stored, d.trial.Block()
+	b.Reset()
+	d.trial.Append(d.fields, nil)
+	needed, err := partition.Needed(t, t.Epoch, b)
+	if err := cmp.Or(err, d.checker.checkSize(t, b), checkRowsFit(t, b)); err != nil {
+		return err.Error()
+	}
+	if len(needed) > 0 {
+		return d.noPartitions
+	}
+	return ""
 }

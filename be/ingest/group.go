@@ -75,7 +75,7 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 
 // addToGroup gives a load to a group of t. taken is false if none of its rows were used.
 func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, beginBy int64) (ack groupcommit.Ack, taken bool, err error) {
-	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy, Switched: g.Switched}
+	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy, Switched: g.Switched, Urgent: g.Urgent}
 	if g.Own != nil {
 		var used atomic.Bool
 		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum

@@ -17,7 +17,7 @@ var (
 	duration    = Metrics.Histogram("doris_be_streaming_load_duration_ms", "milliseconds", "Time from a Stream Load's headers to its answer.")
 	amounts     = Metrics.Counter("doris_be_stream_load", "bytes, rows", "Volume of Stream Loads, by type: `receive_bytes` (the size of their bodies) or `load_rows` (the number of stored rows).", "type")
 	switched    = Metrics.Counter("dorisgo_group_commit_async_to_sync_total", "loads", "Stream Loads in `async_mode` that had to wait for their commit, by reason: chunked (no Content-Length), size (larger than a group), order (another backend collects the async loads of the UNIQUE KEY table), witness (no backend can keep the second copy of the WAL), forced (`wait_internal_group_commit_finish`), memory or wal_space (there was none left).", "reason")
-	filtered    = Metrics.Counter("dorisgo_stream_load_bad_rows_total", "rows", "Rows that Stream Loads and LOAD DATA filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
+	filtered    = Metrics.Counter("dorisgo_stream_load_bad_rows_total", "rows", "Rows that Stream Loads and LOAD DATA filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit. The outcome no_table counts the bad rows of direct writes that had no table to go to.", "outcome")
 	unconverted = Metrics.Counter("dorisgo_stream_load_unconverted_values_total", "values", "Values that Stream Loads and LOAD DATA stored as NULL because they could not be converted to their columns' types.")
 	memory      = Metrics.Gauge("dorisgo_stream_load_memory_bytes", "bytes", "Memory used by bodies that are still arriving. `group_commit_body_mem_limit` limits it.")
 )

@@ -33,6 +33,9 @@ type Limits struct {
 	// BlockBytes is the size of the blocks of a streamed load while there is
 	// memory; each becomes one rowset of each tablet.
 	BlockBytes int
+	// PartitionDaysAhead is max_auto_partition_days_ahead, HistoryPartitions max_auto_history_partition_num.
+	PartitionDaysAhead int64
+	HistoryPartitions  int
 }
 
 // DefaultLimits are Doris' defaults.
@@ -40,7 +43,7 @@ func DefaultLimits() Limits {
 	return Limits{
 		StreamingLoadMaxMB: 102400, StreamingLoadJSONMaxMB: 100, MaxRowBytes: 64 << 20, StringLimit: 10485760,
 		Timeout: 259200 * time.Second, MinTimeout: time.Second, MaxTimeout: 259200 * time.Second,
-		MemoryRows: 10000, BlockBytes: 32 << 20,
+		MemoryRows: 10000, BlockBytes: 32 << 20, PartitionDaysAhead: 366, HistoryPartitions: 1500,
 	}
 }
 

@@ -72,6 +72,8 @@ type GroupLoad struct {
 	Async bool
 	// Switched is set if the client asked for async_mode, and the load runs as sync.
 	Switched groupcommit.SyncReason
+	// Urgent is that of groupcommit.Load.
+	Urgent bool
 	// Block holds all rows, at least one; nil if Own is set.
 	Block *block.Block
 	// Own is set instead of Block for a load that outgrew

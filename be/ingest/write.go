@@ -88,6 +88,8 @@ func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySyn
 	}
 	g := &l.group
 	*g = GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Switched: whySync}
+	// Shippers give up before the default interval ends, and send their rows again.
+	g.Urgent = l.d.part != nil && l.plan.Table.Props.GroupCommitIntervalMs == meta.DefaultIntervalMs
 	if complete {
 		if err := l.bad.check(src.rows); err != nil {
 			return err

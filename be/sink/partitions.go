@@ -40,14 +40,21 @@ func (s *Sink) Cover(ctx context.Context, t *meta.Table, epoch uint64, rows *blo
 		case try == coverTries:
 			return nil, doriserr.New(doriserr.SchemaChanged, "the partitions of table %s keep changing, or the table was dropped: load again", t.Name)
 		}
-		t, err = s.withPartitions(ctx, t, &meta.AddPartitions{TableID: t.ID, Partitions: needed, IfFree: true})
-		if doriserr.Is(err, doriserr.ExceededLimit) {
-			return nil, PartitionLimitError{err}
-		} else if err != nil {
+		if t, err = s.AddPartitions(ctx, t, needed); err != nil {
 			return nil, err
 		}
 	}
 	return t, nil
+}
+
+// AddPartitions has the leader add those of some automatic partitions whose names and bounds are
+// free. It returns t as it is then, also with a PartitionLimitError.
+func (s *Sink) AddPartitions(ctx context.Context, t *meta.Table, parts []*meta.Partition) (*meta.Table, error) {
+	t, err := s.withPartitions(ctx, t, &meta.AddPartitions{TableID: t.ID, Partitions: parts, IfFree: true})
+	if doriserr.Is(err, doriserr.ExceededLimit) {
+		err = PartitionLimitError{err}
+	}
+	return t, err
 }
 
 // withPartitions is t as the leader has it after a command that adds some partitions, or none.

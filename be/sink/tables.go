@@ -11,11 +11,10 @@ import (
 )
 
 // EnsureTable has the leader create a table or add columns, and waits until the copy of the
-// catalog has them. refusal is set if the leader will not.
-func (s *Sink) EnsureTable(ctx context.Context, r *fepb.EnsureTableRequest) (refusal string, err error) {
+// catalog has them. The reply says if the leader will not.
+func (s *Sink) EnsureTable(ctx context.Context, r *fepb.EnsureTableRequest) (reply *fepb.EnsureTableReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, coverWait)
 	defer cancel()
-	var reply *fepb.EnsureTableReply
 	err = s.leader.Call(ctx, func(ctx context.Context, fe fepb.FrontendClient) (err error) {
 		reply, err = fe.EnsureTable(ctx, r)
 		if status.Code(err) == codes.Unimplemented {
@@ -24,7 +23,7 @@ func (s *Sink) EnsureTable(ctx context.Context, r *fepb.EnsureTableRequest) (ref
 		return err
 	})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return reply.Refusal, s.Catalog.Wait(ctx, reply.Index)
+	return reply, s.Catalog.Wait(ctx, reply.Index)
 }

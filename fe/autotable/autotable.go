@@ -17,6 +17,7 @@ import (
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
+	"dorisgo/value"
 )
 
 // Limits bound what direct writes may create.
@@ -25,6 +26,7 @@ type Limits struct{ MaxDatabases, MaxTables, MaxColumns int }
 // Maker runs on the leader. It is safe for concurrent use.
 type Maker struct {
 	view     func(func(*meta.State))
+	change   func(context.Context, meta.Command) (meta.Result, error)
 	sessions *mysql.Server
 	limits   func() Limits
 	// turn lets one request work at a time. Of a hundred that bring the same column, only the
@@ -32,13 +34,13 @@ type Maker struct {
 	turn *semaphore.Weighted
 }
 
-// New returns a maker that reads the metadata through view.
-func New(view func(func(*meta.State)), sessions *mysql.Server, limits func() Limits) *Maker {
-	return &Maker{view, sessions, limits, semaphore.NewWeighted(1)}
+// New returns a maker that reads the metadata through view, and records claims through change.
+func New(view func(func(*meta.State)), change func(context.Context, meta.Command) (meta.Result, error), sessions *mysql.Server, limits func() Limits) *Maker {
+	return &Maker{view, change, sessions, limits, semaphore.NewWeighted(1)}
 }
 
-// Ensure gives a table all the columns of a request, or none. After an error that is not about
-// privileges, the same request may succeed later.
+// Ensure gives a table all the columns of a request, or none, and claims those that it has. After
+// an error, the same request may succeed later.
 func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.EnsureTableReply, error) {
 	if err := m.turn.Acquire(ctx, 1); err != nil {
 		return nil, err
@@ -53,16 +55,39 @@ func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.E
 	denied := doriserr.Is(err, doriserr.NoPrivilege) || doriserr.Is(err, doriserr.NoDatabasePrivilege)
 	switch {
 	case err == nil:
-	case p.alters && (denied || doriserr.Is(err, doriserr.Analysis)):
+	case denied, p.alters && (doriserr.Is(err, doriserr.Analysis) || doriserr.Is(err, doriserr.Unsupported)):
 		p.refusal = err.Error() // the rows that fit the table are still stored
-	case denied:
-		return nil, err
 	default:
 		return nil, doriserr.New(doriserr.NotAdmitted, "cannot create or alter table %s.%s: %s", r.Db, r.Table, err)
 	}
-	reply := &fepb.EnsureTableReply{Refusal: p.refusal}
+	if err := m.claim(ctx, r); err != nil {
+		return nil, doriserr.New(doriserr.NotAdmitted, "cannot record the sender's names for table %s.%s: %s", r.Db, r.Table, err)
+	}
+	reply := &fepb.EnsureTableReply{Refusal: p.refusal, MaxColumns: int32(p.maxColumns)}
 	m.view(func(st *meta.State) { reply.Index = st.CatalogIndex() })
 	return reply, nil
+}
+
+// claim needs no privilege but that to load, since it changes nothing that a statement can see.
+func (m *Maker) claim(ctx context.Context, r *fepb.EnsureTableRequest) error {
+	c := &meta.ClaimNames{Sent: r.Sent}
+	for _, column := range r.Columns {
+		if column.Sent != "" {
+			c.Columns = append(c.Columns, meta.Claim{Sent: column.Sent, Tag: column.Tag, Name: column.Name})
+		}
+	}
+	var t *meta.Table
+	m.view(func(st *meta.State) {
+		if db := st.DatabaseByName(r.Db); db != nil && st.MayPropose(c) == nil {
+			t = st.Relation(db.ID, r.Table)
+		}
+	})
+	if t == nil || t.View != nil || c.Applied(t) == t {
+		return nil
+	}
+	c.TableID = t.ID
+	_, err := m.change(ctx, c)
+	return err
 }
 
 // plan is what has to be done for a request, or why it is not done.
@@ -70,11 +95,21 @@ type plan struct {
 	statements []string
 	alters     bool
 	refusal    string
+	// maxColumns is set with a refusal that fewer new columns would not get.
+	maxColumns int
 	// busy says that the request has to wait for the end of a schema change.
 	busy bool
 }
 
 func refuse(format string, args ...any) plan { return plan{refusal: fmt.Sprintf(format, args...)} }
+
+func tooWide(table string, has, wanted int, l Limits) plan {
+	p := refuse("table %s would have %d columns, and max_auto_column_num is %d", table, wanted, l.MaxColumns)
+	if has < l.MaxColumns {
+		p.maxColumns = l.MaxColumns
+	}
+	return p
+}
 
 func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	if db := st.DatabaseByName(r.Db); db == nil {
@@ -89,7 +124,7 @@ func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	case countTables(st, r.Db) >= l.MaxTables:
 		return refuse("there is no table %s, and max_auto_table_num (%d) allows no more in database %s", r.Table, l.MaxTables, r.Db)
 	case len(r.Columns) > l.MaxColumns:
-		return refuse("table %s would have %d columns, and max_auto_column_num is %d", r.Table, len(r.Columns), l.MaxColumns)
+		return tooWide(r.Table, 0, len(r.Columns), l)
 	}
 	p.statements = append(p.statements, createTable(r))
 	return p
@@ -111,16 +146,18 @@ func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {
 	switch total := len(t.Visible()) + len(missing); {
 	case t.View != nil:
 		return refuse("%s is a view", t.Name)
-	case len(missing) == 0:
+	case len(missing) == 0, t.ClaimedBy() != "" && t.ClaimedBy() != r.Sent:
 		return plan{}
-	case t.Keys == meta.AggregateKeys || !t.Props.LightSchemaChange:
+	case t.Keys == meta.AggregateKeys && slices.ContainsFunc(t.Visible(), func(c meta.Column) bool { return !c.Key && c.Aggregation != value.ReplaceIfNotNull }):
+		return refuse("a new column of table %s needs an aggregation: add it with ALTER TABLE", t.Name)
+	case !t.Props.LightSchemaChange:
 		return refuse("adding a column would rewrite table %s: add it with ALTER TABLE", t.Name)
 	case total > l.MaxColumns:
-		return refuse("table %s would have %d columns, and max_auto_column_num is %d", t.Name, total, l.MaxColumns)
+		return tooWide(t.Name, len(t.Visible()), total, l)
 	case t.Rewrite != nil:
 		return plan{busy: true}
 	}
-	return plan{statements: []string{addColumns(r, missing)}, alters: true}
+	return plan{statements: []string{addColumns(r, t.Keys, missing)}, alters: true}
 }
 
 func (m *Maker) run(ctx context.Context, r *fepb.EnsureTableRequest, statements []string) error {

@@ -3,7 +3,9 @@ package autotable
 import (
 	"fmt"
 	"strings"
+	"unicode"
 
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/token"
 )
@@ -12,12 +14,25 @@ import (
 const wordIndex = `, INDEX words (%s) USING INVERTED PROPERTIES ('parser' = 'unicode', 'stopwords' = 'none', ` +
 	`'char_filter_type' = 'char_replace', 'char_filter_pattern' = '.:')`
 
-const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) DUPLICATE KEY(%s) ` +
+const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) DUPLICATE KEY(%s)%s ` +
 	`AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY RANDOM BUCKETS AUTO ` +
 	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = 'auto', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G')`
 
-// quoted is the only way by which a sender's text gets into a statement.
+// quoted and comment are the only ways by which a sender's text gets into a statement.
 func quoted(name string) string { return string(token.AppendName(nil, name)) }
+
+// comment shows the sender's name where SQL's differs. It has nothing that needs an escape.
+func comment(name, sent string) string {
+	if sent == "" || sent == name {
+		return ""
+	}
+	return " COMMENT '" + strings.Map(func(r rune) rune {
+		if r == '\'' || r == '\\' || !unicode.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, sent) + "'"
+}
 
 func createDatabase(r *fepb.EnsureTableRequest) string {
 	return "CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)
@@ -26,7 +41,7 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 func createTable(r *fepb.EnsureTableRequest) string {
 	var columns, key []string
 	for i, c := range r.Columns {
-		columns = append(columns, quoted(c.Name)+" "+c.Type)
+		columns = append(columns, quoted(c.Name)+" "+c.Type+comment(c.Name, c.Sent))
 		if i < int(r.KeyColumns) {
 			key = append(key, quoted(c.Name))
 		}
@@ -35,14 +50,18 @@ func createTable(r *fepb.EnsureTableRequest) string {
 	if r.Searched != "" {
 		definition += fmt.Sprintf(wordIndex, quoted(r.Searched))
 	}
-	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, strings.Join(key, ", "), quoted(r.Time))
+	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, strings.Join(key, ", "), comment(r.Table, r.Sent), quoted(r.Time))
 }
 
-func addColumns(r *fepb.EnsureTableRequest, columns []*fepb.WantedColumn) string {
+func addColumns(r *fepb.EnsureTableRequest, model meta.KeysType, columns []*fepb.WantedColumn) string {
 	clauses := make([]string, len(columns))
 	for i, c := range columns {
 		// The rows that the table has get NULL.
 		clauses[i] = "ADD COLUMN IF NOT EXISTS " + quoted(c.Name) + " " + strings.TrimSuffix(c.Type, " NOT NULL")
+		if model == meta.AggregateKeys {
+			clauses[i] += " REPLACE_IF_NOT_NULL"
+		}
+		clauses[i] += comment(c.Name, c.Sent)
 	}
 	return fmt.Sprintf("ALTER TABLE %s.%s %s", quoted(r.Db), quoted(r.Table), strings.Join(clauses, ", "))
 }

@@ -8,7 +8,7 @@ var readMutations = []mutation{
 	{"early-seals: readers have their own ration", "groupcommit/early.go", `SealReader, &m.readerSeals`, `SealReader, &m.autoSeals`, "groupcommit", "TestRationsOfSeals"},
 	{"early-seals: one commit counts for little", "groupcommit/early.go", `min(took, 2*c.mean+sealSpacing)`, `took`, "groupcommit", "TestALongCommitSlowsNobodyElse"},
 	{"early-seals: waiting WALs slow the seals", "groupcommit/early.go", `time.Duration(t.waiting())*parkedPause`, `0`, "groupcommit", "TestFailingCommitsSlowEarlySeals"},
-	{"early-seals: a switched load asks for one", "groupcommit/add.go", `(l.Async || l.Switched != "")`, `l.Async`, "groupcommit", "TestASwitchedLoadWaitsForNoInterval"},
+	{"early-seals: a switched load asks for one", "groupcommit/add.go", `l.Async || l.Switched != "" ||`, `l.Async ||`, "groupcommit", "TestASwitchedLoadWaitsForNoInterval"},
 
 	{"own-writes: a session keeps all its transactions", "fe/dispatch/own_writes.go", `append(o.list, ownWrite{txnID: reply.TxnId})`, `append(o.list[:0], ownWrite{txnID: reply.TxnId})`, "fe/dispatch", "TestModelOfReads"},
 	{"own-writes: until they are visible", "fe/dispatch/own_writes.go", `return t == nil && err == nil`, `return (t == nil || t.State == txn.Committed) && err == nil`, "fe/dispatch", "TestModelOfReads"},

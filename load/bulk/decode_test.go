@@ -42,7 +42,7 @@ var examples = []struct{ body, want string }{
 	{`{"delete":{}}` + "\n" + `{"update":{}}` + "\n{}\n" + index + "{}",
 		"logs bad: the action delete is not supported: use index or create, and change rows with SQL | " +
 			"logs bad: the action update is not supported: use index or create, and change rows with SQL | logs" + arrived + " doc={}"},
-	{`{"index":{"_index":""}}` + "\n{}", `? bad: "" cannot name a table: a name has 1 to 64 bytes`},
+	{`{"index":{"_index":""}}` + "\n{}", `? bad: the name of a measurement or index must have 1 to 65535 bytes`},
 
 	{index + "{}\n" + `{"message":"a document without its action"}`, "line 3 is not an action"},
 	{`{"index":{},"create":{}}` + "\n{}", "line 1 is not an action"},

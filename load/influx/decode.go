@@ -3,8 +3,7 @@
 //	measurement,tag=value,… field=value,… timestamp
 //
 // It takes what InfluxDB's own parser takes, and reads it the same way, with these exceptions.
-// Lines may end with CR LF. A line is bad if two of its tags and fields have the same name in any
-// case, or if a name cannot be that of a table or column. A quote that is never closed spoils only its own line.
+// Lines may end with CR LF. A quote that is never closed spoils only its own line.
 // A field without a value is always an error; InfluxDB sometimes joins it to the next key.
 package influx
 
@@ -96,7 +95,7 @@ func (p *parser) tag() (problem string) {
 	case len(text) == 0:
 		return "missing tag value"
 	}
-	p.b.Put(key, record.String, p.text(text, escaped, ", ="))
+	p.b.PutAs(record.Tag, key, record.String, p.text(text, escaped, ", ="))
 	return ""
 }
 
@@ -112,20 +111,20 @@ func (p *parser) field() (problem string) {
 			return "unbalanced quotes"
 		}
 		text := p.rest[:n]
-		p.b.Put(key, record.String, p.text(text, bytes.IndexByte(text, '\\') >= 0, `"\`))
+		p.b.PutAs(record.Field, key, record.String, p.text(text, bytes.IndexByte(text, '\\') >= 0, `"\`))
 		p.rest = p.rest[n+1:]
 		return ""
 	}
 	word := p.word()
 	if kind, digits, ok := number(word); ok {
-		p.b.Put(key, kind, p.b.Within(digits))
+		p.b.PutAs(record.Field, key, kind, p.b.Within(digits))
 		return ""
 	}
 	switch string(word) {
 	case "t", "T", "true", "True", "TRUE":
-		p.b.Put(key, record.Boolean, p.b.Make(func(dst []byte) []byte { return append(dst, "true"...) }))
+		p.b.PutAs(record.Field, key, record.Boolean, p.b.Make(func(dst []byte) []byte { return append(dst, "true"...) }))
 	case "f", "F", "false", "False", "FALSE":
-		p.b.Put(key, record.Boolean, p.b.Make(func(dst []byte) []byte { return append(dst, "false"...) }))
+		p.b.PutAs(record.Field, key, record.Boolean, p.b.Make(func(dst []byte) []byte { return append(dst, "false"...) }))
 	default:
 		p.b.Reject("column_name[%.80s], %.40q is not a number in range, a boolean or a string in double quotes", key, word)
 		return "invalid field value"
@@ -149,7 +148,7 @@ func (p *parser) timestamp() (problem string) {
 	case n > (math.MaxInt64-1)/p.unit || n < (math.MinInt64+2)/p.unit:
 		return "the time is outside the years 1677 to 2262: check the precision"
 	}
-	p.b.PutTime(time.Unix(0, n*p.unit).UnixMicro())
+	p.b.PutNanos(n * p.unit)
 	return ""
 }
 

@@ -32,7 +32,7 @@ var examples = []struct{ body, want string }{
 	{"m s=\"a\nm v=1\",e=\"\" 0", "m s=a\nm v=1 e=" + epoch},
 
 	{"m", "m bad: missing fields"},
-	{",k=v f=1", `? bad: "" cannot name a table: a name has 1 to 64 bytes`},
+	{",k=v f=1", `? bad: the name of a measurement or index must have 1 to 65535 bytes`},
 	{"m,k= f=1", "m bad: missing tag value"},
 	{"m,k=a=b f=1", "m bad: an = in the value of a tag needs a backslash"},
 	{"m f=1,", "m bad: invalid field format: expected key=value"},
@@ -41,9 +41,10 @@ var examples = []struct{ body, want string }{
 	{"m f=1 1.5", "m bad: bad timestamp: it must be an integer of 64 bits"},
 	{"m f=1 1 2", "m bad: text follows the timestamp"},
 	{`m f="a"b`, "m bad: text follows the closing quote of a string"},
-	{"m,k=a K=1", "m bad: column_name[k], the row has two values for it"},
-	{"m Time=1", "m bad: column_name[time], the row has two values for it"},
-	{"m __DORIS_DELETE_SIGN__=1i", `m bad: "__DORIS_DELETE_SIGN__" cannot name a column: it is reserved, has more than 256 bytes, or has a back quote or a character that cannot be printed`},
+	{"m,k=a,k=b f=1", "m bad: column_name[k], the row has two values for it"},
+	{"m f=1,f=t", "m bad: column_name[f], the row has two values for it"},
+	{"m f=1,g=2,f=3 0", "m f=3 g=2" + epoch},
+	{"m,k=a k=1,K=2,time=3,__DORIS_DELETE_SIGN__=1i 0", "m k=a k=1 K=2 time=3 __DORIS_DELETE_SIGN__=1" + epoch},
 
 	// A bad line spoils no other, and no part of it becomes a point.
 	{"m f=\"open\nn v=1 0", "m bad: unbalanced quotes | n v=1" + epoch},

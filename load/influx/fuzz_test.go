@@ -151,7 +151,7 @@ func FuzzDecode(f *testing.F) {
 			}
 			ours(t, b, r)
 			alone := recordtest.Rows(t, decoded(t, string(b.Bytes(r.Source)), time.Nanosecond))
-			if len(alone) != 1 || !strings.EqualFold(alone[0], row) { // the first spelling of a column counts
+			if len(alone) != 1 || alone[0] != row {
 				t.Errorf("row %q is %q by itself", row, alone)
 			}
 		}

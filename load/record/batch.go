@@ -1,12 +1,12 @@
 package record
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/sql/ddl"
@@ -23,7 +23,7 @@ const (
 const (
 	rowBytes    = 80
 	valueBytes  = 16
-	columnBytes = 96
+	columnBytes = 112
 )
 
 // Text is where a text lies: in the body, or among those that the batch has made.
@@ -43,8 +43,9 @@ type Row struct {
 	Table *Table
 	// Source is the row as it was sent, or zero if that was not text.
 	Source Text
-	// Micros is its time, since 1970.
+	// Micros is its time, since 1970, and Nanos what that leaves of a time in nanoseconds.
 	Micros int64
+	Nanos  uint16
 	// Reason is set if the row is bad. The table's load adds to those that the decoder has set.
 	Reason string
 
@@ -56,6 +57,8 @@ type Batch struct {
 	// Rows and Tables are in the order of the body.
 	Rows   []Row
 	Tables []*Table
+	// Nameless are the indexes of the rows without a Table.
+	Nameless []int32
 
 	texts  block.Cells
 	values []Value
@@ -68,9 +71,8 @@ type Batch struct {
 	// that is likely to come.
 	row         Row
 	known, next int
-	// last is the last table that a row named, as lastName.
-	last     *Table
-	lastName string
+	// last is the last table that a row named.
+	last *Table
 	// spare is the first table of the batch whose memory this one has, until a row needs a table.
 	spare *Table
 }
@@ -155,9 +157,12 @@ func (b *Batch) appendObject(dst []byte, r *Row) []byte {
 // Begin opens a row of the table that a sender's name stands for. All rows of a table have the same layout.
 func (b *Batch) Begin(name []byte, l *Layout) {
 	b.row = Row{first: int32(len(b.values))}
-	if b.last == nil || b.lastName != string(name) {
-		b.lastName = string(name)
-		b.last = b.table(PlainName(b.lastName), l)
+	if len(name) == 0 || len(name) > MaxName {
+		b.Reject("the name of a measurement or index must have 1 to %d bytes", MaxName)
+		return
+	}
+	if b.last == nil || b.last.whole != string(name) {
+		b.last = b.table(name, l)
 	}
 	if b.row.Table = b.last; b.last != nil {
 		b.known, b.next = len(b.last.Columns), len(l.Columns)
@@ -165,24 +170,22 @@ func (b *Batch) Begin(name []byte, l *Layout) {
 }
 
 // table rejects the open row if it returns nil.
-func (b *Batch) table(name string, l *Layout) *Table {
-	if t := b.byName[name]; t != nil {
+func (b *Batch) table(name []byte, l *Layout) *Table {
+	if t := b.byName[string(name)]; t != nil {
 		return t
 	}
-	switch {
-	case ddl.CheckTableName(name) != nil:
-		b.Reject("%.80q cannot name a table: a name has 1 to 64 bytes", name)
-	case len(b.Tables) == MaxTables:
+	if len(b.Tables) == MaxTables {
 		b.Reject("a request may write to at most %d tables", MaxTables)
-	default:
-		t := cmp.Or(b.spare, &Table{})
-		b.spare = nil
-		t.reset(name, l)
-		b.byName[name], b.Tables = t, append(b.Tables, t)
-		b.other += usualColumns * columnBytes
-		return t
+		return nil
 	}
-	return nil
+	t := b.spare
+	if b.spare = nil; t == nil {
+		t = &Table{}
+	}
+	t.reset(string(name), l)
+	b.byName[t.whole], b.Tables = t, append(b.Tables, t)
+	b.other += usualColumns*columnBytes + len(name)
+	return t
 }
 
 // Reject makes the open row bad. Its first reason counts.
@@ -193,7 +196,10 @@ func (b *Batch) Reject(format string, args ...any) {
 }
 
 // Put gives the open row a value. The first value of a new column decides its type.
-func (b *Batch) Put(name []byte, k Kind, text Text) {
+func (b *Batch) Put(name []byte, k Kind, text Text) { b.PutAs(ByName, name, k, text) }
+
+// PutAs is Put for a name of any role. Of two values for a Field the last counts, as in InfluxDB.
+func (b *Batch) PutAs(role Role, name []byte, k Kind, text Text) {
 	if b.row.Reason != "" {
 		return
 	}
@@ -201,14 +207,14 @@ func (b *Batch) Put(name []byte, k Kind, text Text) {
 	if at >= len(t.Columns) {
 		at = 0
 	}
-	if t.Columns[at].Name != string(name) {
-		if at = b.column(name, k); at < 0 {
+	if c := &t.Columns[at]; c.Name != string(name) || c.Role != role {
+		if at = b.column(role, name, k); at < 0 {
 			return
 		}
 	}
 	number := int32(len(b.Rows) + 1)
 	if t.lastRow[at] == number {
-		b.Reject("column_name[%s], the row has two values for it", t.Columns[at].Name)
+		b.putAgain(Value{text, uint16(at), k})
 		return
 	}
 	t.lastRow[at], b.next = number, at+1
@@ -216,22 +222,37 @@ func (b *Batch) Put(name []byte, k Kind, text Text) {
 	b.values = append(b.values, Value{text, uint16(at), k})
 }
 
+func (b *Batch) putAgain(v Value) {
+	values := b.values[b.row.first:]
+	old := &values[slices.IndexFunc(values, func(old Value) bool { return old.Column == v.Column })]
+	if c := &b.row.Table.Columns[v.Column]; c.Role != Field || old.Kind != v.Kind {
+		b.Reject("column_name[%.256s], the row has two values for it", c.Name)
+	}
+	*old = v
+}
+
 // column finds or adds a column of the open row's table. It rejects the row if it returns -1.
-func (b *Batch) column(sent []byte, k Kind) int {
+func (b *Batch) column(role Role, sent []byte, k Kind) int {
 	t := b.row.Table
-	name, checked := t.formerName(sent)
-	key := folded(name)
-	if at, ok := t.byName[key]; ok {
+	if at, ok := t.byName[columnKey{string(sent), role}]; ok {
 		return at
 	}
+	c := Column{t.formerName(sent), kinds[k].column, role, k}
+	if role == ByName {
+		if at, ok := t.byName[c.key()]; ok {
+			return at
+		}
+	}
 	switch {
-	case !checked && ddl.CheckNewColumnName(name) != nil:
-		b.Reject("%.80q cannot name a column: it is reserved, has more than 256 bytes, or has a back quote or a character that cannot be printed", name)
+	case len(sent) > MaxName:
+		b.Reject("the name of a tag or field may have at most %d bytes", MaxName)
+	case role == ByName && ddl.CheckNewColumnName(c.Name) != nil:
+		b.Reject("%.80q cannot name a column: it is reserved, has more than 256 bytes, or has a back quote or a character that cannot be printed", c.Name)
 	case len(t.Columns) == MaxColumns:
 		b.Reject("a request may write to at most %d columns of a table", MaxColumns)
 	default:
-		t.add(key, Column{name, kinds[k].column})
-		b.other += columnBytes + 2*len(name)
+		t.add(c)
+		b.other += columnBytes + 2*len(sent)
 		return len(t.Columns) - 1
 	}
 	return -1
@@ -248,6 +269,13 @@ func (b *Batch) PutTime(micros int64) {
 	}
 }
 
+// PutNanos is PutTime for nanoseconds.
+func (b *Batch) PutNanos(nanos int64) {
+	rest := (nanos%1000 + 1000) % 1000
+	b.row.Nanos = uint16(rest)
+	b.PutTime(time.Unix(0, nanos).UnixMicro())
+}
+
 // AppendTime spells microseconds since 1970 so that a load converts them to its time zone.
 func AppendTime(dst []byte, micros int64) []byte {
 	return append(value.AppendDateTime(dst, micros, value.MaxDateTimeScale), 'Z')
@@ -258,6 +286,8 @@ func (b *Batch) End(source Text) error {
 	r, t := &b.row, b.row.Table
 	if t != nil {
 		t.Rows = append(t.Rows, int32(len(b.Rows)))
+	} else {
+		b.Nameless = append(b.Nameless, int32(len(b.Rows)))
 	}
 	switch {
 	case r.Reason == "":

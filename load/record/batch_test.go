@@ -38,11 +38,12 @@ func TestPlainName(t *testing.T) {
 func TestOnlyGoodRowsBringColumns(t *testing.T) {
 	b := recordtest.New("")
 	add(b, "a.b", record.Boolean, "x", "y", "X")
-	add(b, "a_b", record.Integer, "y")
-	add(b, "a b", record.Float, "x", "Y")
+	add(b, "a.b", record.Integer, "y")
+	add(b, "a.b", record.Float, "x", "Y")
 	recordtest.Rows(t, b)
-	want := []record.Column{layout.Columns[0], {"y", "BIGINT"}, {"x", "DOUBLE"}}
-	if got := b.Tables[0]; len(b.Tables) != 1 || !slices.Equal(got.Columns, want) || got.Good != 2 || len(got.Rows) != 3 {
+	want := []string{"time DATETIME(6)", "y BIGINT", "x DOUBLE"}
+	same := func(c record.Column, text string) bool { return c.Name+" "+c.Type == text }
+	if got := b.Tables[0]; len(b.Tables) != 1 || !slices.EqualFunc(got.Columns, want, same) || got.Good != 2 || len(got.Rows) != 3 {
 		t.Errorf("%d tables, the first is %+v", len(b.Tables), got)
 	}
 }

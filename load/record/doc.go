@@ -3,7 +3,8 @@
 // and loads each one's rows.
 //
 // Invariants:
-//   - Every table and column of a Batch has a name that a statement may create.
+//   - Resolve and Bind give every table and column a name that a statement may create, and never
+//     one that another name of a sender has claimed.
 //   - A bad row adds no column to its table.
 //   - The memory that a Batch takes is asked for as it grows.
 //

@@ -118,3 +118,13 @@ func (r Rights) MySQL(on meta.Scope) (names []string, grantable bool) {
 	}
 	return names, r.Allow(Grant, on)
 }
+
+// Seen are the names of those among some databases that the user may see.
+func (r Rights) Seen(all []*meta.Database) (names []string) {
+	for _, d := range all {
+		if r.See(meta.Scope{DB: d.Name}) {
+			names = append(names, d.Name)
+		}
+	}
+	return names
+}

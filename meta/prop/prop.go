@@ -53,7 +53,7 @@ func (c *context) dropped(name, v, why string) {
 // Defaults are the properties of a table that names none.
 func Defaults(t *Target) meta.Properties {
 	p := meta.Properties{
-		ReplicationNum: t.ReplicationNum, GroupCommitIntervalMs: 10000, GroupCommitDataBytes: 64 << 20, GroupCommitMode: meta.OffMode.String(),
+		ReplicationNum: t.ReplicationNum, GroupCommitIntervalMs: meta.DefaultIntervalMs, GroupCommitDataBytes: 64 << 20, GroupCommitMode: meta.OffMode.String(),
 		LightSchemaChange: true, MergeOnWrite: t.Keys == meta.UniqueKeys, Compression: defaultCompression, StorageMedium: "hdd",
 		InvertedIndexFormat: "V3", CompactionPolicy: sizeBased,
 		TimeSeriesGoalSizeMB: 1024, TimeSeriesFileCount: 2000, TimeSeriesTimeThresholdS: 3600,

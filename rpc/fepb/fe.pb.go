@@ -402,9 +402,11 @@ type EnsureTableRequest struct {
 	Columns []*WantedColumn `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
 	// A new table is sorted by its first key_columns columns, partitioned by the column time,
 	// and has an index of the words of the column searched, if one is named.
-	KeyColumns    int32  `protobuf:"varint,6,opt,name=key_columns,json=keyColumns,proto3" json:"key_columns,omitempty"`
-	Time          string `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
-	Searched      string `protobuf:"bytes,8,opt,name=searched,proto3" json:"searched,omitempty"`
+	KeyColumns int32  `protobuf:"varint,6,opt,name=key_columns,json=keyColumns,proto3" json:"key_columns,omitempty"`
+	Time       string `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	Searched   string `protobuf:"bytes,8,opt,name=searched,proto3" json:"searched,omitempty"`
+	// sent is the sender's name to claim the table for. Nothing is done if another name has it.
+	Sent          string `protobuf:"bytes,9,opt,name=sent,proto3" json:"sent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -495,11 +497,21 @@ func (x *EnsureTableRequest) GetSearched() string {
 	return ""
 }
 
+func (x *EnsureTableRequest) GetSent() string {
+	if x != nil {
+		return x.Sent
+	}
+	return ""
+}
+
 type WantedColumn struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// type is SQL, and never a sender's text.
-	Type          string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	// sent is the name of the tag or field to claim the column for, if any.
+	Sent          string `protobuf:"bytes,3,opt,name=sent,proto3" json:"sent,omitempty"`
+	Tag           bool   `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,12 +560,28 @@ func (x *WantedColumn) GetType() string {
 	return ""
 }
 
+func (x *WantedColumn) GetSent() string {
+	if x != nil {
+		return x.Sent
+	}
+	return ""
+}
+
+func (x *WantedColumn) GetTag() bool {
+	if x != nil {
+		return x.Tag
+	}
+	return false
+}
+
 type EnsureTableReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// From this index on the catalog has the table and the columns, unless they were refused.
 	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	// refusal says why the rows that need them are bad rows.
-	Refusal       string `protobuf:"bytes,2,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Refusal string `protobuf:"bytes,2,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// max_columns is set if the refusal is for that limit, and fewer new columns would pass.
+	MaxColumns    int32 `protobuf:"varint,3,opt,name=max_columns,json=maxColumns,proto3" json:"max_columns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -600,6 +628,13 @@ func (x *EnsureTableReply) GetRefusal() string {
 		return x.Refusal
 	}
 	return ""
+}
+
+func (x *EnsureTableReply) GetMaxColumns() int32 {
+	if x != nil {
+		return x.MaxColumns
+	}
+	return 0
 }
 
 type StatusRequest struct {
@@ -5968,7 +6003,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x14AddPartitionsRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"*\n" +
 	"\x12AddPartitionsReply\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xed\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x81\x02\n" +
 	"\x12EnsureTableRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x0e\n" +
@@ -5978,13 +6013,18 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vkey_columns\x18\x06 \x01(\x05R\n" +
 	"keyColumns\x12\x12\n" +
 	"\x04time\x18\a \x01(\tR\x04time\x12\x1a\n" +
-	"\bsearched\x18\b \x01(\tR\bsearched\"6\n" +
+	"\bsearched\x18\b \x01(\tR\bsearched\x12\x12\n" +
+	"\x04sent\x18\t \x01(\tR\x04sent\"\\\n" +
 	"\fWantedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04type\x18\x02 \x01(\tR\x04type\"B\n" +
+	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +
+	"\x04sent\x18\x03 \x01(\tR\x04sent\x12\x10\n" +
+	"\x03tag\x18\x04 \x01(\bR\x03tag\"c\n" +
 	"\x10EnsureTableReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\",\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x1f\n" +
+	"\vmax_columns\x18\x03 \x01(\x05R\n" +
+	"maxColumns\",\n" +
 	"\rStatusRequest\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\"\xf7\x03\n" +
 	"\vStatusReply\x12\x1b\n" +

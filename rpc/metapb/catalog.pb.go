@@ -1793,6 +1793,8 @@ type Table struct {
 	Emptied       uint64              `protobuf:"varint,150,opt,name=emptied,proto3" json:"emptied,omitempty"`
 	Temporary     []*Partition        `protobuf:"bytes,160,rep,name=temporary,proto3" json:"temporary,omitempty"`
 	Overwrites    []*Overwrite        `protobuf:"bytes,161,rep,name=overwrites,proto3" json:"overwrites,omitempty"`
+	Claim         *Claim              `protobuf:"bytes,200,opt,name=claim,proto3" json:"claim,omitempty"`
+	ColumnClaims  []*Claim            `protobuf:"bytes,201,rep,name=column_claims,json=columnClaims,proto3" json:"column_claims,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2044,6 +2046,88 @@ func (x *Table) GetOverwrites() []*Overwrite {
 	return nil
 }
 
+func (x *Table) GetClaim() *Claim {
+	if x != nil {
+		return x.Claim
+	}
+	return nil
+}
+
+func (x *Table) GetColumnClaims() []*Claim {
+	if x != nil {
+		return x.ColumnClaims
+	}
+	return nil
+}
+
+type Claim struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sent          string                 `protobuf:"bytes,1,opt,name=sent,proto3" json:"sent,omitempty"`
+	Tag           bool                   `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	ColumnId      int32                  `protobuf:"varint,4,opt,name=column_id,json=columnId,proto3" json:"column_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Claim) Reset() {
+	*x = Claim{}
+	mi := &file_metapb_catalog_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Claim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Claim) ProtoMessage() {}
+
+func (x *Claim) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Claim.ProtoReflect.Descriptor instead.
+func (*Claim) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Claim) GetSent() string {
+	if x != nil {
+		return x.Sent
+	}
+	return ""
+}
+
+func (x *Claim) GetTag() bool {
+	if x != nil {
+		return x.Tag
+	}
+	return false
+}
+
+func (x *Claim) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Claim) GetColumnId() int32 {
+	if x != nil {
+		return x.ColumnId
+	}
+	return 0
+}
+
 type Overwrite struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TxnId         int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
@@ -2055,7 +2139,7 @@ type Overwrite struct {
 
 func (x *Overwrite) Reset() {
 	*x = Overwrite{}
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2151,7 @@ func (x *Overwrite) String() string {
 func (*Overwrite) ProtoMessage() {}
 
 func (x *Overwrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[20]
+	mi := &file_metapb_catalog_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2164,7 @@ func (x *Overwrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Overwrite.ProtoReflect.Descriptor instead.
 func (*Overwrite) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{20}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Overwrite) GetTxnId() int64 {
@@ -2115,7 +2199,7 @@ type View struct {
 
 func (x *View) Reset() {
 	*x = View{}
-	mi := &file_metapb_catalog_proto_msgTypes[21]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2211,7 @@ func (x *View) String() string {
 func (*View) ProtoMessage() {}
 
 func (x *View) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[21]
+	mi := &file_metapb_catalog_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2224,7 @@ func (x *View) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use View.ProtoReflect.Descriptor instead.
 func (*View) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{21}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *View) GetQuery() string {
@@ -2177,7 +2261,7 @@ type RecycledDatabase struct {
 
 func (x *RecycledDatabase) Reset() {
 	*x = RecycledDatabase{}
-	mi := &file_metapb_catalog_proto_msgTypes[22]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2273,7 @@ func (x *RecycledDatabase) String() string {
 func (*RecycledDatabase) ProtoMessage() {}
 
 func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[22]
+	mi := &file_metapb_catalog_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2286,7 @@ func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
 func (*RecycledDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{22}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RecycledDatabase) GetDatabase() *Database {
@@ -2253,7 +2337,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2265,7 +2349,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2278,7 +2362,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -2328,7 +2412,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2424,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2437,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -2410,7 +2494,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2506,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2519,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Backend) GetId() int64 {
@@ -2567,7 +2651,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2579,7 +2663,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2592,7 +2676,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Tag) GetKey() string {
@@ -2634,7 +2718,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2730,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2743,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Frontend) GetId() string {
@@ -2764,7 +2848,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2860,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +2873,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *User) GetName() string {
@@ -2851,7 +2935,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2863,7 +2947,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2876,7 +2960,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Role) GetName() string {
@@ -2905,7 +2989,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3001,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3014,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Grant) GetDb() string {
@@ -3127,7 +3211,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\xc8\t\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\xb3\n" +
+	"\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -3167,7 +3252,14 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\ttemporary\x18\xa0\x01 \x03(\v2\x19.dorisgo.metapb.PartitionR\ttemporary\x12:\n" +
 	"\n" +
 	"overwrites\x18\xa1\x01 \x03(\v2\x19.dorisgo.metapb.OverwriteR\n" +
-	"overwritesJ\x04\b\x05\x10\x06\"k\n" +
+	"overwrites\x12,\n" +
+	"\x05claim\x18\xc8\x01 \x01(\v2\x15.dorisgo.metapb.ClaimR\x05claim\x12;\n" +
+	"\rcolumn_claims\x18\xc9\x01 \x03(\v2\x15.dorisgo.metapb.ClaimR\fcolumnClaimsJ\x04\b\x05\x10\x06\"^\n" +
+	"\x05Claim\x12\x12\n" +
+	"\x04sent\x18\x01 \x01(\tR\x04sent\x12\x10\n" +
+	"\x03tag\x18\x02 \x01(\bR\x03tag\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1b\n" +
+	"\tcolumn_id\x18\x04 \x01(\x05R\bcolumnId\"k\n" +
 	"\tOverwrite\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x14\n" +
 	"\x05whole\x18\x02 \x01(\bR\x05whole\x121\n" +
@@ -3269,7 +3361,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -3291,17 +3383,18 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*DroppedPartition)(nil), // 17: dorisgo.metapb.DroppedPartition
 	(*Partition)(nil),        // 18: dorisgo.metapb.Partition
 	(*Table)(nil),            // 19: dorisgo.metapb.Table
-	(*Overwrite)(nil),        // 20: dorisgo.metapb.Overwrite
-	(*View)(nil),             // 21: dorisgo.metapb.View
-	(*RecycledDatabase)(nil), // 22: dorisgo.metapb.RecycledDatabase
-	(*RecycledTable)(nil),    // 23: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),       // 24: dorisgo.metapb.BackendDir
-	(*Backend)(nil),          // 25: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 26: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 27: dorisgo.metapb.Frontend
-	(*User)(nil),             // 28: dorisgo.metapb.User
-	(*Role)(nil),             // 29: dorisgo.metapb.Role
-	(*Grant)(nil),            // 30: dorisgo.metapb.Grant
+	(*Claim)(nil),            // 20: dorisgo.metapb.Claim
+	(*Overwrite)(nil),        // 21: dorisgo.metapb.Overwrite
+	(*View)(nil),             // 22: dorisgo.metapb.View
+	(*RecycledDatabase)(nil), // 23: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 24: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 25: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 26: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 27: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 28: dorisgo.metapb.Frontend
+	(*User)(nil),             // 29: dorisgo.metapb.User
+	(*Role)(nil),             // 30: dorisgo.metapb.Role
+	(*Grant)(nil),            // 31: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -3322,7 +3415,7 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	2,  // 15: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
 	18, // 16: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
 	10, // 17: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	21, // 18: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	22, // 18: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
 	3,  // 19: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
 	7,  // 20: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
 	8,  // 21: dorisgo.metapb.Table.index_builds:type_name -> dorisgo.metapb.IndexBuild
@@ -3330,20 +3423,22 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	17, // 23: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
 	5,  // 24: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
 	18, // 25: dorisgo.metapb.Table.temporary:type_name -> dorisgo.metapb.Partition
-	20, // 26: dorisgo.metapb.Table.overwrites:type_name -> dorisgo.metapb.Overwrite
-	18, // 27: dorisgo.metapb.Overwrite.staged:type_name -> dorisgo.metapb.Partition
-	0,  // 28: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
-	19, // 29: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
-	19, // 30: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	24, // 31: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	26, // 32: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	30, // 33: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	30, // 34: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	21, // 26: dorisgo.metapb.Table.overwrites:type_name -> dorisgo.metapb.Overwrite
+	20, // 27: dorisgo.metapb.Table.claim:type_name -> dorisgo.metapb.Claim
+	20, // 28: dorisgo.metapb.Table.column_claims:type_name -> dorisgo.metapb.Claim
+	18, // 29: dorisgo.metapb.Overwrite.staged:type_name -> dorisgo.metapb.Partition
+	0,  // 30: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	19, // 31: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	19, // 32: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	25, // 33: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	27, // 34: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	31, // 35: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	31, // 36: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -3358,7 +3453,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

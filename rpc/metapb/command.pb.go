@@ -108,6 +108,7 @@ type Command struct {
 	//	*Command_CommitRestore
 	//	*Command_PutRoutineLoad
 	//	*Command_SetRoutineState
+	//	*Command_ClaimNames
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -824,6 +825,15 @@ func (x *Command) GetSetRoutineState() *SetRoutineState {
 	return nil
 }
 
+func (x *Command) GetClaimNames() *ClaimNames {
+	if x != nil {
+		if x, ok := x.Body.(*Command_ClaimNames); ok {
+			return x.ClaimNames
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1112,6 +1122,10 @@ type Command_SetRoutineState struct {
 	SetRoutineState *SetRoutineState `protobuf:"bytes,191,opt,name=set_routine_state,json=setRoutineState,proto3,oneof"`
 }
 
+type Command_ClaimNames struct {
+	ClaimNames *ClaimNames `protobuf:"bytes,200,opt,name=claim_names,json=claimNames,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1253,6 +1267,8 @@ func (*Command_CommitRestore) isCommand_Body() {}
 func (*Command_PutRoutineLoad) isCommand_Body() {}
 
 func (*Command_SetRoutineState) isCommand_Body() {}
+
+func (*Command_ClaimNames) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -2768,6 +2784,66 @@ func (x *StageOverwrite) GetPartitions() []string {
 	return nil
 }
 
+type ClaimNames struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Sent          string                 `protobuf:"bytes,2,opt,name=sent,proto3" json:"sent,omitempty"`
+	Columns       []*Claim               `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimNames) Reset() {
+	*x = ClaimNames{}
+	mi := &file_metapb_command_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimNames) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimNames) ProtoMessage() {}
+
+func (x *ClaimNames) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimNames.ProtoReflect.Descriptor instead.
+func (*ClaimNames) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ClaimNames) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *ClaimNames) GetSent() string {
+	if x != nil {
+		return x.Sent
+	}
+	return ""
+}
+
+func (x *ClaimNames) GetColumns() []*Claim {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 type BuildIndex struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -2779,7 +2855,7 @@ type BuildIndex struct {
 
 func (x *BuildIndex) Reset() {
 	*x = BuildIndex{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +2867,7 @@ func (x *BuildIndex) String() string {
 func (*BuildIndex) ProtoMessage() {}
 
 func (x *BuildIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +2880,7 @@ func (x *BuildIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndex.ProtoReflect.Descriptor instead.
 func (*BuildIndex) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BuildIndex) GetTableId() int64 {
@@ -2839,7 +2915,7 @@ type EndIndexBuild struct {
 
 func (x *EndIndexBuild) Reset() {
 	*x = EndIndexBuild{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2851,7 +2927,7 @@ func (x *EndIndexBuild) String() string {
 func (*EndIndexBuild) ProtoMessage() {}
 
 func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2864,7 +2940,7 @@ func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIndexBuild.ProtoReflect.Descriptor instead.
 func (*EndIndexBuild) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EndIndexBuild) GetTableId() int64 {
@@ -2897,7 +2973,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +2985,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +2998,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -2943,7 +3019,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3031,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3044,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Rename) GetDb() string {
@@ -3002,7 +3078,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3090,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3103,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -3053,7 +3129,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3065,7 +3141,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3154,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -3099,7 +3175,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3187,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3200,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -3158,7 +3234,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3170,7 +3246,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3183,7 +3259,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -3210,7 +3286,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3298,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3311,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -3262,7 +3338,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3350,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3363,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -3314,7 +3390,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3402,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3415,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DropUser) GetName() string {
@@ -3367,7 +3443,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3379,7 +3455,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3392,7 +3468,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SetPassword) GetName() string {
@@ -3433,7 +3509,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3521,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3534,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SetGrants) GetName() string {
@@ -3513,7 +3589,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3601,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3614,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CreateRole) GetName() string {
@@ -3565,7 +3641,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3653,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3666,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DropRole) GetName() string {
@@ -3619,7 +3695,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +3707,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3644,7 +3720,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -3698,7 +3774,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3710,7 +3786,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3723,7 +3799,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -3850,7 +3926,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3862,7 +3938,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3875,7 +3951,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -3916,7 +3992,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3928,7 +4004,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3941,7 +4017,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -3969,7 +4045,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3981,7 +4057,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3994,7 +4070,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -4021,7 +4097,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4033,7 +4109,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4046,7 +4122,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -4072,7 +4148,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4084,7 +4160,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4097,7 +4173,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -4117,7 +4193,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4129,7 +4205,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4142,7 +4218,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -4175,7 +4251,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4187,7 +4263,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4200,7 +4276,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -4255,7 +4331,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4267,7 +4343,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4280,7 +4356,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -4306,7 +4382,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4394,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4407,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -4350,7 +4426,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4438,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4451,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -4394,7 +4470,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4406,7 +4482,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4419,7 +4495,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 type BeginTxn struct {
@@ -4443,7 +4519,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4455,7 +4531,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4468,7 +4544,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -4591,7 +4667,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4603,7 +4679,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4616,7 +4692,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -4763,7 +4839,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4775,7 +4851,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4788,7 +4864,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -4824,7 +4900,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4836,7 +4912,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4849,7 +4925,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -4892,7 +4968,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +4980,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +4993,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -4962,7 +5038,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4974,7 +5050,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4987,7 +5063,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -5038,7 +5114,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5050,7 +5126,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5063,7 +5139,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -5111,7 +5187,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5123,7 +5199,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5136,7 +5212,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -5164,7 +5240,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5176,7 +5252,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5189,7 +5265,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -5222,7 +5298,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5234,7 +5310,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5247,7 +5323,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -5267,7 +5343,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5279,7 +5355,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5292,7 +5368,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -5321,7 +5397,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5333,7 +5409,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5346,7 +5422,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -5393,7 +5469,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5405,7 +5481,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5418,7 +5494,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -5487,7 +5563,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5575,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5588,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -5539,7 +5615,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5551,7 +5627,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5564,7 +5640,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -5591,7 +5667,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5603,7 +5679,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5616,7 +5692,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -5643,7 +5719,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5655,7 +5731,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5668,7 +5744,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -5701,7 +5777,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5713,7 +5789,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5726,7 +5802,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -5782,7 +5858,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xd7'\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x97(\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -5873,7 +5949,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\rstage_restore\x18r \x01(\v2\x1c.dorisgo.metapb.StageRestoreH\x00R\fstageRestore\x12F\n" +
 	"\x0ecommit_restore\x18s \x01(\v2\x1d.dorisgo.metapb.CommitRestoreH\x00R\rcommitRestore\x12K\n" +
 	"\x10put_routine_load\x18\xbe\x01 \x01(\v2\x1e.dorisgo.metapb.PutRoutineLoadH\x00R\x0eputRoutineLoad\x12N\n" +
-	"\x11set_routine_state\x18\xbf\x01 \x01(\v2\x1f.dorisgo.metapb.SetRoutineStateH\x00R\x0fsetRoutineStateB\x06\n" +
+	"\x11set_routine_state\x18\xbf\x01 \x01(\v2\x1f.dorisgo.metapb.SetRoutineStateH\x00R\x0fsetRoutineState\x12>\n" +
+	"\vclaim_names\x18\xc8\x01 \x01(\v2\x1a.dorisgo.metapb.ClaimNamesH\x00R\n" +
+	"claimNamesB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -5997,7 +6075,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x05whole\x18\x03 \x01(\bR\x05whole\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x04 \x03(\tR\n" +
-	"partitions\"y\n" +
+	"partitions\"l\n" +
+	"\n" +
+	"ClaimNames\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x12\n" +
+	"\x04sent\x18\x02 \x01(\tR\x04sent\x12/\n" +
+	"\acolumns\x18\x03 \x03(\v2\x15.dorisgo.metapb.ClaimR\acolumns\"y\n" +
 	"\n" +
 	"BuildIndex\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12+\n" +
@@ -6262,7 +6345,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -6288,182 +6371,186 @@ var file_metapb_command_proto_goTypes = []any{
 	(*DropTemporary)(nil),       // 21: dorisgo.metapb.DropTemporary
 	(*ReplacePartitions)(nil),   // 22: dorisgo.metapb.ReplacePartitions
 	(*StageOverwrite)(nil),      // 23: dorisgo.metapb.StageOverwrite
-	(*BuildIndex)(nil),          // 24: dorisgo.metapb.BuildIndex
-	(*EndIndexBuild)(nil),       // 25: dorisgo.metapb.EndIndexBuild
-	(*RenameTables)(nil),        // 26: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 27: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 28: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 29: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 30: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 31: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 32: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 33: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 34: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 35: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 36: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 37: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 38: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 39: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 40: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 41: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 42: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 43: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 44: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 45: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 46: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 47: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 48: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 49: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 50: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 51: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 52: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 53: dorisgo.metapb.CommitTxn
-	(*Naming)(nil),              // 54: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 55: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 56: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 57: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 58: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 59: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 60: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 61: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 62: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 63: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 64: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 65: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 66: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 67: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 68: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 69: dorisgo.metapb.Result
-	nil,                         // 70: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Repository)(nil),          // 71: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 72: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 73: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 74: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 75: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 76: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 77: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 78: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 79: dorisgo.metapb.Table
-	(*Partition)(nil),           // 80: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 81: dorisgo.metapb.Properties
-	(*Index)(nil),               // 82: dorisgo.metapb.Index
-	(*User)(nil),                // 83: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 84: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 85: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 86: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 87: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 88: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 89: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 90: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 91: dorisgo.metapb.Base
-	(*Progress)(nil),            // 92: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 93: dorisgo.metapb.Txn
+	(*ClaimNames)(nil),          // 24: dorisgo.metapb.ClaimNames
+	(*BuildIndex)(nil),          // 25: dorisgo.metapb.BuildIndex
+	(*EndIndexBuild)(nil),       // 26: dorisgo.metapb.EndIndexBuild
+	(*RenameTables)(nil),        // 27: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 28: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 29: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 30: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 31: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 32: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 33: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 34: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 35: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 36: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 37: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 38: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 39: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 40: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 41: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 42: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 43: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 44: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 45: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 46: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 47: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 48: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 49: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 50: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 51: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 52: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 53: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 54: dorisgo.metapb.CommitTxn
+	(*Naming)(nil),              // 55: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 56: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 57: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 58: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 59: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 60: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 61: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 62: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 63: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 64: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 65: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 66: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 67: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 68: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 69: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 70: dorisgo.metapb.Result
+	nil,                         // 71: dorisgo.metapb.InitCluster.ConfigEntry
+	(*Repository)(nil),          // 72: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 73: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 74: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 75: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 76: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 77: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 78: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 79: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 80: dorisgo.metapb.Table
+	(*Partition)(nil),           // 81: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 82: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 83: dorisgo.metapb.Claim
+	(*Index)(nil),               // 84: dorisgo.metapb.Index
+	(*User)(nil),                // 85: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 86: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 87: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 88: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 89: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 90: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 91: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 92: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 93: dorisgo.metapb.Base
+	(*Progress)(nil),            // 94: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 95: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
-	1,  // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
-	2,  // 1: dorisgo.metapb.Command.init_cluster:type_name -> dorisgo.metapb.InitCluster
-	3,  // 2: dorisgo.metapb.Command.create_database:type_name -> dorisgo.metapb.CreateDatabase
-	4,  // 3: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
-	5,  // 4: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
-	6,  // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	14, // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	15, // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	29, // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	30, // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	9,  // 10: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
-	10, // 11: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
-	11, // 12: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
-	12, // 13: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
-	13, // 14: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	31, // 15: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	32, // 16: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	33, // 17: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	34, // 18: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	35, // 19: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	36, // 20: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	40, // 21: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	41, // 22: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	42, // 23: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	44, // 24: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	45, // 25: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	49, // 26: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	50, // 27: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	52, // 28: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	53, // 29: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	55, // 30: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	56, // 31: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	57, // 32: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	58, // 33: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	59, // 34: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	60, // 35: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	61, // 36: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	63, // 37: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	64, // 38: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	67, // 39: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	68, // 40: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	43, // 41: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	65, // 42: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	66, // 43: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	37, // 44: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	38, // 45: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	39, // 46: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	46, // 47: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	51, // 48: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	47, // 49: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	7,  // 50: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	8,  // 51: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	16, // 52: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	17, // 53: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	18, // 54: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	19, // 55: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	20, // 56: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	21, // 57: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	22, // 58: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	23, // 59: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	24, // 60: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	25, // 61: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	26, // 62: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	28, // 63: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	71, // 64: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	72, // 65: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	73, // 66: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	74, // 67: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	75, // 68: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	76, // 69: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	77, // 70: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	78, // 71: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	70, // 72: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	79, // 73: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	79, // 74: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	80, // 75: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	81, // 76: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	79, // 77: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	80, // 78: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	80, // 79: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	82, // 80: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	27, // 81: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	83, // 82: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	84, // 83: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	62, // 84: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	85, // 85: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	86, // 86: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	48, // 87: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	87, // 88: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	88, // 89: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	89, // 90: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	87, // 91: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	90, // 92: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	91, // 93: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	54, // 94: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	92, // 95: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	87, // 96: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	62, // 97: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	93, // 98: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
+	2,   // 1: dorisgo.metapb.Command.init_cluster:type_name -> dorisgo.metapb.InitCluster
+	3,   // 2: dorisgo.metapb.Command.create_database:type_name -> dorisgo.metapb.CreateDatabase
+	4,   // 3: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
+	5,   // 4: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
+	6,   // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
+	14,  // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	15,  // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	30,  // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	31,  // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	9,   // 10: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
+	10,  // 11: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
+	11,  // 12: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
+	12,  // 13: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
+	13,  // 14: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
+	32,  // 15: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	33,  // 16: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	34,  // 17: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	35,  // 18: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	36,  // 19: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	37,  // 20: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	41,  // 21: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	42,  // 22: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	43,  // 23: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	45,  // 24: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	46,  // 25: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	50,  // 26: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	51,  // 27: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	53,  // 28: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	54,  // 29: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	56,  // 30: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	57,  // 31: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	58,  // 32: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	59,  // 33: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	60,  // 34: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	61,  // 35: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	62,  // 36: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	64,  // 37: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	65,  // 38: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	68,  // 39: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	69,  // 40: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	44,  // 41: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	66,  // 42: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	67,  // 43: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	38,  // 44: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	39,  // 45: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	40,  // 46: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	47,  // 47: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	52,  // 48: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	48,  // 49: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	7,   // 50: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	8,   // 51: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	16,  // 52: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	17,  // 53: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	18,  // 54: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	19,  // 55: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	20,  // 56: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	21,  // 57: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	22,  // 58: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	23,  // 59: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	25,  // 60: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	26,  // 61: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	27,  // 62: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	29,  // 63: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	72,  // 64: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	73,  // 65: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	74,  // 66: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	75,  // 67: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	76,  // 68: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	77,  // 69: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	78,  // 70: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	79,  // 71: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	24,  // 72: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	71,  // 73: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	80,  // 74: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	80,  // 75: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	81,  // 76: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	82,  // 77: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	80,  // 78: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	81,  // 79: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	81,  // 80: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	83,  // 81: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	84,  // 82: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	28,  // 83: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	85,  // 84: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	86,  // 85: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	63,  // 86: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	87,  // 87: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	88,  // 88: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	49,  // 89: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	89,  // 90: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	90,  // 91: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	91,  // 92: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	89,  // 93: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	92,  // 94: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	93,  // 95: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	55,  // 96: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	94,  // 97: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	89,  // 98: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	63,  // 99: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	95,  // 100: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	101, // [101:101] is the sub-list for method output_type
+	101, // [101:101] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -6547,6 +6634,7 @@ func file_metapb_command_proto_init() {
 		(*Command_CommitRestore)(nil),
 		(*Command_PutRoutineLoad)(nil),
 		(*Command_SetRoutineState)(nil),
+		(*Command_ClaimNames)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -6554,7 +6642,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   71,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

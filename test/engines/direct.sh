@@ -60,5 +60,20 @@ telegraf() {
   point_arrives "$1_v1"
   point_arrives "$1_v2"
 }
-row telegraf 1.37.2 telegraf \
-  'go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=custom,inputs.file,parsers.influx,outputs.influxdb,outputs.influxdb_v2'
+# Telegraf also writes what it gathers to a file, and each of those lines must become a row.
+telegraf_defaults() {
+  local table lines
+  sender "$1"
+  URL=$url DATABASE=$1 POINTS=$scratch/gathered timeout --preserve-status 8 "$2/bin/telegraf" --config test/engines/telegraf_defaults.conf
+  grep -q '^cpu,' "$scratch/gathered"
+  while read -r lines table; do
+    arrives "$1" "SELECT count(*) FROM \`$table\`" "$lines"
+  done < <(cut -d, -f1 "$scratch/gathered" | sort | uniq -c)
+}
+telegraf_plugins=$(printf ,%s inputs.{file,cpu,disk,diskio,kernel,mem,processes,swap,system} {parsers,serializers}.influx outputs.{file,influxdb,influxdb_v2})
+telegraf_build="go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=custom$telegraf_plugins"
+row telegraf 1.37.2 telegraf "$telegraf_build"
+row 'telegraf, default plugins' 1.37.2 telegraf_defaults "$telegraf_build"
+
+beside_influxdb() { timeout 10m python3 test/engines/beside_influxdb.py "$2/usr/bin/influxd" "$(port fe_http)" "$(port mysql)" "$1"; }
+row 'random lines beside influxdb' 1.6.7 beside_influxdb 'deb influxdb=1.6.7*'

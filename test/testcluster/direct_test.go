@@ -101,8 +101,8 @@ func TestDirectWrites(t *testing.T) {
 
 func influxTypes(s *session, w sender) {
 	w.want("/write?db=types", `air.q,room=a\ b f=1.5,i=-2i,u=18446744073709551615u,b=t,s="" 1700000000123456789`, 204, "")
-	w.want("/api/v2/write?bucket=types&precision=s", `air.q,Room=c f=2i,x')\ --\\="'" 1700000001`+"\n"+`air.q,room=c f=2i 1700000001`, 400, "invalid field")
-	w.want("/api/v2/write?bucket=types&precision=s", `air.q,Room=c f=2i,x')\ --="'" 1700000001`, 204, "")
+	w.want("/api/v2/write?bucket=types&precision=s", `air.q,room=c f=2i,x')\ --\\="'" 1700000001`+"\n"+`air.q,room=c f=2i 1700000001`, 400, "invalid field")
+	w.want("/api/v2/write?bucket=types&precision=s", `air.q,room=c f=2i,x')\ --="'" 1700000001`, 204, "")
 	s.want("SELECT time, room, f, i, u, b, s, `x') --` FROM types.air_q ORDER BY time, 8",
 		"2023-11-15 00:13:20.123456,a b,1.5,-2,18446744073709551615,1,,NULL",
 		"2023-11-15 00:13:21.000000,c,2,NULL,NULL,NULL,NULL,NULL",
@@ -128,12 +128,12 @@ func influxBadRows(s *session, w sender) {
 func influxLimits(s *session, w sender) {
 	const path = "/write?db=limits&precision=s"
 	w.want(path, "a v=1\nb v=1\nc v=1\nd v=1\ne v=1\nf v=1\ng v=1\nh v=1", 400, "1 of 8 points rejected, the first in line 8: there is no table h, and max_auto_table_num (7)")
-	wide := "a v=2\na c0=1"
+	wide := "a v=2,fits=1\na c0=1"
 	for i := 1; i < 24; i++ {
 		wide += fmt.Sprintf(",c%d=1", i)
 	}
-	w.want(path, wide, 400, "line 2: cannot add column c0: table a would have 26 columns, and max_auto_column_num is 25")
-	w.want(path, fmt.Sprintf("a v=3 %d\na v=4 %d\na v=5 0", time.Now().Unix()+6*86400, time.Now().Unix()+8*86400), 400, "1 of 3 points rejected, the first in line 2: no partition is made")
+	w.want(path, wide, 400, "line 2: cannot add column c0: table a would have 27 columns, and max_auto_column_num is 25")
+	w.want(path, fmt.Sprintf("a v=3 %d\na v=4 %d\na v=5 0", time.Now().Unix()+14*86400, time.Now().Unix()+368*86400), 400, "1 of 3 points rejected, the first in line 2: no partition is made")
 	s.want("SELECT v FROM limits.a ORDER BY v", "1", "2", "3", "5")
 	s.want("SELECT count(*) FROM limits.a$rejected", "2")
 }
@@ -144,14 +144,14 @@ func influxPrivileges(s *session, w sender) {
 	w.user = "device"
 	w.want("/write?db=grants", "m v=2", 403, "LOAD command denied")
 	s.exec("GRANT LOAD_PRIV ON grants.* TO device")
-	w.want("/write?db=grants", "m v=3\nnew v=1", 403, "CREATE command denied")
+	w.want("/write?db=grants", "m v=3\nnew v=1", 400, "line 2: CREATE command denied")
 	w.want("/write?db=grants", "m v=4\nm v=5,w=1", 400, "line 2: cannot add column w: ALTER command denied")
 	s.exec("GRANT CREATE_PRIV, ALTER_PRIV ON grants.* TO device")
 	w.want("/write?db=grants", "m v=6,w=1\nnew v=1", 204, "")
 	w.want("/write?db=other", "m v=1", 403, "denied")
-	s.want("SELECT v FROM grants.m ORDER BY v", "1", "4", "6")
+	s.want("SELECT v FROM grants.m ORDER BY v", "1", "3", "4", "6")
 	w.user = "root"
-	w.want("/write?db=information_schema", "m v=1", 403, "")
+	w.want("/write?db=information_schema", "m v=1", 400, "can only be read")
 	w.user = "stranger"
 	w.want("/write?db=grants", "m v=7", 401, "Access denied")
 }
@@ -162,7 +162,7 @@ func influxOwnTables(s *session, w sender) {
 	w.want("/write?db=own", "m,host=a v=1i 0\nm,host=a v=2i,w=1 0\nm,host=b v=300i 0\nm,host=toolong v=1i 0", 400, "2 of 4 points rejected, the first in line 3: column_name[v]")
 	s.want("SELECT * FROM own.m", "a,1970-01-01 02:00:00,2,here,1")
 	s.exec("CREATE TABLE own.sums (time DATETIME, v BIGINT SUM) AGGREGATE KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1")
-	w.want("/write?db=own", "sums v=1i 0\nsums v=2i 0\nsums w=1 0", 400, "line 3: cannot add column w: adding a column would rewrite table sums")
+	w.want("/write?db=own", "sums v=1i 0\nsums v=2i 0\nsums w=1 0", 400, "line 3: cannot add column w: a new column of table sums needs an aggregation")
 	s.want("SELECT v FROM own.sums", "3")
 	s.exec("CREATE VIEW own.seen AS SELECT 1 AS v")
 	w.want("/write?db=own", "seen v=1", 400, "seen is a view")

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/load/record"
+	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
 
@@ -39,11 +40,11 @@ func Rows(t testing.TB, b *record.Batch) (rows []string) {
 	}
 	for _, table := range b.Tables {
 		seen := map[string]bool{}
-		for _, c := range table.Columns {
-			if ddl.CheckTableName(table.Name) != nil || ddl.CheckNewColumnName(c.Name) != nil || seen[strings.ToLower(c.Name)] {
-				t.Errorf("table %q with column %q cannot be created", table.Name, c.Name)
+		for _, name := range table.Bind(&meta.Table{}).Names {
+			if ddl.CheckTableName(table.Name) != nil || ddl.CheckNewColumnName(name) != nil || seen[strings.ToLower(name)] {
+				t.Errorf("table %q with column %q cannot be created", table.Name, name)
 			}
-			seen[strings.ToLower(c.Name)] = true
+			seen[strings.ToLower(name)] = true
 		}
 	}
 	return rows

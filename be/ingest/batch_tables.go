@@ -1,0 +1,165 @@
+package ingest
+
+import (
+	"context"
+	"net"
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/load/record"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+)
+
+// leaderTries bounds how often a part asks the leader for its table, or for partitions. It asks
+// again if another request was first to take a name or a period.
+const leaderTries = 8
+
+// find looks in the backend's copy of the catalog, which may be late. It returns nil if the table is not there.
+func (bs *Batches) find(db, name string) (t *meta.Table) {
+	if d, ok := bs.w.Tables.Catalog.Database(db); ok {
+		t, _ = bs.w.Tables.Catalog.Table(d.ID, name)
+	}
+	return t
+}
+
+// prepare checks the privilege, and finds the table and its columns or has them made. Bad rows alone make nothing.
+func (bs *Batches) prepare(ctx context.Context, h *bepb.DirectHead, p *tablePart) error {
+	mostColumns, refused, claims := 0, false, bs.w.Sink.FeatureLevel() >= meta.ClaimLevel
+	var asked *meta.Table // as it was before the last request
+	for range leaderTries {
+		if err := bs.bind(ctx, h, p); err != nil || p.table.Good == 0 || refused {
+			return err
+		}
+		if p.settled(claims) {
+			return nil
+		}
+		r := p.request(h, mostColumns, claims)
+		if r == nil && asked != nil && asked.ID == p.stored.ID && asked.SchemaVersion == p.stored.SchemaVersion {
+			return nil
+		} else if r == nil {
+			// Rows conflict with a table or column that the leader may have just made for another
+			// name. It answers this empty request once it has recorded the claim.
+			r = &fepb.EnsureTableRequest{User: h.User, Client: h.Client, Db: h.Db, Table: p.table.Name}
+		}
+		asked = p.stored
+		reply, err := bs.w.Sink.EnsureTable(ctx, r)
+		if err != nil {
+			return err
+		}
+		if reply.Refusal != "" {
+			p.refusal, refused, mostColumns = reply.Refusal, reply.MaxColumns == 0, int(reply.MaxColumns)
+		}
+	}
+	return doriserr.New(doriserr.NotAdmitted, "the columns of table %s keep changing: send the request again", p.table.Name)
+}
+
+// bind finds the part's table and columns as they are now.
+func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (err error) {
+	tables, t := bs.p.o.Tables, p.table
+	t.Resolve(func(name string) *meta.Table { return bs.find(h.Db, name) })
+	host, _, _ := net.SplitHostPort(h.Client)
+	p.plan = nil
+	if err := tables.Authorize(ctx, priv.Who{User: h.User, Host: host}, loadRules[StreamLoad], meta.Scope{DB: h.Db, Table: t.Name}); err != nil {
+		return err
+	}
+	switch p.plan, err = tables.Plan(ctx, h.Db, t.Name); {
+	case err == nil:
+		p.bindTo(p.plan.Table)
+	case doriserr.Is(err, doriserr.UnknownTable), doriserr.Is(err, doriserr.UnknownDatabase):
+		p.bindTo(&meta.Table{})
+	default:
+		return err
+	}
+	return nil
+}
+
+func (p *tablePart) bindTo(t *meta.Table) {
+	if t != p.stored {
+		p.stored, p.Binding, p.keys = t, p.table.Bind(t), mergeKeys(t)
+	}
+}
+
+// settled reports whether the part has its table and all its columns. claims says that the cluster keeps claims.
+func (p *tablePart) settled(claims bool) bool {
+	if !claims {
+		return !slices.Contains(p.Places, -1)
+	}
+	return p.Names == nil && p.stored.ClaimedBy() == p.table.Sent
+}
+
+// request is what the leader has to do for the part, nil if nothing. mostColumns is 0 unless the
+// leader has refused for that limit.
+func (p *tablePart) request(h *bepb.DirectHead, mostColumns int, claims bool) *fepb.EnsureTableRequest {
+	t := p.table
+	due := claims && p.stored.ClaimedBy() != t.Sent
+	used := p.usedColumns(mostColumns)
+	if used == nil {
+		return nil
+	}
+	r := &fepb.EnsureTableRequest{
+		User: h.User, Client: h.Client, Db: h.Db, Table: t.Name, Sent: t.Sent,
+		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched,
+	}
+	for i, c := range t.Columns {
+		if !used[i] {
+			continue
+		}
+		wanted := &fepb.WantedColumn{Name: p.columnName(i), Type: c.Type, Tag: c.Role == record.Tag}
+		if p.Unclaimed != nil {
+			wanted.Sent = p.Unclaimed[i]
+		}
+		r.Columns, due = append(r.Columns, wanted), due || p.Places[i] < 0 || claims && wanted.Sent != ""
+	}
+	if !due {
+		return nil
+	}
+	return r
+}
+
+// usedColumns marks the layout's columns, and those of the rows that suit the table and leave it
+// within most columns, unless that is 0. It is nil if there is no such row.
+func (p *tablePart) usedColumns(most int) []bool {
+	used, total, some := make([]bool, len(p.Places)), len(p.stored.Visible()), false
+	for i := range p.table.Layout.Columns {
+		if used[i] = true; p.Places[i] < 0 {
+			total++
+		}
+	}
+	for _, i := range p.rows {
+		row, more := &p.batch.Rows[i], 0
+		values := p.batch.Values(row)
+		for _, v := range values {
+			if !used[v.Column] && p.Places[v.Column] < 0 {
+				more++
+			}
+		}
+		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.tagOutsideKey(values) != "" {
+			continue
+		}
+		for _, v := range values {
+			used[v.Column] = true
+		}
+		total, some = total+more, true
+	}
+	if !some {
+		return nil
+	}
+	return used
+}
+
+// conflicts reports whether a value has a column of another type.
+func (p *tablePart) conflicts(v record.Value) bool {
+	at := p.Places[v.Column]
+	return at >= 0 && !v.Kind.Fits(p.stored.Columns[at].Type)
+}
+
+// columnName is what SQL calls one of the part's columns.
+func (p *tablePart) columnName(i int) string {
+	if at := p.Places[i]; at >= 0 {
+		return p.stored.Columns[at].Name
+	}
+	return p.Names[i]
+}

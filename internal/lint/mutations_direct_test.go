@@ -1,0 +1,7 @@
+package lint
+
+// directMutations break the rules that keep the rows of direct writes apart.
+var directMutations = []mutation{
+	{"first-claim-wins: on a table", "meta/command_claim.go", `owner != "" && owner != c.Sent`, `false`, "meta", "TestFirstClaimWins"},
+	{"first-claim-wins: a tag's is not a field's", "load/record/bind.go", ` && claims[j].Tag == (c.Role == Tag)`, ``, "load/record", "TestMappedNames"},
+}

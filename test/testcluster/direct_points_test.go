@@ -1,0 +1,163 @@
+package testcluster
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"dorisgo/be"
+	"dorisgo/be/ingest"
+	"dorisgo/rpc/bepb"
+)
+
+func TestDirectPoints(t *testing.T) {
+	t.Parallel()
+	o := directOptions(1, 1)
+	o.DefaultLimits.MaxAutoPartitions = 30
+	o.TuneBackend = func(cfg *be.Config) {
+		cfg.LoadRecords = 100
+		cfg.Loads.Limits = func() ingest.Limits {
+			l := ingest.DefaultLimits()
+			l.HistoryPartitions = 24
+			return l
+		}
+	}
+	c := startWith(t, o)
+	for name, run := range map[string]func(*session, sender){
+		"names": pointNames, "keys": pointKeys, "recipe": pointRecipe, "lasting errors": pointLastingErrors, "history": pointHistory,
+		"no table": func(s *session, w sender) { pointsWithoutTable(s, w, c.BEs[0].Node.History) },
+	} {
+		t.Run(name, func(t *testing.T) { run(connect(t, c, 0), toFrontend(t, c, 0)) })
+	}
+}
+
+func pointNames(s *session, w sender) {
+	const path = "/write?db=named"
+	w.want(path, "clock,status=synced status=1i,time=900i\n% value=1\n€ value=\"a\"\n"+strings.Repeat("x", 70)+" v=1", 204, "")
+	w.want(path, "clock status=2i,a`'\\b=1,__DORIS_DELETE_SIGN__=1i", 204, "")
+	s.want("SELECT status, status__field, time__field FROM named.clock ORDER BY 2", "synced,1,900", "NULL,2,NULL")
+	s.want("SELECT table_comment FROM information_schema.tables WHERE table_schema = 'named' AND left(table_name, 1) = '_' ORDER BY table_name", "%", "€")
+
+	// A table that has no claims yet, like those of earlier releases.
+	s.exec("CREATE TABLE named.a_b (time DATETIME, HOST STRING, v DOUBLE)")
+	w.want(path, `a.b,v=wrong w=1`, 400, "field type conflict")
+	w.want(path, "a.b,host=h v=1", 204, "")
+	w.want(path, "a_b,host=other v=2\na.b host=\"field\",v=3", 204, "")
+	s.want("SELECT host, v, host__field FROM named.a_b ORDER BY v", "h,1,NULL", "NULL,3,field")
+}
+
+func pointKeys(s *session, w sender) {
+	const path = "/write?db=keyed"
+	s.exec("CREATE DATABASE keyed")
+	s.exec("CREATE TABLE keyed.t (room VARCHAR(9), time DATETIME(6), site STRING, v DOUBLE) UNIQUE KEY(room, time) DISTRIBUTED BY HASH(room) BUCKETS 1")
+	w.want(path, "t,room=a v=1 0\nt,room=a,probe=a v=2,w=1 0", 400, "line 2: column_name[probe], the tag is not in the table's key")
+	w.want(path, "t,room=a,site=a v=3 0", 400, "rename or drop the column")
+	w.want(path, "t v=4 0", 400, "column_name[room], the row has no value for this key column")
+	s.want("SELECT * EXCEPT (time) FROM keyed.t", "a,NULL,1")
+	w.want("/elasticsearch/keyed/t/_bulk", "{\"index\":{}}\n{}\n", 200, "no value for this key column")
+	s.exec("CREATE TABLE keyed.ids (id BIGINT NOT NULL AUTO_INCREMENT, time DATETIME) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
+	w.want(path, "ids,probe=a v=1 0\nids,probe=b v=1 0", 204, "")
+	s.want("SELECT probe FROM keyed.ids ORDER BY 1", "a", "b")
+}
+
+// pointRecipe runs the manual's statements, and then the one that a reason advises.
+func pointRecipe(s *session, w sender) {
+	const path = "/write?db=home"
+	manual, err := os.ReadFile("../../docs/direct-writes.md")
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	recipe := regexp.MustCompile("(?s)### Merging repeated points.*?```sql(.*?);\n```").FindSubmatch(manual)
+	for statement := range strings.SplitSeq(string(recipe[1]), ";") {
+		s.exec(statement)
+	}
+	w.want(path, "power,room=a watts=1 1000\npower,room=a watts=2 1000\npower,room=a watts=3 1001\npower watts=4 1000", 204, "")
+	w.want(path, "power,room=a volts=230i,note=\"n\",ok=t 1000", 204, "", "group_commit", "")
+	const tagged = "power,room=a,plug=p watts=5 1000"
+	w.want(path, tagged, 400, "the tag is not in the table's key")
+	s.exec("USE home")
+	s.exec(regexp.MustCompile(`ALTER TABLE[^"]*`).FindString(w.post(w.t.Context(), path, strings.NewReader(tagged)).Body.String()))
+	s.eventually(time.Minute, "SELECT count(*) FROM information_schema.columns WHERE table_name = 'power' AND column_name = 'plug'", "1")
+	w.want(path, tagged, 204, "")
+	s.want("SELECT time__ns, room, plug, watts, volts, note FROM power ORDER BY watts", "0,a,,2,230,n", "1,a,,3,NULL,NULL", "0,,,4,NULL,NULL", "0,a,p,5,NULL,NULL")
+}
+
+func pointLastingErrors(s *session, w sender) {
+	const path, rest = "/write?db=lasting", " DISTRIBUTED BY HASH(time) BUCKETS 1 PROPERTIES ('bad_rows_table' = 'true'"
+	s.exec("CREATE DATABASE lasting")
+	s.exec("CREATE TABLE lasting.seq (time DATETIME, v DOUBLE) UNIQUE KEY(time)" + rest + ", 'function_column.sequence_type' = 'int')")
+	w.want(path, "good v=1\nseq v=1", 400, "1 of 2 points rejected, the first in line 2: Table seq has sequence column")
+	s.want("SELECT line FROM lasting.seq$rejected", "seq v=1")
+	s.exec("CREATE TABLE lasting.ids (time DATETIME, id BIGINT NOT NULL AUTO_INCREMENT(9223372036854775806)) DUPLICATE KEY(time)" + rest + ")")
+	w.want(path, strings.Repeat("ids v=1\n", 3), 400, "no ids left")
+	s.want("SELECT count(*) FROM lasting.ids$rejected", "3")
+
+	// The last table's loads are too large to share a group.
+	for table, how := range map[string][2]string{"a": {"sync_mode"}, "b": {"off_mode"}, "c": {"sync_mode", ", 'group_commit_data_bytes' = '100'"}} {
+		s.exec("CREATE TABLE lasting." + table + " (time DATETIME, h VARCHAR(2000) NOT NULL, v DOUBLE) DUPLICATE KEY(time) AUTO PARTITION BY LIST(h) ()" + rest + how[1] + ")")
+		line := func(host any) string { return fmt.Sprintf("%s,h=%v v=1\n", table, host) }
+		w.want(path, line("old")+line(strings.Repeat("x", 1500)), 400, "1 of 2 points rejected, the first in line 2", "group_commit", how[0])
+		hosts := line("old")
+		for i := range 40 {
+			hosts += line(i)
+		}
+		w.want(path, hosts+line(""), 400, "max_auto_partition_num", "group_commit", how[0])
+		s.want("SELECT count(*) FROM lasting."+table+" WHERE h = 'old'", "2")
+		s.want("SELECT count(*) + (SELECT count(*) FROM lasting."+table+") FROM lasting."+table+"$rejected", "44")
+	}
+}
+
+func pointHistory(s *session, w sender) {
+	const path = "/write?db=history&precision=s"
+	days := func(table string, from, to int64) (lines string) {
+		for day := from; day < to; day++ {
+			lines += fmt.Sprintf("%s v=1 %d\n", table, time.Now().Unix()+day*86400)
+		}
+		return lines
+	}
+	w.want(path, days("past", -400, -40)+days("forecast", 0, 14), 204, "")
+	s.want("SELECT count(*), (SELECT count(*) FROM history.forecast) FROM history.past", "360,14")
+	w.want(path, days("past", -900, -400), 400, "raise max_auto_history_partition_num")
+	w.want(path, days("past", 0, 1), 204, "")
+}
+
+func pointsWithoutTable(s *session, w sender, history *ingest.History) {
+	const path = "/write?db=lost"
+	w.want(path, "known v=1\nsecret v=1", 204, "")
+	s.exec("CREATE USER narrow")
+	s.exec("GRANT LOAD_PRIV ON lost.known TO narrow")
+	w.want(path, "never v\nnever w\n,a=b v=1", 400, "3 of 3")
+	w.user = "narrow"
+	w.want(path, "known v=2\nsecret v=2", 400, "line 2: LOAD command denied")
+	w.want("/query?q=SHOW+DATABASES", "", 200, `"values":[["lost"]]`)
+	s.want("SELECT count(*), (SELECT count(*) FROM lost.secret$rejected) FROM lost.known", "2,0")
+	records, _ := history.Find(&bepb.StreamLoadsRequest{Db: "lost"})
+	var got []string
+	for _, r := range records {
+		if r.FilteredRows > 0 {
+			got = append(got, fmt.Sprintf("%s %d %.13s", r.Table, r.FilteredRows, r.FirstError))
+		}
+	}
+	if want := "never 2 invalid field| 1 the name of a|secret 1 LOAD command "; strings.Join(got, "|") != want {
+		w.t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestRivalNamesOnSeveralBackends: names that SQL takes for one arrive at once, each with its own type.
+func TestRivalNamesOnSeveralBackends(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 2))
+	var senders sync.WaitGroup
+	for i, table := range []string{"a.b", "a_b", "a/b"} {
+		for j, values := range []string{",k=x n=1", " k=1i", " K=t", []string{" v=1i", " v=t", ` v=""`}[i]} {
+			w := toBackend(t, c, (i+j)%2)
+			senders.Go(func() { w.want("/write?db=d", table+values, 204, "") })
+		}
+	}
+	senders.Wait()
+	connect(t, c, 0).want("SELECT count(*) FROM information_schema.columns WHERE table_schema = 'd' AND table_name NOT LIKE '%rejected' GROUP BY table_name", "6", "6", "6")
+}
