@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
 
@@ -59,10 +60,12 @@ func TestTheAdvisedLookUpIsFinal(t *testing.T) {
 func TestAnAbandonedLoadOutlivesItsLabel(t *testing.T) {
 	simulate(t, looping, func(c *cluster) {
 		cl := c.impatient(false)
-		c.before(1, event{kind: request, name: peer.LoadService}, func(o *op) { o.delay = 130 * time.Second })
+		c.before(1, event{kind: request, name: peer.LoadService}, func(o *op) { o.delay = 3 * time.Second })
+		c.before(2, event{kind: request, name: peer.LoadService}, func(o *op) { o.delay = 3 * time.Second }) // its cancellation
 		failure := cl.exec("INSERT INTO d.late WITH LABEL mine VALUES (1, 1)")
 		cl.mustExec("CLEAN LABEL mine FROM d")
-		time.Sleep(135 * time.Second)
+		c.propose(&meta.Tick{DeltaMs: 180_000, Term: c.leader().frontend().Raft.Term()})
+		time.Sleep(15 * time.Second)
 		if row, err := cl.query("SELECT v FROM d.late WHERE k = 1"); failure == nil || row != nil || err != nil {
 			c.problem("after %v the row is %v, %v", failure, row, err)
 		}
