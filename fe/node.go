@@ -286,7 +286,7 @@ func (n *Node) wire(members *member.Members) {
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(),
 	}
-	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings}
+	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
 		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, Logger: n.log,

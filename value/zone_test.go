@@ -28,6 +28,13 @@ func TestParseZone(t *testing.T) {
 	}
 }
 
+func TestSystemIsTheZoneOfTheProcess(t *testing.T) {
+	want, _ := ParseZone(SystemZone())
+	if got, err := ParseZone(" System "); err != nil || got.String() != want.String() {
+		t.Errorf("%v, %v, want %v", got, err, want)
+	}
+}
+
 func TestEveryZoneIsFoundInAnyCase(t *testing.T) {
 	for name := range strings.FieldsSeq(zoneNames) {
 		loc, err := ParseZone(strings.ToUpper(name))

@@ -32,6 +32,9 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 		if most := s.Limits().MaxBuckets; st.Distribution != nil && most > 0 && def.Buckets > most {
 			return nil, doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", def.Buckets, most)
 		}
+		if err := s.PinViews(ctx, s.user, t, def); err != nil {
+			return nil, err
+		}
 		return &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds(), InitialsFit: true}, nil
 	})
 	if err == nil && res.Count > 0 && t.MySQL {

@@ -133,6 +133,7 @@ func (s *request) createTableLike(st *ddl.CreateTableLike) (meta.Command, error)
 		return nil, doriserr.New(doriserr.Analysis, "'%s.%s' is not a base table", db, t.Name)
 	}
 	def.Name, def.IfNotExists = st.Name, st.IfNotExists
+	def.AutoStart = 0 // MySQL's option is the counter, while Doris' AUTO_INCREMENT(n) is part of the column
 	return s.createTable(def)
 }
 

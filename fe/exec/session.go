@@ -52,6 +52,8 @@ type Session struct {
 	rowCount int64
 	// insertDeadline bounds INSERTs into groups, readDeadline prepared reads by key.
 	insertDeadline, readDeadline sharedDeadline
+	// waitingViews are those of a dump that could not be created yet.
+	waitingViews []waitingView
 }
 
 // Connect implements mysql.Handler.
@@ -120,7 +122,7 @@ func (s *Session) FieldList(ctx context.Context, table string) ([]result.Column,
 // Reset implements mysql.Session.
 func (s *Session) Reset(context.Context) error {
 	s.endTransaction()
-	s.foundRows, s.rowCount = 0, 0
+	s.foundRows, s.rowCount, s.waitingViews = 0, 0, nil
 	s.vars.Reset(s.srv.Catalog.Globals())
 	return nil
 }

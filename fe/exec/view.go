@@ -24,26 +24,44 @@ func (s *Session) putView(ctx context.Context, st *ddl.PutView) error {
 	if access.IsVirtual(db) {
 		return doriserr.New(doriserr.NoPrivilege, "no view can be created in database '%s'", db)
 	}
-	c := &meta.PutView{DB: db, Mode: st.Mode}
-	c.View, err = s.buildView(ctx, db, st)
+	st = new(*st)
+	st.Name.DB = db
+	s.waitingViews = slices.DeleteFunc(s.waitingViews, func(w waitingView) bool { return w.Name == st.Name })
+	v, err := s.buildView(ctx, db, st)
 	// The views that follow in a dump should not depend on a function that one of them uses.
-	if st.Dump && err != nil && slices.Contains([]doriserr.Kind{doriserr.Unsupported, doriserr.Parse, doriserr.Analysis, doriserr.UnknownTable, doriserr.UnknownColumn}, doriserr.KindOf(err)) {
-		s.user.Warn("view '" + st.Name.Table + "' is left out: " + err.Error())
+	if st.Dump && err != nil && slices.Contains(unfitQuery, doriserr.KindOf(err)) {
+		s.leaveOut(st, err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
+	if err = s.storeView(ctx, st, v); err == nil && st.Dump {
+		s.createWaitingViews(ctx)
+	}
+	return err
+}
+
+// storeView puts the view of a statement, whose name has its database, into the catalog.
+func (s *Session) storeView(ctx context.Context, st *ddl.PutView, v *meta.Table) error {
+	db := st.Name.DB
+	c := &meta.PutView{DB: db, Mode: st.Mode, View: v}
+	old, _ := s.srv.Catalog.Table(db, st.Name.Table)
 	for _, text := range st.Lost {
 		s.user.Warn("view '" + st.Name.Table + "': " + text)
 	}
 	if denied := s.user.Check("ALTER VIEW", meta.Scope{DB: db, Table: st.Name.Table}); denied != nil && c.Mode == meta.CreateOrReplaceView {
-		if old, _ := s.srv.Catalog.Table(db, st.Name.Table); old != nil {
+		if old != nil {
 			return denied
 		}
 		c.Mode = meta.CreateView // somebody may create it meanwhile
 	}
-	_, err = s.srv.Admin.Change(ctx, c)
+	if old != nil && (c.Mode == meta.AlterView || c.Mode == meta.CreateOrReplaceView) {
+		if err := s.srv.Admin.PinViews(ctx, s.user, old, c.View); err != nil {
+			return err
+		}
+	}
+	_, err := s.srv.Admin.Change(ctx, c)
 	return err
 }
 
@@ -72,6 +90,9 @@ func (s *Session) buildView(ctx context.Context, db string, st *ddl.PutView) (*m
 	}
 	v, err := st.Build(&meta.View{Query: text, Outputs: tr.Outputs(), Definer: s.vars.User}, columns)
 	if err != nil {
+		return nil, err
+	}
+	if v, err = translate.PinView(db, v, s.env()); err != nil {
 		return nil, err
 	}
 	_, _, err = translate.BindView(db, v, s.env())

@@ -18,7 +18,7 @@ func TestViewsHaveLimits(t *testing.T) {
 	}{
 		{"SELECT a FROM $", 31, "nests more than 32 views"},
 		{"SELECT a FROM $ UNION ALL SELECT a FROM $", 7, "more than 256 uses"},
-		{"SELECT a" + strings.Repeat(" ", 100<<10) + "FROM $", 2, "256 KB"},
+		{"SELECT a" + strings.Repeat(" ", 400<<10) + "FROM $", 2, "1024 KB"},
 	} {
 		_, session := start(t)
 		run := session("root")
@@ -46,5 +46,37 @@ func TestACycleMadeByARaceIsAnError(t *testing.T) {
 	}
 	if _, err := run("SELECT * FROM a"); err == nil || !strings.Contains(err.Error(), "db.a -> db.b -> db.a") {
 		t.Errorf("error %v", err)
+	}
+}
+
+// TestViewsOfEarlierReleasesArePinned: they were stored as they were written.
+func TestViewsOfEarlierReleasesArePinned(t *testing.T) {
+	for _, c := range []struct{ query, outputs, change, want string }{
+		{"SELECT n FROM t, u", "n", "ALTER TABLE u ADD COLUMN n INT", "SELECT `t`.`n` FROM t, u"},
+		{"SELECT n FROM t, u", "n", "ALTER TABLE u RENAME COLUMN m n", "SELECT `t`.`n` FROM t, u"},
+		{"SELECT n FROM t, base", "n", "ALTER VIEW base AS SELECT 1 n", "SELECT `t`.`n` FROM t, base"},
+		{"SELECT k FROM (SELECT * FROM t) x", "k", "ALTER TABLE t RENAME COLUMN n o", "SELECT k FROM (SELECT `k`, `o` FROM t) x"},
+		// These have seen n added.
+		{"SELECT *, 1 one FROM t", "k one", "SELECT 1", "SELECT `k`, 1 AS `one` FROM t"},
+		{"SELECT DISTINCT * FROM t", "k", "SELECT 1", "SELECT c0 AS `k` FROM (SELECT DISTINCT `k`, `n` FROM t) AS q (c0, c1)"},
+	} {
+		w, session := start(t)
+		run := session("root")
+		must(t, run, "CREATE DATABASE db", "USE db", "CREATE TABLE t (k INT PRIMARY KEY, n INT)", "CREATE TABLE u (j INT PRIMARY KEY, m INT)", "CREATE VIEW base AS SELECT 1 b")
+		old := &meta.Table{Name: "v", View: &meta.View{Query: c.query, Outputs: strings.Fields(c.outputs)}}
+		for _, name := range old.View.Outputs {
+			old.Columns = append(old.Columns, meta.Column{Name: name})
+		}
+		if _, err := w.Change(t.Context(), &meta.PutView{DB: "db", View: old}); err != nil {
+			t.Fatal(err)
+		}
+		must(t, run, c.change)
+		shown, err := run("SHOW CREATE VIEW v")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := *shown.Rows[0][1]; got != "CREATE VIEW `v` AS "+c.want {
+			t.Errorf("%s, after %s: %s", c.query, c.change, got)
+		}
 	}
 }

@@ -46,6 +46,8 @@ type Server struct {
 	Backends Backends
 	Backups  *backup.Jobs
 	Routines *routineload.Jobs
+	// LastID is the highest AUTO_INCREMENT id of a table that may be in use; nil if no ids are given out.
+	LastID func(context.Context, *meta.Table) int64
 	// Settings lists this frontend's configuration keys with their values.
 	Settings interface{ List() [][2]string }
 

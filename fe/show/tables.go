@@ -3,6 +3,7 @@ package show
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -260,6 +261,10 @@ func showCreateTable(ctx context.Context, s *request, st *ddl.Show) (*Result, er
 	}
 	if t.View != nil {
 		return showCreateView(ctx, s, st)
+	}
+	if t.AutoColumn() >= 0 && s.LastID != nil { // a copy must not give out the ids of deleted rows
+		t = new(*t)
+		t.AutoStart = min(s.LastID(ctx, t), t.MaxAutoID(), math.MaxInt64-1) + 1
 	}
 	return &Result{Columns: []string{"Table", "Create Table"}, Rows: [][]string{{t.Name, ddl.ShowCreate(t, prop.Show(t))}}}, nil
 }

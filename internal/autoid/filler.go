@@ -68,6 +68,16 @@ func (f *Filler) Fill(ctx context.Context, t *meta.Table, rows *block.Block, zer
 	return ids, nil
 }
 
+// Last is the highest id of a table that may be in use. It gives out none. Without an answer
+// from the leader it is the end of the range that t has reserved.
+func (f *Filler) Last(ctx context.Context, t *meta.Table) int64 {
+	last, err := f.take(ctx, &fepb.TakeIDsRequest{TableId: t.ID, Above: -1})
+	if err != nil {
+		return max(t.AutoReserved, t.AutoStart-1)
+	}
+	return last
+}
+
 func (f *Filler) take(ctx context.Context, r *fepb.TakeIDsRequest) (last int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()

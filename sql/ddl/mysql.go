@@ -115,10 +115,9 @@ func (b *builder) autoIncrement() error {
 		if d.AutoStart != nil && (*d.AutoStart > 0 || !b.t.MySQL) {
 			b.t.AutoStart = *d.AutoStart
 		}
-		if b.c.Dump && b.t.AutoStart-1 == b.t.MaxAutoID() { // all ids are used
+		if b.t.AutoReserved = b.t.AutoStart - 1; b.t.AutoReserved == b.t.MaxAutoID() { // the copy of a table that has used all ids
 			b.t.AutoStart--
 		}
-		b.t.AutoReserved = b.t.AutoStart - 1
 	}
 	return b.checkAutoStart()
 }

@@ -69,7 +69,7 @@ func (env *Env) operand(v Value) (Value, error) {
 		return v, nil
 	case v.Null:
 		return Null(doubleType), nil
-	case env.Mode != Values:
+	case env.Mode != Values, !v.Type.IsVar():
 		return v, ErrDeclined
 	}
 	text := v.AppendText(nil)

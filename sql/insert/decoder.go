@@ -118,6 +118,7 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 	if err == nil && d.deferred != nil {
 		b.Truncate(base)
 		if d.computed, err = d.Compute(d.deferred, t.now); err == nil {
+			d.deferred = nil
 			err = d.rows(pos, b)
 		}
 	}
@@ -244,7 +245,7 @@ func (d *Decoder) endRow(b *block.Block, bad bool) error {
 // admit ends a complete row, unless it has no partition.
 func (d *Decoder) admit(b *block.Block) error {
 	switch reason := d.target.filter.Refuses(b, b.Rows(), 1); {
-	case reason == "":
+	case reason == "", d.deferred != nil: // the pass with the computed values decides
 		b.EndRow()
 		d.res.Unconverted += d.rowUnconverted
 	case d.target.strict && d.Rejected == nil:

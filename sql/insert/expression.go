@@ -2,6 +2,7 @@ package insert
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"strconv"
 
@@ -36,6 +37,11 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	switch {
 	case errors.Is(err, eval.ErrDeclined):
 		return d.delegate(c, start)
+	case doriserr.Is(err, doriserr.DataQuality): // a bad value like any other, which need not fail the statement
+		text, errText := d.spelled(start)
+		bad := value.NewConvError(value.Malformed, c.Type(), token.WithoutKeys(text))
+		bad.Reason = err.Error()
+		return cmp.Or(errText, error(bad))
 	case err != nil:
 		return err
 	case v.Null:
@@ -48,7 +54,10 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	if v.IsNumber() {
 		return d.numeral(c, d.scratch)
 	}
-	return d.text(c, d.scratch)
+	if v.Type.IsVar() {
+		return d.text(c, d.scratch)
+	}
+	return d.moment(c, d.scratch)
 }
 
 // parsed is an expression and its text.
@@ -109,15 +118,11 @@ const maxDeferred = 100_000
 
 // delegate leaves the expression that was read from start on to Compute. The first pass over
 // the rows notes it, the second one has its value.
-func (d *Decoder) delegate(c *block.Column, start place) (err error) {
-	expr, end := d.src[start.pos:d.pos], d.pos
-	d.back(start)
-	if d.pos = end; d.params != nil {
-		if expr, err = d.params.AppendSQL(nil, expr, d.NoBackslashEscapes); err != nil {
-			return err
-		}
-	}
+func (d *Decoder) delegate(c *block.Column, start place) error {
+	expr, err := d.spelled(start)
 	switch {
+	case err != nil:
+		return err
 	case d.Compute == nil:
 		return doriserr.New(doriserr.Unsupported, "%s is not supported in VALUES", token.Shown(token.WithoutKeys(expr)))
 	case len(d.computed) > 0:
@@ -130,4 +135,14 @@ func (d *Decoder) delegate(c *block.Column, start place) (err error) {
 	d.deferred = append(d.deferred, expr)
 	c.AppendNull()
 	return nil
+}
+
+// spelled is the expression that was read from start on, with its parameters written in. It passes all of them.
+func (d *Decoder) spelled(start place) ([]byte, error) {
+	expr, end := d.src[start.pos:d.pos], d.pos
+	d.back(start)
+	if d.pos = end; d.params == nil {
+		return expr, nil
+	}
+	return d.params.AppendSQL(nil, expr, d.NoBackslashEscapes)
 }

@@ -1,6 +1,7 @@
 package insert
 
 import (
+	"slices"
 	"strconv"
 
 	"dorisgo/block"
@@ -89,7 +90,16 @@ func (d *Decoder) temporal(c *block.Column, l *token.Lexer, date bool) error {
 		}
 		d.scratch = value.AppendDateTime(d.scratch, micros, fractionDigits(micros))
 	}
-	return d.text(c, d.scratch[n:])
+	return d.moment(c, d.scratch[n:])
+}
+
+// moment appends the text of a DATE, DATETIME or TIME, which it may change. As a number it is its digits.
+func (d *Decoder) moment(c *block.Column, text []byte) error {
+	if k := c.Kind(); k >= value.TinyInt && k <= value.Decimal {
+		rest := slices.DeleteFunc(text[1:], func(b byte) bool { return b == '-' || b == ':' || b == ' ' }) // a TIME may have a sign
+		text = text[:1+len(rest)]
+	}
+	return d.text(c, text)
 }
 
 // fractionDigits is how many digits show micros in full: 0 or 6.

@@ -115,5 +115,5 @@ func (d *Decoder) convert(dst, src *block.Column, row int) error {
 	if src.Type().Kind <= value.Decimal {
 		return d.numeral(dst, d.scratch)
 	}
-	return d.text(dst, d.scratch)
+	return d.moment(dst, d.scratch)
 }

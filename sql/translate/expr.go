@@ -65,7 +65,7 @@ func (t *translator) node(e syntax.Expr, sc *scope) (expr, error) {
 		}
 		return expr{}, unsupported("a parameter in a statement that is not prepared")
 	case *syntax.Column:
-		if t.anyValues[e] {
+		if t.anyValues[looseColumn{node: e}] {
 			return t.anyValue(e, sc)
 		}
 		return t.column(e, sc)

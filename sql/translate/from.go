@@ -118,7 +118,7 @@ func (t *translator) table(n *syntax.TableName, sc *scope) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		return t.derivedTable(q, &source{db: db, alias: alias, cols: cols}, sc)
+		return t.derivedTable(q, &source{db: db, alias: alias, cols: cols, stored: n}, sc)
 	case t.env.Changed != nil && t.env.Changed(tbl):
 		return t.withUncommitted(tbl, restricted, &source{db: db, alias: alias}, sc)
 	}
@@ -130,7 +130,7 @@ func (t *translator) table(n *syntax.TableName, sc *scope) (string, error) {
 	}
 	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), DB: db, Table: tbl, Partitions: n.Partitions, Tablets: n.Tablets}, used: map[int]bool{}}
 	t.tables = append(t.tables, ref)
-	src := &source{db: db, alias: alias, sql: quoteName(ref.Name), anyCase: strings.EqualFold(db, meta.InformationSchema)}
+	src := &source{db: db, alias: alias, sql: quoteName(ref.Name), stored: n, anyCase: strings.EqualFold(db, meta.InformationSchema)}
 	for i, c := range tbl.Columns {
 		src.cols = append(src.cols, &sourceColumn{name: c.Name, sql: quoteName(c.Name), typ: c.Type, ref: ref, index: i, hidden: i >= len(tbl.Visible())})
 	}
@@ -223,7 +223,9 @@ func (t *translator) join(j *syntax.Join, sc *scope) (string, error) {
 	}
 	var conds []string
 	lefts, rights := sc.sources[start:mid:mid], sc.sources[mid:]
-	for _, name := range usingNames(j, lefts, rights) {
+	names := usingNames(j, lefts, rights)
+	t.pins.noteUsing(j, names, lefts, rights)
+	for _, name := range names {
 		c, err := t.using(name, lefts, rights, kind, sc)
 		if err != nil {
 			return "", err

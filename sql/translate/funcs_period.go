@@ -2,6 +2,7 @@ package translate
 
 import (
 	"strconv"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/value"
@@ -123,5 +124,13 @@ func convertZone(t *translator, a []expr) (expr, error) {
 	if err != nil {
 		return expr{}, err
 	}
-	return result(datetime(scaleOf(m.typ)), "CAST(convert_zone(strftime(", stampOf(m).sql, ", '%Y-%m-%d %H:%M:%S.%f'), ", t.text(a[1]), ", ", t.text(a[2]), ") AS TIMESTAMP)")
+	return result(datetime(scaleOf(m.typ)), "CAST(convert_zone(strftime(", stampOf(m).sql, ", '%Y-%m-%d %H:%M:%S.%f'), ", t.zoneName(a[1]), ", ", t.zoneName(a[2]), ") AS TIMESTAMP)")
+}
+
+// zoneName is SQL for the name of a zone. SYSTEM is the frontend's, as in SET time_zone, whichever backend computes.
+func (t *translator) zoneName(x expr) string {
+	if x.lit != nil && !strings.EqualFold(strings.TrimSpace(x.lit.text), "SYSTEM") {
+		return t.text(x)
+	}
+	return "regexp_replace(" + t.text(x) + `, '(?i)^\s*system\s*$', ` + quote(value.SystemZone()) + ")"
 }

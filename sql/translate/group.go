@@ -93,6 +93,7 @@ func (t *translator) groupingArgs(list []syntax.Expr, sc *scope) ([]expr, error)
 			return nil, err
 		}
 		out[i], t.aliased[name] = it.expr, true
+		t.pins.noteAlias(name, sc, sc)
 	}
 	return out, nil
 }
@@ -178,9 +179,6 @@ func (t *translator) groupItem(ge syntax.Expr, sc *scope, q *query, groups map[s
 // checkGrouped refuses columns outside of aggregate functions and grouped
 // expressions. DuckDB would too, in words that mention its names.
 func (t *translator) checkGrouped(s *syntax.Select, sc *scope, q *query) error {
-	loose := func(name string) error {
-		return doriserr.New(doriserr.Analysis, "'%s' must appear in the GROUP BY clause or be used in an aggregate function", name)
-	}
 	var err error
 	walkOutput(s, func(n syntax.Node) bool {
 		e, ok := n.(syntax.Expr)
@@ -191,26 +189,35 @@ func (t *translator) checkGrouped(s *syntax.Select, sc *scope, q *query) error {
 		if _, subquery := e.(*syntax.Subquery); err != nil || subquery || aggregating(e) || translated && sc.groups[sql] {
 			return false
 		}
-		switch c, ok := e.(*syntax.Column); {
-		case !ok || !translated || t.aliased[c] || t.anyValues[c]:
-		case t.env.AnyGrouped:
-			if t.ungrouped == nil {
-				t.ungrouped = map[*syntax.Column]bool{}
-			}
-			t.ungrouped[c] = true
-		default:
-			err = loose(displayName(c))
+		if c, ok := e.(*syntax.Column); ok && translated && !t.aliased[c] {
+			err = t.loose(looseColumn{node: c}, displayName(c))
 		}
 		return true
 	})
-	if err != nil || !slices.ContainsFunc(s.Items, isStar) {
-		return err
-	}
-	for _, it := range q.items {
-		if it.org != "" && !sc.groups[it.sql] {
-			return loose(it.name)
+	for i, it := range q.items {
+		if err == nil && it.star != nil && !sc.groups[it.sql] {
+			err = t.loose(looseColumn{it.star, i}, it.name)
 		}
 	}
+	return err
+}
+
+// looseColumn is a column that is neither grouped nor aggregated: a name, or a star and the
+// column's place in the result.
+type looseColumn struct {
+	node  syntax.Expr
+	place int
+}
+
+// loose refuses such a column, or notes it for the second translation.
+func (t *translator) loose(c looseColumn, name string) error {
+	if !t.env.AnyGrouped {
+		return doriserr.New(doriserr.Analysis, "'%s' must appear in the GROUP BY clause or be used in an aggregate function", name)
+	}
+	if t.ungrouped == nil {
+		t.ungrouped = map[looseColumn]bool{}
+	}
+	t.ungrouped[c] = true
 	return nil
 }
 
@@ -224,6 +231,24 @@ func (t *translator) anyValue(column *syntax.Column, sc *scope) (expr, error) {
 	return t.aggregateCall(&syntax.Call{Name: "any_value", Args: []syntax.Expr{new(*column)}}, sc)
 }
 
+// anyValuesOf is anyValue for the columns of a star, which are the items from first on.
+func (t *translator) anyValuesOf(star *syntax.Star, q *query, first int) error {
+	for i := first; i < len(q.items); i++ {
+		if !t.anyValues[looseColumn{star, i}] {
+			continue
+		}
+		it := q.items[i]
+		t.types[it.sql] = it.typ
+		e, err := ofItsType("any_value")(t, []expr{it.expr})
+		if err != nil {
+			return err
+		}
+		e.sql = mark(e.sql)
+		t.types[e.sql], q.items[i] = e.typ, item{expr: e, name: it.name, named: true, generated: it.generated}
+	}
+	return nil
+}
+
 // groupExpr is an expression, a position or an alias.
 func (t *translator) groupExpr(ge syntax.Expr, sc *scope, q *query) (expr, error) {
 	if i, ok, err := position(ge, len(q.items), "group"); ok || err != nil {
@@ -232,6 +257,7 @@ func (t *translator) groupExpr(ge syntax.Expr, sc *scope, q *query) (expr, error
 		}
 		return q.items[i].expr, t.take(len(q.items[i].sql), "a position in GROUP BY")
 	}
+	t.pins.noteKey(ge, sc, q)
 	return t.expr(ge, sc)
 }
 

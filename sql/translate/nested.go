@@ -282,10 +282,11 @@ func (t *translator) field(n *syntax.Column, sc *scope) (expr, bool, error) {
 	if n.Table == "" {
 		return expr{}, false, nil
 	}
-	record, _ := t.column(&syntax.Column{Table: n.DB, Name: n.Table}, sc)
+	record, _ := t.column(&syntax.Column{Span: n.Span, Table: n.DB, Name: n.Table}, sc)
 	if record.typ.Kind != value.Struct {
 		return expr{}, false, nil
 	}
+	t.pins.noteField(n)
 	e, err := structElement(t, []expr{record, {lit: &literal{text: n.Name, string: true}}})
 	return e, true, err
 }

@@ -47,6 +47,8 @@ type item struct {
 	generated      bool
 	db, table, org string
 	from           *sourceColumn
+	// star is the one that stands for it, or nil.
+	star *syntax.Star
 	// as is the type that a UNION wants; Invalid for the expression's own.
 	as value.Type
 	// inherited is sourceColumn.inherited, for the result of a recursion.
@@ -270,7 +272,7 @@ func (t *translator) item(se *syntax.Item, sc *scope) (item, error) {
 	it := item{expr: e, name: se.Alias, named: se.Alias != ""}
 	if n, ok := se.Expr.(*syntax.Column); ok {
 		it.name, it.named = cmp.Or(se.Alias, n.Name), true
-		if c, _ := sc.find(n); c != nil && !t.anyValues[n] {
+		if c, _ := sc.find(n); c != nil && !t.anyValues[looseColumn{node: n}] {
 			it.org, it.table, it.db, it.from = c.name, c.src.alias, c.src.db, c
 		}
 	}

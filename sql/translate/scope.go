@@ -61,6 +61,8 @@ type source struct {
 	db, alias string
 	sql       string // how the statement calls it, quoted
 	cols      []*sourceColumn
+	// stored is where the text names it, if it is a table or view of the catalog.
+	stored *syntax.TableName
 	// padded says that an outer join makes rows of NULLs for it.
 	padded bool
 	// in is the SELECT in whose FROM it stands.
@@ -180,6 +182,7 @@ func (t *translator) column(n *syntax.Column, s *scope) (expr, error) {
 		alias, isAlias := in.aliases[key]
 		if bare && isAlias && mode == aliasFirst {
 			t.aliased[n] = true
+			t.pins.noteAlias(n, s, in)
 			return alias, nil
 		}
 		c, err := in.find(n)
@@ -191,6 +194,7 @@ func (t *translator) column(n *syntax.Column, s *scope) (expr, error) {
 			e := c.expr()
 			// In HAVING a name is a column only if that is grouped.
 			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.sql] {
+				t.pins.noteColumn(n, c, s, in)
 				return e, nil
 			}
 		}
@@ -199,6 +203,7 @@ func (t *translator) column(n *syntax.Column, s *scope) (expr, error) {
 				return expr{}, aliasOfWindow(n.Name)
 			}
 			t.aliased[n] = true
+			t.pins.noteAlias(n, s, in)
 			return alias, nil
 		}
 	}

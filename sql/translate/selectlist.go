@@ -13,7 +13,12 @@ func (t *translator) selectList(s *syntax.Select, sc *scope, q *query) error {
 	sc.aliases, sc.stmt = map[string]expr{}, s
 	for _, se := range s.Items {
 		if star, ok := se.Expr.(*syntax.Star); ok {
+			first := len(q.items)
 			if err := t.star(star, sc, q); err != nil {
+				return err
+			}
+			t.pins.noteStar(star, q.items[first:], sc)
+			if err := t.anyValuesOf(star, q, first); err != nil {
 				return err
 			}
 			continue
@@ -45,7 +50,7 @@ func (t *translator) star(se *syntax.Star, sc *scope, q *query) error {
 			left[strings.ToLower(c.name)] = true
 			return
 		}
-		q.items = append(q.items, item{expr: c.expr(), name: c.name, named: true, generated: c.generated, org: c.name, table: c.src.alias, db: c.src.db, from: c})
+		q.items = append(q.items, item{expr: c.expr(), name: c.name, named: true, generated: c.generated, org: c.name, table: c.src.alias, db: c.src.db, from: c, star: se})
 	}
 	found := false
 	done := map[string]bool{}

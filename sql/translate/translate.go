@@ -354,8 +354,10 @@ type translator struct {
 	aliased map[*syntax.Column]bool
 	// ungrouped are the columns that Env.AnyGrouped lets through. The statement is then
 	// translated again, with these as anyValues.
-	ungrouped, anyValues map[*syntax.Column]bool
+	ungrouped, anyValues map[looseColumn]bool
 	views                expansion
+	// pins is nil except in the text that PinView rewrites.
+	pins *pins
 	// groupedColumns are the VARIANT columns that are keys of a GROUP BY. If need be the statement is
 	// translated again with wholeDocuments, which makes no columns of paths.
 	groupedColumns []*sourceColumn

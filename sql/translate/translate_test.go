@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
 	"dorisgo/value"
@@ -282,6 +283,10 @@ func FuzzSelect(f *testing.F) {
 			if len(ref.Columns) == 0 {
 				t.Fatalf("no columns of %s in %q", ref.Name, tr.SQL)
 			}
+		}
+		v := &meta.Table{Columns: make([]meta.Column, len(tr.Columns)), View: &meta.View{Query: sql, Outputs: tr.Outputs()}}
+		if _, err := translate.PinView(e.DB, v, e); err != nil && !strings.Contains(sql, "/*!") { // a view has no comments
+			t.Fatalf("as a view: %v", err)
 		}
 	})
 }

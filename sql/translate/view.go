@@ -16,7 +16,7 @@ import (
 const (
 	maxViewDepth = 32
 	maxViewUses  = 256
-	maxViewBytes = 256 << 10
+	maxViewBytes = 1 << 20
 )
 
 // expansion tracks the views of a statement.
@@ -66,12 +66,17 @@ func (t *translator) view(db string, v *meta.Table) (*query, []*sourceColumn, er
 // viewQuery translates a view's text in the view's database. Its scope has no parent, so
 // that neither a WITH nor a column of the statement around it can capture a name.
 func (t *translator) viewQuery(db, text string) (*query, error) {
-	env := *t.env
-	env.DB, env.AnyGrouped, env.ShowHidden, env.TopLevel, env.Files = db, false, false, false, nil
-	if env.ViewCatalog != nil {
-		env.Catalog = env.ViewCatalog
+	return t.queryIn(t.env.ofView(db), text)
+}
+
+// ofView is a copy of env for the text of a view in a database.
+func (env *Env) ofView(db string) *Env {
+	in := *env
+	in.DB, in.AnyGrouped, in.ShowHidden, in.TopLevel, in.Files = db, false, false, false, nil
+	if in.ViewCatalog != nil {
+		in.Catalog = in.ViewCatalog
 	}
-	return t.queryIn(&env, text)
+	return &in
 }
 
 // queryIn translates a text that is not part of the statement's own.
@@ -83,12 +88,12 @@ func (t *translator) queryIn(env *Env, text string) (*query, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func(outer *Env) { t.env = outer }(t.env)
-	t.env = env
+	defer func(outer *Env, p *pins) { t.env, t.pins = outer, p }(t.env, t.pins)
+	t.env, t.pins = env, nil
 	return t.query(stmt, nil)
 }
 
-// viewColumns finds a view's columns in its query by name, as * may stand for others by now.
+// viewColumns finds a view's columns in its query by name, as a * that an earlier release stored may stand for others by now.
 // Expressions without an alias count in their order: releases may spell their texts differently.
 func (t *translator) viewColumns(v *meta.Table, q *query) ([]*sourceColumn, error) {
 	places := map[string][]int{}

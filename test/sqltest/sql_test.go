@@ -224,6 +224,7 @@ func TestGolden(t *testing.T) {
 						}
 					}
 					r.compareCut(sql, tr, lines)
+					r.comparePinned(sql, tr, lines)
 				}
 				sb.WriteString(strings.Join(lines, "\n") + "\n")
 			}

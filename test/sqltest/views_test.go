@@ -1,10 +1,14 @@
 package sqltest
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 
 	"dorisgo/meta"
+	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
+	"dorisgo/value"
 )
 
 // addViews adds the database of testdata/views.txt.
@@ -23,4 +27,55 @@ func addViews(cat translatetest.Catalog) {
 		}
 		cat["views"][v.Name] = v
 	}
+}
+
+// comparePinned makes a view of a statement. Its text must give the same rows, and must be
+// translated in the same way after each table has gained a column for each word in it.
+func (r *runner) comparePinned(sql string, tr *translate.Translated, want []string) {
+	r.t.Helper()
+	env := translatetest.Env(r.cat)
+	v, err := translate.PinView(env.DB, &meta.Table{Columns: make([]meta.Column, len(tr.Columns)), View: &meta.View{Query: sql, Outputs: tr.Outputs()}}, env)
+	if err != nil {
+		r.t.Errorf("%s: as a view: %v", sql, err)
+		return
+	}
+	text, got := v.View.Query, want
+	if text != sql {
+		got, tr, err = r.run(text, hot)
+	}
+	if err != nil || !slices.Equal(got, want) {
+		r.t.Errorf("%s: pinned as %s: %q, %v, want %q", sql, text, got, err, want)
+		return
+	}
+	env.Catalog = grownCatalog{r.cat, anyWord.FindAllString(text, -1)}
+	if again, err := translate.PinView(env.DB, v, env); err != nil || again.View.Query != text {
+		r.t.Errorf("%s changes when it is pinned again: %v", text, err)
+	}
+	// Stars stay in EXISTS, and in the views of addViews.
+	stars := strings.Contains(text, "exists (select * ") || strings.Contains(text, "views.")
+	if later, err := translate.Select(text, env); err != nil || later.SQL != tr.SQL && !stars {
+		r.t.Errorf("%s changes with new columns: %v", text, err)
+	}
+}
+
+var anyWord = regexp.MustCompile(`\w+`)
+
+// grownCatalog gives each table the columns of some names that it lacks.
+type grownCatalog struct {
+	translate.Catalog
+	names []string
+}
+
+func (c grownCatalog) Table(db, name string) (*meta.Table, bool) {
+	t, known := c.Catalog.Table(db, name)
+	if t == nil || t.View != nil {
+		return t, known
+	}
+	t = new(*t)
+	for _, name := range c.names {
+		if !slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) }) {
+			t.Columns = append(slices.Clip(t.Columns), meta.Column{Name: name, Type: value.Type{Kind: value.String}})
+		}
+	}
+	return t, known
 }

@@ -1,0 +1,223 @@
+package translate
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"dorisgo/meta"
+	"dorisgo/sql/syntax"
+	"dorisgo/sql/token"
+)
+
+// PinView returns a view with a text that means what v's means now, whichever columns its tables
+// gain, and that gives exactly the view's columns. A text that is pinned already stays as it is.
+func PinView(db string, v *meta.Table, env *Env) (*meta.Table, error) {
+	env = env.ofView(db)
+	env.Changed = nil
+	stmt, err := syntax.ParseQuery(v.View.Query, false)
+	if err != nil {
+		return nil, err
+	}
+	t := newTranslator(env, stmt)
+	t.pins, t.wholeDocuments = newPins(stmt), true
+	q, err := t.query(stmt, nil)
+	if err != nil {
+		return nil, err
+	}
+	cols, err := t.viewColumns(v, q)
+	if err != nil {
+		return nil, err
+	}
+	text, err := project(t.pins.rewrite(v.View.Query, stmt), len(q.items), cols)
+	if err != nil {
+		return nil, err
+	}
+	t = newTranslator(env, stmt)
+	t.wholeDocuments = true
+	if q, err = t.queryIn(env, text); err != nil {
+		return nil, err
+	}
+	pinned := *v
+	pinned.View = &meta.View{Query: text, Outputs: q.outputs(), Definer: v.View.Definer}
+	return &pinned, nil
+}
+
+// project makes a query of width columns give only cols. It has others if a table has grown
+// under a star that an earlier release stored.
+func project(text string, width int, cols []*sourceColumn) (string, error) {
+	if len(cols) == width && slices.IsSortedFunc(cols, func(a, b *sourceColumn) int { return a.index - b.index }) {
+		return text, nil
+	}
+	stmt, err := syntax.ParseQuery(text, false)
+	if err != nil {
+		return "", err
+	}
+	items := make([]string, len(cols))
+	if s, ok := stmt.(*syntax.Select); ok && s.From != nil && onlyProjects(s) && !slices.ContainsFunc(s.Items, isStar) {
+		for i, c := range cols {
+			it := s.Items[c.index]
+			if items[i] = it.Text; it.Alias != "" {
+				items[i] += " AS " + backquoted(it.Alias)
+			}
+		}
+		return text[:s.Items[0].Pos] + strings.Join(items, ", ") + " FROM " + text[s.From[0].Source().Pos:], nil
+	}
+	all := make([]string, width)
+	for i := range all {
+		all[i] = "c" + itoa(i)
+	}
+	for i, c := range cols {
+		items[i] = all[c.index] + " AS " + backquoted(c.name)
+	}
+	return "SELECT " + strings.Join(items, ", ") + " FROM (" + text + ") AS q (" + strings.Join(all, ", ") + ")", nil
+}
+
+// edit replaces the bytes of a text from pos up to end.
+type edit struct {
+	pos, end int
+	text     string
+}
+
+// rewrite spells out in the text of stmt what its translation has noted.
+func (p *pins) rewrite(text string, stmt syntax.Query) string {
+	edits, aliases := p.closeTables(stmt)
+	for _, r := range p.refs {
+		if r.qualify || r.written.Table != "" && aliases[r.column.src.stored] != "" {
+			edits = append(edits, edit{r.written.Pos, r.written.End(), r.text(aliases)})
+		}
+	}
+	for star, refs := range p.stars {
+		names := make([]string, len(refs))
+		for i, r := range refs {
+			names[i] = r.text(aliases)
+		}
+		edits = append(edits, edit{star.Pos, star.End(), strings.Join(names, ", ")})
+	}
+	for key, place := range p.keys {
+		if place > 0 {
+			edits = append(edits, edit{key.Pos, key.End(), itoa(place)})
+		}
+	}
+	for j, names := range p.naturals {
+		right, condition := j.Right.Source(), " ON TRUE"
+		if len(names) > 0 {
+			condition = " USING (" + nameList("", names) + ")"
+		}
+		edits = append(edits, edit{j.Left.Source().End(), right.Pos, " " + string(j.Kind) + " JOIN "}, edit{right.End(), right.End(), condition})
+	}
+	return edited(text, append(edits, keptNames(stmt)...))
+}
+
+// text is the reference in full. aliases are those of the closed tables.
+func (r reference) text(aliases map[*syntax.TableName]string) string {
+	text := backquoted(r.written.Name)
+	if src := r.column.src; r.qualify || r.written.Table != "" {
+		text = backquoted(cmp.Or(aliases[src.stored], src.alias)) + "." + text
+	}
+	if r.field != "" {
+		text += "." + backquoted(r.field)
+	}
+	return text
+}
+
+// closeTables makes a subquery of each closed table, under an alias that no other source has.
+func (p *pins) closeTables(stmt syntax.Query) (edits []edit, aliases map[*syntax.TableName]string) {
+	aliases = map[*syntax.TableName]string{}
+	syntax.Walk(stmt, func(node syntax.Node) bool {
+		n, ok := node.(*syntax.TableName)
+		if !ok || !p.closed[n] {
+			return true
+		}
+		own := aliasOf(n)
+		alias := own
+		for i := 2; p.aliases[strings.ToLower(alias)] > 1; i++ {
+			alias = own + "_" + itoa(i)
+			p.aliases[strings.ToLower(alias)]++
+		}
+		columns := cmp.Or(nameList(backquoted(own)+".", slices.Sorted(maps.Keys(p.used[n]))), "1 AS `1`")
+		aliases[n], edits = alias, append(edits, edit{n.Pos, n.End(), "(SELECT " + columns + " FROM " + n.Text + ") AS " + backquoted(alias)})
+		return true
+	})
+	return edits, aliases
+}
+
+// keptNames gives an alias to each expression that another query may know by its text, which other edits change.
+func keptNames(stmt syntax.Query) (edits []edit) {
+	keep := func(q syntax.Query, wanted func(name string) bool) {
+		for _, it := range namingItems(q) {
+			if _, column := it.Expr.(*syntax.Column); column || isStar(it) || it.Alias != "" {
+				continue
+			}
+			if name := nodeName(it.Expr); wanted(name) {
+				edits = append(edits, edit{it.End(), it.End(), " AS " + backquoted(name)})
+			}
+		}
+	}
+	syntax.Walk(stmt, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.Derived:
+			keep(n.Query, func(string) bool { return n.Columns == nil })
+		case *syntax.SetOp:
+			keys := map[string]bool{}
+			for _, o := range n.OrderBy {
+				if key, ok := o.Expr.(*syntax.Column); ok {
+					keys[strings.ToLower(key.Name)] = true
+				}
+			}
+			if len(keys) > 0 {
+				keep(n, func(name string) bool { return keys[strings.ToLower(name)] })
+			}
+		}
+		if q, ok := n.(syntax.Query); ok && q.Common().With != nil {
+			for _, c := range q.Common().With.CTEs {
+				keep(c.Query, func(string) bool { return c.Columns == nil })
+			}
+		}
+		return true
+	})
+	return edits
+}
+
+// namingItems is the select list that names a query's columns.
+func namingItems(q syntax.Query) []*syntax.Item {
+	switch q := q.(type) {
+	case *syntax.Select:
+		return q.Items
+	case *syntax.SetOp:
+		return namingItems(q.Left)
+	}
+	return nil
+}
+
+// edited applies edits that do not overlap, and keeps their words apart from those around them.
+func edited(text string, edits []edit) string {
+	slices.SortFunc(edits, func(a, b edit) int { return cmp.Or(a.pos-b.pos, a.end-b.end) })
+	var out []byte
+	inName := func(c byte) bool { return c == '`' || token.IsWordByte(c) }
+	add := func(s string) {
+		if len(out) > 0 && s != "" && inName(out[len(out)-1]) && inName(s[0]) {
+			out = append(out, ' ')
+		}
+		out = append(out, s...)
+	}
+	done := 0
+	for _, e := range slices.Compact(edits) {
+		add(text[done:e.pos])
+		add(e.text)
+		done = e.end
+	}
+	add(text[done:])
+	return string(out)
+}
+
+func backquoted(name string) string { return string(token.AppendName(nil, name)) }
+
+func nameList(qualifier string, names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = qualifier + backquoted(name)
+	}
+	return strings.Join(quoted, ", ")
+}
