@@ -147,7 +147,7 @@ func (t *translator) subquery(s *syntax.Subquery, sc *scope) (*query, error) {
 
 // scalar is a subquery as a value, or EXISTS.
 func (t *translator) scalar(e *syntax.Subquery, sc *scope) (expr, error) {
-	q, err := t.subquery(e, sc)
+	q, err := t.subquery(withoutGroupedStar(e), sc)
 	if err != nil {
 		return expr{}, err
 	}

@@ -52,7 +52,7 @@ func (t *translator) groupedConstant(e expr, item *syntax.Item, sc *scope) expr 
 		return slices.ContainsFunc(list, func(g syntax.Expr) bool {
 			switch g := g.(type) {
 			case *syntax.Call:
-				return slices.Contains([]string{"rollup", "cube", syntax.GroupingSets}, g.Name) && names(g.Args, true)
+				return makesSets(g) && names(g.Args, true)
 			case *syntax.Tuple:
 				return names(g.Items, inSet)
 			case *syntax.Column:
@@ -224,6 +224,33 @@ func (t *translator) loose(c looseColumn, name string) error {
 func isStar(it *syntax.Item) bool {
 	_, ok := it.Expr.(*syntax.Star)
 	return ok
+}
+
+// makesSets reports whether a key of GROUP BY is ROLLUP, CUBE or GROUPING SETS.
+func makesSets(key *syntax.Call) bool {
+	return key.Name == "rollup" || key.Name == "cube" || key.Name == syntax.GroupingSets
+}
+
+// existsStar finds the SELECT of EXISTS (SELECT * …), unless DISTINCT or ORDER BY may use the columns.
+func existsStar(e *syntax.Subquery) (*syntax.Select, bool) {
+	s, ok := e.Query.(*syntax.Select)
+	return s, ok && e.Exists && !s.Distinct && s.OrderBy == nil && len(s.Items) == 1 && s.Items[0].Text == "*"
+}
+
+// withoutGroupedStar has 1 for the star of EXISTS (SELECT * … GROUP BY …), whose columns need not be grouped.
+func withoutGroupedStar(e *syntax.Subquery) *syntax.Subquery {
+	mayBePosition := func(key syntax.Expr) bool {
+		_, literal := key.(*syntax.Literal)
+		call, ok := key.(*syntax.Call)
+		return literal || ok && makesSets(call)
+	}
+	s, ok := existsStar(e)
+	if !ok || s.GroupBy == nil || slices.ContainsFunc(s.GroupBy, mayBePosition) {
+		return e
+	}
+	s = new(*s)
+	s.Items = []*syntax.Item{{Expr: &syntax.Literal{Kind: syntax.Integer, Value: "1"}}}
+	return &syntax.Subquery{Span: e.Span, Query: s, Exists: true}
 }
 
 // anyValue is any_value(column), for a column that is not grouped.

@@ -30,7 +30,7 @@ type pins struct {
 	aliases map[string]int
 	params  map[string]bool
 	// unread are the stars of EXISTS (SELECT * …), whose columns do not matter.
-	unread map[*syntax.Star]bool
+	unread map[syntax.Expr]bool
 }
 
 // reference is a use of a column, or of one of its fields.
@@ -46,7 +46,7 @@ func newPins(stmt syntax.Query) *pins {
 	p := &pins{
 		refs: map[int]reference{}, stars: map[*syntax.Star][]reference{}, naturals: map[*syntax.Join][]string{}, keys: map[*syntax.Column]int{},
 		used: map[*syntax.TableName]map[string]bool{}, closed: map[*syntax.TableName]bool{},
-		aliases: map[string]int{}, params: map[string]bool{}, unread: map[*syntax.Star]bool{},
+		aliases: map[string]int{}, params: map[string]bool{}, unread: map[syntax.Expr]bool{},
 	}
 	syntax.Walk(stmt, func(n syntax.Node) bool {
 		switch n := n.(type) {
@@ -57,10 +57,8 @@ func newPins(stmt syntax.Query) *pins {
 				p.params[name] = true
 			}
 		case *syntax.Subquery:
-			if s, ok := n.Query.(*syntax.Select); ok && n.Exists && onlyProjects(s) && s.OrderBy == nil && len(s.Items) == 1 {
-				if star, ok := s.Items[0].Expr.(*syntax.Star); ok && star.Text == "*" {
-					p.unread[star] = true
-				}
+			if s, ok := existsStar(n); ok && onlyProjects(s) {
+				p.unread[s.Items[0].Expr] = true
 			}
 		}
 		return true
