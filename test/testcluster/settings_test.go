@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"database/sql"
 	"regexp"
 	"testing"
 )
@@ -61,3 +62,34 @@ func TestSettingsOfPreparedAndForwardedStatements(t *testing.T) {
 }
 
 var timeOfDay = regexp.MustCompile(`\d\d:\d\d:\d\d`)
+
+func TestReadsSentTogetherKeepTheirOwnSettings(t *testing.T) {
+	t.Parallel()
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	s.exec("CREATE DATABASE d")
+	s.exec("CREATE TABLE d.t (k INT PRIMARY KEY) PROPERTIES ('replication_num' = '1')")
+	s.exec("INSERT INTO d.t VALUES (1), (12)")
+	db, err := sql.Open("mysql", "root@tcp("+c.FEs[0].MySQL+")/d?multiStatements=true&sql_mode=PIPES_AS_CONCAT")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	const plain, none = "SELECT k FROM t WHERE k = 1;", "SELECT /*+ SET_VAR(sql_select_limit = 0) */ k FROM t WHERE k = 1;"
+	rows, err := db.Query(plain + none + plain + "SELECT k FROM t WHERE k = 1 || 2;" + plain)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rows.Close()
+	got := ""
+	for more := true; more; more = rows.NextResultSet() {
+		k := "none"
+		for rows.Next() {
+			rows.Scan(&k)
+		}
+		got += k + ";"
+	}
+	if want := "1;none;1;12;1;"; got != want {
+		t.Errorf("%s, want %s: %v", got, want, rows.Err())
+	}
+}
