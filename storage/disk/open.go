@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/uuid"
 
 	"dorisgo/doriserr"
@@ -36,6 +38,10 @@ func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 	r.dur.wake = make(chan struct{}, 1)
 	r.patientFS = waitingFS{r.FS, r.awaitRoom}
 	r.options = r.pebbleOptions()
+	// Pebble does not watch a file system that it is given. One in memory needs no watching.
+	if r.watchedFS = r.FS; vfs.Root(r.FS) == vfs.Default {
+		r.watchedFS, r.watcher = vfs.WithDiskHealthChecks(r.FS, slowDisk, nil, r.options.EventListener.DiskSlow)
+	}
 	defer func() {
 		if err != nil {
 			if failure := r.Err(); errors.Is(failure, ErrDamaged) {
@@ -140,7 +146,7 @@ func (r *Root) startOver(others ...string) error {
 
 func (r *Root) pebbleOptions() *pebble.Options {
 	o := &pebble.Options{
-		FS:                 mend.Strict(bufferedTables{r.patientFS}),
+		FS:                 r.pebbleFS(r.FS),
 		Cache:              r.opts.Cache,
 		MemTableSize:       r.opts.MemTableBytes,
 		FormatMajorVersion: pebbleFormat,
@@ -153,8 +159,16 @@ func (r *Root) pebbleOptions() *pebble.Options {
 	return o
 }
 
+func (r *Root) pebbleFS(base vfs.FS) vfs.FS {
+	return mend.Strict(bufferedTables{waitingFS{base, r.awaitRoom}})
+}
+
+// slowDisk is how long a write or an fsync of Pebble may take before it is logged.
+const slowDisk = 5 * time.Second
+
 func (r *Root) openPebble(create bool) error {
 	o := r.options.Clone()
+	o.FS = r.pebbleFS(r.watchedFS)
 	o.ErrorIfNotExists, o.ErrorIfExists, o.ReadOnly = !create, create, r.ReadOnly
 	db, err := pebble.Open(r.MetaDir(), o)
 	if err != nil {

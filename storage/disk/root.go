@@ -68,6 +68,9 @@ type Root struct {
 	opts Options
 	// patientFS is FS for what must not fail for lack of space: it takes the ballast, and then waits.
 	patientFS vfs.FS
+	// watchedFS is FS for DB. It logs slow calls until watcher, which may be nil, is closed.
+	watchedFS vfs.FS
+	watcher   io.Closer
 	lock      io.Closer
 	dur       durability
 	// options are those of DB.
@@ -240,6 +243,9 @@ func (r *Root) Close() error {
 	var err error
 	if r.DB != nil {
 		err = r.DB.Close()
+	}
+	if r.watcher != nil {
+		err = errors.Join(err, r.watcher.Close())
 	}
 	if r.lock != nil {
 		err = errors.Join(err, r.lock.Close())
