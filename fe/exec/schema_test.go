@@ -88,6 +88,15 @@ func (l *leaderShow) Show(_ context.Context, r *fepb.ShowRequest) (*fepb.ShowRep
 	return reply, l.err
 }
 
+func TestAnUnreportedNewTableHasASize(t *testing.T) {
+	_, session := start(t)
+	run := session("root")
+	must(t, run, "CREATE DATABASE db", "USE db", createT3)
+	if got := line(must(t, run, "SELECT table_rows, data_length FROM information_schema.tables WHERE table_name = 't3'").Rows[0]); got != "0|0" {
+		t.Errorf("sizes are %s", got)
+	}
+}
+
 // TestSizesComeFromTheLeader: a frontend that does not lead has no sizes.
 func TestSizesComeFromTheLeader(t *testing.T) {
 	w, session := start(t)

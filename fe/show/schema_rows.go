@@ -169,12 +169,13 @@ func (r *schemaReader) tables() error {
 // TABLE STATUS.
 func (s *request) tableRow(db string, t *meta.Table, size tableSize) []cell {
 	kind, engine, _ := tableKind(db, t)
-	var options cell
+	var options, none cell
 	if t.Buckets > 0 {
 		options = "buckets=" + itoa(t.Buckets) + " replication_num=" + itoa(t.Props.ReplicationNum)
+		none = "0" // DATA_LENGTH includes the indexes, and tools add INDEX_LENGTH and DATA_FREE to it
 	}
 	return []cell{internal, db, t.Name, kind, engine, nil, nil,
-		cellOf(size.rows, ""), cellOf(size.average, ""), cellOf(size.bytes, ""), nil, nil, nil, nil,
+		cellOf(size.rows, ""), cellOf(size.average, ""), cellOf(size.bytes, ""), nil, none, none, nil,
 		cellOf(s.localTime(t.CreatedMs), result.Null), s.changed(t), nil, collation, nil, options, t.Comment}
 }
 
@@ -264,7 +265,7 @@ func (r *schemaReader) partitions() error {
 					method, columns, values = string(by.Kind), columnNames(t, by.Columns, ", "), strings.TrimPrefix(partition.Text(&p.Bounds), "IN ")
 				}
 				r.add(internal, d.name, t.Name, p.Name, nil, itoa(i+1), nil, method, nil,
-					columns, nil, values, cellOf(size.rows, ""), cellOf(size.average, ""), cellOf(size.bytes, ""), nil, nil, nil, nil, r.s.changed(t), nil, nil,
+					columns, nil, values, cellOf(size.rows, ""), cellOf(size.average, ""), cellOf(size.bytes, ""), nil, "0", "0", nil, r.s.changed(t), nil, nil,
 					"", nil, nil)
 			}
 		}

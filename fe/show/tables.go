@@ -7,12 +7,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"dorisgo/fe/access"
+	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/meta/prop"
+	"dorisgo/meta/txn"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/eval"
 )
@@ -127,11 +130,26 @@ func showTableStatus(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	return r, nil
 }
 
-// tableSize is what backends have reported to this frontend.
+// reportLag is how far the backends' reports may trail the commits.
+const reportLag = time.Minute
+
+// tableSize is what backends have reported to this frontend. A new partition counts as empty until its
+// first report, or a table would lose its size whenever it gets one.
 func (s *Server) tableSize(t *meta.Table) tableSize {
-	a := s.Cluster.Size(t.Partitions...)
-	if a.Unknown || len(t.Partitions) == 0 { // views and information_schema have none
+	if len(t.Partitions) == 0 && !t.Partitioned() { // a view, or a table of information_schema
 		return tableSize{}
+	}
+	var a cluster.Size
+	for _, p := range t.Partitions {
+		size := s.Cluster.Size(p)
+		a.Rows, a.Bytes = a.Rows+size.Rows, a.Bytes+size.Bytes
+		if size.Unknown {
+			var v meta.PartitionVersion
+			s.Catalog.View(func(st *meta.State) { v, _ = st.PartitionVersion(p.ID) })
+			if v.Visible > txn.FirstVersion && time.Since(time.UnixMilli(v.VisibleTimeMs)) > reportLag {
+				return tableSize{}
+			}
+		}
 	}
 	return tableSize{rows: itoa(a.Rows), average: itoa(a.Bytes / max(a.Rows, 1)), bytes: itoa(a.Bytes)}
 }
