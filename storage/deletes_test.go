@@ -81,6 +81,8 @@ func (m *deletesModel) disturb(i int) {
 	switch e, o, n := m.engines[i], &m.options[i], m.rng.IntN(60); {
 	case n < 10:
 		flush(m, e, deletesTablet)
+	case n < 13 && m.hole(i) == 0:
+		_, err = e.Measure(m.Context(), part, deletesTablet, 1, true)
 	case n < 50:
 		_, err = e.Compact(m.Context(), deletesTablet)
 	case n < 55:

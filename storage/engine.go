@@ -43,6 +43,8 @@ type Engine struct {
 	flush    *compaction.Queue
 	compact  *compaction.Scheduler
 	throttle compaction.Throttle
+	// quiet are the tablets that have got no rows for a while, and may have some to flush or merge.
+	quiet *compaction.Queue
 	// slowedDown is Stats.SlowedDown.
 	slowedDown atomic.Int64
 	failures   failures
@@ -99,7 +101,7 @@ func newEngine(opts Options) *Engine {
 		opts: opts, cache: pebble.NewCache(opts.CacheBytes),
 		partitions: map[int64]*partition{}, txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1),
 		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
-		pools: publishPools(opts.MaxPublishes),
+		pools: publishPools(opts.MaxPublishes), quiet: compaction.NewQueue(),
 	}
 	e.tablets = tabletSet{env: &e.env, byID: map[int64]*replica.Replica{}, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}}
 	e.trash.e = e
@@ -109,7 +111,7 @@ func newEngine(opts Options) *Engine {
 		Records: pace.New(opts.RowsetMemory/keptRowsetBytes, opts.StaleSweep),
 	}
 	e.env = replica.Env{
-		Codec: opts.Files, FieldsOf: opts.FieldsOf, TimeSeries: opts.TimeSeries, Now: opts.Now, Rand: opts.Rand,
+		Codec: opts.Files, FieldsOf: opts.FieldsOf, TimeSeries: opts.TimeSeries, Now: opts.Now, Rand: opts.Rand, Shrinking: make(chan struct{}, 1),
 		Policy:       compaction.Policy{MinFiles: opts.CompactMinFiles, MaxRowsets: opts.MaxVersions, MaxBytes: opts.CompactMaxBytes, GroupBytes: int64(opts.Files.GroupBytes)},
 		FlushRowsets: opts.FlushRowsets, FlushBytes: opts.FlushBytes, FlushMaxBytes: opts.FlushMaxBytes, StaleSweep: opts.StaleSweep,
 		Versions: e.versions, WantFlush: e.flush.Want, WantCompaction: e.compact.Want, NoteDamage: e.noteDamage, Erased: e.tablets.forget,

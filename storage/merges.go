@@ -32,6 +32,25 @@ func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func
 	return nil
 }
 
+// Measure returns a tablet's contents at a visible version. With shrink, or if a DELETE leaves open whether it has rows,
+// it first calls replica.Replica.Shrink, and may answer for a later version. It answers even if that fails: a full disk
+// is when retention is needed most. Its errors are those of Snapshot.
+func (e *Engine) Measure(ctx context.Context, partitionID, tabletID, version int64, shrink bool) (tablet.Contents, error) {
+	t, err := e.forRead(ctx, partitionID, tabletID, version)
+	if t == nil {
+		return tablet.Contents{Empty: err == nil}, err
+	}
+	if c, err := t.Contents(version); err != nil || !shrink && (c.HasRows || c.Empty) {
+		return c, err
+	}
+	e.Visible(map[int64]int64{partitionID: version})
+	through, err := t.Shrink(ctx)
+	if err != nil && ctx.Err() == nil {
+		e.opts.Logger.Warn("cannot flush or merge a tablet for retention", "tablet_id", tabletID, "err", err)
+	}
+	return t.Contents(max(version, through))
+}
+
 // flushRetry is how long a tablet waits after a failed flush.
 const flushRetry = 5 * time.Second
 

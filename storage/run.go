@@ -10,7 +10,7 @@ import (
 )
 
 // Run does the background work until ctx ends: it makes publishes durable soon
-// after they return, flushes tablets that have many inline rowsets, and removes
+// after they return, flushes tablets that have many inline rowsets or are quiet, and removes
 // what was replaced or expired, scrubs and heals. The engine starts no goroutine of its own.
 // The caller stops Run before it closes the engine.
 // A flush or compaction that fails is logged and tried again.
@@ -32,6 +32,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	}
 	g.Go(func() error { return e.runFlush(ctx) })
 	g.Go(func() error { return e.compact.Run(ctx) })
+	g.Go(func() error { return e.runQuiet(ctx) })
 	g.Go(func() error { return e.runSweep(ctx) })
 	g.Go(func() error { return e.trash.run(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })

@@ -21,6 +21,9 @@ func (e *Engine) runSweep(ctx context.Context) error {
 		err := errors.Join(e.Sweep(ctx), e.TrimEntries())
 		for _, t := range e.tablets.sorted() {
 			t.WantOverdue()
+			if t.Unsettled() {
+				e.quiet.Want(t.TabletID)
+			}
 		}
 		if err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("cannot remove replaced or expired files", "err", err)

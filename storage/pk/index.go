@@ -2,6 +2,7 @@ package pk
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -80,6 +81,20 @@ func (x Index) setNumber(b *pebble.Batch, section byte, n int64) error {
 func (x Index) DiskBytes() (int64, error) {
 	n, err := x.DB.EstimateDiskUsage(x.Prefix, x.key(0xff, nil))
 	return int64(n), err
+}
+
+// roundingBytes is by how much Pebble may overestimate a range, since it counts whole blocks on each level.
+const roundingBytes = 32 << 10
+
+// KeyBytes is a low estimate of DiskBytes without the history and the delete marks, which sweeps remove.
+func (x Index) KeyBytes() (int64, error) {
+	n, err := x.DB.EstimateDiskUsage(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil))
+	return max(int64(n)-roundingBytes, 0), err
+}
+
+// CompactKeys has Pebble drop the entries that were overwritten.
+func (x Index) CompactKeys(ctx context.Context) error {
+	return x.DB.Compact(ctx, x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), false)
 }
 
 // errStop ends a scan without an error.

@@ -103,6 +103,7 @@ func (c *Clone) End() {
 	t := c.Replica
 	t.mu.Lock()
 	t.cloning = false
+	t.noteWrite()
 	t.mu.Unlock()
 	t.WantMerges()
 }

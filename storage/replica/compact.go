@@ -14,13 +14,31 @@ import (
 // holds them. Flushes, publishes and other compactions continue meanwhile. It may use the reserve
 // below the floor of free space, since it frees more than it takes.
 func (t *Replica) Compact(ctx context.Context, sizes tablet.Sizes) (bool, error) {
-	t.compactMu.RLock()
-	defer t.compactMu.RUnlock()
 	room := t.mergeRoom(sizes)
 	policy, series := t.timeSeries()
+	return t.compactPicked(ctx, func() ([]*tablet.Rowset, mergeFunc) {
+		inputs, run := t.nextMerge(policy, series, sizes)
+		if !compaction.Small.Has(inputs) && fileBytes(inputs) > room {
+			return nil, nil
+		}
+		return inputs, run
+	})
+}
+
+// mergeFunc does a compaction.
+type mergeFunc func(ctx context.Context, inputs []*tablet.Rowset) error
+
+// compactPicked does the compaction that pick returns under t.mu, and reports whether there was one.
+func (t *Replica) compactPicked(ctx context.Context, pick func() ([]*tablet.Rowset, mergeFunc)) (bool, error) {
+	t.compactMu.RLock()
+	defer t.compactMu.RUnlock()
+	var inputs []*tablet.Rowset
+	var run mergeFunc
 	t.mu.Lock()
-	inputs, run := t.nextMerge(policy, series, sizes)
-	if inputs == nil || !compaction.Small.Has(inputs) && fileBytes(inputs) > room {
+	if !t.rec.Dropped() && !t.cloning {
+		inputs, run = pick()
+	}
+	if inputs == nil {
 		t.mu.Unlock()
 		return false, nil
 	}
@@ -35,10 +53,7 @@ func (t *Replica) Compact(ctx context.Context, sizes tablet.Sizes) (bool, error)
 }
 
 // nextMerge returns the inputs of the merge that is due, if any, and what does it. t.mu is held.
-func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tablet.Sizes) (inputs []*tablet.Rowset, run func(context.Context, []*tablet.Rowset) error) {
-	if t.rec.Dropped() || t.cloning {
-		return nil, nil
-	}
+func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tablet.Sizes) (inputs []*tablet.Rowset, run mergeFunc) {
 	p := t.env.Policy.BySize(&t.graph)
 	p.UpTo, p.Sizes = t.mergeLimit(), sizes
 	if t.graph.Waiting(p) >= p.MinFiles && !series && t.graph.InlineAmongFiles() {

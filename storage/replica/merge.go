@@ -114,5 +114,6 @@ func (t *Replica) replace(b *record.Batch, inputs []*tablet.Rowset, out *tablet.
 	b.Then(func() {
 		t.graph.Replace(inputs, out, now)
 		t.recount()
+		t.settled = false
 	})
 }

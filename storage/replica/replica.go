@@ -49,6 +49,8 @@ type Env struct {
 	NoteDamage func(*Replica, error) error
 	// Erased is called once nothing of a replica is left on its root.
 	Erased func(*Replica)
+	// Shrinking has room for the one step of a Shrink that may run.
+	Shrinking chan struct{}
 
 	// These count the merges so far, and the bytes of the files that compactions have read.
 	Flushes, Compactions, CompactedBytes atomic.Int64
@@ -93,6 +95,11 @@ type Replica struct {
 	// inline and inlineBytes count the live inline rowsets.
 	inline      int
 	inlineBytes int64
+	// writtenAt is when the last rows came, or else the start. settled says that Settle has done all its work since.
+	writtenAt time.Time
+	settled   bool
+	// keys is what the last Shrink left of the key index.
+	keys keysSize
 	// readers counts the views and merges, which keep the files from being moved.
 	readers int
 	// merges cancel the running compactions, by their first inputs.
@@ -111,7 +118,7 @@ type Replica struct {
 
 // New returns a replica without rowsets, whose record is not stored yet.
 func New(env *Env, root *disk.Root, tabletID int64, rec record.Tablet) *Replica {
-	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec}
+	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec, writtenAt: env.Now()}
 	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
 	root.Tablets.Add(1)
 	return t

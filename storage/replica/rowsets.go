@@ -13,6 +13,7 @@ func (t *Replica) Add(rs *tablet.Rowset, last bool) error {
 	t.mu.Lock()
 	err := t.graph.Add(rs)
 	t.count(rs)
+	t.noteWrite()
 	if err == nil && last {
 		err = t.countDead(rs.End, rs.End)
 	}

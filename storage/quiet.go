@@ -1,0 +1,43 @@
+package storage
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/internal/retry"
+	"dorisgo/storage/replica"
+)
+
+// After each flush or merge of a quiet tablet, the engine rests for three times as long as that took,
+// within these bounds. Thousands of tablets may fall quiet at once, as after a backfill or a start.
+const shortestQuietRest, longestQuietRest = 10 * time.Millisecond, time.Minute
+
+// runQuiet flushes and merges the tablets that the sweep has found quiet.
+func (e *Engine) runQuiet(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-e.quiet.Wanted():
+		}
+		for _, id := range e.quiet.Take() {
+			if t := e.tablets.get(id); t != nil {
+				e.settle(ctx, t)
+			}
+		}
+	}
+}
+
+func (e *Engine) settle(ctx context.Context, t *replica.Replica) {
+	for ctx.Err() == nil {
+		start := time.Now()
+		did, err := t.Settle(ctx)
+		if !did && err == nil {
+			return
+		}
+		if err != nil && ctx.Err() == nil {
+			e.opts.Logger.Warn("cannot flush or merge a quiet tablet, will retry", "tablet_id", t.TabletID, "err", err)
+		}
+		retry.Sleep(ctx, min(max(3*time.Since(start), shortestQuietRest), longestQuietRest))
+	}
+}

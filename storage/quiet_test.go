@@ -1,0 +1,112 @@
+package storage_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/storage"
+)
+
+// quietRig is an engine with its background work, on the clock of a bubble.
+type quietRig struct {
+	*storage.Engine
+	t       *testing.T
+	o       storage.Options
+	version int64
+	stop    func()
+}
+
+func withQuietRig(t *testing.T, test func(*quietRig)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &quietRig{t: t, o: options(vfs.NewMem()), version: 1}
+		r.o.Now, r.o.InlineLimitBytes = time.Now, 1<<20
+		r.start()
+		defer func() { r.stop() }()
+		test(r)
+	})
+}
+
+func (r *quietRig) start() {
+	r.Engine = open(r.t, r.o)
+	r.Visible(map[int64]int64{part: r.version})
+	ctx, cancel := context.WithCancel(r.t.Context())
+	ended := make(chan error)
+	go func() { ended <- r.Run(ctx) }()
+	r.stop = func() {
+		cancel()
+		noError(r.t, <-ended)
+		closeEngine(r.t, r.Engine)
+	}
+}
+
+// add loads n rows of eight bytes that do not compress.
+func (r *quietRig) add(tablet int64, n int) {
+	r.version++
+	values, random := make([]int64, n), rand.New(rand.NewPCG(uint64(r.version), 0))
+	for i := range values {
+		values[i] = random.Int64()
+	}
+	load(r.t, r.Engine, r.version, r.version, rows(r.version, r.version, tablet, values...))
+}
+
+func (r *quietRig) after(d time.Duration, files, inline int) {
+	r.t.Helper()
+	time.Sleep(d)
+	if s := r.Stats(); s.Files != files || s.Inline != inline {
+		r.t.Errorf("%d files and %d inline rowsets, want %d and %d", s.Files, s.Inline, files, inline)
+	}
+}
+
+func TestQuietTablets(t *testing.T) {
+	const plenty, flushed, merged = 5000, 95 * time.Second, 11 * time.Minute
+	for name, test := range map[string]func(*quietRig){
+		"a flush after a minute, a merge later": func(r *quietRig) {
+			for i := range 3 {
+				r.add(1, plenty)
+				r.after(55*time.Second, 0, i+1)
+			}
+			r.after(flushed, 1, 0)
+			r.add(1, plenty)
+			r.after(flushed, 2, 0)
+			r.add(1, 1)
+			r.after(flushed, 2, 1)
+			r.after(merged, 1, 0)
+			if got, err := read(r.t.Context(), r.o.FS, r.Engine, 1, r.version); len(got) != 4*plenty+1 {
+				r.t.Errorf("%d rows, %v", len(got), err)
+			}
+		},
+		"a sparse tablet gets one file at most": func(r *quietRig) {
+			for i := range 15 {
+				r.add(1, 1)
+				r.after(merged, 0, i+1)
+			}
+			for range 3 {
+				r.add(1, 1)
+				r.after(merged, 1, 0)
+			}
+		},
+		"late rows do not rewrite a large file": func(r *quietRig) {
+			r.add(1, 150_000)
+			for range 3 {
+				r.add(1, 1)
+				r.after(merged, 2, 0)
+			}
+		},
+		"what a start finds is flushed, at a pace": func(r *quietRig) {
+			for tablet := range int64(20) {
+				r.add(tablet+1, plenty)
+			}
+			r.stop()
+			r.start()
+			r.after(time.Minute+45*time.Millisecond, 5, 15)
+			r.after(time.Second, 20, 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) { withQuietRig(t, test) })
+	}
+}
