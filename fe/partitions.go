@@ -2,6 +2,7 @@ package fe
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -11,11 +12,13 @@ import (
 // interval often, since that may be set at any time.
 func (n *Node) keepPartitions(ctx context.Context, _ uint64) {
 	var last time.Time
+	var rounds sync.WaitGroup
+	defer rounds.Wait()
 	for retry.Sleep(ctx, 5*time.Second) {
-		n.Admin.TrimBadRows(ctx, time.Now())
+		rounds.Go(func() { n.Admin.TrimBadRows(ctx, time.Now()) })
 		if l := n.cfg.Limits(); l.KeepPartitions && time.Since(last) >= l.KeepPartitionsEvery {
 			last = time.Now()
-			n.Admin.KeepPartitions(ctx, last)
+			rounds.Go(func() { n.Admin.KeepPartitions(ctx, time.Now()) })
 		}
 	}
 }

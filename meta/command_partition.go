@@ -68,7 +68,8 @@ type DropPartitions struct {
 	TableID         int64
 	Names           []string
 	IfExists, Force bool
-	// ExpectModIndex is the Table.ModIndex that the drop was decided on, 0 for any.
+	// ExpectModIndex is the Table.ModIndex that the drop was decided on, 0 for any. Retention
+	// sets it, and is then refused the partitions that precommitted loads have rows for.
 	ExpectModIndex uint64
 	WallMs         int64
 }
@@ -80,6 +81,14 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 	}
 	if c.ExpectModIndex != 0 && c.ExpectModIndex != t.ModIndex {
 		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
+	}
+	if c.ExpectModIndex != 0 && s.featureLevel >= 4 {
+		held := s.PrecommittedPartitions(t.ID)
+		for _, name := range c.Names {
+			if p := t.PartitionByName(name); p != nil && held[p.ID] {
+				return Result{}, doriserr.New(doriserr.Conflict, "a precommitted load has rows for partition %s of table %s: try again after its second phase", name, t.Name)
+			}
+		}
 	}
 	next := *t
 	next.Partitions, next.Dropped = slices.Clone(t.Partitions), slices.Clip(t.Dropped)
@@ -98,6 +107,19 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 	s.eraseDropped(&next, c.WallMs, func(d *DroppedPartition) bool { return c.Force && d.Until == next.Epoch })
 	s.putTable(&next)
 	return Result{ID: t.ID, Epoch: next.Epoch}, nil
+}
+
+// PrecommittedPartitions has the ids of a table's partitions that precommitted loads have rows for.
+func (s *State) PrecommittedPartitions(tableID int64) map[int64]bool {
+	ids := map[int64]bool{}
+	for _, x := range s.book.Undecided() {
+		if x.TableID == tableID && x.State == txn.Precommitted {
+			for _, pc := range x.Partitions {
+				ids[pc.PartitionID] = true
+			}
+		}
+	}
+	return ids
 }
 
 // eraseDropped gives up the rows of some partitions in the bin of t, which is not in the State yet.
@@ -153,10 +175,11 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 }
 
 // expiry is the FSM time at which a partition in the bin is erased, or its trace removed.
-// ok is false while a transaction needs the trace.
+// ok is false while a transaction needs either.
 func (s *State) expiry(t *Table, d *DroppedPartition) (ms int64, ok bool) {
 	if d.InBin() {
-		return d.DroppedFSM + s.trashMs(), true
+		ms = d.DroppedFSM + s.trashMs()
+		return ms, ms > s.book.Clock() || s.featureLevel < 4 || !s.PrecommittedPartitions(t.ID)[d.ID]
 	}
 	return s.book.Clock(), !slices.ContainsFunc(s.book.Undecided(), func(x *txn.Txn) bool { return x.TableID == t.ID && x.TableEpoch < d.Until })
 }

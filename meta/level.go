@@ -50,7 +50,9 @@ import (
 // Level 4 is not released yet, and brings:
 //
 //   - a view that was made from the stored one replaces no later one;
-//   - direct writes claim tables and columns for the names that senders use.
+//   - direct writes claim tables and columns for the names that senders use;
+//   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
+//   - dynamic_partition.end may be 0.
 var FeatureLevel = 4 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
@@ -124,6 +126,9 @@ func (s *State) MayPropose(c Command) error {
 		t = c.View
 	case *AlterTableProps:
 		t = &Table{Props: c.Props}
+	}
+	if s.featureLevel < 4 && t != nil && t.Props.Dynamic.Unit != "" && t.Props.Dynamic.End == 0 {
+		return doriserr.New(doriserr.Unsupported, "dynamic_partition.end = 0 needs feature level 4, and this cluster is at %d: finish its upgrade", s.featureLevel)
 	}
 	if s.featureLevel < 3 && t != nil && t.Props.Dynamic.RetentionBytes != 0 {
 		return doriserr.New(doriserr.Unsupported, "partition.retention_bytes needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)

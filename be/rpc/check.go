@@ -9,6 +9,7 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/salvage"
+	"dorisgo/storage/tablet"
 )
 
 // CheckTablet implements bepb.BackendServer.
@@ -23,6 +24,14 @@ func (s *Server) CheckTablet(ctx context.Context, r *bepb.CheckTabletRequest) (*
 		return nil, doriserr.ToStatus(err)
 	}
 	return &bepb.CheckTabletReply{Sum: sum.Sum, Rows: sum.Rows}, nil
+}
+
+// MeasureTablet implements bepb.BackendServer. It changes no row, so any leader may ask.
+func (s *Server) MeasureTablet(ctx context.Context, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
+	c, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(true), func() (tablet.Contents, error) {
+		return s.Engine.Measure(ctx, r.PartitionId, r.TabletId, r.Version, r.Shrink)
+	})
+	return &bepb.MeasureTabletReply{Bytes: c.Bytes, HasRows: c.HasRows, Empty: c.Empty}, doriserr.ToStatus(err)
 }
 
 // DistrustReplica implements bepb.BackendServer.

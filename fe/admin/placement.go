@@ -24,7 +24,7 @@ func (s *Server) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
 	if t.Partitions, err = st.Partitions(t); err != nil {
 		return err
 	}
-	due, _, err := partition.Due(t, time.Now())
+	due, err := partition.Due(t, time.Now())
 	if err := cmp.Or(err, s.place(t, t.Partitions, t.Buckets), s.place(t, due, int(t.Props.Dynamic.Buckets))); err != nil || len(due) == 0 {
 		return err
 	}

@@ -27,6 +27,7 @@ type Changer interface {
 type Backends interface {
 	cluster.TrashKeepers
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
+	MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error)
 	Salvage(ctx context.Context, be *meta.Backend, r *bepb.SalvageRequest) (*bepb.SalvageReply, error)
 }
 
@@ -52,6 +53,8 @@ type Server struct {
 	// adding has the one slot of AddAutomatic, which makes it.
 	adding     chan struct{}
 	makeAdding sync.Once
+	// measuring has the ids of the tables that retention is asking backends about.
+	measuring sync.Map
 }
 
 // request is one statement of a user.

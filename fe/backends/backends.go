@@ -278,6 +278,11 @@ func (b *Backends) BuildIndex(ctx context.Context, be *meta.Backend, r *bepb.Bui
 	return err
 }
 
+// MeasureTablet asks a BE what a replica holds.
+func (b *Backends) MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.MeasureTablet, r)
+}
+
 // Salvage has a BE name, or give up, the damaged rowsets of a replica.
 func (b *Backends) Salvage(ctx context.Context, be *meta.Backend, r *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
 	return call(ctx, b, be, bepb.BackendClient.Salvage, r)

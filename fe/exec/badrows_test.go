@@ -2,6 +2,7 @@ package exec
 
 import (
 	"bytes"
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/partition"
@@ -73,6 +75,29 @@ func TestStrictInsertLosesNoRow(t *testing.T) {
 	}
 }
 
+// MeasureTablet answers that a flush leaves half of what was reported.
+func (w *world) MeasureTablet(_ context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (reply *bepb.MeasureTabletReply, _ error) {
+	w.View(func(st *meta.State) {
+		reply = &bepb.MeasureTabletReply{Bytes: w.reports[st.ReplicaID(r.TabletId, be.ID)].Bytes / 2}
+	})
+	return reply, nil
+}
+
+// commitRow gives a partition its first version.
+func (w *world) commitRow(t *testing.T, table *meta.Table, p *meta.Partition) {
+	do := func(c meta.Command) int64 {
+		res, err := w.server.Admin.Change(t.Context(), c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return res.ID
+	}
+	id := do(&meta.BeginTxn{DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: p.Name, TimeoutMs: 1000})
+	row := txn.TabletCommit{TabletID: p.Tablets[0].ID, Rows: 1, Backends: []int64{p.Tablets[0].Replicas[0].BackendID}}
+	do(&meta.CommitTxn{TxnID: id, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{row}}}})
+	do(&meta.PublishDone{TxnID: id, BackendIDs: row.Backends})
+}
+
 func TestTrimBadRows(t *testing.T) {
 	now := time.Date(2025, 3, 5, 23, 0, 0, 0, time.FixedZone("", 7200))
 	for _, tt := range []struct {
@@ -84,6 +109,7 @@ func TestTrimBadRows(t *testing.T) {
 		full  bool
 	}{
 		{"age", 1, 0, 4, false},
+		{"a flush frees enough", 6, 0, 4, false},
 		{"size", 10, 0, 2, false},
 		{"today alone is too large", 26, 0, 1, true},
 		{"a wrong clock", 1, 30 * 24 * time.Hour, 5, false},
@@ -99,7 +125,8 @@ func TestTrimBadRows(t *testing.T) {
 		}
 		w.reports, w.beats = map[int64]cluster.ReplicaReport{}, map[int64]cluster.Beat{1: {Wall: now}, 2: {Wall: now}}
 		for _, p := range w.rejected().Partitions {
-			w.reports[p.Tablets[0].Replicas[0].ID] = cluster.ReplicaReport{Bytes: tt.bytes}
+			w.reports[p.Tablets[0].Replicas[0].ID] = cluster.ReplicaReport{Bytes: 2 * tt.bytes}
+			w.commitRow(t, r, p)
 		}
 		w.server.Admin.TrimBadRows(t.Context(), now.Add(tt.ahead))
 		if r = w.rejected(); len(r.Partitions) != tt.left || r.Partitions[tt.left-1].Name != "p_20250305" || r.Props.BadRows.Full != tt.full {

@@ -140,7 +140,7 @@ var mutations = []mutation{
 	{"bad-rows-first: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
 	{"bad-rows-first: no row is omitted without a ratio", "sql/badrows/badrows.go", `return l.CheckComplete()`, `return nil`, "be/http", "TestNoRowIsLostWithoutARatio"},
 	{"bad-rows-follow: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
-	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/admin/partition_upkeep.go", "r.ModIndex\n\tif drop > 0 {\n\t\tif err := s.checkClock(now)", "r.ModIndex\n\tif drop > 0 {\n\t\tif err := error(nil)", "fe/exec", "TestTrimBadRows"},
+	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/admin/retention.go", `err := s.checkClock(now)`, `err := error(nil)`, "fe/exec", "TestTrimBadRows"},
 
 	{"superseded-replicas: a clone keeps nothing", "storage/replica/clone.go", `ends = []int64{1}`, `_ = ends`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
 	{"superseded-replicas: an earlier clone is discarded", "storage/replica/clone.go", `t.rec.SupersededBy != c.supersededBy`, `false`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},

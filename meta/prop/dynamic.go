@@ -56,6 +56,28 @@ func dynamicNumber(name string, least, most, none int32, field func(*meta.Dynami
 	}, func(d *meta.Dynamic) string { return unless(cmp.Or(*field(d), none), 0) })
 }
 
+// dynamicEnd may be 0 only where loads create their partitions. Other tables would refuse the first rows of each period.
+func dynamicEnd() entry {
+	e := dynamicEntry("end", func(d *meta.Dynamic, name, v string) (err error) {
+		d.End, err = parseBetween(name, v, 0, maxDynamic)
+		return err
+	}, func(d *meta.Dynamic) string {
+		if d.Unit == "" {
+			return unless(d.End, 0)
+		}
+		return strconv.Itoa(int(d.End))
+	})
+	parse := e.parse
+	e.parse = func(c *context, name, v string) error {
+		if _, err := parseBetween(name, v, 1, maxDynamic); err != nil && !c.Partitioning.Auto {
+			return err
+		}
+		c.hasEnd = true
+		return parse(c, name, v)
+	}
+	return e
+}
+
 // historyCount is history_partition_num. The catalog's 0 is Doris' -1, no limit, so Doris' 0,
 // no past partitions, is kept as create_history_partition = false.
 func historyCount() entry {
@@ -215,7 +237,7 @@ func checkDynamic(c *context) error {
 		return nil
 	case by.Kind != meta.ByRange || len(by.Columns) != 1:
 		return bad("Dynamic partition only support single-column range partition")
-	case d.Unit == "" || d.Prefix == "" || d.End == 0:
+	case d.Unit == "" || d.Prefix == "" || d.End == 0 && !c.hasEnd:
 		return bad("Must assign %[1]stime_unit, %[1]sprefix and %[1]send properties", dynamic)
 	case by.Auto && by.Unit != d.Unit:
 		return bad("AUTO PARTITION and dynamic partitions must have the same interval unit")

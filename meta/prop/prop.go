@@ -41,6 +41,8 @@ type context struct {
 	partitionReplicas int32
 	// noHistory says that the statement has dynamic_partition.history_partition_num = 0.
 	noHistory bool
+	// hasEnd says that dynamic_partition.end was given, even if as 0.
+	hasEnd bool
 }
 
 // dropped tells that a property has no effect.
@@ -101,7 +103,7 @@ func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, e
 		return old, doriserr.New(doriserr.BadProperty, "Can only set one table property(without dynamic partition && binlog) at a time")
 	}
 	next := old
-	c := &context{Target: t, p: &next, alter: true}
+	c := &context{Target: t, p: &next, alter: true, hasEnd: old.Dynamic.Unit != ""}
 	for _, kv := range props {
 		e := find(kv.Key)
 		if e == nil || !e.mutable {

@@ -36,7 +36,7 @@ var table = []entry{
 	dynamicEntry("time_unit", parseTimeUnit, func(d *meta.Dynamic) string { return string(d.Unit) }),
 	dynamicEntry("time_zone", parseZone, func(d *meta.Dynamic) string { return d.Zone }),
 	dynamicNumber("start", math.MinInt32, -1, math.MinInt32, func(d *meta.Dynamic) *int32 { return &d.Start }),
-	dynamicNumber("end", 1, maxDynamic, 0, func(d *meta.Dynamic) *int32 { return &d.End }),
+	dynamicEnd(),
 	dynamicEntry("prefix", parsePrefix, func(d *meta.Dynamic) string { return d.Prefix }),
 	dynamicReplicas(replicationNum, parseReplicationNum),
 	dynamicReplicas(replicationAllocation, parseAllocation),

@@ -6288,6 +6288,138 @@ func (x *StreamLoadRecord) GetErrorRows() string {
 	return ""
 }
 
+type MeasureTabletRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	PartitionId int64                  `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	TabletId    int64                  `protobuf:"varint,2,opt,name=tablet_id,json=tabletId,proto3" json:"tablet_id,omitempty"`
+	// A visible version. The answer is for this or a later one.
+	Version int64 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	// First free the space that flushes and merges can free.
+	Shrink        bool `protobuf:"varint,4,opt,name=shrink,proto3" json:"shrink,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MeasureTabletRequest) Reset() {
+	*x = MeasureTabletRequest{}
+	mi := &file_bepb_be_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MeasureTabletRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MeasureTabletRequest) ProtoMessage() {}
+
+func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
+func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *MeasureTabletRequest) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *MeasureTabletRequest) GetTabletId() int64 {
+	if x != nil {
+		return x.TabletId
+	}
+	return 0
+}
+
+func (x *MeasureTabletRequest) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *MeasureTabletRequest) GetShrink() bool {
+	if x != nil {
+		return x.Shrink
+	}
+	return false
+}
+
+type MeasureTabletReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What it takes on disk, without all that a flush or merge may still make smaller.
+	Bytes int64 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// Neither is set while a DELETE may or may not have left some rows.
+	HasRows       bool `protobuf:"varint,2,opt,name=has_rows,json=hasRows,proto3" json:"has_rows,omitempty"`
+	Empty         bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MeasureTabletReply) Reset() {
+	*x = MeasureTabletReply{}
+	mi := &file_bepb_be_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MeasureTabletReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MeasureTabletReply) ProtoMessage() {}
+
+func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
+func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *MeasureTabletReply) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *MeasureTabletReply) GetHasRows() bool {
+	if x != nil {
+		return x.HasRows
+	}
+	return false
+}
+
+func (x *MeasureTabletReply) GetEmpty() bool {
+	if x != nil {
+		return x.Empty
+	}
+	return false
+}
+
 var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
@@ -6845,7 +6977,16 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vfirst_error\x18\x11 \x01(\tR\n" +
 	"firstError\x12\x1d\n" +
 	"\n" +
-	"error_rows\x18\x12 \x01(\tR\terrorRows2\x82\x10\n" +
+	"error_rows\x18\x12 \x01(\tR\terrorRows\"\x88\x01\n" +
+	"\x14MeasureTabletRequest\x12!\n" +
+	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
+	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x16\n" +
+	"\x06shrink\x18\x04 \x01(\bR\x06shrink\"[\n" +
+	"\x12MeasureTabletReply\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x19\n" +
+	"\bhas_rows\x18\x02 \x01(\bR\ahasRows\x12\x14\n" +
+	"\x05empty\x18\x03 \x01(\bR\x05empty2\xd9\x10\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -6860,7 +7001,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"CopyTablet\x12\x1f.dorisgo.bepb.CopyTabletRequest\x1a\x1d.dorisgo.bepb.CopyTabletReply\x12L\n" +
 	"\n" +
-	"BuildIndex\x12\x1f.dorisgo.bepb.BuildIndexRequest\x1a\x1d.dorisgo.bepb.BuildIndexReply\x12[\n" +
+	"BuildIndex\x12\x1f.dorisgo.bepb.BuildIndexRequest\x1a\x1d.dorisgo.bepb.BuildIndexReply\x12U\n" +
+	"\rMeasureTablet\x12\".dorisgo.bepb.MeasureTabletRequest\x1a .dorisgo.bepb.MeasureTabletReply\x12[\n" +
 	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12C\n" +
 	"\aSalvage\x12\x1c.dorisgo.bepb.SalvageRequest\x1a\x1a.dorisgo.bepb.SalvageReply\x12L\n" +
 	"\n" +
@@ -6892,7 +7034,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -6979,26 +7121,28 @@ var file_bepb_be_proto_goTypes = []any{
 	(*StreamLoadsRequest)(nil),     // 82: dorisgo.bepb.StreamLoadsRequest
 	(*StreamLoadsReply)(nil),       // 83: dorisgo.bepb.StreamLoadsReply
 	(*StreamLoadRecord)(nil),       // 84: dorisgo.bepb.StreamLoadRecord
-	nil,                            // 85: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 86: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 87: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 88: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 89: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 90: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 91: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 92: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 93: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 94: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 95: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 96: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 97: dorisgo.bepb.RoutineJob
-	(*RepositoryReply)(nil),        // 98: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 99: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 100: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 101: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 102: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 103: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 104: dorisgo.bepb.TaskReport
+	(*MeasureTabletRequest)(nil),   // 85: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 86: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 87: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 88: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 89: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 90: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 91: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 92: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 93: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 94: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 95: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 96: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 97: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 98: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 99: dorisgo.bepb.RoutineJob
+	(*RepositoryReply)(nil),        // 100: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 101: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 102: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 103: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 104: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 105: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 106: dorisgo.bepb.TaskReport
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -7011,12 +7155,12 @@ var file_bepb_be_proto_depIdxs = []int32{
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	85,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	87,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	86,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	88,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -7026,7 +7170,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	87,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	89,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -7036,7 +7180,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	88,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	90,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -7055,12 +7199,12 @@ var file_bepb_be_proto_depIdxs = []int32{
 	17,  // 51: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
 	66,  // 52: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	67,  // 53: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	89,  // 54: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	91,  // 54: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	17,  // 55: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	90,  // 56: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	92,  // 56: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	17,  // 57: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
 	69,  // 58: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	91,  // 59: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	93,  // 59: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
 	76,  // 60: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
 	78,  // 61: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
 	77,  // 62: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
@@ -7078,50 +7222,52 @@ var file_bepb_be_proto_depIdxs = []int32{
 	20,  // 74: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
 	22,  // 75: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
 	47,  // 76: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	49,  // 77: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 78: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 79: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	92,  // 80: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	93,  // 81: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	94,  // 82: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	79,  // 83: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	82,  // 84: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 85: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 86: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 87: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 88: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	95,  // 89: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	96,  // 90: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	97,  // 91: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	25,  // 92: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	68,  // 93: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	75,  // 94: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 95: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	73,  // 96: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	71,  // 97: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 98: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 99: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 100: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 101: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 102: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 103: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	50,  // 104: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 105: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 106: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	98,  // 107: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	99,  // 108: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	100, // 109: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	80,  // 110: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	83,  // 111: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 112: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 113: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 114: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	101, // 115: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	102, // 116: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	103, // 117: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	104, // 118: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	92,  // [92:119] is the sub-list for method output_type
-	65,  // [65:92] is the sub-list for method input_type
+	85,  // 77: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 78: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 79: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 80: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	94,  // 81: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	95,  // 82: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	96,  // 83: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	79,  // 84: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	82,  // 85: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 86: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 87: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 88: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 89: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	97,  // 90: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	98,  // 91: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	99,  // 92: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	25,  // 93: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	68,  // 94: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	75,  // 95: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 96: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	73,  // 97: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	71,  // 98: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 99: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 100: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 101: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 102: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 103: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 104: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	86,  // 105: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 106: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 107: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 108: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	100, // 109: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	101, // 110: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	102, // 111: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	80,  // 112: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	83,  // 113: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 114: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 115: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 116: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	103, // 117: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	104, // 118: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	105, // 119: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	106, // 120: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	93,  // [93:121] is the sub-list for method output_type
+	65,  // [65:93] is the sub-list for method input_type
 	65,  // [65:65] is the sub-list for extension type_name
 	65,  // [65:65] is the sub-list for extension extendee
 	0,   // [0:65] is the sub-list for field type_name
@@ -7142,7 +7288,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   91,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -33,6 +33,7 @@ const (
 	Backend_HasKeys_FullMethodName         = "/dorisgo.bepb.Backend/HasKeys"
 	Backend_CopyTablet_FullMethodName      = "/dorisgo.bepb.Backend/CopyTablet"
 	Backend_BuildIndex_FullMethodName      = "/dorisgo.bepb.Backend/BuildIndex"
+	Backend_MeasureTablet_FullMethodName   = "/dorisgo.bepb.Backend/MeasureTablet"
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
 	Backend_Salvage_FullMethodName         = "/dorisgo.bepb.Backend/Salvage"
 	Backend_Partitions_FullMethodName      = "/dorisgo.bepb.Backend/Partitions"
@@ -77,6 +78,8 @@ type BackendClient interface {
 	CopyTablet(ctx context.Context, in *CopyTabletRequest, opts ...grpc.CallOption) (*CopyTabletReply, error)
 	// BuildIndex gives the files of a replica the word filters of their table's inverted indexes.
 	BuildIndex(ctx context.Context, in *BuildIndexRequest, opts ...grpc.CallOption) (*BuildIndexReply, error)
+	// MeasureTablet tells retention what a replica holds. 0.4.0 lacks it.
+	MeasureTablet(ctx context.Context, in *MeasureTabletRequest, opts ...grpc.CallOption) (*MeasureTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(ctx context.Context, in *DistrustReplicaRequest, opts ...grpc.CallOption) (*DistrustReplicaReply, error)
@@ -258,6 +261,16 @@ func (c *backendClient) BuildIndex(ctx context.Context, in *BuildIndexRequest, o
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(BuildIndexReply)
 	err := c.cc.Invoke(ctx, Backend_BuildIndex_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) MeasureTablet(ctx context.Context, in *MeasureTabletRequest, opts ...grpc.CallOption) (*MeasureTabletReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(MeasureTabletReply)
+	err := c.cc.Invoke(ctx, Backend_MeasureTablet_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -486,6 +499,8 @@ type BackendServer interface {
 	CopyTablet(context.Context, *CopyTabletRequest) (*CopyTabletReply, error)
 	// BuildIndex gives the files of a replica the word filters of their table's inverted indexes.
 	BuildIndex(context.Context, *BuildIndexRequest) (*BuildIndexReply, error)
+	// MeasureTablet tells retention what a replica holds. 0.4.0 lacks it.
+	MeasureTablet(context.Context, *MeasureTabletRequest) (*MeasureTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
 	DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error)
@@ -567,6 +582,9 @@ func (UnimplementedBackendServer) CopyTablet(context.Context, *CopyTabletRequest
 }
 func (UnimplementedBackendServer) BuildIndex(context.Context, *BuildIndexRequest) (*BuildIndexReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method BuildIndex not implemented")
+}
+func (UnimplementedBackendServer) MeasureTablet(context.Context, *MeasureTabletRequest) (*MeasureTabletReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method MeasureTablet not implemented")
 }
 func (UnimplementedBackendServer) DistrustReplica(context.Context, *DistrustReplicaRequest) (*DistrustReplicaReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method DistrustReplica not implemented")
@@ -825,6 +843,24 @@ func _Backend_BuildIndex_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Backend_MeasureTablet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MeasureTabletRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).MeasureTablet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_MeasureTablet_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).MeasureTablet(ctx, req.(*MeasureTabletRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Backend_DistrustReplica_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DistrustReplicaRequest)
 	if err := dec(in); err != nil {
@@ -1076,6 +1112,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "BuildIndex",
 			Handler:    _Backend_BuildIndex_Handler,
+		},
+		{
+			MethodName: "MeasureTablet",
+			Handler:    _Backend_MeasureTablet_Handler,
 		},
 		{
 			MethodName: "DistrustReplica",

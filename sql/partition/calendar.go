@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dorisgo/meta"
@@ -148,42 +149,57 @@ func stepper(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (fun
 	}, nil
 }
 
-// Due are the partitions, without tablets, that a table's properties ask for at a time, and
-// the names of those that they give up. now's zone counts unless the table has its own.
-func Due(t *meta.Table, now time.Time) (add []*meta.Partition, drop []string, err error) {
-	d := &t.Props.Dynamic
-	if d.RetentionCount > 0 {
-		drop, err = expired(t, wall(now), nil)
-		return nil, drop[:max(0, len(drop)-int(d.RetentionCount))], err
-	}
-	if !d.Enable {
-		return nil, nil, nil
-	}
-	zone, errZone := value.ParseZone(d.Zone)
-	reserved, errReserved := prop.ReservedPeriods(d)
-	if err := cmp.Or(errZone, errReserved); err != nil {
-		return nil, nil, err
-	}
+// present returns a table's calendar of dynamic partitions, and the beginning of the period that a time lies in.
+func present(d *meta.Dynamic, now time.Time) (calendar, time.Time, error) {
 	c := calendar{d.Unit, int(d.WeekOffset), int(d.MonthOffset)}
-	present := c.start(wall(now.In(zone)))
-	for n := -prop.HistoryOf(d); n <= int(d.End); n++ {
-		bounds, err := between(t, c.add(present, n), c.add(present, n+1))
-		if err != nil {
-			return nil, nil, err
-		}
-		if !t.Covers(&bounds) {
-			add = append(add, &meta.Partition{Name: freeName(t.Partitions, d.Prefix+c.name(c.add(present, n))), Bounds: bounds})
-		}
+	zone, err := value.ParseZone(d.Zone)
+	if err != nil {
+		return c, now, err
 	}
-	if d.Start < 0 {
-		drop, err = expired(t, c.add(present, int(d.Start)), reserved)
-	}
-	return add, drop, err
+	return c, c.start(wall(now.In(zone))), nil
 }
 
-// Past names the partitions that have ended at a time and are not spared, oldest first. now's zone
+// Due are the missing partitions, without tablets, that a table's properties ask for at a time.
+func Due(t *meta.Table, now time.Time) (add []*meta.Partition, _ error) {
+	d := &t.Props.Dynamic
+	if !d.Enable {
+		return nil, nil
+	}
+	c, begin, err := present(d, now)
+	if err != nil {
+		return nil, err
+	}
+	for n := -prop.HistoryOf(d); n <= int(d.End); n++ {
+		bounds, err := between(t, c.add(begin, n), c.add(begin, n+1))
+		if err != nil {
+			return nil, err
+		}
+		if !t.Covers(&bounds) {
+			add = append(add, &meta.Partition{Name: freeName(t.Partitions, d.Prefix+c.name(c.add(begin, n))), Bounds: bounds})
+		}
+	}
+	return add, nil
+}
+
+// Expired are the partitions that dynamic_partition.start gives up at a time, oldest first, and the
+// time in the table's zone by which they have ended.
+func Expired(t *meta.Table, now time.Time) (parts []*meta.Partition, by time.Time, err error) {
+	d := &t.Props.Dynamic
+	if !d.Enable || d.Start >= 0 {
+		return nil, by, nil
+	}
+	c, begin, err := present(d, now)
+	if err != nil {
+		return nil, by, err
+	}
+	by = c.add(begin, int(d.Start))
+	parts, err = Ended(t, by)
+	return parts, by, err
+}
+
+// Past are the partitions that have ended at a time and are not spared, oldest first. now's zone
 // counts unless the table has its own.
-func Past(t *meta.Table, now time.Time) ([]string, error) {
+func Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
 	d := &t.Props.Dynamic
 	if d.Zone != "" {
 		zone, err := value.ParseZone(d.Zone)
@@ -192,20 +208,14 @@ func Past(t *meta.Table, now time.Time) ([]string, error) {
 		}
 		now = now.In(zone)
 	}
-	reserved, err := prop.ReservedPeriods(d)
-	if err != nil {
-		return nil, err
-	}
-	return expired(t, wall(now), reserved)
+	return Ended(t, wall(now))
 }
 
-// Ended names the partitions of a table in UTC that end by a time, oldest first.
-func Ended(t *meta.Table, by time.Time) ([]string, error) { return expired(t, by.UTC(), nil) }
-
-// expired names the partitions that end by a time and are not spared, oldest first.
-func expired(t *meta.Table, by time.Time, reserved [][2]time.Time) (names []string, _ error) {
-	end, err := boundAt(t, by)
-	if err != nil {
+// Ended is Past for a table whose times are in UTC.
+func Ended(t *meta.Table, by time.Time) (parts []*meta.Partition, _ error) {
+	end, errEnd := boundAt(t, by.UTC())
+	reserved, errReserved := prop.ReservedPeriods(&t.Props.Dynamic)
+	if err := cmp.Or(errEnd, errReserved); err != nil {
 		return nil, err
 	}
 	var spared []meta.Span
@@ -217,11 +227,21 @@ func expired(t *meta.Table, by time.Time, reserved [][2]time.Time) (names []stri
 		spared = append(spared, meta.Span{From: b.Lower.Key, To: b.Upper.Key + meta.MaxKey})
 	}
 	for _, p := range t.Partitions {
-		if p.Upper.Key <= end.Key && !p.Kept && !slices.ContainsFunc(spared, p.Meets) {
-			names = append(names, p.Name)
+		if p.Upper.Key <= end.Key && !p.Kept && isTime(t, p.Upper) && !slices.ContainsFunc(spared, p.Meets) {
+			parts = append(parts, p)
 		}
 	}
-	return names, nil
+	return parts, nil
+}
+
+// isTime reports whether a bound stands for a time. An integer such as 202403 sorts before every
+// yyyyMMdd, but says nothing about the age of its rows.
+func isTime(t *meta.Table, bound meta.Tuple) bool {
+	if k := firstType(t).Kind; k == value.Date || k == value.DateTime {
+		return true
+	}
+	_, err := time.Parse("20060102", strings.Trim(bound.Literals[0], `'"`))
+	return err == nil
 }
 
 func wall(t time.Time) time.Time {

@@ -70,8 +70,8 @@ func TestAReservedDayKeepsAllItsHours(t *testing.T) {
 	table.Partitions = must(Series(table, Literal{Text: "2024-01-31 22:00:00"}, Literal{Text: "2024-02-01 01:00:00"}, 1, meta.Hour))
 	for last, want := range map[string]string{"2024-01-31": "[p_2024020100]", "2024-01-31 22:00:00": "[p_2024013123 p_2024020100]"} {
 		table.Props.Dynamic = meta.Dynamic{Enable: true, Unit: meta.Hour, Zone: "UTC", Start: -1, Reserved: "[2024-01-01," + last + "]"}
-		if _, drop, err := Due(table, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)); err != nil || fmt.Sprint(drop) != want {
-			t.Errorf("through %s: %v, %v", last, drop, err)
+		if drop, _, err := Expired(table, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)); err != nil || namesOf(drop) != want {
+			t.Errorf("through %s: %v, %v", last, namesOf(drop), err)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestDue(t *testing.T) {
 		table := tableOf(meta.ByRange, tt.kind)
 		tt.Enable, tt.Zone, tt.Prefix = true, "+08:00", "p"
 		table.Props.Dynamic = tt.Dynamic
-		if add, _, err := Due(table, now); err != nil || outline(add) != tt.want {
+		if add, err := Due(table, now); err != nil || outline(add) != tt.want {
 			t.Errorf("%s: %s, %v", tt.Unit, outline(add), err)
 		}
 	}
@@ -100,15 +100,33 @@ func TestDue(t *testing.T) {
 	table.Partitions = days(table, "2024-02-23", "2024-03-03")
 	table.Partitions[0].Kept = true
 	for d, want := range map[meta.Dynamic]string{
-		{RetentionCount: 3}:                         "[p_20240224 p_20240225]",
+		{RetentionCount: 3}:                         "[]",
 		{Unit: meta.Day, Zone: "UTC", Start: -1}:    "[]",
 		{Enable: true, Unit: meta.Day, Zone: "UTC"}: "[]",
 		{Enable: true, Unit: meta.Day, Zone: "UTC", Start: -1, Reserved: "[2024-02-25,2024-02-26]"}: "[p_20240224 p_20240227]",
 	} {
 		table.Props.Dynamic = d
-		if add, drop, err := Due(table, now); err != nil || add != nil || fmt.Sprint(drop) != want {
-			t.Errorf("%+v: %v, %v, %v", d, add, drop, err)
+		if drop, _, err := Expired(table, now); err != nil || must(Due(table, now)) != nil || namesOf(drop) != want {
+			t.Errorf("%+v: %s, %v", d, namesOf(drop), err)
 		}
+	}
+}
+
+func namesOf(parts []*meta.Partition) string {
+	var names []string
+	for _, p := range parts {
+		names = append(names, p.Name)
+	}
+	return fmt.Sprint(names)
+}
+
+func TestOnlyDatesEnd(t *testing.T) {
+	table := tableOf(meta.ByRange, value.BigInt)
+	for _, upper := range []string{"-1", "2024", "19800", "202404", "240301", "2024061", "10000000", "20240301", "20250101", "1709251200"} {
+		table.Partitions = append(table.Partitions, &meta.Partition{Name: upper, Bounds: meta.Bounds{Upper: must(Parse(table, Literal{Text: upper}))}})
+	}
+	if got := namesOf(must(Ended(table, time.Date(2024, 3, 15, 0, 0, 0, 0, time.UTC)))); got != "[20240301]" {
+		t.Errorf("%s have ended", got)
 	}
 }
 
@@ -122,8 +140,8 @@ func TestPast(t *testing.T) {
 		{Unit: meta.Day, Zone: "UTC", Reserved: "[2024-02-25,2024-02-25]"}: "[p_20240224 p_20240226]",
 	} {
 		table.Props.Dynamic = d
-		if past, err := Past(table, now); err != nil || fmt.Sprint(past) != want {
-			t.Errorf("%+v: %v, %v", d, past, err)
+		if past, err := Past(table, now); err != nil || namesOf(past) != want {
+			t.Errorf("%+v: %v, %v", d, namesOf(past), err)
 		}
 	}
 }

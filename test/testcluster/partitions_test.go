@@ -192,7 +192,7 @@ func TestRetentionBytes(t *testing.T) {
 	}) {
 		t.Fatal("the backends report no sizes")
 	}
-	size := leader.Cluster.Size(c.table(t, "d", "t").Partitions[0]).Bytes / 2
+	const size = 21_000 // of a flushed row, which took twice as much before
 	keeps := func(bytes int64, now time.Time, days ...string) {
 		t.Helper()
 		s.exec(fmt.Sprintf(`ALTER TABLE t SET ("partition.retention_bytes" = "%d")`, bytes))

@@ -1,0 +1,242 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/session"
+	"dorisgo/meta"
+	"dorisgo/sql/partition"
+)
+
+// retentionRule removes the partitions that one property of a table gives up at a time.
+type retentionRule func(context.Context, *meta.Table, time.Time) error
+
+// retain applies rules in turn, each to what the one before has left of the table.
+func (s *Server) retain(ctx context.Context, table int64, now time.Time, rules ...retentionRule) (failed error) {
+	for _, rule := range rules {
+		t, err := s.Catalog.TableByID(table)
+		if err == nil {
+			err = rule(ctx, t, now)
+		}
+		if !errors.Is(err, errOvertaken) && !doriserr.Is(err, doriserr.Conflict) && !doriserr.Is(err, doriserr.UnknownTable) {
+			failed = errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+// removal is what a rule has decided.
+type removal struct {
+	parts []*meta.Partition
+	// erase bypasses the recycle bin, which would keep the disk full.
+	erase bool
+	// rule is the property and limit its value. figures are more attributes for the log.
+	rule    string
+	limit   int64
+	figures []any
+}
+
+// remove is how every rule drops partitions. Those that a precommitted load has rows for are left to a later round.
+func (s *Server) remove(ctx context.Context, t *meta.Table, now time.Time, r removal) error {
+	if len(r.parts) == 0 {
+		return nil
+	}
+	var held map[int64]bool
+	s.Catalog.View(func(st *meta.State) { held = st.PrecommittedPartitions(t.ID) })
+	var names []string
+	var rows int64
+	for _, p := range r.parts {
+		if held[p.ID] {
+			s.Logger.Info("retention keeps a partition until its precommitted loads end", "table", t.Name, "table_id", t.ID, "rule", r.rule, "partition", p.Name)
+		} else {
+			names, rows = append(names, p.Name), rows+s.Cluster.Size(p).Rows
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if err := s.checkClock(now); err != nil {
+		return err
+	}
+	log := s.Logger.With("table", t.Name, "table_id", t.ID, "rule", r.rule, "limit", r.limit).With(r.figures...).With("partitions", names, "reported_rows", rows)
+	err := s.change(ctx, &meta.DropPartitions{TableID: t.ID, Names: names, Force: r.erase, ExpectModIndex: t.ModIndex})
+	switch {
+	case doriserr.Is(err, doriserr.Conflict):
+	case err != nil:
+		log.Warn("retention may or may not have removed partitions", "err", err)
+	case r.erase:
+		log.Info("the oldest partitions were erased, for " + r.rule)
+	default:
+		log.Info("expired partitions were moved to the recycle bin")
+	}
+	return err
+}
+
+func (s *Server) retainByAge(ctx context.Context, t *meta.Table, now time.Time) error {
+	parts, by, err := partition.Expired(t, now)
+	if err != nil {
+		return err
+	}
+	return s.remove(ctx, t, now, removal{parts: parts, rule: "dynamic_partition.start", limit: int64(t.Props.Dynamic.Start), figures: []any{"ended_by", by.Format(time.DateTime)}})
+}
+
+// past is partition.Past in the zone that rows have their times in. In the leader's own, today's partition might seem past.
+func (s *Server) past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
+	name, errName := s.Catalog.Globals().Get("time_zone")
+	zone, _, errZone := session.LoadLocation(name.Str)
+	if err := cmp.Or(errName, errZone); err != nil {
+		return nil, err
+	}
+	return partition.Past(t, now.In(zone))
+}
+
+// spareEmpty is by how many the empty past partitions may outnumber partition.retention_count. Running loads
+// may be about to fill them, but a table whose rows are all deleted must not collect them for ever.
+const spareEmpty = 100
+
+func (s *Server) retainByCount(ctx context.Context, t *meta.Table, now time.Time) error {
+	limit := int(t.Props.Dynamic.RetentionCount)
+	if limit == 0 {
+		return nil
+	}
+	past, err := s.past(t, now)
+	if err != nil || len(past) <= limit {
+		return err
+	}
+	m, err := s.measure(ctx, t, past, false)
+	if err != nil {
+		return err
+	}
+	if past, err = s.past(m.table, now); err != nil {
+		return err
+	}
+	var parts []*meta.Partition
+	filled, empty := 0, 0
+	for _, p := range slices.Backward(past) {
+		c := m.of[p.ID]
+		if filled >= limit || c.empty && empty >= limit+spareEmpty {
+			parts = append(parts, p)
+		}
+		if c.hasRows {
+			filled++
+		} else if c.empty {
+			empty++
+		}
+	}
+	slices.Reverse(parts)
+	r := removal{parts: parts, rule: "partition.retention_count", limit: int64(limit), figures: []any{"past_with_rows", filled, "past_empty", empty}}
+	return cmp.Or(s.remove(ctx, m.table, now, r), m.gap)
+}
+
+func (s *Server) retainBySize(ctx context.Context, t *meta.Table, now time.Time) error {
+	limit := t.Props.Dynamic.RetentionBytes
+	if limit == 0 {
+		return nil
+	}
+	left, err := s.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, s.past)
+	if err == nil && left > limit {
+		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", left-limit)
+	}
+	return err
+}
+
+// eraseExcess erases the oldest past partitions of a table that exceeds r.limit even after its flushes
+// and merges. It returns the size of the others.
+func (s *Server) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, r removal, pastOf func(*meta.Table, time.Time) ([]*meta.Partition, error)) (left int64, _ error) {
+	left, _ = s.reportedBytes(t)
+	past, err := pastOf(t, now)
+	if err != nil || left <= r.limit || len(past) == 0 {
+		return left, err
+	}
+	m, err := s.measure(ctx, t, t.Partitions, true)
+	if err != nil {
+		return 0, err
+	}
+	if past, err = pastOf(m.table, now); err != nil {
+		return 0, err
+	}
+	n := 0
+	for left = m.bytes; n < len(past) && left > r.limit; n++ {
+		left -= m.of[past[n].ID].bytes
+	}
+	r.parts, r.erase, r.figures = past[:n], true, []any{"table_bytes", m.bytes, "kept_bytes", left}
+	return left, cmp.Or(s.remove(ctx, m.table, now, r), m.gap)
+}
+
+// TrimBadRows keeps the tables of bad rows within their owners' limits. The leader calls it, as it does KeepPartitions.
+func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
+	var tables []*meta.Table
+	s.Catalog.View(func(st *meta.State) { tables = st.Tables(0) })
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, t := range tables {
+		if t.RejectedID == 0 {
+			continue
+		}
+		wg.Go(func() {
+			b := badRowRules{s, t.Props.BadRows}
+			if err := s.retain(ctx, t.RejectedID, now, b.byAge, b.bySize); err != nil && ctx.Err() == nil {
+				s.Logger.Warn("cannot trim a table of bad rows", "table", t.Name, "table_id", t.RejectedID, "err", err)
+			}
+		})
+	}
+}
+
+// badRowRules are the retention rules of a table of bad rows.
+type badRowRules struct {
+	*Server
+	limits meta.BadRows
+}
+
+func (b badRowRules) byAge(ctx context.Context, t *meta.Table, now time.Time) error {
+	by := now.UTC().AddDate(0, 0, -int(b.limits.Days()))
+	parts, err := partition.Ended(t, by)
+	if err != nil {
+		return err
+	}
+	return b.remove(ctx, t, now, removal{parts: parts, erase: true, rule: "bad_rows_keep_days", limit: int64(b.limits.Days()), figures: []any{"ended_by", by.Format(time.DateTime)}})
+}
+
+// bySize also stops new rows while today's alone are too many.
+func (b badRowRules) bySize(ctx context.Context, t *meta.Table, now time.Time) error {
+	_, known := b.reportedBytes(t)
+	left, err := b.eraseExcess(ctx, t, now, removal{rule: "bad_rows_max_bytes", limit: b.limits.Bytes()}, partition.Ended)
+	full := left > b.limits.Bytes()
+	if err != nil || full == t.Props.BadRows.Full || !full && !known {
+		return err
+	}
+	if t, err = b.Catalog.TableByID(t.ID); err != nil {
+		return err
+	}
+	props := t.Props
+	props.BadRows.Full = full
+	if err = b.change(ctx, &meta.AlterTableProps{TableID: t.ID, Props: props, ExpectModIndex: t.ModIndex}); err == nil && full {
+		b.Logger.Warn("a table of bad rows is full: truncate it or raise bad_rows_max_bytes", "table", t.Name, "table_id", t.ID, "bytes", left)
+	}
+	return err
+}
+
+// clockSlack is how far the leader's clock may be ahead of a backend's last heartbeat.
+const clockSlack = time.Minute
+
+// checkClock refuses a time that most backends have not reached: a leader whose clock is ahead
+// would drop partitions early.
+func (s *Server) checkClock(now time.Time) error {
+	all, agree := 0, 0
+	s.Catalog.View(func(st *meta.State) { all = len(st.Backends()) })
+	for _, b := range s.Cluster.Beats() {
+		if now.Sub(b.Wall) < clockSlack {
+			agree++
+		}
+	}
+	if 2*agree <= all {
+		return doriserr.New(doriserr.Blocked, "nothing is dropped while only %d of %d backends confirm the leader's time: check the clocks", agree, all)
+	}
+	return nil
+}
