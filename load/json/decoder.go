@@ -12,12 +12,11 @@ import (
 
 // Texts of row errors.
 const (
-	wantsStrip    = "JSON data is array-object, `strip_outer_array` must be TRUE."
-	wantsNoStrip  = "JSON data is not an array-object, `strip_outer_array` must be FALSE."
-	noRoot        = "JSON Root not found."
-	notJSON       = "Parse json data failed"
-	notObject     = "Expect json object value"
-	halfSurrogate = "a string has half of a surrogate pair"
+	wantsStrip   = "JSON data is array-object, `strip_outer_array` must be TRUE."
+	wantsNoStrip = "JSON data is not an array-object, `strip_outer_array` must be FALSE."
+	noRoot       = "JSON Root not found."
+	notJSON      = "Parse json data failed"
+	notObject    = "Expect json object value"
 )
 
 // ErrArray ends a body that is an array, without StripOuterArray. It follows a filtered row that says the same.

@@ -201,7 +201,12 @@ func TestDecode(t *testing.T) {
 		{
 			name:   "text that is not UTF-8",
 			body:   "{\"id\":1,\"s\":\"a\xC0\xAFb\"}\n" + `{"id":2,"s":"\ud800"}` + "\n" + `{"id":3,"s":"\udc00x"}` + "\n" + `{"id":4,"s":"\ud800\u0041"}`,
-			errors: []string{"column_name[s], the value is not valid UTF-8", halfSurrogate, halfSurrogate, halfSurrogate},
+			errors: []string{"column_name[s], the value is not valid UTF-8"},
+			want:   []string{"2 | \uFFFD | NULL", "3 | \uFFFDx | NULL", "4 | \uFFFDA | NULL"},
+		},
+		{
+			name: "half an emoji in a document", table: "j JSON",
+			body: `{"j":{"\ud83d":["\\ud83d\ud83d"]}}`, want: []string{`{"\ufffd":["\\ud83d\ufffd"]}`},
 		},
 		{
 			name: "control bytes in strings", table: id,

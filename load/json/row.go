@@ -25,7 +25,7 @@ type rowReader struct {
 	asWritten []bool
 	// asJSON are the fields whose columns take strings in their quotes.
 	asJSON []bool
-	// documents are the fields of VARIANT columns.
+	// documents are the fields whose columns read the strings within objects and arrays.
 	documents []bool
 	// order are the keys of the last object in their order: rows mostly repeat
 	// it, and comparing is cheaper than looking up.
@@ -74,7 +74,7 @@ func newRowReader(m *load.Mapping, paths []Path) *rowReader {
 		}
 		t, _ := m.FieldType(i)
 		rr.asWritten[i] = t.IsVar() || t.Kind == types.Boolean
-		rr.asJSON[i], rr.documents[i] = m.TakesJSON(i), t.Kind == types.Variant
+		rr.asJSON[i], rr.documents[i] = m.TakesJSON(i), t.IsJSON() || t.IsNested()
 		rr.blank[i].Start = block.MissingCell
 	}
 	for i, p := range paths {
@@ -197,10 +197,13 @@ func (rr *rowReader) append(r *load.Rows, line []byte) {
 			}
 		case '{', '[':
 			if rr.hasHalfSurrogate(i, f) {
-				r.Reject(halfSurrogate, line)
-				return
+				rr.fields[i] = jsonscan.ReplaceHalfSurrogates(f)
 			}
 		case '"':
+			if rr.escaped[i] {
+				f = jsonscan.ReplaceHalfSurrogates(f)
+				rr.fields[i] = f
+			}
 			if rr.asJSON[i] && rr.staysString(f) {
 				continue
 			}
@@ -209,11 +212,7 @@ func (rr *rowReader) append(r *load.Rows, line []byte) {
 				continue
 			}
 			from := len(rr.scratch)
-			var ok bool
-			if rr.scratch, ok = jsonscan.Unescape(rr.scratch, f); !ok {
-				r.Reject(halfSurrogate, line)
-				return
-			}
+			rr.scratch, _ = jsonscan.Unescape(rr.scratch, f)
 			rr.fields[i] = rr.scratch[from:len(rr.scratch):len(rr.scratch)]
 		}
 	}
@@ -228,8 +227,7 @@ func (rr *rowReader) staysString(token []byte) bool {
 	return ok && !(types.BeginsDocument(text) && types.ValidJSON(text))
 }
 
-// hasHalfSurrogate finds one in an object or array that goes to a VARIANT. The whole document
-// would count as malformed, and be NULL without a word unless the load is strict.
+// hasHalfSurrogate finds one in an object or array whose column would take all of it for malformed.
 func (rr *rowReader) hasHalfSurrogate(field int, doc []byte) bool {
 	return rr.documents[field] && jsonscan.HasHalfSurrogate(doc)
 }

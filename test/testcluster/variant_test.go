@@ -153,11 +153,11 @@ func TestVariant(t *testing.T) {
 	s.exec("TRUNCATE TABLE t")
 	load(strings.NewReader(`{"a":1}`), "format", "json", "jsonpaths", `["$."]`, "columns", "v,k=v['a']")
 	s.want("SELECT k, v FROM t", `1,{"a":1}`)
-	// A row with half of a surrogate pair is filtered: it must not stay without its document.
+	// Half of a surrogate pair costs neither the row nor its document.
 	const cut = `{"k":2,"v":{"a":"\ud83d"}} {"k":3,"v":["\ud83d\ude00"]}`
 	load(strings.NewReader(cut), "format", "json", "max_filter_ratio", "1")
 	load(strings.NewReader(cut), "format", "json", "max_filter_ratio", "1", "jsonpaths", `["$.k","$"]`)
-	s.want("SELECT k FROM t ORDER BY k", "1", "3", "3")
+	s.want("SELECT v FROM t WHERE k = 2 ORDER BY v['k'] IS NULL", "{\"k\":2,\"v\":{\"a\":\"\uFFFD\"}}", "{\"a\":\"\uFFFD\"}")
 
 	checkRandomDocuments(t, c, s)
 

@@ -79,3 +79,20 @@ func HasHalfSurrogate(b []byte) bool {
 		b = b[i+n:]
 	}
 }
+
+// ReplaceHalfSurrogates puts the escape of U+FFFD for each half of a surrogate pair, which is what
+// JavaScript writes for a text that was cut within an emoji. It returns b itself if there is none.
+func ReplaceHalfSurrogates(b []byte) []byte {
+	if !HasHalfSurrogate(b) {
+		return b
+	}
+	b = bytes.Clone(b)
+	for i := 0; i < len(b); {
+		_, n := Escape(b[i:])
+		if n == 0 && bytes.HasPrefix(b[i:], []byte(`\u`)) && Hex4(b[i+2:]) >= 0 {
+			n = copy(b[i:], `\ufffd`)
+		}
+		i += max(n, 1)
+	}
+	return b
+}

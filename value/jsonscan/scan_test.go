@@ -9,7 +9,7 @@ import (
 
 // FuzzValue holds the scanner against the standard library.
 func FuzzValue(f *testing.F) {
-	for _, seed := range []string{` {"a": [1, -2.5e3, true, null], "b": {}} `, `"\ud83d\ude00\n"`, `"\ud83d"`, `"\ude00\ud83d"`, `[1,]`, `01`, `{"a" 1}`, "\"\t\""} {
+	for _, seed := range []string{` {"a": [1, -2.5e3, true, null], "b": {}} `, `"\ud83d\ude00\n"`, `"\ud83d"`, `"\ude00\ud83d"`, `"\\ud83d\ud83d\ud83d\ude00"`, `[1,]`, `01`, `{"a" 1}`, "\"\t\""} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -26,6 +26,9 @@ func FuzzValue(f *testing.F) {
 		got, ok := Unescape(nil, b[start:end])
 		if err := json.Unmarshal(b, &want); err != nil || ok == HasHalfSurrogate(b) || ok && string(got) != want {
 			t.Errorf("%q is %q (%t), want %q: %v", b, got, ok, want, err)
+		}
+		if got, ok := Unescape(nil, ReplaceHalfSurrogates(b[start:end])); !ok || string(got) != want {
+			t.Errorf("%q is %q after replacing, want %q", b, got, want)
 		}
 	})
 }
