@@ -57,7 +57,7 @@ type BE struct {
 	WALDisk        Size `key:"group_commit_wal_max_disk_limit" default:"10%" doc:"space that WALs may take in each directory, in bytes or in percent of the free space"`
 	WALNum         Int  `key:"group_commit_max_wal_num_per_table" default:"10" range:"0..1000000" mutable:"true" doc:"a table's async loads are refused while at least this many of its WALs wait for replay; 0 means no limit"`
 	QueueMem       Int  `key:"group_commit_queue_mem_limit" default:"67108864" range:"1048576..1099511627776" mutable:"true" doc:"memory of all open groups, in bytes. A group that uses half of it is committed early. Above the limit, the largest group is committed early and new loads wait"`
-	BodyMem        Int  `key:"group_commit_body_mem_limit" default:"268435456" range:"1048576..1099511627776" doc:"memory for the bodies of all loads that are still arriving, in bytes. Above it, senders are slowed down and then refused. Direct writes have an additional budget of half this size"`
+	BodyMem        Int  `key:"group_commit_body_mem_limit" default:"268435456" range:"1048576..1099511627776" doc:"memory for the bodies of all loads that are still arriving, in bytes. Above it, senders are slowed down and then refused. Direct writes have an additional budget of 5/8 of this size"`
 	Forward        Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"forward each Stream Load to the backend that the frontend chose, for clients that reach backends through a load balancer. Set this key on the frontends too. Users then need LOAD_PRIV on all databases"`
 	FilterRows     Int  `key:"group_commit_memory_rows_for_max_filter_ratio" default:"10000" range:"0..2147483647" mutable:"true" doc:"in group commit, max_filter_ratio is not enforced for loads with more rows than this"`
 	ReplayThreads  Int  `key:"group_commit_relay_wal_threads" default:"10" range:"1..1024" doc:"maximum number of WALs that are replayed at the same time"`
@@ -88,7 +88,7 @@ type BE struct {
 
 	ProcessMemory Size `key:"mem_limit" default:"90%" doc:"memory limit of the whole process, in bytes or as a percentage of the machine's memory (or of the container's, if that is less). A query or load that needs more fails. The defaults of the other memory keys shrink with it. 0 means no limit"`
 	QueryMemory   Size `key:"query_memory_limit" default:"40%" doc:"memory of all queries, in bytes or as a percentage of the machine's memory"`
-	SpoolBytes    Int  `key:"load_spool_limit" default:"10737418240" range:"1048576..1099511627776000" mutable:"true" doc:"disk space for Parquet bodies while they are loaded, in bytes; loads that exceed it are refused"`
+	SpoolBytes    Int  `key:"load_spool_limit" default:"10737418240" range:"1048576..1099511627776000" mutable:"true" doc:"disk space for Parquet bodies while they are loaded, and for direct writes that find no memory while they arrive, in bytes; loads that exceed it are refused"`
 	LoadMemory    Size `key:"load_memory_limit" default:"10%" doc:"memory that loads use to evaluate expressions and to read Parquet, in bytes or as a percentage of the machine's memory"`
 	PageCache     Size `key:"storage_page_cache_limit" default:"5%" doc:"memory that caches key indexes, row stores and small rowsets, in bytes or as a percentage of the machine's memory"`
 	FlushMemory   Size `key:"flush_memory_limit" default:"15%" doc:"memory of flushes and compactions, in bytes or as a percentage of the machine's memory"`

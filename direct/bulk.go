@@ -1,9 +1,9 @@
 package direct
 
 import (
+	"bytes"
 	"cmp"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,13 +14,10 @@ import (
 	"dorisgo/value"
 )
 
-// elasticVersion is the last of version 8, which the shippers of versions 7 to 9 accept.
-const elasticVersion = "8.19.0"
-
 var bulkProtocol = &Protocol{
 	name:    "bulk",
 	headers: map[string]string{"X-Elastic-Product": "Elasticsearch"}, // its clients refuse to go on without
-	Decode:  decodeBulk, Answer: answerBulk, failure: bulkFailure,
+	Decode:  decodeBulk, Answer: answerBulk, failure: bulkFailure, shorten: shortenBulk,
 }
 
 var bulkRoutes = []Route{
@@ -28,6 +25,8 @@ var bulkRoutes = []Route{
 		Pattern: "/elasticsearch/{db}/_bulk", Does: "Stores the documents of [Elasticsearch's bulk API](direct-writes.md#elasticsearchs-bulk-api).",
 	}, protocol: bulkProtocol, describe: bulkWrite},
 	{Doc: route.Doc{Pattern: "/elasticsearch/{db}/{index}/_bulk", Does: "Also the bulk API, with `{index}` as the default for actions that name no index."}, protocol: bulkProtocol, describe: bulkWrite},
+	{Doc: route.Doc{Pattern: "/elasticsearch/{db}/_bulk/{$}", Does: "Also the bulk API."}, protocol: bulkProtocol, describe: bulkWrite},
+	{Doc: route.Doc{Pattern: "/elasticsearch/{db}/{index}/_bulk/{$}", Does: "Also the bulk API."}, protocol: bulkProtocol, describe: bulkWrite},
 	{Doc: route.Doc{Pattern: "/elasticsearch/{db}", Does: "Reports an Elasticsearch version, for log shippers that check it."}, protocol: bulkProtocol, probe: bulkProbe},
 	{Doc: route.Doc{
 		Pattern: "/elasticsearch/{db}/{path...}",
@@ -47,12 +46,25 @@ func decodeBulk(h *bepb.DirectHead, b *record.Batch) error {
 	return bulk.Decode(b, h.Option, time.Now())
 }
 
+// allStored begins the answer to a request without bad rows.
+const allStored = `{"took":0,"errors":false,"items":[`
+
+// shortenBulk leaves out the items if they would overflow Fluent Bit's buffer, which makes it send
+// the documents again. It looks at them only after an error, while other shippers count them.
+func shortenBulk(r *http.Request, answer []byte) []byte {
+	const fluentBuffer = 500_000
+	if len(answer) > fluentBuffer && strings.HasPrefix(r.UserAgent(), "Fluent-Bit") && bytes.HasPrefix(answer, []byte(allStored)) {
+		return []byte(allStored + "]}\n")
+	}
+	return answer
+}
+
 // answerBulk fails the whole request if one table's load did: not every shipper retries single items.
 func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 	if err := b.Err(); err != nil {
 		return bulkFailure(h, statusOf(err), err.Error())
 	}
-	text := []byte(`{"took":0,"errors":false,"items":[`)
+	text := []byte(allStored)
 	if bad, _ := b.Bad(); bad > 0 {
 		text = []byte(`{"took":0,"errors":true,"items":[`)
 	}
@@ -83,38 +95,4 @@ var bulkErrors = map[int]string{
 func bulkFailure(_ *bepb.DirectHead, status int, text string) *bepb.DirectReply {
 	cause := object{"type": cmp.Or(bulkErrors[status], "illegal_argument_exception"), "reason": text}
 	return jsonReply(status, object{"status": status, "error": object{"type": cause["type"], "reason": text, "root_cause": []object{cause}}})
-}
-
-var (
-	basicLicense = object{"uid": "dorisgo", "type": "basic", "mode": "basic", "status": "active"}
-	greenCluster = object{"cluster_name": "dorisgo", "status": "green"}
-
-	// bulkFacts are the answers to what shippers ask, by path.
-	bulkFacts = map[string]object{
-		"": {
-			"name": "dorisgo", "cluster_name": "dorisgo", "cluster_uuid": "dorisgo", "tagline": "You Know, for Search",
-			"version": object{"number": elasticVersion, "build_flavor": "default"},
-		},
-		"_license":        {"license": basicLicense},
-		"_xpack":          {"license": basicLicense, "features": object{"ilm": object{"available": false, "enabled": false}}},
-		"_cluster/health": greenCluster,
-		"_cat/health":     greenCluster,
-	}
-	// bulkSetups begin the paths of what shippers install before they write. Each seems to exist already.
-	bulkSetups = []string{"_template", "_index_template", "_component_template", "_data_stream", "_ilm", "_ingest"}
-)
-
-func bulkProbe(r *http.Request) *bepb.DirectReply {
-	path := strings.Trim(r.PathValue("path"), "/")
-	first, _, _ := strings.Cut(path, "/")
-	reads, setup := r.Method == http.MethodGet || r.Method == http.MethodHead, slices.Contains(bulkSetups, first)
-	switch {
-	case reads && bulkFacts[path] != nil:
-		return jsonReply(http.StatusOK, bulkFacts[path])
-	case reads && setup:
-		return jsonReply(http.StatusOK, object{})
-	case r.Method == http.MethodPut && setup:
-		return jsonReply(http.StatusOK, object{"acknowledged": true})
-	}
-	return bulkFailure(nil, http.StatusBadRequest, "dorisgo takes Elasticsearch's _bulk, but has no search API and no other: query the tables with SQL")
 }

@@ -1,6 +1,9 @@
 package direct
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestBulkAnswers(t *testing.T) {
 	const create, at = `{"create":{}}` + "\n", " /elasticsearch/d"
@@ -17,7 +20,28 @@ func TestBulkAnswers(t *testing.T) {
 		{"GET" + at + "/_cluster/health", "", 200, "green"},
 		{"HEAD" + at + "/_index_template/filebeat-9.1.0", "", 200, ""},
 		{"PUT" + at + "/_ilm/policy/filebeat", "{}", 200, `{"acknowledged":true}`},
+		{"POST" + at + "/_bulk/?pipeline=p", `{"index":{"_index":"a"}}` + "\n{}", 200, `"status":201`},
+		{"POST" + at + "/logs/_bulk/", create + "{}", 200, `"status":201`},
+		{"GET" + at + "/_nodes/ingest", "", 200, `"nodes":{}`},
+		{"GET" + at + "/_cat/templates/filebeat-7.17.0", "", 200, ""},
+		{"GET" + at + "/_alias/filebeat-7.17.0", "", 200, ""},
+		{"GET" + at + "/_xpack/license", "", 200, `"status":"active"`},
+		{"GET" + at + "/_cluster/health/logs", "", 200, "green"},
+		{"HEAD" + at + "/ecs-logstash", "", 200, ""},
+		{"PUT" + at + "/%3Clogs-%7Bnow%2Fd%7D-000001%3E", "{}", 200, "acknowledged"},
+		{"POST" + at + "/_template/logs", "{}", 200, "acknowledged"},
+		{"PUT" + at + "/logs/_mapping", "{}", 200, "acknowledged"},
+		{"POST" + at + "/logs/_refresh", "", 200, `"failed":0`},
+		{"POST" + at + "/logs", "{}", 400, "takes Elasticsearch's _bulk"},
+		{"PUT" + at + "/logs/_doc/1", "{}", 400, "takes Elasticsearch's _bulk"},
 		{"DELETE" + at + "/_data_stream/logs", "", 400, "no search API"},
 		{"POST" + at + "/logs/_search", "{}", 400, "query the tables with SQL"},
 	})
+}
+
+func TestTheAnswerFitsFluentBit(t *testing.T) {
+	const post = "POST /elasticsearch/d/logs/_bulk"
+	many := strings.Repeat("{\"create\":{}}\n{}\n", 15_000)
+	newServer().expect(t, []exchange{{post, many, 200, `"errors":false,"items":[]}`}, {post, many + `{"delete":{}}`, 200, `"status":400`}}, "User-Agent", "Fluent-Bit")
+	newServer().expect(t, []exchange{{post, many, 200, `"status":201`}})
 }

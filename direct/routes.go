@@ -34,6 +34,8 @@ type Protocol struct {
 	Answer func(*bepb.DirectHead, *record.Batch) *bepb.DirectReply
 	// failure words an error.
 	failure func(h *bepb.DirectHead, status int, text string) *bepb.DirectReply
+	// shorten, unless it is nil, cuts an answer down to what the client can read.
+	shorten func(r *http.Request, answer []byte) []byte
 }
 
 // ProtocolOf is the protocol of a request. It is nil if a frontend of a later release knows more of them.

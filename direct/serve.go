@@ -21,7 +21,7 @@ const (
 	// requestTime bounds a request, from its headers to its answer.
 	requestTime = time.Minute
 	// drainBytes is how much of a refused body is read, so that its sender gets to see the answer.
-	drainBytes = 64 << 20
+	drainBytes = 1 << 30
 )
 
 // Node is what a frontend or a backend does for the routes.
@@ -48,7 +48,8 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		ctx, cancel := context.WithTimeout(r.Context(), requestTime)
 		defer cancel()
 		deadline, _ := ctx.Deadline()
-		body := bodyOf(w, r, deadline)
+		_ = http.NewResponseController(w).SetReadDeadline(deadline) // without a connection no read blocks
+		body := r.Body
 		h := &bepb.DirectHead{
 			Protocol: rt.protocol.name, Client: r.RemoteAddr, Length: r.ContentLength,
 			Encoding: valid(r.Header.Get("Content-Encoding")), Mode: valid(r.Header.Get("Group_commit")),
@@ -70,6 +71,9 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		}
 		if r.Header.Get("Expect") == "" { // a read would ask such a client for its body
 			_, _ = io.CopyN(io.Discard, body, drainBytes)
+		}
+		if shorten := rt.protocol.shorten; shorten != nil {
+			reply.Body = shorten(r, reply.Body)
 		}
 		rt.protocol.send(w, reply)
 	}
@@ -109,16 +113,16 @@ func credentials(r *http.Request) (user, password string) {
 	switch strings.ToLower(scheme) {
 	case "basic":
 		user, password, _ = r.BasicAuth()
+		return user, password
 	case "token", "bearer":
-		var ok bool
-		if user, password, ok = strings.Cut(token, ":"); !ok {
-			return "", "" // another product's secret must not come back as the name of a user
+		// Any other token is empty, as Vector's is beside u and p, or another product's secret,
+		// which must not come back as the name of a user.
+		if user, password, ok := strings.Cut(token, ":"); ok {
+			return user, password
 		}
-	default:
-		query := r.URL.Query()
-		user, password = query.Get("u"), query.Get("p")
 	}
-	return user, password
+	query := r.URL.Query()
+	return query.Get("u"), query.Get("p")
 }
 
 // Refuse answers a request that has failed as a whole.

@@ -5,10 +5,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/route/routetest"
@@ -113,6 +116,7 @@ func TestLogins(t *testing.T) {
 		{"", "Token ann:p:w", "ann"},
 		{"", "bearer root:", "root"},
 		{"&u=ann&p=p%3Aw", "", "ann"},
+		{"&u=ann&p=p%3Aw", "Token", "ann"},
 		{"&u=ann&p=secret", "", ""},
 		{"", "Token ann:secret", ""},
 		{"", "Token secret", ""},
@@ -124,6 +128,33 @@ func TestLogins(t *testing.T) {
 			t.Errorf("%+v: user %q, %d %s", c, s.head.GetUser(), w.Code, w.Body)
 		}
 	}
+}
+
+// connWriter is a ResponseWriter with the deadlines of a connection.
+type connWriter struct {
+	http.ResponseWriter
+	conn net.Conn
+}
+
+func (w connWriter) SetReadDeadline(t time.Time) error { return w.conn.SetReadDeadline(t) }
+
+// Many clients read no answer until they have sent all of a body.
+func TestARefusedBodyIsReadUntilTheDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, client := net.Pipe()
+		defer client.Close()
+		go func() {
+			piece := make([]byte, 1<<20)
+			for range 101 {
+				client.Write(piece)
+			}
+		}()
+		w, start := httptest.NewRecorder(), time.Now()
+		newServer().ServeHTTP(connWriter{w, server}, httptest.NewRequest("POST", "/write?db=d", server))
+		if took := time.Since(start); w.Code != 401 || took != requestTime {
+			t.Errorf("%d after %s", w.Code, took)
+		}
+	})
 }
 
 // TestOnlyTheRequestsFaultStopsClients walks the kinds of errors, so that a new one makes clients retry.

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/doriserr"
+	"dorisgo/load/bulk"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -21,7 +22,8 @@ const tablesAtOnce = 16
 type BatchWrite struct {
 	Head *bepb.DirectHead
 	// Body must fail a Read that blocks when the request's time is up.
-	Body   io.Reader
+	Body io.Reader
+	// Decode may be called again, with a new batch.
 	Decode func(*record.Batch) error
 	// Done gets the batch when its loads have ended, and must not keep it.
 	Done func(*record.Batch)
@@ -49,16 +51,20 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 			return err
 		}
 	}
-	body := batchBody{ctx: ctx}
+	var body batchBody
 	defer body.release()
-	if err := body.read(bs.p, w); err != nil {
+	if err := body.receive(ctx, bs.p, w); err != nil {
 		return err
 	}
-	b := record.NewBatch(body.buffer.B, body.reserveBeside)
+	db := w.Head.Db
+	b, err := body.decode(ctx, func(b *record.Batch) error {
+		b.Exists = func(table string) bool { return bs.find(db, table) != nil }
+		return w.Decode(b)
+	})
+	if err != nil {
+		return err
+	}
 	defer b.Release()
-	if err := w.Decode(b); err != nil {
-		return err
-	}
 	parts, err := bs.prepareAll(ctx, w.Head, b)
 	if err != nil {
 		return err
@@ -85,7 +91,7 @@ func (bs *Batches) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record
 	parts, denied := make([]tablePart, len(b.Tables)), 0
 	for i, t := range b.Tables {
 		p := &parts[i]
-		*p = tablePart{batch: b, table: t, rows: t.Rows}
+		*p = tablePart{batch: b, table: t, rows: t.Rows, option: h.Option}
 		err := bs.prepare(ctx, h, p)
 		switch {
 		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
@@ -118,6 +124,9 @@ type tablePart struct {
 	record.Binding
 	stored *meta.Table
 	keys   []int
+	// documents is nil unless stored has columns to fill from the fields of _bulk. option is the request's.
+	documents *bulk.Columns
+	option    string
 	// refusal is why the table, or some of its columns, could not be added.
 	refusal string
 

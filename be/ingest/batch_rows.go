@@ -81,8 +81,19 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	if reason := d.tagOutsideKey(values); reason != "" {
 		return reason
 	}
+	if d.documents != nil {
+		if reason := d.documents.Fill(d.batch.Bytes(row.Source), d.fields); reason != "" {
+			return reason
+		}
+		for _, field := range d.fields {
+			size += len(field)
+		}
+	}
 	for _, v := range values {
 		at := d.Places[v.Column]
+		if d.documents.Spares(at) {
+			continue
+		}
 		if at < 0 || !v.Kind.Fits(d.columns[at].Type) {
 			return d.misfit(values, v)
 		}

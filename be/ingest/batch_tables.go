@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/doriserr"
+	"dorisgo/load/bulk"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -79,6 +80,7 @@ func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (
 func (p *tablePart) bindTo(t *meta.Table) {
 	if t != p.stored {
 		p.stored, p.Binding, p.keys = t, p.table.Bind(t), mergeKeys(t)
+		p.documents = bulk.ColumnsOf(p.table, t, p.option)
 	}
 }
 
@@ -153,7 +155,7 @@ func (p *tablePart) usedColumns(most int) []bool {
 // conflicts reports whether a value has a column of another type.
 func (p *tablePart) conflicts(v record.Value) bool {
 	at := p.Places[v.Column]
-	return at >= 0 && !v.Kind.Fits(p.stored.Columns[at].Type)
+	return at >= 0 && !v.Kind.Fits(p.stored.Columns[at].Type) && !p.documents.Spares(at)
 }
 
 // columnName is what SQL calls one of the part's columns.

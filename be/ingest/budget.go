@@ -33,13 +33,12 @@ type pool struct {
 	held  atomic.Int64
 }
 
+func (p *pool) init(total int64) { p.sem, p.total = semaphore.NewWeighted(total), total }
+
 func newBudget(total int64, wait time.Duration) *budget {
 	b := &budget{total: total, wait: wait, decoders: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1)))}
-	b.small.total = total / 4
-	b.bulk.total = total - b.small.total
-	for _, p := range []*pool{&b.small, &b.bulk} {
-		p.sem = semaphore.NewWeighted(p.total)
-	}
+	b.small.init(total / 4)
+	b.bulk.init(total - b.small.total)
 	return b
 }
 

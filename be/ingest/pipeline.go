@@ -91,7 +91,9 @@ type Pipeline struct {
 	budget *budget
 	// batchBudget is for the bodies of direct writes, which are held while their loads draw on budget.
 	batchBudget *budget
-	open        atomic.Int64
+	// uploads is for those bodies while they arrive.
+	uploads pool
+	open    atomic.Int64
 }
 
 // NewPipeline returns a pipeline. It has no goroutine of its own.
@@ -102,7 +104,8 @@ func NewPipeline(o Options) *Pipeline {
 	o.MaxOpenLoads = cmp.Or(o.MaxOpenLoads, 8192)
 	p := &Pipeline{o: o, budget: newBudget(cmp.Or(o.MemoryBytes, 512<<20), cmp.Or(o.MemoryWait, 10*time.Second))}
 	p.batchBudget = newBudget(p.budget.total/2, p.budget.wait)
-	p.m = newMetrics(o.Registerer, func() int64 { return p.budget.held() + p.batchBudget.held() })
+	p.uploads.init(p.budget.total / 8)
+	p.m = newMetrics(o.Registerer, func() int64 { return p.budget.held() + p.batchBudget.held() + p.uploads.held.Load() })
 	return p
 }
 

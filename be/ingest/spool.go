@@ -10,8 +10,8 @@ import (
 	"dorisgo/doriserr"
 )
 
-// Spool keeps bodies that can only be read from a file, each for as long as its
-// load takes. It is safe for concurrent use. Files are not fsynced: nothing of
+// Spool keeps bodies that can only be read from a file or find no room in memory, each for as
+// long as its load takes. It is safe for concurrent use. Files are not fsynced: nothing of
 // them outlives the process.
 type Spool struct {
 	dir   string
@@ -62,7 +62,7 @@ func (s *Spool) take(body io.Reader) (*spooled, error) {
 }
 
 func (sp *spooled) fill(f *os.File, body io.Reader) error {
-	buf := make([]byte, 256<<10)
+	buf := make([]byte, 64<<10)
 	for written := int64(0); ; {
 		n, err := body.Read(buf)
 		if n > 0 {

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/direct"
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/reload"
@@ -245,6 +246,17 @@ func TestHTTPS(t *testing.T) {
 		s.ServeHTTP(w, r)
 		if w.Code != c.status || w.Header().Get("Location") != c.location {
 			t.Errorf("%+v: %d %q", c, w.Code, w.Header().Get("Location"))
+		}
+	}
+}
+
+func TestPingsGoWhereDirectWritesGo(t *testing.T) {
+	s := New(Options{Frontend: &fakeFrontend{ready: true}, Direct: &direct.Node{}, HTTPSPort: 8050, Logger: slog.New(slog.DiscardHandler)})
+	for path, method := range map[string]string{"/ping": "GET", "/health": "GET", "/write": "POST"} {
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, httptest.NewRequest(method, path, http.NoBody))
+		if w.Code != 307 || w.Header().Get("Location") != "https://example.com:8050"+path {
+			t.Errorf("%s: %d %v", path, w.Code, w.Header())
 		}
 	}
 }

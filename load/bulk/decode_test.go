@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/load/loadtest"
 	"dorisgo/load/record/recordtest"
 	"dorisgo/value"
 )
@@ -18,7 +19,7 @@ var now = time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 const (
 	index   = `{"index":{}}` + "\n"
 	arrived = " time=2026-03-04 05:06:07.000000Z"
-	notJSON = "logs bad: the document is not a JSON object on one line, in UTF-8, of at most 100 levels"
+	notJSON = "logs bad: the document is not a JSON object on one line, of at most 100 levels"
 )
 
 var examples = []struct{ body, want string }{
@@ -26,6 +27,10 @@ var examples = []struct{ body, want string }{
 	{index + `{"a":1}`, "logs" + arrived + ` doc={"a":1}`},
 	{`{ "create" : {"_index":"app.x-2026.03.04","_id":"k\u0031","pipeline":"p"} }` + "\r\n{}\r\n\n" + `{"index":{"_id":null}}` + "\n{}\n",
 		"app_x" + arrived + " doc={}\r _id=k1 | logs" + arrived + " doc={}"},
+
+	{`{"index":{"pipeline":null},"attempts":0}` + "\n{}", "logs" + arrived + " doc={}"},
+	{index + `{"message":"cut \ud83d","\ude00":1}`, "logs" + arrived + " message=cut \uFFFD" + ` doc={"\ufffd":1}`},
+	{index + "{\"a\":\"caf\xe9\"}", "logs" + arrived + " doc={\"a\":\"caf\uFFFD\"}"},
 
 	{index + `{"message":"a\n\"b\"","x":1}`, "logs" + arrived + " message=a\n\"b\" doc={\"x\":1}"},
 	{index + `{"msg":"c", "log" : "b" , "message":{}}`, "logs" + arrived + ` message=b doc={"msg":"c" , "message":{}}`},
@@ -45,7 +50,7 @@ var examples = []struct{ body, want string }{
 	{`{"index":{"_index":""}}` + "\n{}", `? bad: the name of a measurement or index must have 1 to 65535 bytes`},
 
 	{index + "{}\n" + `{"message":"a document without its action"}`, "line 3 is not an action"},
-	{`{"index":{},"create":{}}` + "\n{}", "line 1 is not an action"},
+	{`{"attempts":0,"index":{}}` + "\n{}", "line 1 is not an action"},
 	{`{"index":1}` + "\n{}", "line 1 is not an action"},
 	{`{"index":{}`, "line 1 is not an action"},
 }
@@ -64,10 +69,23 @@ func TestDecode(t *testing.T) {
 	}
 }
 
+func TestDatesOfIndexes(t *testing.T) {
+	d := decoder{b: recordtest.New("")}
+	for index, want := range map[string]string{
+		"app-20260304": "app", "app_2026_03_04": "app", "app.2026-03-04": "app", "app-2026.03.04.23": "app", "app-7.1-20260304": "app-7.1",
+		"app-12345678": "app-12345678", "app-20261304": "app-20261304", "app-2026.03": "app-2026.03", "20260304": "20260304", "-20260304": "-20260304",
+	} {
+		if got := d.undated([]byte(index)); string(got) != want {
+			t.Errorf("%s gives %s", index, got)
+		}
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	for _, e := range examples {
 		f.Add(e.body)
 	}
+	table := loadtest.Table(f, "time DATETIME(3), _id INT, a DATE, x INT, log.offset STRING")
 	f.Fuzz(func(t *testing.T, body string) {
 		b := recordtest.New(body)
 		if Decode(b, "logs", now) != nil {
@@ -84,8 +102,9 @@ func FuzzDecode(f *testing.F) {
 				values[r.Table.Columns[v.Column].Name] = b.Bytes(v.Text)
 			}
 			if r.Reason == "" {
+				ColumnsOf(r.Table, table, "logs").Fill(b.Bytes(r.Source), make([][]byte, len(table.Columns)))
 				_, sent, _ := strings.Cut(string(b.Bytes(r.Source)), "\n")
-				wantOnlyMessageMoved(t, sent, values["doc"], values["message"] != nil)
+				wantOnlyMessageMoved(t, string(repaired([]byte(sent))), values["doc"], values["message"] != nil)
 			}
 		}
 	})

@@ -7,11 +7,8 @@
 package otlp
 
 import (
-	"bytes"
-
 	commonpb "go.opentelemetry.io/proto/slim/otlp/common/v1"
 	resourcepb "go.opentelemetry.io/proto/slim/otlp/resource/v1"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -25,11 +22,11 @@ type Signal struct {
 	// Rejected is the key, in JSON, of the number of bad rows in an answer.
 	Rejected string
 
-	// request and item make the messages of a whole body, and of what a scope has.
-	request, item func() proto.Message
-	// add adds the rows of an item. The items that cannot be read are bad rows of broken.
-	add    func(*writer, proto.Message) error
-	broken *table
+	// request is the message of a whole body, and item makes that of what a scope has.
+	request protoreflect.MessageDescriptor
+	item    func() proto.Message
+	// add adds the rows of an item.
+	add func(*writer, proto.Message) error
 }
 
 // Signals are all of them, by the last word of their paths.
@@ -59,13 +56,18 @@ func (s *Signal) Decode(b *record.Batch, isJSON bool, now uint64) (err error) {
 	item := s.item()
 	return each(body, 1, func(resource []byte) error {
 		var r resourcepb.Resource
-		if err := w.readHead(resource, &r); err != nil {
+		if err := w.readHead(resource, &r, &w.badResource); err != nil {
 			return err
 		}
-		w.setResource(&r)
+		if err := w.setResource(&r); err != nil {
+			return err
+		}
 		return each(resource, 2, func(scope []byte) error {
-			w.scope = &commonpb.InstrumentationScope{}
-			if err := w.readHead(scope, w.scope); err != nil {
+			var library commonpb.InstrumentationScope
+			if err := w.readHead(scope, &library, &w.badScope); err != nil {
+				return err
+			}
+			if err := w.setScope(&library); err != nil {
 				return err
 			}
 			return each(scope, 2, func(wire []byte) error { return s.addItem(w, wire, item) })
@@ -74,39 +76,26 @@ func (s *Signal) Decode(b *record.Batch, isJSON bool, now uint64) (err error) {
 }
 
 func (s *Signal) addItem(w *writer, wire []byte, item proto.Message) error {
-	if err := w.reserve(wire, item); err != nil {
+	switch fault, err := w.read(wire, item); {
+	case err != nil:
 		return err
-	}
-	if err := unmarshal(wire, item); err != nil {
-		w.b.Begin(s.broken.name, s.broken.Layout)
-		w.b.Reject("cannot read the %s: %s", item.ProtoReflect().Descriptor().Name(), err)
-		return w.b.End(w.b.Copy(wire))
+	case fault != nil:
+		return w.reject(tableOf[item.ProtoReflect().Descriptor().Name()], wire, item, fault)
 	}
 	return s.add(w, item)
 }
 
-// fromJSON gives the body as protobuf.
-func (s *Signal) fromJSON(b *record.Batch) ([]byte, error) {
-	text, request := b.Body(), s.request()
-	if err := b.Reserve(2*len(text) + messageBytes*bytes.Count(text, []byte("{")) + byteBytes*bytes.Count(text, []byte(","))); err != nil {
-		return nil, err
-	}
-	if err := (protojson.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: maxDepth}).Unmarshal(text, request); err != nil {
-		return nil, malformed(err)
-	}
-	return proto.Marshal(request)
-}
-
-// readHead unmarshals the resource or the scope that a part of the frame begins with.
-func (w *writer) readHead(part []byte, head proto.Message) error {
+// readHead unmarshals the resource or the scope that a part of the frame begins with. If it
+// cannot, it sets the reason for the rows of that part.
+func (w *writer) readHead(part []byte, head proto.Message, reason *string) error {
+	*reason = ""
 	return each(part, 1, func(wire []byte) error {
-		if err := w.reserve(wire, head); err != nil {
-			return err
+		fault, err := w.read(wire, head)
+		if fault != nil {
+			proto.Reset(head)
+			*reason, _ = w.explain(wire, head, fault)
 		}
-		if err := unmarshal(wire, head); err != nil {
-			return malformed(err)
-		}
-		return nil
+		return err
 	})
 }
 
@@ -146,13 +135,11 @@ func each(wire []byte, field protowire.Number, do func(content []byte) error) er
 // eachField calls do with the fields of a message that have a length.
 func eachField(wire []byte, do func(number protowire.Number, content []byte) error) error {
 	for len(wire) > 0 {
-		number, kind, n := protowire.ConsumeField(wire)
+		number, content, n := nextField(wire)
 		if n < 0 {
 			return malformed(protowire.ParseError(n))
 		}
-		if kind == protowire.BytesType {
-			_, _, tag := protowire.ConsumeTag(wire)
-			content, _ := protowire.ConsumeBytes(wire[tag:])
+		if content != nil {
 			if err := do(number, content); err != nil {
 				return err
 			}
@@ -160,6 +147,16 @@ func eachField(wire []byte, do func(number protowire.Number, content []byte) err
 		wire = wire[n:]
 	}
 	return nil
+}
+
+// nextField measures the first field of a message, as protowire does. content is nil unless the field has a length.
+func nextField(wire []byte) (number protowire.Number, content []byte, n int) {
+	number, kind, n := protowire.ConsumeField(wire)
+	if n >= 0 && kind == protowire.BytesType {
+		_, _, tag := protowire.ConsumeTag(wire)
+		content, _ = protowire.ConsumeBytes(wire[tag:])
+	}
+	return number, content, n
 }
 
 func malformed(err error) error {

@@ -100,13 +100,13 @@ func nest(wire string, numbers ...protowire.Number) string {
 }
 
 func TestBadRowsAreKeptWithTheirValues(t *testing.T) {
-	b := recordtest.New(nest(nest("\xff", 2, 5)+nest("pay", 2, 5), 1, 2))
+	b := recordtest.New(nest(nest("\xff", 2, 9)+nest("pay", 2, 5), 1, 2))
 	if err := traces.Decode(b, false, now); err != nil || len(b.Rows) != 2 {
 		t.Fatal(err, b.Rows)
 	}
 	var scratch []byte
-	if r := &b.Rows[0]; !strings.HasPrefix(r.Reason, "cannot read the Span") || string(b.Line(r, &scratch)) != nest("\xff", 5) {
-		t.Errorf("a name that is not UTF-8: %s, %q", r.Reason, b.Line(r, &scratch))
+	if r := &b.Rows[0]; !strings.HasPrefix(r.Reason, "cannot read the Span") || string(b.Line(r, &scratch)) != nest("\xff", 9) {
+		t.Errorf("a broken attribute: %s, %q", r.Reason, b.Line(r, &scratch))
 	}
 	if line := b.Line(&b.Rows[1], &scratch); !value.ValidJSON(line) || !strings.Contains(string(line), `"span_name":"pay"`) {
 		t.Errorf("a span without a time: %s", line)
@@ -117,9 +117,9 @@ func TestBadRowsAreKeptWithTheirValues(t *testing.T) {
 func TestSmallBodiesCannotTakeMuchMemory(t *testing.T) {
 	full := errors.New("full")
 	for name, body := range map[string]string{
-		"attributes":          nest(strings.Repeat(nest("", 6), 50_000), 1, 2, 2),
-		"a repeated resource": nest(nest(strings.Repeat("k", 90_000), 1, 1, 1)+nest(strings.Repeat(nest("", 2), 1000), 2), 1),
-		"JSON":                request("logs", `{"attributes":[`+strings.Repeat("{},", 33_000)+"{}]}"),
+		"attributes":         nest(strings.Repeat(nest("", 6), 50_000), 1, 2, 2),
+		"scopes' attributes": nest(nest(strings.Repeat("k", 90_000), 1, 1, 1)+strings.Repeat(nest("", 2, 1, 3), 1000), 1),
+		"JSON":               request("logs", `{"attributes":[`+strings.Repeat("{},", 33_000)+"{}]}"),
 	} {
 		b := record.NewBatch([]byte(body), func(n int) error {
 			if n > 4<<20 {

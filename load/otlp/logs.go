@@ -14,8 +14,8 @@ var logsTable = newTable("otel_logs", "body", timestampColumn, serviceColumn, in
 	"resource_attributes VARIANT", "log_attributes VARIANT", "scope_name STRING", "scope_version STRING")
 
 var logs = &Signal{
-	Rejected: "rejectedLogRecords", add: addLog, broken: logsTable,
-	request: func() proto.Message { return &logspb.LogsData{} }, item: func() proto.Message { return &logspb.LogRecord{} },
+	Rejected: "rejectedLogRecords", add: addLog,
+	request: (&logspb.LogsData{}).ProtoReflect().Descriptor(), item: func() proto.Message { return &logspb.LogRecord{} },
 }
 
 func addLog(w *writer, item proto.Message) error {
@@ -26,6 +26,12 @@ func addLog(w *writer, item proto.Message) error {
 	w.integer("severity_number", int64(r.SeverityNumber))
 	w.text("severity_text", r.SeverityText)
 	w.put("body", record.String, func(dst []byte) []byte { return appendText(dst, r.Body) })
-	w.attributes("log_attributes", r.Attributes)
+	w.put("log_attributes", record.Document, func(dst []byte) []byte {
+		if dst = appendAttributes(dst, r.Attributes); r.EventName == "" {
+			return dst
+		}
+		// A column of its own would turn the events of a sender without ALTER_PRIV into bad rows.
+		return append(appendString(reopen(dst, "otel.event.name"), r.EventName), '}')
+	})
 	return w.end(cmp.Or(r.TimeUnixNano, r.ObservedTimeUnixNano, w.now))
 }

@@ -37,8 +37,8 @@ func metricsTable(kind string, own ...string) *table {
 }
 
 var metrics = &Signal{
-	Rejected: "rejectedDataPoints", add: addMetric, broken: gaugeTable,
-	request: func() proto.Message { return &metricspb.MetricsData{} }, item: func() proto.Message { return &metricspb.Metric{} },
+	Rejected: "rejectedDataPoints", add: addMetric,
+	request: (&metricspb.MetricsData{}).ProtoReflect().Descriptor(), item: func() proto.Message { return &metricspb.Metric{} },
 }
 
 // addMetric adds the points of the one kind that a metric has.
@@ -68,14 +68,24 @@ type point interface {
 	GetAttributes() []*commonpb.KeyValue
 	GetStartTimeUnixNano() uint64
 	GetTimeUnixNano() uint64
+	GetFlags() uint32
+}
+
+// recorded is false for a point that only marks the end of its series. Its zeros would look like a reset.
+func recorded(p point) bool {
+	return p.GetFlags()&uint32(metricspb.DataPointFlags_DATA_POINT_FLAGS_NO_RECORDED_VALUE_MASK) == 0
 }
 
 func addPoints[P point](w *writer, t *table, m *metricspb.Metric, points []P, putOwn func(P)) error {
+	if len(points) == 0 {
+		return nil
+	}
+	name, description, unit := w.keep(m.Name), w.keep(m.Description), w.keep(m.Unit)
 	for _, p := range points {
 		w.begin(t)
-		w.text("metric_name", m.Name)
-		w.text("metric_description", m.Description)
-		w.text("metric_unit", m.Unit)
+		w.shared("metric_name", record.String, name)
+		w.shared("metric_description", record.String, description)
+		w.shared("metric_unit", record.String, unit)
 		w.attributes("attributes", p.GetAttributes())
 		w.time("start_time", p.GetStartTimeUnixNano())
 		putOwn(p)
@@ -87,13 +97,16 @@ func addPoints[P point](w *writer, t *table, m *metricspb.Metric, points []P, pu
 }
 
 func (w *writer) number(p *metricspb.NumberDataPoint) {
-	if p.Value != nil && p.Flags&uint32(metricspb.DataPointFlags_DATA_POINT_FLAGS_NO_RECORDED_VALUE_MASK) == 0 {
+	if p.Value != nil && recorded(p) {
 		w.float("value", new(p.GetAsDouble()+float64(p.GetAsInt())))
 	}
 	w.exemplars(p.Exemplars)
 }
 
 func (w *writer) histogram(p *metricspb.HistogramDataPoint) {
+	if !recorded(p) {
+		return
+	}
 	w.count("count", p.Count)
 	w.float("sum", p.Sum)
 	putArray(w, "bucket_counts", p.BucketCounts, appendCount)
@@ -104,6 +117,9 @@ func (w *writer) histogram(p *metricspb.HistogramDataPoint) {
 }
 
 func (w *writer) exponential(p *metricspb.ExponentialHistogramDataPoint) {
+	if !recorded(p) {
+		return
+	}
 	w.count("count", p.Count)
 	w.float("sum", p.Sum)
 	w.integer("scale", int64(p.Scale))
@@ -119,6 +135,9 @@ func (w *writer) exponential(p *metricspb.ExponentialHistogramDataPoint) {
 }
 
 func (w *writer) summary(p *metricspb.SummaryDataPoint) {
+	if !recorded(p) {
+		return
+	}
 	w.count("count", p.Count)
 	w.float("sum", &p.Sum)
 	putArray(w, "quantile_values", p.QuantileValues, func(dst []byte, q *metricspb.SummaryDataPoint_ValueAtQuantile) []byte {
@@ -132,7 +151,7 @@ func (w *writer) exemplars(exemplars []*metricspb.Exemplar) {
 		dst = appendAttributes(append(dst, `{"filtered_attributes":`...), e.FilteredAttributes)
 		dst = appendTimestamp(append(dst, ','), e.TimeUnixNano)
 		dst = appendFloat(append(dst, `,"value":`...), e.GetAsDouble()+float64(e.GetAsInt()))
-		return append(w.appendIDs(append(dst, ','), e.TraceId, e.SpanId), '}')
+		return append(appendIDs(append(dst, ','), e.TraceId, e.SpanId), '}')
 	})
 }
 

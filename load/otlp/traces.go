@@ -13,8 +13,8 @@ var tracesTable = newTable("otel_traces", "", serviceColumn, timestampColumn, in
 	"status_message STRING", "status_code STRING", "resource_attributes VARIANT", "scope_name STRING", "scope_version STRING")
 
 var traces = &Signal{
-	Rejected: "rejectedSpans", add: addSpan, broken: tracesTable,
-	request: func() proto.Message { return &tracepb.TracesData{} }, item: func() proto.Message { return &tracepb.Span{} },
+	Rejected: "rejectedSpans", add: addSpan,
+	request: (&tracepb.TracesData{}).ProtoReflect().Descriptor(), item: func() proto.Message { return &tracepb.Span{} },
 }
 
 func addSpan(w *writer, item proto.Message) error {
@@ -26,8 +26,10 @@ func addSpan(w *writer, item proto.Message) error {
 	w.id("parent_span_id", s.ParentSpanId)
 	w.text("span_name", s.Name)
 	w.text("span_kind", s.Kind.String())
-	w.time("end_time", s.EndTimeUnixNano)
-	w.integer("duration", int64(s.EndTimeUnixNano-s.StartTimeUnixNano)/1000)
+	if s.EndTimeUnixNano != 0 {
+		w.time("end_time", s.EndTimeUnixNano)
+		w.integer("duration", int64(s.EndTimeUnixNano-s.StartTimeUnixNano)/1000)
+	}
 	w.attributes("span_attributes", s.Attributes)
 	putArray(w, "events", s.Events, func(dst []byte, e *tracepb.Span_Event) []byte {
 		dst = appendTimestamp(append(dst, '{'), e.TimeUnixNano)
@@ -35,7 +37,7 @@ func addSpan(w *writer, item proto.Message) error {
 		return append(appendAttributes(append(dst, `,"attributes":`...), e.Attributes), '}')
 	})
 	putArray(w, "links", s.Links, func(dst []byte, l *tracepb.Span_Link) []byte {
-		dst = w.appendIDs(append(dst, '{'), l.TraceId, l.SpanId)
+		dst = appendIDs(append(dst, '{'), l.TraceId, l.SpanId)
 		dst = appendString(append(dst, `,"trace_state":`...), l.TraceState)
 		return append(appendAttributes(append(dst, `,"attributes":`...), l.Attributes), '}')
 	})

@@ -1,6 +1,7 @@
 package otlp
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"math"
@@ -11,6 +12,7 @@ import (
 	commonpb "go.opentelemetry.io/proto/slim/otlp/common/v1"
 	resourcepb "go.opentelemetry.io/proto/slim/otlp/resource/v1"
 
+	"dorisgo/doriserr"
 	"dorisgo/load/record"
 	"dorisgo/value"
 )
@@ -45,40 +47,76 @@ type writer struct {
 	// largest is the memory that is reserved for an unmarshaled message.
 	largest int
 
-	// These are the same in all rows of a scope.
-	service, instance, resource []byte
-	scope                       *commonpb.InstrumentationScope
+	// These are the same in all rows of a scope. scoped is resource with the scope's attributes.
+	service, instance, resource, scoped, scopeName, scopeVersion record.Text
+	// badResource and badScope are set while the rows are bad because of these.
+	badResource, badScope string
+	// repeated counts the bytes of the texts that rows share, once for each row.
+	repeated int64
 }
 
-func (w *writer) setResource(r *resourcepb.Resource) {
-	w.service, w.instance, w.resource = nil, nil, appendAttributes(w.resource[:0], r.Attributes)
+// maxRepeated keeps a small request from making a huge load.
+const maxRepeated = 1 << 30
+
+func (w *writer) setResource(r *resourcepb.Resource) error {
+	w.service, w.instance = w.keep(""), w.keep("")
+	w.resource = w.b.Make(func(dst []byte) []byte { return appendAttributes(dst, r.Attributes) })
 	for _, a := range r.Attributes {
+		text := func(dst []byte) []byte { return appendText(dst, a.Value) }
 		switch a.Key {
 		case "service.name":
-			w.service = appendText(nil, a.Value)
+			w.service = w.b.Make(text)
 		case "service.instance.id":
-			w.instance = appendText(nil, a.Value)
+			w.instance = w.b.Make(text)
 		}
 	}
+	return w.b.Reserve(0)
 }
 
-// begin opens a row. The resource is copied for each, so that the limit on memory also bounds the load.
+func (w *writer) setScope(s *commonpb.InstrumentationScope) error {
+	w.scoped, w.scopeName, w.scopeVersion = w.resource, w.keep(s.Name), w.keep(s.Version)
+	if len(s.Attributes) > 0 {
+		w.scoped = w.b.Make(func(dst []byte) []byte {
+			dst = reopen(append(dst, w.b.Bytes(w.resource)...), "otel.scope.attributes")
+			return append(appendAttributes(dst, s.Attributes), '}')
+		})
+	}
+	return w.b.Reserve(0)
+}
+
+// begin opens a row.
 func (w *writer) begin(t *table) {
 	w.b.Begin(t.name, t.Layout)
-	w.b.Put([]byte("service_name"), record.String, w.b.Copy(w.service))
-	w.b.Put([]byte("service_instance_id"), record.String, w.b.Copy(w.instance))
-	w.b.Put([]byte("resource_attributes"), record.Document, w.b.Copy(w.resource))
-	w.text("scope_name", w.scope.Name)
-	w.text("scope_version", w.scope.Version)
+	w.shared("service_name", record.String, w.service)
+	w.shared("service_instance_id", record.String, w.instance)
+	w.shared("resource_attributes", record.Document, w.scoped)
+	w.shared("scope_name", record.String, w.scopeName)
+	w.shared("scope_version", record.String, w.scopeVersion)
 }
 
-// end closes a row. Its time comes last, so that a row with a bad one is kept with all its values.
+// end closes a row. What may reject it comes last, so that a bad row is kept with all its values.
 func (w *writer) end(nanos uint64) error {
+	if w.repeated > maxRepeated {
+		return doriserr.New(doriserr.PacketTooLarge, "the rows would have more than %d bytes, since each repeats its resource: send smaller batches", maxRepeated)
+	}
 	if nanos == 0 {
 		w.b.Reject("column_name[timestamp], the time is missing")
 	}
 	w.b.PutTime(int64(nanos / 1000))
+	if reason := cmp.Or(w.badResource, w.badScope); reason != "" {
+		w.b.Reject("%s", reason)
+	}
 	return w.b.End(record.Text{})
+}
+
+func (w *writer) keep(s string) record.Text {
+	return w.b.Make(func(dst []byte) []byte { return append(dst, s...) })
+}
+
+// shared puts a text of which the batch has one copy for many rows.
+func (w *writer) shared(column string, k record.Kind, text record.Text) {
+	w.repeated += int64(len(w.b.Bytes(text)))
+	w.b.Put([]byte(column), k, text)
 }
 
 func (w *writer) put(column string, k record.Kind, appendTo func(dst []byte) []byte) {
@@ -86,7 +124,7 @@ func (w *writer) put(column string, k record.Kind, appendTo func(dst []byte) []b
 }
 
 func (w *writer) text(column, s string) {
-	w.put(column, record.String, func(dst []byte) []byte { return append(dst, s...) })
+	w.b.Put([]byte(column), record.String, w.keep(s))
 }
 
 func (w *writer) integer(column string, n int64) {
@@ -109,7 +147,7 @@ func (w *writer) time(column string, nanos uint64) {
 }
 
 func (w *writer) id(column string, id []byte) {
-	w.put(column, record.String, func(dst []byte) []byte { return w.appendID(dst, id) })
+	w.put(column, record.String, func(dst []byte) []byte { return appendID(dst, id) })
 }
 
 func (w *writer) attributes(column string, attributes []*commonpb.KeyValue) {
@@ -120,14 +158,16 @@ func putArray[T any](w *writer, column string, elements []T, appendOne func([]by
 	w.put(column, record.Document, func(dst []byte) []byte { return appendList(dst, "[]", elements, appendOne) })
 }
 
-// appendID spells the id of a trace or span in hex, and one of zeros as nothing. OTLP's JSON has ids in
-// hex too, which the library has taken for base64: 16 or 32 digits have become 12 or 24 bytes.
-func (w *writer) appendID(dst, id []byte) []byte {
-	if w.isJSON && (len(id) == 12 || len(id) == 24) {
-		if decoded, err := hex.DecodeString(base64.StdEncoding.EncodeToString(id)); err == nil {
-			id = decoded
-		}
+// reopen begins one more member of the JSON object that dst ends with.
+func reopen(dst []byte, key string) []byte {
+	if dst = dst[:len(dst)-1]; dst[len(dst)-1] != '{' {
+		dst = append(dst, ',')
 	}
+	return append(appendString(dst, key), ':')
+}
+
+// appendID spells the id of a trace or span in hex, and one of zeros as nothing.
+func appendID(dst, id []byte) []byte {
 	if !slices.ContainsFunc(id, func(c byte) bool { return c != 0 }) {
 		return dst
 	}
@@ -135,9 +175,9 @@ func (w *writer) appendID(dst, id []byte) []byte {
 }
 
 // appendIDs appends two members of a JSON object.
-func (w *writer) appendIDs(dst, trace, span []byte) []byte {
-	dst = w.appendID(append(dst, `"trace_id":"`...), trace)
-	return append(w.appendID(append(dst, `","span_id":"`...), span), '"')
+func appendIDs(dst, trace, span []byte) []byte {
+	dst = appendID(append(dst, `"trace_id":"`...), trace)
+	return append(appendID(append(dst, `","span_id":"`...), span), '"')
 }
 
 // appendTimestamp appends a member of a JSON object.

@@ -59,6 +59,8 @@ type Batch struct {
 	Tables []*Table
 	// Nameless are the indexes of the rows without a Table.
 	Nameless []int32
+	// Exists, unless it is nil, tells a decoder whether the database has a table.
+	Exists func(table string) bool
 
 	texts  block.Cells
 	values []Value

@@ -239,6 +239,8 @@ var rules = []Rule{
 	{"FE BE POST /otlp/{db}/v1/{signal}", table, []Privilege{Load}},
 	{"FE BE /elasticsearch/{db}/_bulk", table, []Privilege{Load}},
 	{"FE BE /elasticsearch/{db}/{index}/_bulk", table, []Privilege{Load}},
+	{"FE BE /elasticsearch/{db}/_bulk/{$}", table, []Privilege{Load}},
+	{"FE BE /elasticsearch/{db}/{index}/_bulk/{$}", table, []Privilege{Load}},
 	{"FE BE /elasticsearch/{db}", login, nil},
 	{"FE BE /elasticsearch/{db}/{path...}", login, nil},
 }
@@ -256,6 +258,9 @@ func For(name string) *Rule { return byName[name] }
 
 // Open reports whether the rule asks for no login.
 func (r *Rule) Open() bool { return r.on == open }
+
+// AnyTable is the rule for a request whose tables are not known yet.
+func (r *Rule) AnyTable() *Rule { return &Rule{r.Name, within, r.any} }
 
 // Needs is the rule in words, for docs/http.md.
 func (r *Rule) Needs() string {

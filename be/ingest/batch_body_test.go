@@ -1,0 +1,110 @@
+package ingest
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"math/rand/v2"
+	"os"
+	"sync"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/load/record"
+	"dorisgo/rpc/bepb"
+)
+
+// Senders stall one byte before the ends of bodies that together have several times the memory.
+func TestSlowUploadsHoldUpNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		spool, err := OpenSpool(t.TempDir(), func() int64 { return 1 << 30 })
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := NewPipeline(Options{Tables: &oneTable{}, Spool: spool, MemoryBytes: 2 << 20})
+		text := make([]byte, 500_000)
+		rand.NewChaCha8([32]byte{}).Read(text)
+		write := func(r io.Reader, length int64, want []byte) {
+			var b batchBody
+			defer b.release()
+			err := b.receive(t.Context(), p, &BatchWrite{Head: &bepb.DirectHead{User: "root", Length: length}, Body: r})
+			if err == nil {
+				_, err = b.decode(t.Context(), func(batch *record.Batch) error { return batch.Reserve(0) })
+			}
+			if (err != nil) != (want == nil) || err == nil && !bytes.Equal(b.buffer.B, want) {
+				t.Errorf("a body of length %d: %v", length, err)
+			}
+		}
+		var senders sync.WaitGroup
+		for i := range 12 {
+			r, w := io.Pipe()
+			want, end := text, error(nil)
+			if i%3 == 0 {
+				want, end = nil, io.ErrUnexpectedEOF
+			}
+			senders.Go(func() { write(r, []int64{-1, int64(len(text))}[i%2], want) })
+			senders.Go(func() {
+				w.Write(text[:len(text)-1])
+				time.Sleep(time.Minute)
+				w.Write(text[len(text)-1:])
+				w.CloseWithError(end)
+			})
+		}
+		synctest.Wait()
+		start := time.Now()
+		for _, n := range []int{0, 1, firstPiece - 1, firstPiece, 40_000, len(text)} {
+			write(bytes.NewReader(text[:n]), int64(n), text[:n])
+		}
+		if waited, held := time.Since(start), p.uploads.held.Load(); waited > 0 || held > 256<<10 {
+			t.Errorf("the others waited for %s, and the uploads hold %d bytes", waited, held)
+		}
+		senders.Wait()
+		if files, _ := os.ReadDir(spool.dir); len(files) > 0 || spool.used+p.uploads.held.Load()+p.batchBudget.held() != 0 {
+			t.Errorf("memory or files are still held: %v", files)
+		}
+	})
+}
+
+// Each request needs most of the memory, and finds that out while the others hold some.
+func TestGrowingRequestsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		spool, err := OpenSpool(t.TempDir(), func() int64 { return 1 << 30 })
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := NewPipeline(Options{Tables: &oneTable{}, Spool: spool, MemoryBytes: 2 << 20})
+		var senders sync.WaitGroup
+		for i := range 20 {
+			senders.Go(func() {
+				var b batchBody
+				defer b.release()
+				text := bytes.Repeat([]byte{byte(i)}, 3000*i)
+				if err := b.receive(t.Context(), p, &BatchWrite{Head: &bepb.DirectHead{User: "root", Length: -1}, Body: bytes.NewReader(text)}); err != nil {
+					t.Error(err)
+					return
+				}
+				batch, err := b.decode(t.Context(), func(batch *record.Batch) error {
+					time.Sleep(time.Millisecond)
+					return batch.Reserve(500_000)
+				})
+				if err != nil || !bytes.Equal(batch.Body(), text) || b.share.bulk() < 500_000 {
+					t.Errorf("request %d holds %d bytes: %v", i, b.share.bulk(), err)
+				}
+			})
+		}
+		senders.Wait()
+	})
+}
+
+func TestUnprivilegedUploadsAreNotRead(t *testing.T) {
+	p, _ := newPipeline(t, nil)
+	for _, h := range []*bepb.DirectHead{{Length: 34e6}, {Length: -1}, {Length: 100, Encoding: "gzip"}} {
+		var b batchBody
+		if err := b.receive(t.Context(), p, &BatchWrite{Head: h, Body: iotest.ErrReader(context.Canceled)}); !doriserr.Is(err, doriserr.NoPrivilege) {
+			t.Errorf("%v: %v", h, err)
+		}
+	}
+}
