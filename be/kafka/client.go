@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -94,7 +95,11 @@ const (
 func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
-	reply, err := c.metadata(ctx)
+	reply, err := firstAnswer(func() (*kmsg.MetadataResponse, error) {
+		request := kmsg.NewPtrMetadataRequest()
+		request.Topics = []kmsg.MetadataRequestTopic{{Topic: &c.source.Topic}}
+		return request.RequestWith(ctx, c)
+	})
 	switch {
 	case err != nil:
 	case len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) > routine.MostPartitions:
@@ -135,18 +140,36 @@ func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic,
 	return topic, nil
 }
 
-// metadata returns the first answer. The client asks the brokers in turn, and would spend all of ctx
-// on one that hangs or has lost power.
-func (c *client) metadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
+// checksEpochs reports whether the brokers are to be asked where a leader epoch has ended. Before
+// version 3 that request was meant for other brokers, and needs their privilege.
+func (c *client) checksEpochs(ctx context.Context) (bool, error) {
+	if !c.source.CheckTruncation {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerWait)
+	defer cancel()
+	reply, err := firstAnswer(func() (*kmsg.ApiVersionsResponse, error) { return kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c) })
+	if err == nil {
+		err = kerr.ErrorForCode(reply.ErrorCode)
+	}
+	if err != nil {
+		return false, c.unavailable(err)
+	}
+	return slices.ContainsFunc(reply.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return k.ApiKey == kmsg.OffsetForLeaderEpoch.Int16() && k.MaxVersion >= 3
+	}), nil
+}
+
+// firstAnswer repeats a question until one call returns. The client asks the brokers in turn, and would
+// spend all its time on one that hangs or has lost power. The caller's context ends the other calls.
+func firstAnswer[Reply any](ask func() (Reply, error)) (Reply, error) {
 	type answer struct {
-		reply *kmsg.MetadataResponse
+		reply Reply
 		err   error
 	}
 	for answers := make(chan answer, 1); ; {
 		go func() {
-			request := kmsg.NewPtrMetadataRequest()
-			request.Topics = []kmsg.MetadataRequestTopic{{Topic: &c.source.Topic}}
-			reply, err := request.RequestWith(ctx, c)
+			reply, err := ask()
 			select {
 			case answers <- answer{reply, err}:
 			default:

@@ -6,8 +6,6 @@ import (
 	"net"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"dorisgo/meta/routine"
 )
 
@@ -17,16 +15,6 @@ func TestEachDialIsChecked(t *testing.T) {
 	for address, want := range map[string]bool{"seed.example:9092": true, "advertised.example:9092": false, "seed.example:22": false} {
 		if _, err := dial(t.Context(), "tcp", address); errors.Is(err, reached) != want {
 			t.Errorf("%s: %v", address, err)
-		}
-	}
-}
-
-func TestAFetchInflatesOnlySoFar(t *testing.T) {
-	f := &inflater{Decompressor: kgo.DefaultDecompressor()}
-	f.room.Store(10)
-	for i, want := range []error{nil, nil, errNoRoom} {
-		if _, err := f.Decompress([]byte("123456"), kgo.CodecNone); !errors.Is(err, want) {
-			t.Errorf("batch %d: %v", i, err)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -34,6 +33,8 @@ type reader struct {
 	// memory is the task's share in bytes.
 	memory   func() int64
 	inflater inflater
+	// epochs says that the brokers can tell whether a log was truncated.
+	epochs bool
 
 	partitions map[int32]*position
 	// fetched have not been handed out.
@@ -85,8 +86,11 @@ func openReader(j *job, dial DialFunc, memory func() int64) (*reader, error) {
 }
 
 // start begins to fetch, unless the topic no longer has what the cursors point to.
-func (r *reader) start(topic *bepb.KafkaTopic) error {
+func (r *reader) start(ctx context.Context, topic *bepb.KafkaTopic) (err error) {
 	if err := r.checkID(topic.Id); err != nil {
+		return err
+	}
+	if r.epochs, err = r.checksEpochs(ctx); err != nil {
 		return err
 	}
 	offsets := map[int32]kgo.Offset{}
@@ -104,7 +108,10 @@ func (r *reader) start(topic *bepb.KafkaTopic) error {
 			}
 			r.missed += at.To - at.From
 		}
-		at.expected, offsets[n] = at.To, kgo.NewOffset().At(at.To).WithEpoch(at.LeaderEpoch)
+		at.expected, offsets[n] = at.To, kgo.NewOffset().At(at.To)
+		if r.epochs {
+			offsets[n] = offsets[n].WithEpoch(at.LeaderEpoch)
+		}
 	}
 	r.resize()
 	r.AddConsumePartitions(map[string]map[int32]kgo.Offset{r.source.Topic: offsets})
@@ -164,7 +171,8 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 	}
 	at := r.partitions[p.Partition]
 	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](p.Err); ok {
-		r.oversized = r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked", large.Offset, large.NextOffset-1, large.Partition, mostBatch)
+		r.oversized = r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked, or are more than %d in one record batch",
+			large.Offset, large.NextOffset-1, large.Partition, mostBatch, mostRecords)
 	} else if p.Err != nil && !errors.Is(p.Err, errNoRoom) {
 		return r.explain(ctx, at, p.Err)
 	}
@@ -195,7 +203,11 @@ func (r *reader) truncated(partition int32, end, read int64) error {
 // explain words the error of a fetch. at is nil if that is not one partition's.
 func (r *reader) explain(ctx context.Context, at *position, err error) error {
 	if loss, ok := errors.AsType[*kgo.ErrDataLoss](err); ok {
-		return r.truncated(loss.Partition, loss.ResetTo, loss.ConsumedTo)
+		if !r.epochs { // the client asks by itself when a partition gets another leader
+			return doriserr.New(doriserr.Conflict, "partition %d has another leader", loss.Partition)
+		}
+		err = r.truncated(loss.Partition, loss.ResetTo, loss.ConsumedTo)
+		return doriserr.New(doriserr.KindOf(err), "%s. If the brokers are wrong about this, set %s to false", err, routine.CheckTruncation)
 	}
 	if at == nil || !errors.Is(err, kerr.OffsetOutOfRange) && !errors.Is(err, kerr.UnknownTopicID) {
 		return r.unavailable(err)
@@ -263,23 +275,4 @@ func (r *reader) committed() (cursors []meta.Cursor) {
 		cursors = append(cursors, meta.Cursor{Partition: at.Partition, Next: at.To, LeaderEpoch: at.LeaderEpoch})
 	}
 	return cursors
-}
-
-// inflater bounds what a whole fetch takes unpacked. The client fetches the rest again.
-type inflater struct {
-	kgo.Decompressor
-	// room is in bytes, and is renewed for each fetch.
-	room atomic.Int64
-}
-
-var errNoRoom = errors.New("the fetch is too large")
-
-// Decompress implements kgo.Decompressor.
-func (f *inflater) Decompress(packed []byte, codec kgo.CompressionCodecType) ([]byte, error) {
-	if f.room.Load() <= 0 {
-		return nil, errNoRoom
-	}
-	out, err := f.Decompressor.Decompress(packed, codec)
-	f.room.Add(-int64(len(out)))
-	return out, err
 }

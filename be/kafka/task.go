@@ -76,7 +76,7 @@ func (t *task) run(ctx context.Context) (err error) {
 				return err
 			}
 		}
-		if err := t.reader.start(topic); err != nil {
+		if err := t.reader.start(ctx, topic); err != nil {
 			return err
 		}
 		return t.load(ctx)

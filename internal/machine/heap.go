@@ -40,6 +40,7 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 	defer statm.Close()
 	tick := time.NewTicker(every)
 	defer tick.Stop()
+	var collected time.Time
 	// left is what stayed after the last release: a full process is not swept at each poll.
 	for left := int64(0); ctx.Err() == nil; {
 		u := readUsage(statm)
@@ -50,6 +51,12 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 				debug.FreeOSMemory() // an idle heap is not collected
 			}
 			left = readUsage(statm).resident
+		}
+		// What the last collection found alive may be garbage by now. Go would not look again for
+		// two minutes if it allocates little, as it does while queries are refused.
+		if u.resident > limit/8*7 && u.held > limit/4 && time.Since(collected) > time.Second {
+			debug.FreeOSMemory()
+			collected = time.Now()
 		}
 		select {
 		case <-ctx.Done():

@@ -2,8 +2,12 @@ package machine
 
 import (
 	"context"
+	"runtime"
 	"runtime/debug"
 	"testing"
+	"testing/synctest"
+	"time"
+	"weak"
 )
 
 func TestHeapLimit(t *testing.T) {
@@ -34,4 +38,20 @@ func TestShareMemory(t *testing.T) {
 	if after := debug.SetMemoryLimit(-1); during <= 0 || during > 1<<30 || after != before {
 		t.Errorf("the limit was %d, then %d, then %d", before, during, after)
 	}
+}
+
+// Garbage is collected although the process does not grow, and the last collection found it alive.
+func TestAFullProcessIsCollectedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		burst := new([1 << 20]byte)
+		left := weak.Make(burst)
+		go ShareMemory(ctx, 1<<20, func() {})
+		time.Sleep(time.Second / 2)
+		runtime.KeepAlive(burst)
+		if time.Sleep(2 * time.Second); left.Value() != nil {
+			t.Error("the garbage is still there")
+		}
+	})
 }

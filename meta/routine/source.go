@@ -16,26 +16,29 @@ import (
 
 // The keys of FROM KAFKA that a job keeps. Those of the client have librdkafka's names after a prefix.
 const (
-	Brokers        = "kafka_broker_list"
-	Topic          = "kafka_topic"
-	ClientPrefix   = "property."
-	protocolKey    = ClientPrefix + "security.protocol"
-	mechanismKey   = ClientPrefix + "sasl.mechanism"
-	userKey        = ClientPrefix + "sasl.username"
-	passwordKey    = ClientPrefix + "sasl.password"
-	authorityKey   = ClientPrefix + "ssl.ca.pem"
-	certificateKey = ClientPrefix + "ssl.certificate.pem"
-	privateKey     = ClientPrefix + "ssl.key.pem"
-	isolationKey   = ClientPrefix + "isolation.level"
-	resetKey       = ClientPrefix + "auto.offset.reset"
-	groupKey       = ClientPrefix + "group.id"
-	clientKey      = ClientPrefix + "client.id"
+	Brokers         = "kafka_broker_list"
+	Topic           = "kafka_topic"
+	CheckTruncation = "kafka_check_truncation"
+	ClientPrefix    = "property."
+	protocolKey     = ClientPrefix + "security.protocol"
+	mechanismKey    = ClientPrefix + "sasl.mechanism"
+	userKey         = ClientPrefix + "sasl.username"
+	passwordKey     = ClientPrefix + "sasl.password"
+	authorityKey    = ClientPrefix + "ssl.ca.pem"
+	certificateKey  = ClientPrefix + "ssl.certificate.pem"
+	privateKey      = ClientPrefix + "ssl.key.pem"
+	isolationKey    = ClientPrefix + "isolation.level"
+	resetKey        = ClientPrefix + "auto.offset.reset"
+	groupKey        = ClientPrefix + "group.id"
+	clientKey       = ClientPrefix + "client.id"
 )
 
 var (
 	secretKeys = []string{passwordKey, privateKey}
-	publicKeys = []string{Brokers, Topic, DefaultOffsets, protocolKey, mechanismKey, userKey, authorityKey, certificateKey, isolationKey, resetKey, groupKey, clientKey}
+	publicKeys = []string{Brokers, Topic, CheckTruncation, DefaultOffsets, protocolKey, mechanismKey, userKey, authorityKey, certificateKey, isolationKey, resetKey, groupKey, clientKey}
 	aliases    = map[string]string{"kafka_default_offsets": DefaultOffsets, mechanismKey + "s": mechanismKey}
+	// alwaysSo are security properties with the value that asks for what every job does.
+	alwaysSo = map[string]string{ClientPrefix + "ssl.endpoint.identification.algorithm": "https", ClientPrefix + "enable.ssl.certificate.verification": "true"}
 	// To ignore a key with one of these would leave a connection less safe than its user thinks.
 	aboutSecurity = regexp.MustCompile(`ssl|sasl|security|oauth|aws`)
 	topicName     = regexp.MustCompile(`^[-\w.]{1,249}$`)
@@ -67,6 +70,7 @@ func Sort(clause map[string]string) (*Given, error) {
 			return nil, invalid("%s has a private key, which SHOW would reveal: give that only in %s", key, privateKey)
 		case slices.Contains(publicKeys, key):
 			g.Source[key] = value
+		case value != "" && strings.EqualFold(value, alwaysSo[key]):
 		case !strings.HasPrefix(key, ClientPrefix):
 			return nil, invalid("%s is invalid kafka property. Custom property must start with %s", key, ClientPrefix)
 		case strings.HasSuffix(key, ".location"):
@@ -104,6 +108,8 @@ type Source struct {
 	Uncommitted       bool
 	Reset             Reset
 	GroupID, ClientID string
+	// CheckTruncation lets the brokers say that a log no longer has the messages that were read.
+	CheckTruncation bool
 }
 
 // mostBrokers bounds kafka_broker_list, of which one that answers is enough.
@@ -118,11 +124,14 @@ func ParseSource(source, secrets map[string]string) (s *Source, err error) {
 	if !topicName.MatchString(s.Topic) {
 		return nil, invalid("%s must be the name of one topic, not %.300q", Topic, s.Topic)
 	}
-	var isolation string
+	var isolation, check string
+	if check, err = oneOf(source, CheckTruncation, "true", "false"); err != nil {
+		return nil, err
+	}
 	if isolation, err = oneOf(source, isolationKey, "read_committed", "read_uncommitted"); err != nil {
 		return nil, err
 	}
-	s.Uncommitted = isolation == "read_uncommitted"
+	s.Uncommitted, s.CheckTruncation = isolation == "read_uncommitted", check == "true"
 	switch reset, err := oneOf(source, resetKey, "error", "none", "earliest", "smallest", "beginning", "latest", "largest", "end"); reset {
 	case "":
 		return nil, err

@@ -1,0 +1,85 @@
+package kafka
+
+import (
+	"encoding/binary"
+	"errors"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// recordBytes is about what the client allocates for a record, which may have 7 bytes in its batch.
+	recordBytes = 160
+	// mostRecords bounds those of a producer's packed batch.
+	mostRecords = 500_000
+)
+
+// inflater bounds what a whole fetch takes once it is unpacked and decoded. The client fetches the rest again.
+type inflater struct {
+	kgo.Decompressor
+	// room is in bytes, and is renewed for each fetch.
+	room atomic.Int64
+}
+
+var errNoRoom = errors.New("the fetch is too large")
+
+// Decompress implements kgo.Decompressor.
+func (f *inflater) Decompress(packed []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	if f.room.Load() <= 0 {
+		return nil, errNoRoom
+	}
+	out, err := f.Decompressor.Decompress(packed, codec)
+	records := hideHeaders(out)
+	if records == 0 {
+		records = countOldMessages(out)
+	}
+	f.room.Add(-int64(len(out) + records*recordBytes))
+	if records > mostRecords {
+		return nil, kgo.ErrMaxDecompress
+	}
+	return out, err
+}
+
+// hideHeaders counts the records of a batch, and sets the number of headers in each to 0. Jobs read no
+// headers, and the client would allocate 40 bytes for one that has 2. It finds the next record by its length.
+func hideHeaders(batch []byte) (records int) {
+	for ; ; records++ {
+		var record []byte
+		if record, batch = cutBytes(batch); len(record) == 0 {
+			return records
+		}
+		_, record = cutNumber(record[1:]) // the time, after a byte of attributes
+		_, record = cutNumber(record)     // the offset
+		_, record = cutBytes(record)      // the key
+		_, record = cutBytes(record)      // the value
+		if len(record) > 0 {
+			record[0] = 0
+		}
+	}
+}
+
+// countOldMessages is for the format before Kafka 0.11, which has no headers. Each message follows its
+// offset and its size. The offset begins with a zero byte, at which hideHeaders stops.
+func countOldMessages(set []byte) (messages int) {
+	for ; len(set) >= 12; messages++ {
+		set = set[min(len(set), 12+int(binary.BigEndian.Uint32(set[8:]))):]
+	}
+	return messages
+}
+
+// cutNumber leaves no rest after damage.
+func cutNumber(b []byte) (n int64, rest []byte) {
+	n, size := binary.Varint(b)
+	if size <= 0 {
+		return 0, nil
+	}
+	return n, b[size:]
+}
+
+// cutBytes reads a length, which is negative for null, and that many bytes.
+func cutBytes(b []byte) (field, rest []byte) {
+	n, b := cutNumber(b)
+	n = min(max(n, 0), int64(len(b)))
+	return b[:n], b[n:]
+}
