@@ -3,6 +3,7 @@ package ingest
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"time"
@@ -60,7 +61,10 @@ func (b *badRows) RowError(reason string, line []byte) {
 		return
 	}
 	if b.log == nil {
-		b.log = logs.New(b.l.d.DB, b.l.label(), b.l.id)
+		// The name is all that protects the log. The load's id would not do: others see it in the label.
+		var secret [16]byte
+		rand.Read(secret[:])
+		b.log = logs.New(b.l.d.DB, b.l.label(), secret)
 	}
 	b.log.RowError(reason, line)
 }

@@ -39,6 +39,10 @@ type Messages struct {
 	Progress func(Tally) ([]byte, error)
 }
 
+// errBatchFailed is the reason that the transaction of a batch keeps. The real one may quote a message,
+// and every user who may load into the table sees its transactions.
+var errBatchFailed = errors.New("a batch of a routine load has failed: see SHOW ROUTINE LOAD")
+
 // Tally is what has become of a batch's rows so far.
 type Tally struct {
 	load.Counts

@@ -73,6 +73,10 @@ func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error
 	if err == nil && n.Progress != nil {
 		written.Progress, err = n.Progress()
 	}
+	if err != nil && n.Progress != nil {
+		_ = w.abort(ctx, tx, errBatchFailed) // it returns its argument
+		return res, err
+	}
 	if err != nil {
 		return res, w.abort(ctx, tx, err)
 	}

@@ -64,6 +64,12 @@ func AccountName(u ddl.UserName) (string, error) {
 	return u.Name, nil
 }
 
+// SeesRows reports whether the user may be shown what sender has sent to a table, as errors and
+// warnings quote it.
+func (u *User) SeesRows(sender string, on meta.Scope) bool {
+	return sender == u.Vars.User || u.Rights().Allow(priv.Select, on)
+}
+
 // RoutineLoad is a job with the name of its table.
 type RoutineLoad struct {
 	*meta.RoutineLoad

@@ -54,15 +54,15 @@ func (s *request) newRoutineLoad(db string, st *ddl.PutRoutineLoad) (*meta.Routi
 	return &meta.RoutineLoad{TableID: t.ID, Name: st.Name, Properties: map[string]string{"timezone": s.user.Vars.Location().String()}}, err
 }
 
-// routineLoadToAlter returns a copy. Whoever changes the source decides what the job's password is used for.
+// routineLoadToAlter returns a copy. Whoever alters a job decides what its password is used for, and where its messages go.
 func (s *request) routineLoadToAlter(db string, st *ddl.PutRoutineLoad) (*meta.RoutineLoad, error) {
 	job, err := s.routineLoad(db, st.Name)
 	if err != nil {
 		return nil, err
 	}
-	if st.Source != nil && job.User != s.user.Vars.User {
+	if job.User != s.user.Vars.User {
 		if err := s.user.Check("ALTER ROUTINE LOAD OF OTHERS", meta.Scope{}); err != nil {
-			return nil, doriserr.New(doriserr.KindOf(err), "%s: the source of job %s belongs to user %s", err, job.Name, job.User)
+			return nil, doriserr.New(doriserr.KindOf(err), "%s: job %s belongs to user %s", err, job.Name, job.User)
 		}
 	}
 	return new(*job), job.CheckPaused()

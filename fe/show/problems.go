@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dorisgo/fe/access"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/internal/orphan"
@@ -52,7 +53,10 @@ const invisibleAfter = time.Minute
 
 // Problems are those of this moment: nothing is remembered, so what is cured is gone. Only the
 // leader knows what backends have found.
-func (s *Server) Problems() (list []Problem) {
+func (s *Server) Problems() []Problem { return s.problems(nil) }
+
+// problems quotes only messages that the user may see, and none if that is nil.
+func (s *Server) problems(user *access.User) (list []Problem) {
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
 		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
@@ -60,7 +64,7 @@ func (s *Server) Problems() (list []Problem) {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
 	})
-	list = append(list, s.stalledRoutineLoads()...)
+	list = append(list, s.stalledRoutineLoads(user)...)
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
@@ -71,7 +75,7 @@ func (s *Server) Problems() (list []Problem) {
 
 func showProblems(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Kind", "BackendId", "DbName", "TableName", "Problem", "Cure"}}
-	for _, p := range s.Problems() {
+	for _, p := range s.problems(s.user) {
 		backend := result.Null
 		if p.BackendID != 0 {
 			backend = itoa(p.BackendID)

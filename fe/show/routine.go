@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -69,13 +70,33 @@ func showRoutineLoads(_ context.Context, s *request, st *ddl.Show) (*Result, err
 				custom[name] = value
 			}
 		}
+		reason, urls := j.Reason, strings.Join(j.ErrorURLs, ", ")
+		if !s.user.SeesRows(j.User, j.On) {
+			reason, urls, status.Message = withoutMessages(reason), "", withoutMessages(status.Message)
+		}
 		r.Rows = append(r.Rows, []string{
 			itoa(j.ID), j.Name, s.localTime(j.CreatedMs), paused, ended, j.On.DB, j.On.Table, "false", state, "KAFKA", itoa(len(status.Tasks)),
 			asJSON(jobProperties(j.RoutineLoad, len(status.Tasks))), asJSON(source), asJSON(custom), asJSON(statistic(j.RoutineLoad, status.Failures)),
-			asJSON(progress), asJSON(status.Lag), j.Reason, strings.Join(j.ErrorURLs, ", "), status.Message, j.User, j.Comment,
+			asJSON(progress), asJSON(status.Lag), reason, urls, status.Message, j.User, j.Comment,
 		})
 	}
 	return r, err
+}
+
+// harmless matches the part of a job's reason or failure that is known to quote no message.
+var harmless = regexp.MustCompile(`^(?:(?:paused by user |stopped by user |its table was dropped|it was restored |the metadata went back |cannot read topic |topic ).*` +
+	`|too many bad rows: \d+ of \d+|cannot load the message at offset \d+ of [-\w.]+\[\d+\])`)
+
+// withoutMessages is a job's reason, failure or warning for a user who must not see its messages.
+func withoutMessages(text string) string {
+	switch part := harmless.FindString(text); part {
+	case text:
+		return text
+	case "":
+		return withheld
+	default:
+		return part + ": " + withheld
+	}
 }
 
 // asJSON is {} for no entries.
@@ -173,7 +194,7 @@ func showCreateRoutineLoad(_ context.Context, s *request, st *ddl.Show) (*Result
 }
 
 // stalledRoutineLoads has a problem for each job that an error has paused, or that keeps failing.
-func (s *Server) stalledRoutineLoads() (list []Problem) {
+func (s *Server) stalledRoutineLoads(user *access.User) (list []Problem) {
 	var jobs []access.RoutineLoad
 	s.Catalog.View(func(st *meta.State) {
 		for _, j := range st.RoutineLoadsOf(0) {
@@ -181,9 +202,12 @@ func (s *Server) stalledRoutineLoads() (list []Problem) {
 		}
 	})
 	for _, j := range jobs {
-		name := j.On.DB + "." + j.Name
-		p := Problem{Kind: problemRoutineLoad, On: j.On, What: fmt.Sprintf("routine load %s is paused: %s", name, j.Reason)}
-		switch status := s.Routines.Status(j.RoutineLoad); {
+		name, reason, status := j.On.DB+"."+j.Name, j.Reason, s.Routines.Status(j.RoutineLoad)
+		if user == nil || !user.SeesRows(j.User, j.On) {
+			reason, status.Failing = withoutMessages(reason), withoutMessages(status.Failing)
+		}
+		p := Problem{Kind: problemRoutineLoad, On: j.On, What: fmt.Sprintf("routine load %s is paused: %s", name, reason)}
+		switch {
 		case j.State == meta.RoutineWaiting:
 			p.Cure = "remove the reason, mostly brokers that are down or refuse the login. To give the job up: STOP ROUTINE LOAD FOR " + name
 		case j.State == meta.RoutineFailed:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
@@ -59,7 +60,7 @@ func showLoadWarnings(ctx context.Context, s *request, st *ddl.Show) (*Result, e
 		return nil, err
 	}
 	if len(found) == 0 || found[0].ErrorRows == "" {
-		return nil, doriserr.New(doriserr.Analysis, "no backend remembers a load with this ErrorURL into a table that you may load")
+		return nil, doriserr.New(doriserr.Analysis, "no backend remembers a load with this ErrorURL that is your own, or into a table that you may load and read")
 	}
 	r := &Result{Columns: []string{"JobId", "Label", "ErrorMsgDetail"}}
 	for line := range strings.Lines(found[0].ErrorRows) {
@@ -68,13 +69,33 @@ func showLoadWarnings(ctx context.Context, s *request, st *ddl.Show) (*Result, e
 	return r, nil
 }
 
-// StreamLoads are finished loads into the tables that the user may load.
+// StreamLoads are finished loads into the tables that the user may load. They quote only rows that the user may see.
 func (s *Server) StreamLoads(ctx context.Context, user *access.User, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	all, err := s.streamLoads(ctx, q)
+	for i, l := range all {
+		if !user.SeesRows(l.User, meta.Scope{DB: l.Db, Table: l.Table}) {
+			all[i] = withoutRows(l)
+		}
+	}
 	mine := user.Rights()
 	return slices.DeleteFunc(all, func(l *bepb.StreamLoadRecord) bool {
 		return !mine.Allow(priv.Load, meta.Scope{DB: l.Db, Table: l.Table})
 	}), err
+}
+
+// withheld stands for a text that may quote rows which the user must not see.
+const withheld = "the details may quote rows, so they need SELECT_PRIV on the table"
+
+func withoutRows(l *bepb.StreamLoadRecord) *bepb.StreamLoadRecord {
+	l = proto.CloneOf(l)
+	l.ErrorUrl, l.ErrorRows = "", "" // whoever has the URL can read the log
+	if l.FirstError != "" {
+		l.FirstError = withheld
+	}
+	if l.Status == "Fail" {
+		l.Message = withheld
+	}
+	return l
 }
 
 // streamLoads asks every BE that is alive, at the same time.

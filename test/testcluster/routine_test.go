@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"dorisgo/be"
 	"dorisgo/fe"
@@ -189,6 +190,10 @@ func TestRoutineLoad(t *testing.T) {
 	run("fatal_rows", byValue, routineFatalRow(strings.Repeat("x", 2000), "takes more than 1024 bytes"))
 	run("fatal_partitions", byValue, routineFatalRow("b\n3\tc\n3\td", "max_auto_partition_num"))
 	run("owners", plainTable, func(t *testing.T, f *feed) { routineOwners(t, f, c) })
+	run("readers", byValue+` PROPERTIES ("bad_rows_table" = "true")`, func(t *testing.T, f *feed) { routineReaders(t, f, c) })
+	run("old_epochs", plainTable, routineWrongEpochs(2))
+	run("no_epochs", plainTable, routineWrongEpochs(-1))
+	run("wrong_epochs", plainTable, routineWrongEpochs(4))
 	run("transactions", plainTable, routineTransactions)
 	run("compaction", plainTable, routineCompaction)
 	run("tables", plainTable, func(t *testing.T, f *feed) { routineTables(t, f, c) })
@@ -214,6 +219,7 @@ func routineRefusals(t *testing.T, f *feed) {
 	f.refused(strings.Replace(f.statement("", ""), `"refusals"`, `"missing"`, 1), "cannot read topic missing: UNKNOWN_TOPIC_OR_PARTITION")
 	f.refused(f.statement("", `, "kafka_partitions" = "2"`), "has no partition 2")
 	f.refused(f.statement("COLUMNS TERMINATED BY '\xff'", ""), "must be valid UTF-8")
+	f.refused(f.statement("", `, "property.ssl.endpoint.identification.algorithm" = "none"`), "always verifies")
 	f.refused("PAUSE ROUTINE LOAD FOR j", "no running or paused routine load job named j")
 	f.exec(f.statement("", `, "property.fetch.min.bytes" = "1"`))
 	if warning, _ := f.column("SHOW WARNINGS", "Message"); warning != "property.fetch.min.bytes has no effect" {
@@ -488,6 +494,88 @@ func routineOwners(t *testing.T, f *feed, c *Cluster) {
 	}
 	f.exec("REVOKE ADMIN_PRIV ON *.* FROM loader")
 	f.shows("ReasonOfStateChanged", "may only name brokers")
+}
+
+// A user who may only load finds no part of a message, and no way to its error log.
+func routineReaders(t *testing.T, f *feed, c *Cluster) {
+	f.exec("CREATE USER device")
+	f.exec("GRANT LOAD_PRIV ON readers.t TO device")
+	f.exec("GRANT NODE_PRIV ON *.* TO device")
+	device := connectAs(t, c, 0, "device")
+	device.exec("USE readers")
+	seen := func() (all string) {
+		for _, show := range []string{"ALL ROUTINE LOAD", "STREAM LOAD", "LOAD", "TRANSACTION WHERE status != 'PREPARE'", "PROC '/cluster_health/problems'"} {
+			rows, err := device.rows("SHOW " + show)
+			if err != nil {
+				t.Fatal(err)
+			}
+			all += fmt.Sprintln(rows)
+		}
+		return all
+	}
+	blind := func(want string) {
+		t.Helper()
+		if all := seen(); strings.Contains(all, "private") || strings.Contains(all, "error_log") || !strings.Contains(all, want) {
+			t.Errorf("the user sees %s", all)
+		}
+	}
+	f.produce(0, "private")
+	f.exec(f.statement(`PROPERTIES ("max_error_number" = "0")`, ""))
+	f.shows("ReasonOfStateChanged", "private")
+	url, _ := f.column("SHOW ROUTINE LOAD", "ErrorLogUrls")
+	warnings := "SHOW LOAD WARNINGS ON '" + url + "'"
+	if !poll(t, time.Minute, func() bool { return f.try(warnings) == nil }) {
+		t.Fatal("no backend remembers the batch")
+	}
+	blind("too many bad rows: 1 of 1")
+	if end := url[len(url)-12:]; strings.Contains(seen(), end) {
+		t.Errorf("a label gives away the end of %s", url)
+	}
+	device.refused(warnings, "that you may load and read")
+	device.refused("SELECT * FROM `t$rejected`", "denied")
+	for _, change := range []string{asJSON, "COLUMNS(v, k)", "WHERE v LIKE 'p%'"} {
+		device.refused("ALTER ROUTINE LOAD FOR j "+change, "belongs to user root")
+	}
+	f.produce(0, "1\t"+strings.Repeat("private", 200))
+	device.exec("RESUME ROUTINE LOAD FOR j")
+	f.shows("ReasonOfStateChanged", "cannot load the message")
+	blind("a batch of a routine load has failed")
+	device.exec("PAUSE ROUTINE LOAD FOR j") // which keeps the reason
+	blind("at offset 1 of readers[0]")
+	f.exec("GRANT SELECT_PRIV ON readers.t TO device")
+	device.exec(warnings)
+	if all := seen(); !strings.Contains(all, "private") || !strings.Contains(all, url) {
+		t.Errorf("a reader sees only %s", all)
+	}
+}
+
+// The broker has this version of OffsetForLeaderEpoch, and says that every epoch has ended at offset 0.
+func routineWrongEpochs(version int16) func(*testing.T, *feed) {
+	return func(t *testing.T, f *feed) {
+		versions, key := kversion.Stable(), kmsg.OffsetForLeaderEpoch.Int16()
+		versions.SetMaxKeyVersion(key, version)
+		f.broker = startBroker(t, kfake.SeedTopics(1, f.topic), kfake.MaxVersions(versions))
+		f.broker.ControlKey(key, func(r kmsg.Request) (kmsg.Response, error, bool) {
+			f.broker.KeepControl()
+			reply := r.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
+			reply.Topics = []kmsg.OffsetForLeaderEpochResponseTopic{{Topic: f.topic, Partitions: make([]kmsg.OffsetForLeaderEpochResponseTopicPartition, 1)}}
+			return reply, nil, true
+		})
+		f.producer = f.newProducer()
+		f.produce(0, "1\ta")
+		f.exec(f.statement("", `, "property.ssl.endpoint.identification.algorithm" = "HTTPS"`))
+		f.has("1,a")
+		f.exec("PAUSE ROUTINE LOAD FOR j")
+		f.produce(0, "2\tb")
+		f.exec("RESUME ROUTINE LOAD FOR j")
+		if version >= 3 {
+			f.shows("ReasonOfStateChanged", "truncated to offset 0", "set kafka_check_truncation to false")
+			f.exec(`ALTER ROUTINE LOAD FOR j FROM KAFKA ("kafka_check_truncation" = "false")`)
+			f.exec("RESUME ROUTINE LOAD FOR j")
+		}
+		f.has("1,a", "2,b")
+		f.exec("STOP ROUTINE LOAD FOR j")
+	}
 }
 
 func routineBackup(t *testing.T, f *feed, dir string) {
