@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dorisgo/internal/orphan"
+	"dorisgo/load"
 	"dorisgo/rpc/fepb"
 	"dorisgo/storage"
 	"dorisgo/value"
@@ -164,24 +165,10 @@ func withPlaceholders(columns []value.Column) []value.Column {
 	columns = slices.Clone(columns)
 	for i, c := range columns {
 		if !c.Nullable && c.Default == nil {
-			columns[i].Default = new(placeholder(c.Type))
+			columns[i].Default = new(load.Placeholder(c.Type))
 		}
 	}
 	return columns
-}
-
-func placeholder(t value.Type) string {
-	switch t.Kind {
-	case value.Date, value.DateTime:
-		return "1970-01-01"
-	case value.Time:
-		return "00:00:00"
-	case value.Array:
-		return "[]"
-	case value.Map, value.Struct:
-		return "{}"
-	}
-	return "0"
 }
 
 // Drop moves a partition to the trash.

@@ -47,7 +47,23 @@ func (b *Batch) Release() {
 }
 
 func (b *Batch) reset() {
-	b.cells.At, b.cells.Extra, b.lines, b.base = b.cells.At[:0], b.cells.Extra[:0], b.lines[:0], nil
+	b.cells.At, b.cells.Extra, b.lines, b.base = b.cells.At[:0], append(b.cells.Extra[:0], "01"...), b.lines[:0], nil
+}
+
+// FalseCell and TrueCell stand for False and True in every batch.
+var FalseCell, TrueCell = block.Cell{Start: ^0, End: 1}, block.Cell{Start: ^1, End: 2}
+
+// field is a cell as Rows.Append takes it, during Flush.
+func (b *Batch) field(c block.Cell) []byte {
+	switch c.Start {
+	case block.MissingCell:
+		return Missing
+	case FalseCell.Start:
+		return False
+	case TrueCell.Start:
+		return True
+	}
+	return b.cells.Field(c)
 }
 
 // Rows is the number of rows.
@@ -123,11 +139,7 @@ func (b *Batch) oneByOne(r *Rows) {
 	for i := range b.lines {
 		b.fields = b.fields[:0]
 		for _, c := range b.cells.At[i*b.cells.Stride : (i+1)*b.cells.Stride] {
-			f := b.cells.Field(c)
-			if c.Start == block.MissingCell {
-				f = Missing
-			}
-			b.fields = append(b.fields, f)
+			b.fields = append(b.fields, b.field(c))
 		}
 		r.Append(b.fields, b.line(i))
 		if r.Stopped() != nil {
@@ -148,7 +160,7 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 		return false
 	}
 	n := batch.Rows()
-	if r.o.Partitions.Refuses(r.b, r.b.Rows(), n) != "" {
+	if !r.checkKeys(batch) || r.o.Partitions.Refuses(r.b, r.b.Rows(), n) != "" {
 		r.b.Truncate(r.b.Rows())
 		r.flaws = r.flaws[:0]
 		return false
@@ -240,9 +252,12 @@ func (r *Rows) stageBatch(batch *Batch) bool {
 	for i, f := range r.m.steps[0].prog.Sources {
 		c := s.in.Col(i)
 		for row := range n {
-			if cell := cs.At[row*cs.Stride+f]; cell.Start <= block.MissingCell {
+			switch cell := cs.At[row*cs.Stride+f]; {
+			case cell.Start <= block.MissingCell:
 				c.AppendNull()
-			} else {
+			case r.m.steps[0].twins != nil:
+				c.AppendBytes(r.m.input(i, batch.field(cell)))
+			default:
 				c.AppendBytes(cs.Field(cell))
 			}
 		}
@@ -251,8 +266,12 @@ func (r *Rows) stageBatch(batch *Batch) bool {
 	// A batch mostly has one row in each line, which spares a search for the line of each.
 	first := r.lineOf(batch.line(0))
 	consecutive := r.lineOf(batch.line(n-1)) == first+int64(n-1)
+	survey := r.needsSurvey(cs)
 	for i := range n {
 		row := stagedRow{line: first + int64(i)}
+		if survey {
+			row.lacking = r.surveyCells(batch, i)
+		}
 		if !consecutive {
 			row.line = r.lineOf(batch.line(i))
 		}

@@ -25,6 +25,8 @@ type step struct {
 	filter, where int
 	// derived are the columns that outputs go to.
 	derived []derivedColumn
+	// twins says which of the program's sources are twins (booleans.go). It is nil if none is.
+	twins []bool
 }
 
 type derivedColumn struct {
@@ -179,9 +181,7 @@ func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string)
 		s.where = len(spec.Outputs)
 		spec.Outputs = append(spec.Outputs, condition(where, "Header `where`", true))
 	}
-	var err error
-	s.prog, err = o.Compile(spec)
-	return s, err
+	return s, m.compileWithTwins(s, spec, o.Compile)
 }
 
 func condition(text, origin string, overColumns bool) ProgramOutput {

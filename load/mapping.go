@@ -43,6 +43,17 @@ type Mapping struct {
 	kept []bool
 	// renewable says that nothing but the templates depends on the time of the load.
 	renewable bool
+
+	// sign is the column of the delete sign, or -1.
+	sign int
+	// parts is empty unless keys are checked. wholeKey are those that are key columns, and keyFields their fields.
+	parts     []keyPart
+	wholeKey  partSet
+	keyFields []int
+	// replaces says that a row erases values of an earlier one with the same key.
+	replaces bool
+	// conditionFields are those of the filter, of where and of the delete sign.
+	filterFields, whereFields, conditionFields []int
 }
 
 type source struct {
@@ -87,6 +98,8 @@ type MappingOptions struct {
 	Lossless bool
 	// JSONStrings says that the body is JSON, so that a field which is no JSON text was a string.
 	JSONStrings bool
+	// CheckKeys filters the rows that lack their key, or warns of them, in tables that merge rows by key.
+	CheckKeys bool
 	// Location is the load's time zone; nil means UTC.
 	Location *time.Location
 	// Now is when the request came: CURRENT_TIMESTAMP and CURRENT_DATE.
@@ -166,7 +179,14 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 			return nil, err
 		}
 	}
-	return m, m.compile(&o, computed)
+	if err := m.compile(&o, computed); err != nil {
+		return nil, err
+	}
+	m.sign = slices.IndexFunc(t.Columns, func(c meta.Column) bool { return c.Name == meta.DeleteSignColumn })
+	if m.bindConditions(); o.CheckKeys && t.Keys != meta.DuplicateKeys {
+		m.bindKey(given)
+	}
+	return m, nil
 }
 
 func (m *Mapping) bindSources(columns []string) {

@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -56,6 +57,11 @@ type Rows struct {
 	firstMsg string
 	// stage has the rows that wait for their expressions, nil without any.
 	stage *stage
+	// deleting is set during Delete.
+	deleting bool
+	// unseen are the fields of conditions that no row has had, if any was surveyed.
+	unseen   []int
+	surveyed bool
 	// omitted is the memory of appendOmitted.
 	omitted []byte
 
@@ -70,7 +76,7 @@ type Rows struct {
 
 // NewRows makes the row writer of one load.
 func NewRows(m *Mapping, o RowOptions) *Rows {
-	r := &Rows{m: m, opts: m.opts, o: o}
+	r := &Rows{m: m, opts: m.opts, o: o, unseen: slices.Clone(m.conditionFields)}
 	if m.steps != nil {
 		r.stage = newStage(m)
 		if o.Keep != nil {
@@ -115,12 +121,16 @@ func (r *Rows) Stopped() error {
 // field that the row does not have. The line is the row's source text for the
 // error log. Nothing is kept of fields and line.
 func (r *Rows) Append(fields [][]byte, line []byte) {
+	lacking := r.survey(func(f int) bool { return isMissing(fields[f]) })
 	if r.stage != nil {
-		r.stageRow(fields, line)
+		r.stageRow(fields, lacking, line)
 		return
 	}
 	at := r.b.Rows()
 	reason := r.convert(r.b, fields)
+	if reason == "" {
+		reason = r.checkKey(r.b, at, lacking)
+	}
 	if reason == "" {
 		reason = r.o.Partitions.Refuses(r.b, at, 1)
 	}
@@ -149,20 +159,26 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 	for _, t := range r.m.targets {
 		f := fields[t.field]
 		c := b.Col(t.col)
-		if f == nil || isMissing(f) {
-			if !r.appendNothing(c, t.col, f != nil) {
-				return r.nullReason(t.col)
+		switch hasValue := f != nil && !isMissing(f); {
+		case r.deleting && r.appendToDelete(c, t.col, hasValue):
+		case hasValue:
+			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !(r.deleting && r.appendToDelete(c, t.col, false)) {
+				return reason
 			}
-			continue
-		}
-		if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" {
-			return reason
+		case r.appendNothing(c, t.col, f != nil):
+		case f != nil && r.m.parts != nil && r.m.table.Columns[t.col].Key:
+			return r.nullReason(t.col) + ": the row lacks this key column, so " + r.keyCure(t.col)
+		default:
+			return r.nullReason(t.col)
 		}
 	}
 	for _, f := range r.m.fills {
-		if f.from == nil {
+		switch {
+		case r.deleting && f.col == r.m.sign:
+			appendSign(b.Col(f.col), true)
+		case f.from == nil:
 			b.Col(f.col).AppendNull()
-		} else {
+		default:
 			b.Col(f.col).AppendFrom(f.from, 0)
 		}
 	}

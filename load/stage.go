@@ -39,6 +39,9 @@ type stagedRow struct {
 	reason string
 	// damaged rows have no source fields that a filter could look at.
 	damaged bool
+	// deletes marks a row of Delete. It passes a condition whose fields it does not have.
+	deletes, passesFilter, passesWhere bool
+	lacking                            partSet
 }
 
 func newStage(m *Mapping) *stage {
@@ -50,7 +53,7 @@ func newStage(m *Mapping) *stage {
 }
 
 // stageRow takes one row.
-func (r *Rows) stageRow(fields [][]byte, line []byte) {
+func (r *Rows) stageRow(fields [][]byte, lacking partSet, line []byte) {
 	s := r.stage
 	at := s.cols.Rows()
 	reason := r.convert(s.cols, fields)
@@ -71,11 +74,24 @@ func (r *Rows) stageRow(fields [][]byte, line []byte) {
 				reason = fmt.Sprintf("column_name[%s], the value is not valid UTF-8", r.m.sources[f].name)
 			}
 		default:
-			c.AppendBytes(text)
+			c.AppendBytes(r.m.input(i, text))
 		}
 	}
 	s.in.EndRow()
-	r.staged(stagedRow{reason: reason, damaged: damaged}, line)
+	row := stagedRow{reason: reason, damaged: damaged, lacking: lacking, deletes: r.deleting}
+	if r.deleting {
+		unknown := func(f int) bool { return fields[f] == nil || isMissing(fields[f]) }
+		row.passesFilter, row.passesWhere = slices.ContainsFunc(r.m.filterFields, unknown), slices.ContainsFunc(r.m.whereFields, unknown)
+	}
+	r.staged(row, line)
+}
+
+// input is a field's text as source i of the first program gets it.
+func (m *Mapping) input(i int, text []byte) []byte {
+	if s := m.steps[0]; s.twins != nil && s.twins[i] {
+		return m.twinOf(s.prog.Sources[i], text)
+	}
+	return text
 }
 
 // stageBad takes a row that could not be cut into fields.
@@ -174,13 +190,13 @@ func (r *Rows) evaluate() error {
 		}
 		for i := range r.stage.rows {
 			row := &r.stage.rows[i]
-			if step.filter >= 0 && !row.damaged {
+			if step.filter >= 0 && !row.damaged && !row.passesFilter {
 				choose(i, step.filter)
 			}
 			for _, d := range step.derived {
 				r.appendDerived(row, d, out.Col(d.output), i, found[result{i, d.output}])
 			}
-			if row.reason == "" && step.where >= 0 {
+			if row.reason == "" && step.where >= 0 && !row.passesWhere {
 				choose(i, step.where)
 			}
 		}
@@ -218,6 +234,9 @@ func (r *Rows) programInput(n int, step *step) *block.Block {
 // apply: a computed value is not malformed input.
 func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column, i int, found misreading) {
 	c := r.stage.cols.Col(d.col)
+	if row.deletes && r.appendToDelete(c, d.col, !from.IsNull(i)) {
+		return
+	}
 	if row.reason == "" && found.text != nil {
 		row.reason = r.misread(i, d.col, found, from.IsNull(i))
 	}
@@ -272,6 +291,9 @@ func (r *Rows) emitStaged() {
 		row := &s.rows[i]
 		line := s.lines[start:row.end]
 		start = row.end
+		if row.reason == "" {
+			row.reason = r.checkKey(s.cols, i, row.lacking)
+		}
 		if row.reason == "" {
 			row.reason = r.o.Partitions.Refuses(s.cols, i, 1)
 		}

@@ -52,7 +52,8 @@ import (
 //   - a view that was made from the stored one replaces no later one;
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
-//   - dynamic_partition.end may be 0.
+//   - dynamic_partition.end may be 0;
+//   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
 var FeatureLevel = 4 + uint32(len(trial))
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows

@@ -209,7 +209,7 @@ func TestRefusedHeaders(t *testing.T) {
 		{"compress_type", "lzo", "compress_type lzo is not supported yet"},
 		{"trim_double_quotes", "maybe", "Invalid trim_double_quotes: maybe"},
 		{"read_json_by_line", "1", "Invalid read_json_by_line: 1"},
-		{"jsonpaths", "$.a", "Invalid json path: $.a"},
+		{"jsonpaths", "a.b", "Invalid json path: a.b"},
 		{"json_root", "a", "JSON path \"a\" is not supported"},
 		{"columns", "id, s=nofunc(id)", "[NOT_IMPLEMENTED_ERROR]Header `columns`: s=nofunc(id): no such expression"},
 		{"columns", "id, s=upper(x)", "[ANALYSIS_ERROR]TStatus: errCode = 2, detailMessage = Header `columns`: s=upper(x): unknown reference column, column=s, reference=x"},

@@ -103,7 +103,7 @@ type headerRule struct {
 var headerRules = []headerRule{
 	{"group_commit", inStream | unsummed, "`async_mode`, `sync_mode` or `off_mode`. Overrides the table's property", setMode},
 	{"label", identifies, "a name that you choose for the load, of up to 128 letters, digits and `-_:`. Only one load per database can succeed with a label, so if you do not know a load's outcome, send it again with the same label", setLabel},
-	{"format", asProperty, "`csv` (default), `csv_with_names`, `csv_with_names_and_types` (CSV whose header lines are skipped), `json`, `parquet` or `arrow`", setFormat},
+	{"format", asProperty, "`csv` (default), `csv_with_names`, `csv_with_names_and_types` (CSV whose header lines are skipped), `json`, `parquet`, `arrow`, or a [change feed](change-feeds.md): `debezium_json`, `canal_json` or `maxwell_json`", setFormat},
 	{"timeout", inStream | unsummed, "time limit for the whole load, in seconds", setTimeout},
 	{"comment", identifies, "a text that comes back in the reply", text(func(h *spec) *string { return &h.comment })},
 	{"columns", 0, "the names of the body's fields in their order, and any columns to compute from them: `a, b, day=to_date(a)`", func(h *spec, _, v string, _ Limits) (err error) {
@@ -134,6 +134,7 @@ var headerRules = []headerRule{
 		return err
 	}},
 	{"json_root", asProperty, "the JSON path of the objects to load: `$.data`", func(h *spec, _, v string, _ Limits) (err error) { h.jsonForm.Root, err = json.ParsePath(v); return err }},
+	{"source_table", unsummed, "for a change feed, the `database.table` whose changes are loaded. `*` stands for any text", setSourceTable},
 	{"num_as_string", asProperty, "", ignoredFlag}, // numbers are always read digit by digit
 	{"fuzzy_parse", asProperty, "", flag(func(h *spec) *bool { return &h.fuzzy })},
 	{"load_to_single_tablet", inStream, "", ignoredFlag},
@@ -264,6 +265,8 @@ func setFormat(h *spec, _, v string, _ Limits) error {
 		h.namesLines = 2
 	case "json":
 		h.json = true
+	case string(json.Debezium), string(json.Canal), string(json.Maxwell):
+		h.json, h.jsonForm.Feed = true, json.Feed(strings.ToLower(v))
 	case "parquet":
 		h.parquet = true
 	case "arrow":

@@ -167,6 +167,7 @@ func (l *Load) run(ctx context.Context) (err error) {
 	err = l.write(ctx, src)
 	o := &l.out
 	o.Counts, o.Warnings, o.FirstError = src.rows.Counts(), append(l.spec.warnings, src.rows.Warnings()...), src.rows.FirstError()
+	o.Warnings = append(o.Warnings, l.feedWarnings(o.Counts)...)
 	o.Bytes, o.ReadTime, o.ErrorURL = l.body.bytes, l.body.spent, l.bad.errorURL()
 	return err
 }
@@ -191,6 +192,9 @@ func (l *Load) resolve(ctx context.Context, start time.Time) (err error) {
 	}
 	if err == nil && l.plan.Table.Keys == meta.UniqueKeys {
 		err = l.resolvePartial()
+	}
+	if err == nil {
+		err = l.checkFeed()
 	}
 	if err == nil && l.spec.parquet && l.p.o.Spool == nil {
 		return unsupported("format parquet is not supported by this backend")

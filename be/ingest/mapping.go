@@ -35,6 +35,7 @@ func (l *Load) newMapping(ctx context.Context, now time.Time) (_ *load.Mapping, 
 		Sparse:  h.json || h.parquet || h.arrow || h.csv.AnyWidth,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.p.o.Compile(ctx, s) },
 	}
+	o.CheckKeys = l.d.part == nil // a direct write has its own rules
 	if batch := l.d.Messages; batch != nil {
 		o.Filter, o.Origin = batch.Filter, "COLUMNS or PRECEDING FILTER"
 	}

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,12 +15,15 @@ import (
 	"dorisgo/load"
 	"dorisgo/load/csv"
 	"dorisgo/load/json"
+	"dorisgo/meta/routine"
 	"dorisgo/meta/txn"
 )
 
-// Message is one of a topic. Its Value is not empty.
+// Message is one of a topic. Its Value is not empty, unless it is a Tombstone.
 type Message struct {
 	Partition int32
+	// Tombstone says that the message has no value. Value is its key then.
+	Tombstone bool
 	Offset    int64
 	Value     []byte
 }
@@ -30,6 +34,8 @@ type Messages struct {
 	Topic string
 	// Filter is the clause PRECEDING FILTER.
 	Filter string
+	// Tombstones is delete_on_tombstone. LoadedBefore says that the task's earlier batches had rows.
+	Tombstones, LoadedBefore bool
 	// MaxBytes is the largest message that is not a bad row.
 	MaxBytes int
 	// Next waits for more messages, which stay valid until it is called again. All that it returns are
@@ -102,6 +108,15 @@ func propertyOf(header, value string) string {
 		return fmt.Sprintf("COLUMNS TERMINATED BY %q", value)
 	case "columns":
 		return fmt.Sprintf("COLUMNS(%s)", value)
+	case "hidden_columns":
+		return fmt.Sprintf("COLUMNS(…, %s)", value)
+	case "merge_type":
+		return "WITH " + value
+	case "delete":
+		return "DELETE ON " + value
+	}
+	if _, ours := routine.Defaults[header]; !ours || header == "format" && value == "parquet" {
+		return fmt.Sprintf("a Stream Load with the header `%s:%s` (jobs have no such setting)", header, value)
 	}
 	return fmt.Sprintf("the property %q = %q", header, value)
 }
@@ -124,8 +139,8 @@ type messageDecoder struct {
 	body   load.Decoder
 	in     *load.Input
 	joined []byte
-	// byLine and whole are the decoders of JSON, once they are needed.
-	byLine, whole *json.Decoder
+	// byLine, whole and keys are the decoders of JSON, once they are needed.
+	byLine, whole, keys *json.Decoder
 }
 
 // openMessages makes s the source of a batch.
@@ -185,8 +200,16 @@ func (d *messageDecoder) open(rows *load.Rows) error {
 		return d.fetch(rows)
 	}
 	first, h := d.nextLine, d.l.spec
+	if d.messages[len(d.lines)].Tombstone {
+		separator := ""
+		if !h.json {
+			separator = cmp.Or(h.csv.Separator, "\t")
+		}
+		d.in = load.InputOf(d.take(), first)
+		return d.jsonDecoder(&d.keys, false).DecodeKey(rows, separator)
+	}
 	d.joined = d.joined[:0]
-	for len(d.lines) < len(d.messages) && d.joins(d.messages[len(d.lines)].Value) {
+	for len(d.lines) < len(d.messages) && !d.messages[len(d.lines)].Tombstone && d.joins(d.messages[len(d.lines)].Value) {
 		d.joined = append(append(d.joined, bytes.TrimSuffix(d.take(), newline)...), '\n')
 	}
 	text, alone := d.joined, len(d.joined) == 0
@@ -227,7 +250,7 @@ func (d *messageDecoder) take() []byte {
 	value := d.messages[len(d.lines)].Value
 	d.l.body.bytes += int64(len(value))
 	d.lines = append(d.lines, d.nextLine)
-	d.nextLine += 1 + int64(bytes.Count(value[:len(value)-1], newline))
+	d.nextLine += 1 + int64(bytes.Count(bytes.TrimSuffix(value, newline), newline))
 	return value
 }
 

@@ -125,7 +125,7 @@ func (h *spec) checkTable(t *meta.Table) error {
 		h.hiddenColumns = "" // Flink sends it to every table
 	}
 	if unique && h.ignoresOp(t) {
-		h.warnings = append(h.warnings, "The field __op was ignored and deletes no row: use the headers `merge_type:MERGE` and `delete:__op=1`.")
+		h.warnings = append(h.warnings, "The field __op was ignored and deletes no row: use the headers `merge_type:MERGE` and `delete:__op=1`, or in a job WITH MERGE and DELETE ON __op=1.")
 	}
 	switch seq := t.Props.SequenceCol; {
 	case h.merge != "" && !unique:

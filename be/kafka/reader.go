@@ -35,6 +35,8 @@ type reader struct {
 	inflater inflater
 	// epochs says that the brokers can tell whether a log was truncated.
 	epochs bool
+	// tombstones says that they are handed out.
+	tombstones bool
 
 	partitions map[int32]*position
 	// fetched have not been handed out.
@@ -64,7 +66,7 @@ func openReader(j *job, dial DialFunc, memory func() int64) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{topicID: j.TopicID, memory: memory, partitions: map[int32]*position{}}
+	r := &reader{topicID: j.TopicID, tombstones: j.settings.Tombstones, memory: memory, partitions: map[int32]*position{}}
 	for _, c := range j.Cursors {
 		r.partitions[c.Partition] = &position{OffsetRange: meta.OffsetRange{Partition: c.Partition, From: c.Next, To: c.Next, LeaderEpoch: c.LeaderEpoch}}
 	}
@@ -238,6 +240,8 @@ func (r *reader) take(list []ingest.Message, mostMessages, mostBytes int64) (_ [
 		}
 		switch {
 		case record.Attrs.IsControl():
+		case record.Value == nil && r.tombstones:
+			list, size = append(list, ingest.Message{Partition: record.Partition, Offset: record.Offset, Value: record.Key, Tombstone: true}), size+int64(len(record.Key))
 		case len(record.Value) == 0:
 			r.empty++
 		default:

@@ -57,13 +57,20 @@ func jobOf(r *bepb.RoutineJob) (*job, error) {
 	return &job{stored, settings, r.GetWhiteList()}, err
 }
 
+// missesDeletes reports whether tombstones may be the only deletes of the job's topic, and its user has not decided about them.
+func (j *job) missesDeletes(t *meta.Table) bool {
+	return t.Keys == meta.UniqueKeys && t.Sequence() == "" && !j.settings.Feed && j.Clauses["delete"] == "" && j.Properties[routine.DeleteOnTombstone] == ""
+}
+
 // describeLoad is the load of a batch, into the job's table under the name that it has now.
 func (s *Service) describeLoad(j *job) (ingest.Description, *meta.Table, error) {
 	if t, ok := s.Tables.Catalog.TableByID(j.TableID); ok {
 		if db, ok := s.Tables.Catalog.DatabaseByID(t.DBID); ok {
 			return ingest.Description{
 				DB: db.Name, Table: t.Name, Header: ingest.BatchHeader(j.Clauses, j.Properties), Length: -1,
-				Messages: &ingest.Messages{JobID: j.ID, Topic: j.Source[routine.Topic], Filter: j.Clauses[routine.PrecedingFilter], MaxBytes: s.MaxRowBytes()},
+				Messages: &ingest.Messages{
+					JobID: j.ID, Topic: j.Source[routine.Topic], Filter: j.Clauses[routine.PrecedingFilter], MaxBytes: s.MaxRowBytes(), Tombstones: j.settings.Tombstones,
+				},
 			}, t, nil
 		}
 	}

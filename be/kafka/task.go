@@ -36,6 +36,8 @@ type task struct {
 	turn   turn
 	// suspects is how many of the next messages are left of a batch that one of them has failed.
 	suspects int64
+	// rows counts those that the task has loaded.
+	rows int64
 
 	// warning is about rows, and not reported yet. loaded are cursors that the consumer group has not got yet.
 	warning atomic.Pointer[string]
@@ -134,10 +136,13 @@ func (t *task) load(ctx context.Context) error {
 		if t.suspects > 0 {
 			b.most = (t.suspects + 1) / 2
 		}
-		d.Cache, d.Messages.Next, d.Messages.Progress = &t.cache, b.next, b.progress
+		d.Cache, d.Messages.Next, d.Messages.Progress, d.Messages.LoadedBefore = &t.cache, b.next, b.progress, t.rows > 0
 		res := t.s.Pipeline.Run(ctx, d, ingest.User{Name: t.job.User}, nil)
 		if res.Err != nil {
 			return t.narrow(b, res.Err)
+		}
+		if t.rows += res.Counts.Loaded; t.reader.empty > 0 && t.job.missesDeletes(table) {
+			res.Warnings = append(res.Warnings, `Messages without a value were skipped. To delete the rows of their keys, set the property "delete_on_tombstone" = "true".`)
 		}
 		last, t.suspects, t.job.Cursors = b.ended, t.suspects-b.messages, t.reader.committed()
 		t.loaded.Store(new(t.job.Cursors))

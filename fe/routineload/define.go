@@ -24,11 +24,21 @@ const checkWait = 20 * time.Second
 // user has sent it. Offsets become numbers here, so that nothing depends on when the first task starts.
 func (js *Jobs) Define(ctx context.Context, job *meta.RoutineLoad, st *ddl.PutRoutineLoad, user string, warn func(string)) error {
 	job.Clauses, job.Properties = routine.Merged(job.Clauses, st.Clauses), routine.Merged(job.Properties, st.Properties)
+	if name := job.Properties["timezone"]; strings.EqualFold(strings.TrimSpace(name), "SYSTEM") {
+		if zone, err := value.ParseZone(name); err == nil { // each backend would take its own
+			job.Properties["timezone"] = zone.String()
+		}
+	}
 	if st.Comment != nil {
 		job.Comment = *st.Comment
 	}
 	if _, err := routine.ParseSettings(job.Properties); err != nil {
 		return err
+	}
+	var level uint32
+	js.Node.View(func(state *meta.State) { level = state.FeatureLevel() })
+	if setting := routine.SinceLevel4(job.Properties, st.Source); setting != "" && level < 4 {
+		return doriserr.New(doriserr.Unsupported, "%s needs feature level 4, and this cluster is at %d: finish its upgrade", setting, level)
 	}
 	if st.Source == nil {
 		_, err := js.check(ctx, job, &bepb.CheckJobRequest{Mapping: true})

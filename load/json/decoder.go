@@ -33,6 +33,10 @@ type Options struct {
 	// Paths are jsonpaths, one for each source field; nil means that fields are
 	// keys of the row's object.
 	Paths []Path
+	// Feed is empty for plain rows. SourceTable is a pattern of path.Match for the
+	// database.table whose changes are read, empty for all.
+	Feed        Feed
+	SourceTable string
 }
 
 // Decoder reads a JSON body. It implements load.Decoder.
@@ -124,7 +128,7 @@ func (d *Decoder) more(r *load.Rows) error {
 // fast reads the object at the start of b as a row of the batch and returns its
 // end, or -1.
 func (d *Decoder) fast(r *load.Rows, b []byte) int {
-	if d.noFastPath {
+	if d.noFastPath || d.o.Feed != "" {
 		return -1
 	}
 	end := d.row.fast(d.batch, b)
@@ -192,6 +196,10 @@ func (d *Decoder) line(r *load.Rows, line []byte) {
 // document reads the rows of one checked value. The root of an array is looked
 // for in each of its elements.
 func (d *Decoder) document(r *load.Rows, v value) {
+	if d.o.Feed != "" {
+		d.change(r, v)
+		return
+	}
 	raw, root := v.raw, d.o.Root
 	if root != nil && v.kind() != '[' {
 		var ok bool

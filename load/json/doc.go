@@ -23,5 +23,7 @@
 // refuses is read again by decoder.go and row.go, which tell why (FuzzDecode
 // holds the two against each other).
 //
+// The messages of a change feed become rows and deletes in feed.go, and the keys of tombstones in tombstone.go.
+//
 // Start reading at decoder.go. value.go is the tokenizer.
 package json

@@ -48,8 +48,8 @@ func (rr *rowReader) checkIgnored(name []byte, key value) {
 	switch {
 	case bytes.EqualFold(name, []byte(meta.DeleteSignColumn)):
 		advice = "use " + rr.rows.Setting("hidden_columns", meta.DeleteSignColumn)
-	case string(name) == "__op": // StarRocks' and Debezium's
-		advice = "use " + rr.rows.Setting("columns", "…,__op") + " with `merge_type:MERGE` and a condition in `delete`"
+	case string(name) == "__op", string(name) == "__deleted" && !rr.rows.Mapping().Deletes(): // StarRocks' and Debezium's
+		advice = "use " + rr.rows.Setting("columns", "…,"+string(name)) + " with " + rr.rows.Setting("merge_type", "MERGE") + " and " + rr.rows.Setting("delete", "…")
 	default:
 		return
 	}

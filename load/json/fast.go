@@ -87,11 +87,10 @@ func (rr *rowReader) cell(batch *load.Batch, at int, v value, field int) (c bloc
 		return block.Cell{Start: block.NullCell}, true
 	case 't', 'f':
 		if !rr.asWritten[field] {
-			digit := one
 			if first == 'f' {
-				digit = zero
+				return load.FalseCell, true
 			}
-			return batch.Text(func(dst []byte) ([]byte, bool) { return append(dst, digit...), true })
+			return load.TrueCell, true
 		}
 	}
 	return block.Cell{Start: int32(at), End: int32(at + len(v.raw))}, true

@@ -2,6 +2,7 @@ package json
 
 import (
 	stdjson "encoding/json"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/value/jsonscan"
@@ -19,10 +20,12 @@ func ParsePath(text string) (Path, error) {
 	return append(Path{}, steps...), nil
 }
 
-// ParsePaths reads the jsonpaths header, a JSON array of paths.
+// ParsePaths reads the jsonpaths header, a JSON array of paths or a single path.
 func ParsePaths(header string) ([]Path, error) {
 	var texts []string
-	if err := stdjson.Unmarshal([]byte(header), &texts); err != nil || len(texts) == 0 {
+	if strings.HasPrefix(strings.TrimSpace(header), "$") {
+		texts = []string{header}
+	} else if err := stdjson.Unmarshal([]byte(header), &texts); err != nil || len(texts) == 0 {
 		return nil, doriserr.New(doriserr.BadProperty, "Invalid json path: %s: expected an array of paths", header)
 	}
 	paths := make([]Path, len(texts))

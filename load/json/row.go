@@ -45,6 +45,7 @@ type rowReader struct {
 	warned bool
 	// unmatched are the fields whose paths have found nothing in this body so far.
 	unmatched []int
+	schema    schema
 }
 
 // pathEnd is a field and the steps to it after the first.
@@ -73,7 +74,7 @@ func newRowReader(m *load.Mapping, paths []Path) *rowReader {
 			rr.byName.add(strings.ToLower(m.FieldName(i)), i)
 		}
 		t, _ := m.FieldType(i)
-		rr.asWritten[i] = t.IsVar() || t.Kind == types.Boolean
+		rr.asWritten[i] = m.TakesWords(i)
 		rr.asJSON[i], rr.documents[i] = m.TakesJSON(i), t.IsJSON() || t.IsNested()
 		rr.blank[i].Start = block.MissingCell
 	}
@@ -110,6 +111,12 @@ func (rr *rowReader) value(r *load.Rows, v value) {
 		return
 	}
 	rr.reset()
+	rr.collect(v)
+	rr.append(r, v.raw, false)
+}
+
+// collect sets the fields that a checked object has, and leaves the others.
+func (rr *rowReader) collect(v value) {
 	b := v.raw
 	for n, i := 0, jsonscan.SkipSpace(b, 1); rr.paths == nil && b[i] != '}'; n++ {
 		key, val, end := memberAt(b, i)
@@ -124,7 +131,6 @@ func (rr *rowReader) value(r *load.Rows, v value) {
 		}
 	}
 	rr.unmatched = slices.DeleteFunc(rr.unmatched, func(f int) bool { return isPresent(rr.fields[f]) })
-	rr.append(r, v.raw)
 }
 
 // lookup is the field of the n-th key of an object, or -1. Names match without
@@ -177,8 +183,8 @@ func (rr *rowReader) keep(key []byte) []byte {
 
 // append turns the fields' values into text and hands the row on. A row that has
 // none of them is filtered: its columns would all be NULL or defaults.
-func (rr *rowReader) append(r *load.Rows, line []byte) {
-	if rr.needsField && !slices.ContainsFunc(rr.fields, isPresent) {
+func (rr *rowReader) append(r *load.Rows, line []byte, deletes bool) {
+	if rr.needsField && !deletes && !slices.ContainsFunc(rr.fields, isPresent) {
 		r.Reject(noField(r.Mapping()), line)
 		return
 	}
@@ -189,11 +195,11 @@ func (rr *rowReader) append(r *load.Rows, line []byte) {
 			rr.fields[i] = nil
 		case 't':
 			if !rr.asWritten[i] {
-				rr.fields[i] = one
+				rr.fields[i] = load.True
 			}
 		case 'f':
 			if !rr.asWritten[i] {
-				rr.fields[i] = zero
+				rr.fields[i] = load.False
 			}
 		case '{', '[':
 			if rr.hasHalfSurrogate(i, f) {
@@ -216,7 +222,11 @@ func (rr *rowReader) append(r *load.Rows, line []byte) {
 			rr.fields[i] = rr.scratch[from:len(rr.scratch):len(rr.scratch)]
 		}
 	}
-	r.Append(rr.fields, line)
+	if deletes {
+		r.Delete(rr.fields, line)
+	} else {
+		r.Append(rr.fields, line)
+	}
 }
 
 // staysString reports false for a string that holds a whole object or array, which is how many
@@ -242,5 +252,3 @@ func noField(m *load.Mapping) string {
 	}
 	return fmt.Sprintf("There is no column matching jsonpaths in the json file, columns:[%s], please check columns and jsonpaths", strings.Join(names, ", "))
 }
-
-var one, zero = []byte("1"), []byte("0")

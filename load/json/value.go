@@ -19,6 +19,15 @@ func (v value) kind() byte {
 	return v.raw[0]
 }
 
+// text is that of a string, and empty for any other value.
+func (v value) text() string {
+	if v.kind() != '"' {
+		return ""
+	}
+	text, _ := jsonscan.Unescape(nil, v.raw) // a damaged name matches nothing
+	return string(text)
+}
+
 // memberAt reads the member at i of an object that was checked. end is behind its value.
 func memberAt(b []byte, i int) (key, val value, end int) {
 	keyEnd, start, escaped := jsonscan.Key(b, i)

@@ -17,14 +17,20 @@ import (
 // PrecedingFilter is the key of the only clause that is not named after a header of Stream Load.
 const PrecedingFilter = "preceding_filter"
 
+// DeleteOnTombstone is the property that makes a message without a value delete the row of its key.
+const DeleteOnTombstone = "delete_on_tombstone"
+
+// formats are those that a job reads. All but the first two are change feeds.
+var formats = []string{"csv", "json", "debezium_json", "canal_json", "maxwell_json"}
+
 // Defaults are the properties that a job takes, with Doris' defaults.
 var Defaults = map[string]string{
 	"desired_concurrent_number": "256", "max_batch_interval": "60", "max_batch_rows": "20000000", "max_batch_size": "1073741824",
-	"max_error_number": "0", "max_filter_ratio": "1.0", "send_batch_parallelism": "1",
+	"max_error_number": "0", "max_filter_ratio": "1.0", "send_batch_parallelism": "1", DeleteOnTombstone: "false",
 	// These are headers of Stream Load too.
 	"format": "csv", "strict_mode": "false", "timezone": "", "exec_mem_limit": "2147483648", "load_to_single_tablet": "false",
 	"enclose": "", "escape": "", "trim_double_quotes": "false", "empty_field_as_null": "false",
-	"jsonpaths": "", "json_root": "", "strip_outer_array": "false", "num_as_string": "false", "fuzzy_parse": "false",
+	"source_table": "", "jsonpaths": "", "json_root": "", "strip_outer_array": "false", "num_as_string": "false", "fuzzy_parse": "false",
 	"partial_columns": "false", "unique_key_update_mode": "", "partial_update_new_key_behavior": "",
 }
 
@@ -38,6 +44,8 @@ type Settings struct {
 	// Errors is max_error_number, -1 if it is not given. Ratio is max_filter_ratio.
 	Errors int64
 	Ratio  float64
+	// Feed says that the format is a change feed. Tombstones is delete_on_tombstone.
+	Feed, Tombstones bool
 }
 
 func invalid(format string, args ...any) error {
@@ -52,9 +60,15 @@ func ParseSettings(properties map[string]string) (s Settings, err error) {
 		}
 	}
 	all := WithDefaults(properties)
-	if format := strings.ToLower(all["format"]); format != "csv" && format != "json" {
-		return s, invalid("format %q is not supported: a routine load reads csv or json", all["format"])
+	format := slices.Index(formats, strings.ToLower(all["format"]))
+	if format < 0 {
+		return s, invalid("format %q is not supported: a routine load reads csv or json, or one of the change feeds %s", all["format"], strings.Join(formats[2:], ", "))
 	}
+	tombstones, err := oneOf(all, DeleteOnTombstone, "false", "true")
+	if err != nil {
+		return s, err
+	}
+	s.Feed, s.Tombstones = format >= 2, tombstones == "true"
 	var seconds, unused int64
 	for _, n := range []struct {
 		key         string
@@ -82,6 +96,23 @@ func ParseSettings(properties map[string]string) (s Settings, err error) {
 		return s, invalid("max_filter_ratio must be a number from 0 to 1, not %q", all["max_filter_ratio"])
 	}
 	return s, nil
+}
+
+// SinceLevel4 names a setting that backends of an earlier feature level refuse or ignore. It is empty if there is none.
+func SinceLevel4(properties, source map[string]string) string {
+	all := Merged(properties, source)
+	for _, key := range []string{DeleteOnTombstone, "source_table", CheckTruncation} {
+		if _, given := all[key]; given {
+			return key
+		}
+	}
+	if slices.Contains(formats[2:], strings.ToLower(all["format"])) {
+		return "the format " + all["format"]
+	}
+	if strings.HasPrefix(strings.TrimSpace(all["jsonpaths"]), "$") {
+		return "jsonpaths without brackets"
+	}
+	return ""
 }
 
 // WithDefaults adds the properties that are not given.

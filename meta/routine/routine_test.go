@@ -78,8 +78,8 @@ func TestSources(t *testing.T) {
 
 func TestSettings(t *testing.T) {
 	for properties, want := range map[string]string{
-		"": "{256 1m0s 20000000 1073741824 -1 1} <nil>",
-		"max_error_number=0;max_batch_interval=2;max_filter_ratio=0.5;format=JSON": "{256 2s 20000000 1073741824 0 0.5} <nil>",
+		"": "{256 1m0s 20000000 1073741824 -1 1 false false} <nil>",
+		"max_error_number=0;max_batch_interval=2;max_filter_ratio=0.5;format=JSON": "{256 2s 20000000 1073741824 0 0.5 false false} <nil>",
 		"workload_group=g":     "workload_group is invalid property",
 		"format=avro":          `format "avro" is not supported`,
 		"max_batch_interval=0": "max_batch_interval must be a number from 1",
@@ -110,4 +110,16 @@ func FuzzSource(f *testing.F) {
 			t.Errorf("%+v", start)
 		}
 	})
+}
+
+func TestSinceLevel4(t *testing.T) {
+	for setting, isNew := range map[string]bool{
+		"format=json": false, `jsonpaths=["$"]`: false,
+		"format=Canal_JSON": true, "jsonpaths=$.": true, "delete_on_tombstone=false": true, "source_table=a.b": true, "kafka_check_truncation=false": true,
+	} {
+		key, value, _ := strings.Cut(setting, "=")
+		if got := SinceLevel4(map[string]string{key: value}, nil); (got != "") != isNew {
+			t.Errorf("%s: %q", setting, got)
+		}
+	}
 }

@@ -155,7 +155,10 @@ func TestRoutineLoad(t *testing.T) {
 	backups := t.TempDir()
 	c := startWith(t, Options{
 		Frontends: 1, Backends: 2, DefaultLimits: admin.Limits{ReplicationNum: 1, IntervalMs: 10, DataBytes: 64 << 20, MaxBuckets: 8, MaxRoutineLoads: 100, MaxAutoPartitions: 3},
-		TuneBackend: func(c *be.Config) { c.UserFiles, c.MaxRowBytes = backups, func() int { return 1 << 20 } },
+		TuneBackend: func(c *be.Config) {
+			c.UserFiles, c.MaxRowBytes = backups, func() int { return 1 << 20 }
+			c.ErrorLogRetention, c.LoadRecords = time.Hour, 100
+		},
 	})
 	broker := startBroker(t)
 	run := func(name, table string, test func(*testing.T, *feed)) {
