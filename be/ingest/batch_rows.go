@@ -99,6 +99,9 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 		}
 		d.fields[at] = d.batch.Bytes(v.Text)
 		size += len(d.fields[at])
+		if len(d.fields[at]) > record.ExactDigits && d.table.Columns[v.Column].Role == record.Field && v.Kind.Rounds(d.fields[at], d.columns[at].Type) {
+			return fmt.Sprintf("column_name[%s], field type conflict: the column is DOUBLE, which would round the integer %.40s", d.columns[at].Name, d.fields[at])
+		}
 	}
 	if size > d.maxRow {
 		return fmt.Sprintf("the row exceeds the limit of %d bytes (%s)", d.maxRow, load.RowLimit)

@@ -1,7 +1,6 @@
 package influx
 
 import (
-	"bytes"
 	"strconv"
 
 	"dorisgo/load/record"
@@ -19,18 +18,18 @@ var classes = [256]uint8{',': endsMeasurement | endsKey, ' ': endsMeasurement | 
 // token reads up to a byte of a class that has no backslash before it. In names and tags a
 // backslash does not escape another one.
 func (p *parser) token(ends uint8) (text []byte, escaped bool) {
-	rest, i := p.rest, 0
-	for ; i < len(rest); i++ {
-		switch class := classes[rest[i]]; {
+	rest := p.rest
+	for i, c := range rest {
+		switch class := classes[c]; {
 		case class == 0:
 		case class == backslash:
 			escaped = true
-		case class&ends != 0 && (i == 0 || rest[i-1] != '\\' || rest[i] == '\n'):
-			p.rest = rest[i:]
+		case class&ends != 0 && (!escaped || rest[i-1] != '\\' || c == '\n'):
+			p.rest = p.rest[i:]
 			return rest[:i], escaped
 		}
 	}
-	p.rest = rest[i:]
+	p.rest = rest[len(rest):]
 	return rest, escaped
 }
 
@@ -52,11 +51,15 @@ func (p *parser) skip(c byte) bool {
 	return true
 }
 
-func (p *parser) skipBlanks() { p.rest = bytes.TrimLeft(p.rest, " \t\x00") }
+func (p *parser) skipBlanks() {
+	for len(p.rest) > 0 && (p.rest[0] == ' ' || p.rest[0] == '\t' || p.rest[0] == 0) {
+		p.rest = p.rest[1:]
+	}
+}
 
 func (p *parser) atLineEnd() bool {
-	rest := bytes.TrimPrefix(p.rest, []byte("\r"))
-	return len(rest) == 0 || rest[0] == '\n'
+	rest := p.rest
+	return len(rest) == 0 || rest[0] == '\n' || rest[0] == '\r' && (len(rest) == 1 || rest[1] == '\n')
 }
 
 // stringLength is where the closing quote of a string is, -1 if there is none.

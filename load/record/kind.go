@@ -1,6 +1,11 @@
 package record
 
-import "dorisgo/value"
+import (
+	"bytes"
+	"strconv"
+
+	"dorisgo/value"
+)
 
 // Kind is the type that a sender gives a value.
 type Kind uint8
@@ -44,4 +49,17 @@ func (k Kind) Fits(t value.Type) bool {
 		return true
 	}
 	return k == String || k == Document
+}
+
+// ExactDigits is a length up to which no value Rounds.
+const ExactDigits = 15
+
+// Rounds reports whether a value is an integer that would change in a column of type DOUBLE.
+func (k Kind) Rounds(text []byte, t value.Type) bool {
+	if t.Kind != value.Double || k != Integer && k != Unsigned {
+		return false
+	}
+	digits := string(bytes.TrimLeft(text, "-0"))
+	f, err := strconv.ParseFloat(digits, 64)
+	return err == nil && strconv.FormatFloat(f, 'f', 0, 64) != digits
 }

@@ -2,6 +2,7 @@ package testcluster
 
 import (
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"strings"
@@ -160,4 +161,22 @@ func TestRivalNamesOnSeveralBackends(t *testing.T) {
 	}
 	senders.Wait()
 	connect(t, c, 0).want("SELECT count(*) FROM information_schema.columns WHERE table_schema = 'd' AND table_name NOT LIKE '%rejected' GROUP BY table_name", "6", "6", "6")
+}
+
+func TestDirectWritesDoNotWaitForTheDefaultInterval(t *testing.T) {
+	t.Parallel()
+	o := directOptions(1, 1)
+	o.DefaultLimits.IntervalMs = 10000
+	c := startWith(t, o)
+	s, w := connect(t, c, 0), toBackend(t, c, 0)
+	s.exec("CREATE DATABASE d")
+	s.exec("CREATE TABLE d.t (time DATETIME(6), v DOUBLE)")
+	for range 2 { // a group is counted after its answer
+		w.want("/write?db=d", "t v=1", 204, "")
+	}
+	metrics := httptest.NewRecorder()
+	w.node.ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
+	if !regexp.MustCompile(`"reader".*} [12]`).Match(metrics.Body.Bytes()) {
+		t.Error("no group was sealed early")
+	}
 }

@@ -112,6 +112,7 @@ func influxTypes(s *session, w sender) {
 }
 
 func influxBadRows(s *session, w sender) {
+	w.want("/write?db=exact", "m v=0.5\nm v=-9223372036854775808i\nm v=9007199254740993i", 400, "1 of 3 points rejected, the first in line 3: column_name[v], field type conflict")
 	w.want("/write?db=bad", "m v=1i\nm v=1.5\nm v=\"a\"\nm v\nm s=\"\xff\"\nnever v", 400, "5 of 6 points rejected, the first in line 2")
 	w.want("/write?db=bad", "m v=t\nm s=\""+strings.Repeat("x", 100_000)+`"`, 400, "2 of 2 points rejected")
 	s.want("SELECT v FROM bad.m", "1")
