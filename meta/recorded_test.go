@@ -159,7 +159,7 @@ func recordLogs(t *testing.T) {
 		logs = append(logs, log)
 	}
 	logs = append(logs, walkClaims(t))
-	logs = append(logs, walkRetention(t))
+	logs = append(logs, walkRetention(t), walkViewRace(t))
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {
