@@ -2,8 +2,6 @@ package syntax
 
 import (
 	"bytes"
-	"cmp"
-	"slices"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/token"
@@ -28,13 +26,13 @@ func PipesAsConcat(sql []byte, noBackslash bool) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		names = namingItems(q)
+		names = NamingItems(q)
 	} else if kind, _ := token.Program(sql, noBackslash); kind != "" {
 		return sql, nil // a trigger or the like is never run
 	} else {
 		p.findExpressions()
 	}
-	var edits []edit
+	var edits []Edit
 	for _, c := range p.chains {
 		edits, left = c.appendEdits(edits, sql), left-len(c.signs)
 	}
@@ -43,10 +41,10 @@ func PipesAsConcat(sql []byte, noBackslash bool) ([]byte, error) {
 	}
 	for _, it := range names {
 		if text := []byte(it.Text); it.Alias == "" && countPipes(text, noBackslash) > 0 {
-			edits = append(edits, edit{it.End(), 0, " AS " + string(token.AppendName(nil, string(token.WithoutKeys(text))))})
+			edits = append(edits, it.Append(" AS "+string(token.AppendName(nil, string(token.WithoutKeys(text))))))
 		}
 	}
-	return applyEdits(sql, edits), nil
+	return Edited(p.text, edits), nil
 }
 
 var pipesSign = []byte("||")
@@ -62,17 +60,6 @@ func countPipes(sql []byte, noBackslash bool) (n int) {
 		}
 	}
 	return n
-}
-
-// namingItems is the select list that names the columns of a query.
-func namingItems(q Query) []*Item {
-	switch q := q.(type) {
-	case *SetOp:
-		return namingItems(q.Left)
-	case *Select:
-		return q.Items
-	}
-	return nil
 }
 
 // maxFalseStarts bounds the failures of findExpressions, each of which costs a pass over the text.
@@ -120,30 +107,11 @@ func concatenation(p *parser, o *operator, _ Expr) Expr {
 	return c.call
 }
 
-func (c chain) appendEdits(edits []edit, sql []byte) []edit {
-	open := edit{c.call.Pos, 0, "concat("}
-	if token.IsWordByte(sql[max(open.pos-1, 0)]) {
-		open.text = " " + open.text
-	}
-	edits = append(edits, open)
+func (c chain) appendEdits(edits []Edit, sql []byte) []Edit {
+	edits = append(edits, Edit{c.call.Pos, c.call.Pos, "concat("})
 	for _, pos := range c.signs {
 		from := len(bytes.TrimRight(sql[:pos], " "))
-		edits = append(edits, edit{from, pos - from + len(pipesSign), ","})
+		edits = append(edits, Edit{from, pos + len(pipesSign), ","})
 	}
-	return append(edits, edit{c.call.End(), 0, ")"})
-}
-
-// edit replaces cut bytes from pos on with a text.
-type edit struct {
-	pos, cut int
-	text     string
-}
-
-func applyEdits(sql []byte, edits []edit) (out []byte) {
-	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Compare(a.pos, b.pos) })
-	at := 0
-	for _, e := range edits {
-		out, at = append(append(out, sql[at:e.pos]...), e.text...), e.pos+e.cut
-	}
-	return append(out, sql[at:]...)
+	return append(edits, c.call.Append(")"))
 }

@@ -74,18 +74,12 @@ func project(text string, width int, cols []*sourceColumn) (string, error) {
 	return "SELECT " + strings.Join(items, ", ") + " FROM (" + text + ") AS q (" + strings.Join(all, ", ") + ")", nil
 }
 
-// edit replaces the bytes of a text from pos up to end.
-type edit struct {
-	pos, end int
-	text     string
-}
-
 // rewrite spells out in the text of stmt what its translation has noted.
 func (p *pins) rewrite(text string, stmt syntax.Query) string {
 	edits, aliases := p.closeTables(stmt)
 	for _, r := range p.refs {
 		if r.qualify || r.written.Table != "" && aliases[r.column.src.stored] != "" {
-			edits = append(edits, edit{r.written.Pos, r.written.End(), r.text(aliases)})
+			edits = append(edits, r.written.Replace(r.text(aliases)))
 		}
 	}
 	for star, refs := range p.stars {
@@ -93,11 +87,11 @@ func (p *pins) rewrite(text string, stmt syntax.Query) string {
 		for i, r := range refs {
 			names[i] = r.text(aliases)
 		}
-		edits = append(edits, edit{star.Pos, star.End(), strings.Join(names, ", ")})
+		edits = append(edits, star.Replace(strings.Join(names, ", ")))
 	}
 	for key, place := range p.keys {
 		if place > 0 {
-			edits = append(edits, edit{key.Pos, key.End(), itoa(place)})
+			edits = append(edits, key.Replace(itoa(place)))
 		}
 	}
 	for j, names := range p.naturals {
@@ -105,9 +99,9 @@ func (p *pins) rewrite(text string, stmt syntax.Query) string {
 		if len(names) > 0 {
 			condition = " USING (" + nameList("", names) + ")"
 		}
-		edits = append(edits, edit{j.Left.Source().End(), right.Pos, " " + string(j.Kind) + " JOIN "}, edit{right.End(), right.End(), condition})
+		edits = append(edits, syntax.Edit{Pos: j.Left.Source().End(), End: right.Pos, Text: " " + string(j.Kind) + " JOIN "}, right.Append(condition))
 	}
-	return edited(text, append(edits, keptNames(stmt)...))
+	return string(syntax.Edited(text, append(edits, keptNames(stmt)...)))
 }
 
 // text is the reference in full. aliases are those of the closed tables.
@@ -123,7 +117,7 @@ func (r reference) text(aliases map[*syntax.TableName]string) string {
 }
 
 // closeTables makes a subquery of each closed table, under an alias that no other source has.
-func (p *pins) closeTables(stmt syntax.Query) (edits []edit, aliases map[*syntax.TableName]string) {
+func (p *pins) closeTables(stmt syntax.Query) (edits []syntax.Edit, aliases map[*syntax.TableName]string) {
 	aliases = map[*syntax.TableName]string{}
 	syntax.Walk(stmt, func(node syntax.Node) bool {
 		n, ok := node.(*syntax.TableName)
@@ -137,21 +131,22 @@ func (p *pins) closeTables(stmt syntax.Query) (edits []edit, aliases map[*syntax
 			p.aliases[strings.ToLower(alias)]++
 		}
 		columns := cmp.Or(nameList(backquoted(own)+".", slices.Sorted(maps.Keys(p.used[n]))), "1 AS `1`")
-		aliases[n], edits = alias, append(edits, edit{n.Pos, n.End(), "(SELECT " + columns + " FROM " + n.Text + ") AS " + backquoted(alias)})
+		aliases[n], edits = alias, append(edits, n.Replace("(SELECT "+columns+" FROM "+n.Text+") AS "+backquoted(alias)))
 		return true
 	})
 	return edits, aliases
 }
 
 // keptNames gives an alias to each expression that another query may know by its text, which other edits change.
-func keptNames(stmt syntax.Query) (edits []edit) {
+func keptNames(stmt syntax.Query) (edits []syntax.Edit) {
+	kept := map[*syntax.Item]bool{}
 	keep := func(q syntax.Query, wanted func(name string) bool) {
-		for _, it := range namingItems(q) {
-			if _, column := it.Expr.(*syntax.Column); column || isStar(it) || it.Alias != "" {
+		for _, it := range syntax.NamingItems(q) {
+			if _, column := it.Expr.(*syntax.Column); column || isStar(it) || it.Alias != "" || kept[it] {
 				continue
 			}
 			if name := nodeName(it.Expr); wanted(name) {
-				edits = append(edits, edit{it.End(), it.End(), " AS " + backquoted(name)})
+				kept[it], edits = true, append(edits, it.Append(" AS "+backquoted(name)))
 			}
 		}
 	}
@@ -178,38 +173,6 @@ func keptNames(stmt syntax.Query) (edits []edit) {
 		return true
 	})
 	return edits
-}
-
-// namingItems is the select list that names a query's columns.
-func namingItems(q syntax.Query) []*syntax.Item {
-	switch q := q.(type) {
-	case *syntax.Select:
-		return q.Items
-	case *syntax.SetOp:
-		return namingItems(q.Left)
-	}
-	return nil
-}
-
-// edited applies edits that do not overlap, and keeps their words apart from those around them.
-func edited(text string, edits []edit) string {
-	slices.SortFunc(edits, func(a, b edit) int { return cmp.Or(a.pos-b.pos, a.end-b.end) })
-	var out []byte
-	inName := func(c byte) bool { return c == '`' || token.IsWordByte(c) }
-	add := func(s string) {
-		if len(out) > 0 && s != "" && inName(out[len(out)-1]) && inName(s[0]) {
-			out = append(out, ' ')
-		}
-		out = append(out, s...)
-	}
-	done := 0
-	for _, e := range slices.Compact(edits) {
-		add(text[done:e.pos])
-		add(e.text)
-		done = e.end
-	}
-	add(text[done:])
-	return string(out)
 }
 
 func backquoted(name string) string { return string(token.AppendName(nil, name)) }
