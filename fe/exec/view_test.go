@@ -55,7 +55,8 @@ func TestViewsOfEarlierReleasesArePinned(t *testing.T) {
 		{"SELECT n FROM t, u", "n", "ALTER TABLE u ADD COLUMN n INT", "SELECT `t`.`n` FROM t, u"},
 		{"SELECT n FROM t, u", "n", "ALTER TABLE u RENAME COLUMN m n", "SELECT `t`.`n` FROM t, u"},
 		{"SELECT n FROM t, base", "n", "ALTER VIEW base AS SELECT 1 n", "SELECT `t`.`n` FROM t, base"},
-		{"SELECT k FROM (SELECT * FROM t) x", "k", "ALTER TABLE t RENAME COLUMN n o", "SELECT k FROM (SELECT `k`, `o` FROM t) x"},
+		{"SELECT k FROM (SELECT * FROM t) x", "k", "ALTER TABLE t RENAME COLUMN n o", "SELECT k FROM (SELECT `k` FROM t) x"},
+		{"SELECT k FROM (SELECT DISTINCT * FROM t) x", "k", "ALTER TABLE t RENAME COLUMN n o", "SELECT k FROM (SELECT DISTINCT `k`, `o` FROM t) x"},
 		// These have seen n added.
 		{"SELECT *, 1 one FROM t", "k one", "SELECT 1", "SELECT `k`, 1 AS `one` FROM t"},
 		{"SELECT DISTINCT * FROM t", "k", "SELECT 1", "SELECT c0 AS `k` FROM (SELECT DISTINCT `k`, `n` FROM t) AS q (c0, c1)"},

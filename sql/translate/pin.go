@@ -31,6 +31,11 @@ type pins struct {
 	params  map[string]bool
 	// unread are the stars of EXISTS (SELECT * …), whose columns do not matter.
 	unread map[syntax.Expr]bool
+	// passing are the items of subqueries in FROM and WITH that only pass columns on. A star among them
+	// becomes just the wanted columns, so that the table may lose the others.
+	passing map[syntax.Expr]bool
+	// wanted are the names, in lower case, that the text reads from any subquery.
+	wanted map[string]bool
 }
 
 // reference is a use of a column, or of one of its fields.
@@ -47,6 +52,7 @@ func newPins(stmt syntax.Query) *pins {
 		refs: map[int]reference{}, stars: map[*syntax.Star][]reference{}, naturals: map[*syntax.Join][]string{}, keys: map[*syntax.Column]int{},
 		used: map[*syntax.TableName]map[string]bool{}, closed: map[*syntax.TableName]bool{},
 		aliases: map[string]int{}, params: map[string]bool{}, unread: map[syntax.Expr]bool{},
+		passing: map[syntax.Expr]bool{}, wanted: map[string]bool{},
 	}
 	syntax.Walk(stmt, func(n syntax.Node) bool {
 		switch n := n.(type) {
@@ -63,7 +69,31 @@ func newPins(stmt syntax.Query) *pins {
 		}
 		return true
 	})
+	eachNamedSubquery(stmt, func(q syntax.Query) {
+		if s, ok := q.(*syntax.Select); ok && onlyProjects(s) && s.OrderBy == nil {
+			for _, it := range s.Items {
+				p.passing[it.Expr] = true
+			}
+		}
+	})
 	return p
+}
+
+// eachNamedSubquery visits the subqueries in FROM and WITH whose select lists name their columns.
+func eachNamedSubquery(stmt syntax.Query, visit func(syntax.Query)) {
+	syntax.Walk(stmt, func(n syntax.Node) bool {
+		if d, ok := n.(*syntax.Derived); ok && d.Columns == nil {
+			visit(d.Query)
+		}
+		if q, ok := n.(syntax.Query); ok && q.Common().With != nil {
+			for _, c := range q.Common().With.CTEs {
+				if c.Columns == nil {
+					visit(c.Query)
+				}
+			}
+		}
+		return true
+	})
 }
 
 // aliasOf is the qualifier of a source's columns, and "" for a join.
@@ -117,6 +147,9 @@ func (p *pins) use(cols ...*sourceColumn) {
 			p.used[c.src.stored] = map[string]bool{}
 		}
 		p.used[c.src.stored][c.name] = true
+		if c.src.stored == nil {
+			p.wanted[strings.ToLower(c.name)] = true
+		}
 	}
 }
 
@@ -198,7 +231,18 @@ func (p *pins) noteAlias(n *syntax.Column, s, in *scope) {
 
 // noteStar leaves a star over subqueries alone, since their own stars are spelled out.
 func (p *pins) noteStar(star *syntax.Star, items []item, sc *scope) {
-	if p == nil || p.unread[star] || !slices.ContainsFunc(sc.sources, func(src *source) bool { return src.stored != nil && src.named(star.DB, star.Table) }) {
+	if p == nil || p.unread[star] {
+		return
+	}
+	for _, name := range star.Except {
+		p.wanted[strings.ToLower(name)] = true
+	}
+	if !p.passing[star] {
+		for _, it := range items {
+			p.use(it.from)
+		}
+	}
+	if !slices.ContainsFunc(sc.sources, func(src *source) bool { return src.stored != nil && src.named(star.DB, star.Table) }) {
 		return
 	}
 	refs := make([]reference, len(items))

@@ -74,6 +74,9 @@ func project(text string, width int, cols []*sourceColumn) (string, error) {
 	return "SELECT " + strings.Join(items, ", ") + " FROM (" + text + ") AS q (" + strings.Join(all, ", ") + ")", nil
 }
 
+// noColumn is the select list of a subquery whose columns the view does not use.
+const noColumn = "1 AS `1`"
+
 // rewrite spells out in the text of stmt what its translation has noted.
 func (p *pins) rewrite(text string, stmt syntax.Query) string {
 	edits, aliases := p.closeTables(stmt)
@@ -83,11 +86,13 @@ func (p *pins) rewrite(text string, stmt syntax.Query) string {
 		}
 	}
 	for star, refs := range p.stars {
-		names := make([]string, len(refs))
-		for i, r := range refs {
-			names[i] = r.text(aliases)
+		var names []string
+		for _, r := range refs {
+			if !p.passing[star] || p.wanted[strings.ToLower(r.written.Name)] {
+				names = append(names, r.text(aliases))
+			}
 		}
-		edits = append(edits, star.Replace(strings.Join(names, ", ")))
+		edits = append(edits, star.Replace(cmp.Or(strings.Join(names, ", "), noColumn)))
 	}
 	for key, place := range p.keys {
 		if place > 0 {
@@ -130,7 +135,7 @@ func (p *pins) closeTables(stmt syntax.Query) (edits []syntax.Edit, aliases map[
 			alias = own + "_" + itoa(i)
 			p.aliases[strings.ToLower(alias)]++
 		}
-		columns := cmp.Or(nameList(backquoted(own)+".", slices.Sorted(maps.Keys(p.used[n]))), "1 AS `1`")
+		columns := cmp.Or(nameList(backquoted(own)+".", slices.Sorted(maps.Keys(p.used[n]))), noColumn)
 		aliases[n], edits = alias, append(edits, n.Replace("(SELECT "+columns+" FROM "+n.Text+") AS "+backquoted(alias)))
 		return true
 	})
@@ -150,11 +155,9 @@ func keptNames(stmt syntax.Query) (edits []syntax.Edit) {
 			}
 		}
 	}
-	syntax.Walk(stmt, func(n syntax.Node) bool {
-		switch n := n.(type) {
-		case *syntax.Derived:
-			keep(n.Query, func(string) bool { return n.Columns == nil })
-		case *syntax.SetOp:
+	eachNamedSubquery(stmt, func(q syntax.Query) { keep(q, func(string) bool { return true }) })
+	syntax.Walk(stmt, func(node syntax.Node) bool {
+		if n, ok := node.(*syntax.SetOp); ok {
 			keys := map[string]bool{}
 			for _, o := range n.OrderBy {
 				if key, ok := o.Expr.(*syntax.Column); ok {
@@ -163,11 +166,6 @@ func keptNames(stmt syntax.Query) (edits []syntax.Edit) {
 			}
 			if len(keys) > 0 {
 				keep(n, func(name string) bool { return keys[strings.ToLower(name)] })
-			}
-		}
-		if q, ok := n.(syntax.Query); ok && q.Common().With != nil {
-			for _, c := range q.Common().With.CTEs {
-				keep(c.Query, func(string) bool { return c.Columns == nil })
 			}
 		}
 		return true
