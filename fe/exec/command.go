@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strconv"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
@@ -16,7 +15,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/ddl"
-	"dorisgo/value"
 )
 
 // command runs what sql/ddl reads.
@@ -185,7 +183,7 @@ func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {
 		}
 		return s.vars.SetDefault(item.Name)
 	}
-	val, err := s.setValue(ctx, item.Value)
+	val, err := s.setValue(ctx, item)
 	if err != nil {
 		return err
 	}
@@ -214,53 +212,4 @@ func (s *Session) setGlobal(ctx context.Context, name string, val session.Value)
 		return err
 	}
 	return s.vars.Set(name, val)
-}
-
-// setValue is the value of the right side of an assignment.
-func (s *Session) setValue(ctx context.Context, v ddl.Value) (session.Value, error) {
-	switch v.Kind {
-	case ddl.NullValue:
-		return session.Null, nil
-	case ddl.StringValue, ddl.WordValue:
-		return session.String(v.Text), nil
-	case ddl.NumberValue:
-		return number(v.Text)
-	case ddl.VariableValue:
-		return s.vars.Get(v.Text)
-	case ddl.UserVariableValue:
-		return s.vars.UserVar(v.Text), nil
-	}
-	return s.constant(ctx, v.Text)
-}
-
-// number is a literal number as a variable's value.
-func number(text string) (session.Value, error) {
-	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return session.Int(n), nil
-	}
-	f, err := strconv.ParseFloat(text, 64)
-	if err != nil {
-		return session.Null, doriserr.New(doriserr.Parse, "%q is not a number", text)
-	}
-	return session.Float(f), nil
-}
-
-// constant evaluates an expression without tables, as in SET x = 1 + 1.
-func (s *Session) constant(ctx context.Context, expr string) (session.Value, error) {
-	tr, err := s.translate(ctx, []byte("SELECT "+expr), s.env())
-	if err != nil {
-		return session.Null, err
-	}
-	if tr.Constant == nil || tr.Constant.Rows() != 1 || tr.Constant.NumCols() != 1 {
-		return session.Null, doriserr.New(doriserr.Unsupported, "only constants can be assigned to a variable: %s", expr)
-	}
-	c := tr.Constant.Col(0)
-	if c.IsNull(0) {
-		return session.Null, nil
-	}
-	text := string(value.AppendText(nil, c.Type(), c.Raw(0)))
-	if c.Type().IsVar() {
-		return session.String(text), nil
-	}
-	return number(text)
 }

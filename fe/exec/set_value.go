@@ -1,0 +1,81 @@
+package exec
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/fe/session"
+	"dorisgo/sql/ddl"
+	"dorisgo/sql/syntax"
+	"dorisgo/value"
+)
+
+// setValue is the value of the right side of an assignment.
+func (s *Session) setValue(ctx context.Context, item ddl.SetItem) (session.Value, error) {
+	v, user := item.Value, item.Scope == ddl.UserScope
+	switch {
+	case v.Kind == ddl.NullValue:
+		return session.Null, nil
+	case v.Kind == ddl.StringValue, v.Kind == ddl.WordValue && (!user || !hasValue(v.Text)):
+		return session.String(v.Text), nil
+	case v.Kind == ddl.NumberValue:
+		return s.number(v.Text, user)
+	case v.Kind == ddl.VariableValue:
+		return s.vars.Get(v.Text)
+	case v.Kind == ddl.UserVariableValue:
+		return s.vars.UserVar(v.Text), nil
+	}
+	c, err := s.evaluate(ctx, v.Text)
+	if err != nil || c.IsNull(0) {
+		return session.Null, err
+	}
+	text := string(value.AppendText(nil, c.Type(), c.Raw(0)))
+	if c.Kind() > value.Decimal {
+		return session.String(text), nil
+	}
+	return s.number(text, user)
+}
+
+// hasValue reports whether a word is an expression, such as TRUE or CURRENT_DATE, and not a name.
+func hasValue(word string) bool {
+	e, err := syntax.ParseExpr(word, false)
+	_, name := e.(*syntax.Column)
+	return err == nil && !name
+}
+
+// number is a number as a variable's value. With warn, the client is told if that changes its digits.
+func (s *Session) number(text string, warn bool) (session.Value, error) {
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return session.Int(n), nil
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return session.Null, doriserr.New(doriserr.Parse, "%q is not a number", text)
+	}
+	const padding = "+-0."
+	if warn && !strings.ContainsAny(text, "eE") && strings.Trim(text, padding) != strings.Trim(strconv.FormatFloat(f, 'f', -1, 64), padding) {
+		s.user.WarnOnce("a number was rounded to a DOUBLE: assign it as a text to keep all its digits")
+	}
+	return session.Float(f), nil
+}
+
+// evaluate gives a column with the value of an expression. A constant needs no backend.
+func (s *Session) evaluate(ctx context.Context, expr string) (*block.Column, error) {
+	tr, err := s.translate(ctx, []byte("SELECT "+expr), s.env())
+	if err != nil {
+		return nil, err
+	}
+	if tr.Constant != nil && tr.Constant.Rows() == 1 && tr.Constant.NumCols() == 1 {
+		return tr.Constant.Col(0), nil
+	}
+	ctx, finish := s.queryContext(ctx)
+	values, err := s.compute(ctx, [][]byte{[]byte(expr)}, time.Now())
+	if finish(&err); err != nil {
+		return nil, err
+	}
+	return values[0], nil
+}
