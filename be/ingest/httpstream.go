@@ -17,6 +17,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/sql/httpstream"
+	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
 )
 
@@ -95,7 +96,7 @@ func (h *spec) applyHints(sql string, l Limits) error {
 		switch name := strings.ToLower(hint.Name); name {
 		case "time_zone":
 			zone = hint.Value
-		case partialVariable, newKeysVariable: // they depend on the table: see applyVariables
+		case insert.PartialVariable, newKeysVariable: // they depend on the table: see applyVariables
 		default:
 			ignored = append(ignored, name)
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"dorisgo/sql/insert"
 )
 
 // otherNames are what StarRocks and common tools call our headers.
@@ -13,7 +15,7 @@ var otherNames = map[string]string{
 	"row_delimiter": "line_delimiter", "skip_header": "skip_lines", "compression": "compress_type", "merge_condition": "function_column.sequence_col",
 	"separator": "column_separator", "delimiter": "column_separator", "field_delimiter": "column_separator", "column_delimiter": "column_separator",
 	"quote": "enclose", "header": "format", "strict": "strict_mode",
-	"partial": "partial_columns", partialVariable: "partial_columns", "update_mode": "unique_key_update_mode", "unique_key_partial_mode": "unique_key_update_mode",
+	"update_mode": "unique_key_update_mode", "unique_key_partial_mode": "unique_key_update_mode",
 }
 
 // usualHeaders are ours and those that most clients send, by their canonical names.
@@ -56,6 +58,9 @@ func meantHeader(name string) string {
 		if oneTypoApart(name, r.name) {
 			return r.name
 		}
+	}
+	if otherNames[name] == "" && insert.SuggestsPartial(name) {
+		return "partial_columns"
 	}
 	return otherNames[name]
 }

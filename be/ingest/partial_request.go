@@ -10,21 +10,14 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/insert"
 )
 
 // A load that is meant as a partial update and runs as an ordinary one erases columns. This file
 // finds that intent where the headers do not state it plainly.
 
-// The variables that make an INSERT a partial update.
-const (
-	partialVariable = "enable_unique_key_partial_update"
-	newKeysVariable = "partial_update_new_key_behavior"
-)
-
-// saysNo reports whether the value of a header or variable asks for no partial update.
-func saysNo(v string) bool {
-	return slices.Contains([]string{"", "false", "0", "off", "no", "upsert"}, strings.ToLower(v))
-}
+// newKeysVariable says what a partial update does with a key that the table lacks.
+const newKeysVariable = "partial_update_new_key_behavior"
 
 // resolvePartial completes the spec of a load into a UNIQUE KEY table.
 func (l *Load) resolvePartial() error {
@@ -45,17 +38,24 @@ func (l *Load) resolvePartial() error {
 func (l *Load) applyVariables() error {
 	h, header := l.spec, l.d.Header
 	partial, newKeys := l.plan.PartialInserts, l.plan.NewKeys
-	for _, hint := range statementHints(header.Get("sql")) {
+	hints := statementHints(header.Get("sql"))
+	for _, hint := range hints {
 		switch strings.ToLower(hint.Name) {
-		case partialVariable:
+		case insert.PartialVariable:
 			partial = hint.Value
 		case newKeysVariable:
 			newKeys = hint.Value
 		}
 	}
 	stated := cmp.Or(header.Get("partial_columns"), header.Get("unique_key_update_mode")) != ""
-	if !stated && !saysNo(partial) && h.statement.Columns != nil {
+	switch {
+	case stated, h.update != "", h.statement.Columns == nil:
+	case !insert.DeclinesPartial(partial):
 		h.update = updateFixed
+	default:
+		if err := insert.RefuseMisnamedPartial(hints); err != nil {
+			return err
+		}
 	}
 	if header.Get("strict_mode") == "" { // an INSERT is strict about values, not about new keys
 		newKeys = cmp.Or(newKeys, "APPEND")
@@ -71,7 +71,7 @@ func refuseMisnamedPartial(header textproto.MIMEHeader) error {
 	for key, values := range header {
 		switch meant := meantBy(header, key); meant {
 		case "partial_columns", partialUpdateHeader, "unique_key_update_mode":
-			if !saysNo(first(values)) {
+			if !insert.DeclinesPartial(first(values)) {
 				return invalid("header %s is unknown, and without it the load would replace whole rows: use %s", strings.ToLower(key), meant)
 			}
 		}

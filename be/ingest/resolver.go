@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/peer"
+	"dorisgo/sql/insert"
 	"dorisgo/value"
 )
 
@@ -81,7 +82,7 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)
 	}
 	if t.Keys == meta.UniqueKeys {
-		p.PartialInserts, _ = r.Catalog.Global(partialVariable)
+		p.PartialInserts, _ = r.Catalog.Global(insert.PartialVariable)
 		p.NewKeys, _ = r.Catalog.Global(newKeysVariable)
 	}
 	if zone, ok := r.Catalog.Global("time_zone"); ok {

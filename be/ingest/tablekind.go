@@ -7,6 +7,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/load"
 	"dorisgo/meta"
+	"dorisgo/sql/insert"
 	"dorisgo/value"
 )
 
@@ -30,7 +31,7 @@ func setPartial(h *spec, name, v string, _ Limits) error {
 const partialUpdateHeader = "partial_update"
 
 func setStarRocksPartial(h *spec, _, v string, _ Limits) error {
-	h.starRocksPartial = !saysNo(v)
+	h.starRocksPartial = !insert.DeclinesPartial(v)
 	return nil
 }
 

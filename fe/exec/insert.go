@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -160,6 +161,11 @@ func (s *Session) checkUpsert(c *cachedTarget) error {
 	}
 	if len(c.target.Kept()) > 0 {
 		return s.checkAutocommit("an INSERT of some columns with enable_unique_key_partial_update")
+	}
+	if s.hints != nil && !c.partial && slices.ContainsFunc(c.target.Omitted(), func(i int) bool { return i < len(t.Visible()) }) {
+		if err := insert.RefuseMisnamedPartial(s.hints); err != nil {
+			return err
+		}
 	}
 	for _, i := range c.target.Omitted() {
 		if err := t.CheckOmitted(i); err != nil && s.vars.Bool("require_sequence_in_insert") {

@@ -12,6 +12,7 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/insert"
 )
 
 // loadData passes a client's file to a BE as the body of a Stream Load.
@@ -30,8 +31,12 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 		Db: db.Name, Table: t.Name, User: s.vars.User, Client: s.info.RemoteAddr.String(),
 		Headers: map[string][]byte{"label": []byte(txn.StreamLabel(id)), "timezone": []byte(s.vars.Location().String())},
 	}
-	if t.Keys == meta.UniqueKeys && st.Headers["columns"] != "" && s.vars.Bool("enable_unique_key_partial_update") {
-		head.Headers["partial_columns"] = []byte("true")
+	if t.Keys == meta.UniqueKeys && st.Headers["columns"] != "" && st.Headers["partial_columns"] == "" {
+		if s.vars.Bool("enable_unique_key_partial_update") {
+			head.Headers["partial_columns"] = []byte("true")
+		} else if err := insert.RefuseMisnamedPartial(s.hints); err != nil {
+			return err
+		}
 	}
 	for name, v := range st.Headers {
 		head.Headers[name] = []byte(v)

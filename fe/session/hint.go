@@ -19,8 +19,14 @@ var planHints = strings.Fields(`
 // connectionVars have done their work before a statement's hints are read, or outlast the statement.
 var connectionVars = []string{"autocommit", ImplicitTransactions, "character_set_client", "max_allowed_packet", "wait_timeout", "last_insert_id", "identity"}
 
-// Hint obeys a hint until EndHints, or returns warnings. A wrong value for a variable that is obeyed
-// is an error: without the hint, the statement could write other rows than were meant.
+// tuningVars are obeyed, but do not change the rows of a statement that succeeds.
+var tuningVars = strings.Fields(`
+	query_timeout max_execution_time insert_timeout insert_visible_timeout_ms net_write_timeout long_query_time
+	query_gather_limit_bytes cte_max_recursion_depth enable_profile enable_prepared_stmt_audit_log
+	enable_short_circuit_query enable_parallel_result_sink enable_inverted_index_query`)
+
+// Hint obeys a hint until EndHints, or returns warnings. A wrong value is an error if
+// without the hint the statement could read or write other rows than were meant.
 func (s *Session) Hint(h token.Hint) (warnings []string, err error) {
 	switch name := strings.ToLower(h.Name); {
 	case name == variables[tokenID].Name, name == variables[tokenNumberID].Name: // an INSERT reads them from any comment
@@ -53,7 +59,7 @@ func (s *Session) hintVariable(name, text string) ([]string, error) {
 	val, err := v.Convert(String(text))
 	switch {
 	case err == nil:
-	case v.effect == obeyed:
+	case v.effect == obeyed && !slices.Contains(tuningVars, name):
 		return nil, err
 	default:
 		return ignored(err.Error()), nil
