@@ -360,6 +360,10 @@ func TestAwaitAcknowledged(t *testing.T) {
 			go w.beginLoad("l", nil)()
 		}, 2 * time.Second, ""},
 		{"a group that stays open", func(w *leaseWorld) { group(w) }, time.Minute, "within 1m0s (label group_commit_1)"},
+		{"a group on a dead backend", func(w *leaseWorld) {
+			group(w)
+			w.do(&meta.SetBackendAlive{ID: w.table("a").Partitions[0].Tablets[0].Replicas[0].BackendID, BootEpoch: 1})
+		}, 0, "which has them, is not alive"},
 		{"a group behind a long lease", func(w *leaseWorld) {
 			go w.update(w.t.Context(), func(context.Context) error { time.Sleep(90 * time.Second); return nil })
 			synctest.Wait()
