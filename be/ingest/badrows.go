@@ -85,16 +85,18 @@ func (b *badRows) checkSoFar() error {
 	return b.list.CheckComplete()
 }
 
+const tooManyFiltered = "too many filtered rows"
+
 // check fails a load that has been read to its end and has too many bad rows. As in Doris, the
 // ratio does not count for a group commit of many rows.
 func (b *badRows) check(rows *load.Rows) error {
 	c := rows.Counts()
 	if c.TooMany(b.ratio) {
 		if !b.l.out.GroupCommit {
-			return doriserr.New(doriserr.DataQuality, "too many filtered rows")
+			return doriserr.New(doriserr.DataQuality, tooManyFiltered)
 		}
 		if c.Total <= b.l.limits.MemoryRows {
-			return doriserr.New(doriserr.DataQuality, "too many filtered rows, %s", rows.FirstError())
+			return doriserr.New(doriserr.DataQuality, tooManyFiltered+", %s", rows.FirstError())
 		}
 	}
 	if !b.lossless {

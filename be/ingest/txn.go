@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"dorisgo/be/sink"
@@ -129,10 +130,23 @@ func (w *Writer) commit(ctx context.Context, tx sink.Txn, token txn.Token, writt
 func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWait)
 	defer cancel()
-	if err := w.Sink.Abort(ctx, tx, why.Error()); err != nil {
-		w.aborter.add(undecided{tx: tx, reason: why.Error()})
+	if err := w.Sink.Abort(ctx, tx, abortReason(why)); err != nil {
+		w.aborter.add(undecided{tx: tx, reason: abortReason(why)})
 	}
 	return why
+}
+
+// abortReason leaves out an error that may quote a row: every user who may load into a table sees its transactions.
+func abortReason(why error) string {
+	switch doriserr.KindOf(why) {
+	case doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis:
+		if strings.HasPrefix(why.Error(), tooManyFiltered) {
+			return tooManyFiltered
+		}
+		return "the load's rows were refused: see its reply, or SHOW STREAM LOAD"
+	default:
+		return why.Error()
+	}
 }
 
 // abortLater hands tx to the aborter if asking for its decision has failed with err.
