@@ -84,7 +84,12 @@ func (m *Mapping) withTwins(text string) string {
 	var found []*syntax.Column
 	syntax.Walk(e, func(n syntax.Node) bool {
 		var c comparison
-		c.add(compared(n)...)
+		for _, operand := range compared(n) {
+			before := len(c.names)
+			if c.add(operand); before > 0 && len(c.names) > before {
+				return true // fields are compared with each other as they are
+			}
+		}
 		for _, name := range c.names {
 			if f := m.FieldOf(name.Name); f >= 0 && c.words != c.digits {
 				if t, _ := m.FieldType(f); c.words && !m.TakesWords(f) || c.digits && t.Kind == value.Boolean {

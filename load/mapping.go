@@ -316,6 +316,16 @@ func (m *Mapping) FieldType(i int) (t value.Type, ok bool) {
 	return m.types[col], true
 }
 
+// FieldColumn is the column of FieldType, or a zero Column. It is not to be changed.
+func (m *Mapping) FieldColumn(i int) *meta.Column {
+	if col := m.sources[i].col; col >= 0 {
+		return &m.table.Columns[col]
+	}
+	return &noColumn
+}
+
+var noColumn meta.Column
+
 // TakesJSON reports whether source field i goes to VARIANT columns and nowhere else. A string
 // may then keep its quotes, so that "1" does not become a number.
 func (m *Mapping) TakesJSON(i int) bool {

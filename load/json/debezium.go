@@ -1,17 +1,20 @@
 package json
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/base64"
 	"fmt"
 	"hash/maphash"
 	"math/big"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"dorisgo/load"
+	"dorisgo/meta"
 	types "dorisgo/value"
 )
 
@@ -40,6 +43,22 @@ type schema struct {
 type logicalType struct {
 	// name is without its package, such as MicroTimestamp.
 	name, scale string
+	// base is Kafka Connect's type, such as bytes. For an array, these three describe its elements.
+	base string
+	// preset is the column's default, as JSON.
+	preset string
+}
+
+func logicalTypeOf(field value) logicalType {
+	preset, _ := member(field, "default")
+	if items, ok := member(field, "items"); ok {
+		field = items
+	}
+	var name, parameters, base value
+	pick(field, []string{"name", "parameters", "type"}, &name, &parameters, &base)
+	scale, _ := member(parameters, "scale")
+	full := name.text()
+	return logicalType{full[strings.LastIndexByte(full, '.')+1:], scale.text(), base.text(), string(preset.raw)}
 }
 
 var schemaSeed = maphash.MakeSeed()
@@ -65,16 +84,14 @@ func (rr *rowReader) readSchema(v value, outermost bool) {
 	list, _ := member(v, "fields")
 	all := elementsOf(list)
 	for e := all.next(); e.raw != nil; e = all.next() {
-		var field, name, parameters, inner value
-		pick(e, []string{"field", "name", "parameters", "fields"}, &field, &name, &parameters, &inner)
+		var field, inner value
+		pick(e, []string{"field", "fields"}, &field, &inner)
 		if outermost && inner.raw != nil && field.text() == "after" {
 			clear(rr.schema.fields)
 			rr.readSchema(e, false)
 			return
 		}
-		scale, _ := member(parameters, "scale")
-		column, full := field.text(), name.text()
-		t := logicalType{full[strings.LastIndexByte(full, '.')+1:], scale.text()}
+		column, t := field.text(), logicalTypeOf(e)
 		if f, ok := rr.byName.find([]byte(strings.ToLower(column))); ok && rr.paths == nil {
 			rr.schema.fields[f] = t
 		}
@@ -86,35 +103,101 @@ func (rr *rowReader) readSchema(v value, outermost bool) {
 	}
 }
 
-// unavailable are how Debezium writes a large value that PostgreSQL has not logged: as a text, as bytes, in an array.
-var unavailable = []string{`"__debezium_unavailable_value"`, `"X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="`, `["__debezium_unavailable_value"]`}
+// unavailable are how Debezium writes a large value that PostgreSQL has not logged: as a text, as bytes,
+// as a UUID and as integers. An array has them in brackets.
+var unavailable = []string{
+	`"__debezium_unavailable_value"`, `"X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="`, `"b68a35a7-17ad-35b3-af2a-ae46edb4545a"`,
+	`95,95,100,101,98,101,122,105,117,109,95,117,110,97,118,97,105,108,97,98,108,101,95,118,97,108,117,101`,
+}
+
+// filler matches the zero values that Debezium writes for the columns that a delete was logged without.
+var filler = regexp.MustCompile(`^(null|false|[0.]+|\[]|\{"scale":0,"value":"AA=="}|"([0.]*|AA==|\{}|1970-01-01T[0:.]+Z)")$`)
+
+// hasOnlyKey reports whether all other collected fields are fillers or defaults.
+func (rr *rowReader) hasOnlyKey(m *load.Mapping) bool {
+	for f, raw := range rr.fields {
+		isDefault := rr.schema.sum != 0 && rr.schema.fields[f].preset == string(raw)
+		if isPresent(raw) && !isDefault && !slices.Contains(m.KeyFields(), f) && !filler.Match(raw) {
+			return false
+		}
+	}
+	return true
+}
 
 // decodeValues replaces Debezium's encodings in the collected fields by texts that columns read, or
 // gives the reason to filter the row.
 func (rr *rowReader) decodeValues(m *load.Mapping, deletes bool) (reason string) {
+	onlyKey := deletes && rr.hasOnlyKey(m) // a filter must not judge the delete by its fillers
 	for f, raw := range rr.fields {
 		if !isPresent(raw) || raw[0] == 'n' {
 			continue
 		}
-		var text, problem string
-		switch column, _ := m.FieldType(f); {
-		case slices.ContainsFunc(unavailable, func(s string) bool { return s == string(raw) }):
-			problem = "the source has not logged this value: set REPLICA IDENTITY FULL on its table"
-		case rr.schema.sum != 0:
-			text, problem = rr.schema.fields[f].decode(value{raw: raw}, column)
-		default:
-			text, problem = decodeByColumn(value{raw: raw}, column)
-		}
-		switch {
-		case problem != "" && deletes && !slices.Contains(m.KeyFields(), f):
+		switch decoded, problem := rr.decodeValue(f, value{raw: raw}, m.FieldColumn(f)); {
+		case (onlyKey || problem != "" && deletes) && !slices.Contains(m.KeyFields(), f):
 			rr.fields[f] = load.Missing
 		case problem != "":
 			return fmt.Sprintf("column_name[%s], %s", m.FieldName(f), problem)
-		case text != "":
-			rr.fields[f], rr.escaped[f] = []byte(`"`+text+`"`), false
+		default:
+			rr.replace(f, decoded)
 		}
 	}
 	return ""
+}
+
+// decodeValue returns a JSON value, or nil for one that stays as it is.
+func (rr *rowReader) decodeValue(field int, v value, column *meta.Column) (decoded []byte, problem string) {
+	if bare := bytes.Trim(v.raw, "[]"); slices.ContainsFunc(unavailable, func(s string) bool { return s == string(bare) }) {
+		return nil, "the source has not logged this value: set REPLICA IDENTITY FULL on its table"
+	}
+	if rr.schema.sum == 0 || rr.schema.fields[field].base == "int64" { // a schema does not say UNSIGNED
+		if decoded = rr.source.fields[field].decode(Debezium, v, column); decoded != nil {
+			return decoded, ""
+		}
+	}
+	if rr.schema.sum != 0 {
+		return rr.schema.fields[field].decodeAll(v, column.Type)
+	}
+	text, problem := decodeByColumn(v, column.Type)
+	return quoted(text), problem
+}
+
+// decodeAll is decode for bytes and arrays too, and returns a JSON value.
+func (t logicalType) decodeAll(v value, column types.Type) (decoded []byte, problem string) {
+	switch {
+	case t.name == "" && t.base != "bytes":
+		return nil, ""
+	case v.kind() == '[':
+	case t.name == "":
+		return new(mysqlType).decodeBytes(Debezium, v), ""
+	default:
+		text, problem := t.decode(v, column)
+		return quoted(text), problem
+	}
+	if column.Kind == types.Array {
+		column = column.Members()[0].Type
+	}
+	var list [][]byte
+	all := elementsOf(v)
+	for e := all.next(); e.raw != nil; e = all.next() {
+		if decoded, problem = t.decodeAll(e, column); problem != "" {
+			return nil, problem
+		}
+		if decoded == nil {
+			decoded = e.raw
+		}
+		list = append(list, decoded)
+	}
+	return fmt.Appendf(nil, "[%s]", bytes.Join(list, []byte(","))), ""
+}
+
+// bits reads base64 of a little-endian number. One of more than 64 bits stays as it is.
+func bits(v value) string {
+	b, ok := bytesOf(Debezium, v.text())
+	if !ok || v.kind() != '"' || len(b) > 8 {
+		return ""
+	}
+	slices.Reverse(b)
+	return new(big.Int).SetBytes(b).String()
 }
 
 // perSecond has the units of times and timestamps.
@@ -123,8 +206,8 @@ var perSecond = map[string]int64{"Time": 1e3, "MicroTime": 1e6, "NanoTime": 1e9,
 // decode returns no text for a value that stays as it is.
 func (t logicalType) decode(v value, column types.Type) (text, problem string) {
 	switch t.name {
-	case "":
-		return "", ""
+	case "Bits":
+		return bits(v), ""
 	case "Decimal":
 		return decimal(v, t.scale)
 	case "VariableScaleDecimal":
@@ -136,7 +219,7 @@ func (t logicalType) decode(v value, column types.Type) (text, problem string) {
 	}
 	n, err := strconv.ParseInt(string(v.raw), 10, 64)
 	switch unit := perSecond[t.name]; {
-	case err != nil || column.Kind >= types.TinyInt && column.Kind <= types.LargeInt:
+	case err != nil || isInteger(column):
 	case t.name == "Date" && n == int64(int32(n)):
 		text = time.Unix(n*86400, 0).UTC().Format(time.DateOnly)
 	case unit == 0:

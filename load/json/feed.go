@@ -46,6 +46,10 @@ type message struct {
 	rows, old value
 	// namespace is PostgreSQL's schema.
 	db, namespace, table value
+	// types is Canal's object with the type of each column.
+	types value
+	// bootstrap says that Maxwell has read the row from its table, not from the binlog.
+	bootstrap bool
 }
 
 // change reads a checked message.
@@ -64,20 +68,29 @@ func (d *Decoder) change(r *load.Rows, v value) {
 		r.Skip()
 	case m.action == truncate:
 		r.Reject("the source table was truncated, and its earlier rows are still in this table: run TRUNCATE TABLE, then load the messages after this one again", v.raw)
-	case m.rows.kind() == '[':
-		rows, old := elementsOf(m.rows), elementsOf(m.old)
-		for row := rows.next(); row.raw != nil; row = rows.next() {
-			d.changeRow(r, m.action, row, old.next(), v.raw)
-		}
 	default:
-		d.changeRow(r, m.action, m.rows, m.old, v.raw)
+		d.changeRows(r, &m, v.raw)
+	}
+}
+
+func (d *Decoder) changeRows(r *load.Rows, m *message, line []byte) {
+	d.row.readTypes(r.Mapping(), m.types)
+	d.row.inUTC = d.o.Feed == Maxwell && !m.bootstrap
+	if m.rows.kind() != '[' {
+		d.changeRow(r, m.action, m.rows, m.old, line)
+		return
+	}
+	rows, old := elementsOf(m.rows), elementsOf(m.old)
+	for row := rows.next(); row.raw != nil; row = rows.next() {
+		d.changeRow(r, m.action, row, old.next(), line)
 	}
 }
 
 // binlogMessage reads one of Canal or Maxwell.
 func binlogMessage(v value, actions map[string]action) (m message) {
 	var kind value
-	pick(v, []string{"type", "data", "old", "database", "table"}, &kind, &m.rows, &m.old, &m.db, &m.table)
+	pick(v, []string{"type", "data", "old", "database", "table", "mysqlType"}, &kind, &m.rows, &m.old, &m.db, &m.table, &m.types)
+	m.bootstrap = kind.text() == "bootstrap-insert"
 	rows := string(bytes.Trim(m.rows.raw, "{}[] \t\r\n"))
 	if m.action = actions[kind.text()]; m.action == unknown && kind.raw != nil && m.db.raw != nil && (rows == "" || rows == "null") {
 		m.action = nothing
@@ -125,6 +138,8 @@ func (d *Decoder) emit(r *load.Rows, line []byte, deletes bool) {
 			r.Reject(reason, line)
 			return
 		}
+	} else if d.o.Feed != "" {
+		d.row.decodeBinlogValues(r.Mapping(), d.o.Feed)
 	}
 	d.row.append(r, line, deletes)
 }

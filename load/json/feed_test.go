@@ -62,6 +62,8 @@ func FuzzFeed(f *testing.F) {
 		`"payload":{"op":"u","before":{"k":2},"after":{"k":1,"d":"AQ==","t":5}}}`)
 	f.Add(`{"database":"a","table":"b","type":"UPDATE","data":[{"k":"1","d":"1"},7],"old":[{"k":"2"}]}`)
 	f.Add(`{"type":"delete","data":{"k":1}} null`)
+	f.Add(`{"type":"INSERT","mysqlType":{"k":"binary(2)","d":"set('1','2')","t":"enum('"},"data":[{"k":"1","d":"3","t":"0000-00-00"}]}`)
+	f.Add(`{"schema":{"fields":[7,{"field":"d","items":{"type":"bytes"}},{"field":"k","name":"Bits"}]},"payload":{"op":"c","after":{"k":"AQ==","d":["AQ==",null]}}}`)
 	f.Add(`{"k":1}`)
 	f.Add("\x00")
 	f.Add("")

@@ -45,7 +45,10 @@ type rowReader struct {
 	warned bool
 	// unmatched are the fields whose paths have found nothing in this body so far.
 	unmatched []int
-	schema    schema
+	// These describe the current message of a feed. inUTC says that its TIMESTAMPs are in UTC, without a suffix.
+	schema schema
+	source sourceTypes
+	inUTC  bool
 }
 
 // pathEnd is a field and the steps to it after the first.

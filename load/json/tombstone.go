@@ -17,6 +17,7 @@ func (d *Decoder) DecodeKey(r *load.Rows, separator string) error {
 	}
 	rr, key, fields := d.row, d.in.Bytes(), r.Mapping().KeyFields()
 	rr.rows = r
+	rr.readTypes(r.Mapping(), value{})
 	rr.reset()
 	var v value
 	if start := jsonscan.SkipSpace(key, 0); start < len(key) {

@@ -53,7 +53,8 @@ func TestChangeFeeds(t *testing.T) {
 	c := startWith(t, Options{Frontends: 1, Backends: 1, DefaultLimits: admin.Limits{ReplicationNum: 1, IntervalMs: 10, DataBytes: 64 << 20, MaxBuckets: 8, MaxRoutineLoads: 100}})
 	t.Run("recipes", func(t *testing.T) { feedRecipes(t, c) })
 	t.Run("tombstones", func(t *testing.T) { feedTombstones(t, c) })
-	t.Run("loads", func(t *testing.T) { feedLoads(t, c) })
+	t.Run("loads", func(t *testing.T) { feedLoads(t, c, "loads") })
+	t.Run("types", func(t *testing.T) { feedLoads(t, c, "types") })
 }
 
 // feedRecipes runs the statements of the manual. testdata/feeds/README.md says where the messages come from.
@@ -155,20 +156,23 @@ func feedTombstones(t *testing.T, c *Cluster) {
 	f.has("a,1")
 }
 
-// feedLoads runs the cases of testdata/feeds/loads.txt.
-func feedLoads(t *testing.T, c *Cluster) {
-	text, err := os.ReadFile("testdata/feeds/loads.txt")
+// feedLoads runs the cases of a file in testdata/feeds.
+func feedLoads(t *testing.T, c *Cluster, name string) {
+	text, err := os.ReadFile("testdata/feeds/" + name + ".txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := connect(t, c, 0)
-	s.exec("CREATE DATABASE loads")
+	s.exec("CREATE DATABASE IF NOT EXISTS loads")
 	var headers, reply string
 	for n, line := range strings.Split(string(text), "\n") {
 		switch verb, rest, _ := strings.Cut(line, " "); verb {
 		case "table":
 			s.exec("DROP TABLE IF EXISTS loads.t FORCE")
-			s.exec("CREATE TABLE loads.t " + strings.Replace(rest+" ;", " ;", " DISTRIBUTED BY HASH(k) BUCKETS 1", 1))
+			if !strings.Contains(rest, "PRIMARY KEY") {
+				rest = strings.Replace(rest+" ;", " ;", " DISTRIBUTED BY HASH(k) BUCKETS 1", 1)
+			}
+			s.exec("CREATE TABLE loads.t " + rest)
 		case "with":
 			headers = rest
 		case "load", "try":
@@ -182,6 +186,10 @@ func feedLoads(t *testing.T, c *Cluster) {
 		case "has":
 			if rows, err := s.rows("SELECT * FROM loads.t ORDER BY 1, 2"); err != nil || strings.Join(rows, " ") != rest {
 				t.Errorf("line %d: %q, %v", n+1, rows, err)
+			}
+		case "hides":
+			if rows, err := s.rows("SHOW TRANSACTION FROM loads WHERE status = 'ABORTED'"); err != nil || !strings.Contains(reply, rest) || strings.Contains(fmt.Sprint(rows), rest) {
+				t.Errorf("line %d: %s: %q, %v", n+1, reply, rows, err)
 			}
 		case "", "#":
 		default:
