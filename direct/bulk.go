@@ -77,12 +77,15 @@ func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 		if r.Table != nil {
 			text = append(value.AppendQuoted(append(text, `"_index":`...), []byte(r.Table.Name)), ',')
 		}
-		if r.Reason == "" {
+		switch {
+		case r.Reason != "":
+			text = append(text, `"status":400,"error":{"type":"document_parsing_exception","reason":`...)
+			text = append(value.AppendQuoted(text, []byte(valid(r.Reason))), "}}}"...)
+		case r.Deletes:
+			text = append(text, `"status":200}}`...)
+		default:
 			text = append(text, `"status":201}}`...)
-			continue
 		}
-		text = append(text, `"status":400,"error":{"type":"document_parsing_exception","reason":`...)
-		text = append(value.AppendQuoted(text, []byte(valid(r.Reason))), "}}}"...)
 	}
 	return &bepb.DirectReply{Status: http.StatusOK, ContentType: jsonType, Body: append(text, "]}\n"...)}
 }

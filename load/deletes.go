@@ -9,7 +9,7 @@ import (
 )
 
 // Delete is Append for a row that deletes its key, and needs no other field. The mapping must be that of a
-// UNIQUE KEY table, with the option CheckKeys.
+// UNIQUE KEY table. Without the option CheckKeys, the caller checks that the key is complete.
 func (r *Rows) Delete(fields [][]byte, line []byte) {
 	has := func(f int) bool { return !isMissing(fields[f]) }
 	// Some sources write null for each column that they do not know.

@@ -42,6 +42,17 @@ func (p *tablePart) tagOutsideKey(values []record.Value) (reason string) {
 	return fmt.Sprintf("column_name[%s], the tag is not in the table's key, so one series would overwrite another: send it as a field, or %s", name, cure)
 }
 
+// rejectDeletes makes bad rows of the deletes, unless the table's key lets them find their rows.
+func (p *tablePart) rejectDeletes() {
+	reason := p.documents.RefusesDeletes()
+	for _, i := range p.rows {
+		if row := &p.batch.Rows[i]; row.Deletes && row.Reason == "" && reason != "" {
+			row.Reason = reason
+			p.table.Good--
+		}
+	}
+}
+
 // getsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
 func (p *tablePart) getsNewID(values []record.Value) bool {
 	auto := p.stored.AutoColumn()

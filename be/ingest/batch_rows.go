@@ -56,10 +56,13 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 		if row.Reason == "" && d.trial != nil {
 			row.Reason = d.checkAlone()
 		}
-		if row.Reason != "" {
+		switch d.bad.lastReason = ""; {
+		case row.Reason != "":
 			rows.Reject(row.Reason, source)
-		} else {
-			d.bad.lastReason = ""
+		case row.Deletes:
+			rows.Delete(d.fields, source)
+			row.Reason = d.bad.lastReason
+		default:
 			rows.Append(d.fields, source)
 			row.Reason = d.bad.lastReason
 		}

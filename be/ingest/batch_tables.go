@@ -81,6 +81,7 @@ func (p *tablePart) bindTo(t *meta.Table) {
 	if t != p.stored {
 		p.stored, p.Binding, p.keys = t, p.table.Bind(t), mergeKeys(t)
 		p.documents = bulk.ColumnsOf(p.table, t, p.option)
+		p.rejectDeletes()
 	}
 }
 

@@ -28,8 +28,9 @@ type Columns struct {
 	own []bool
 	// These are indexes in columns, or -1.
 	idAt, indexAt, timeAt int
-	// keyedByID says that _id is part of a unique key, and keyedByTime that time is, without _id.
-	keyedByID, keyedByTime bool
+	// keys are nil unless rows replace each other. keyedByID says that _id is one, and keyedByTime that time is, without _id.
+	keys                                 []int
+	keyedByID, keyedByTime, takesDeletes bool
 	// timeIsFixed says that partitions have been planned by the time that Decode has found.
 	timeIsFixed bool
 
@@ -43,8 +44,8 @@ func ColumnsOf(rows *record.Table, t *meta.Table, index string) *Columns {
 	if rows.Layout != layout {
 		return nil
 	}
-	columns := t.Visible()
-	if t.Keys != meta.UniqueKeys && !slices.ContainsFunc(columns, isOwn) && find(columns, "doc") >= 0 {
+	columns, replaces := t.Visible(), replacesRows(t)
+	if !replaces && !slices.ContainsFunc(columns, isOwn) && find(columns, "doc") >= 0 {
 		return nil
 	}
 	c := &Columns{
@@ -64,9 +65,8 @@ func ColumnsOf(rows *record.Table, t *meta.Table, index string) *Columns {
 			}
 		}
 	}
-	if t.Keys == meta.UniqueKeys {
-		c.keyedByID = c.idAt >= 0 && columns[c.idAt].Key
-		c.keyedByTime = c.timeAt >= 0 && columns[c.timeAt].Key && !c.keyedByID
+	if replaces {
+		c.bindKey(t)
 	}
 	return c
 }
@@ -75,19 +75,20 @@ func find(columns []meta.Column, name string) int {
 	return slices.IndexFunc(columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// isOwn is false for the columns that Decode fills.
+// isOwn is false for the columns that Decode fills, and for those that the table numbers itself:
+// a field that happens to be named id would overwrite the row that was given its number.
 func isOwn(c meta.Column) bool {
 	switch strings.ToLower(c.Name) {
 	case "time", "message", "_id":
 		return !record.String.Fits(c.Type)
 	}
-	return !strings.EqualFold(c.Name, "doc")
+	return !strings.EqualFold(c.Name, "doc") && !c.AutoIncrement
 }
 
 // Fill sets the fields of a good row for the user's columns, or gives the reason to filter it.
 func (c *Columns) Fill(source []byte, fields [][]byte) (reason string) {
-	line, doc, _ := bytes.Cut(source, []byte("\n"))
-	doc = repaired(doc)
+	line, sent, _ := bytes.Cut(source, []byte("\n"))
+	doc := repaired(sent)
 	a, _ := readAction(line, c.index)
 	known := scan(doc, time.Now().UnixMicro())
 	clear(c.tokens)
@@ -110,7 +111,7 @@ func (c *Columns) Fill(source []byte, fields [][]byte) (reason string) {
 			return fmt.Sprintf("column_name[%s], field type conflict: the value is a float, and the column is %s", column.Name, strings.ToUpper(column.Type.String()))
 		}
 	}
-	return ""
+	return c.changedKey(fields, !bytes.Equal(doc, sent))
 }
 
 // Spares reports whether the row that was just filled does without Decode's value for a column.

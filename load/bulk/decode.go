@@ -94,11 +94,16 @@ func (d *decoder) item() bool {
 	a := &d.action
 	d.last = line
 	d.b.Begin(d.table, layout)
-	if a.name == "update" || a.name == "delete" {
-		d.b.Reject("the action %s is not supported: use index or create, and change rows with SQL", a.name)
-	}
-	if a.name != "delete" {
+	switch {
+	case a.name == "update":
+		d.b.Reject("the action update is not supported: use index or create, and change rows with SQL")
+		d.line()
+	case a.name != "delete":
 		d.document(d.line())
+	case len(a.id) == 0:
+		d.b.Reject("the action delete needs an _id")
+	default:
+		d.b.Delete()
 	}
 	if a.id != nil {
 		d.b.Put([]byte("_id"), record.String, d.b.Copy(a.id))
@@ -163,7 +168,7 @@ func scan(doc []byte, now int64) knownFields {
 	var stamp []byte
 	for e := value.NewEntries(value.Map, doc); e.Next(); {
 		switch key := string(value.Unquote(e.Key)); {
-		case key == "@timestamp" && !value.IsNullToken(e.Value):
+		case key == "@timestamp" && !value.IsNullToken(e.Value) && string(e.Value) != unsetTime:
 			stamp = e.Value
 		case stamp == nil && (key == "timestamp" || key == "time" || key == "timereported"):
 			if micros, c := guessTime(key, e.Value, now); c >= best {

@@ -45,8 +45,9 @@ var examples = []struct{ body, want string }{
 
 	{index + "[]\n" + index + "{a:1}\n" + index + "\n" + index, strings.Repeat(notJSON+" | ", 3) + notJSON},
 	{`{"delete":{}}` + "\n" + `{"update":{}}` + "\n{}\n" + index + "{}",
-		"logs bad: the action delete is not supported: use index or create, and change rows with SQL | " +
+		"logs bad: the action delete needs an _id | " +
 			"logs bad: the action update is not supported: use index or create, and change rows with SQL | logs" + arrived + " doc={}"},
+	{`{"delete":{"_id":7}}`, "logs _id=7"},
 	{`{"index":{"_index":""}}` + "\n{}", `? bad: the name of a measurement or index must have 1 to 65535 bytes`},
 
 	{index + "{}\n" + `{"message":"a document without its action"}`, "line 3 is not an action"},
@@ -103,6 +104,8 @@ func FuzzDecode(f *testing.F) {
 			}
 			if r.Reason == "" {
 				ColumnsOf(r.Table, table, "logs").Fill(b.Bytes(r.Source), make([][]byte, len(table.Columns)))
+			}
+			if r.Reason == "" && !r.Deletes {
 				_, sent, _ := strings.Cut(string(b.Bytes(r.Source)), "\n")
 				wantOnlyMessageMoved(t, string(repaired([]byte(sent))), values["doc"], values["message"] != nil)
 			}

@@ -32,6 +32,9 @@ func epoch(text []byte) (micros int64, ok bool) {
 	return int64(math.Round(x)), true
 }
 
+// unsetTime is what a Go program sends for a time that it has not set.
+const unsetTime = `"0001-01-01T00:00:00Z"`
+
 // timestamp reads the token of @timestamp. A date is in UTC unless it names a zone.
 func timestamp(token []byte) (micros int64, ok bool) {
 	const month = "2006-01"
@@ -89,7 +92,7 @@ func guessTime(key string, token []byte, now int64) (micros int64, c certainty) 
 			micros, c = utc, likely
 		}
 	}
-	if micros < year1971 || micros > year2262 {
+	if micros < year1971 || micros > year2262 || c == likely && micros > now+366*day {
 		return 0, noTime
 	}
 	return micros, c

@@ -17,6 +17,7 @@ func TestTimes(t *testing.T) {
 		"1971-01-01T00:00:00Z": {`"@timestamp":31536000000`},
 		now.Format(time.RFC3339): {
 			`"time":1500000000`, `"timestamp":9000000000`, `"time":"10:00:00"`, `"timestamp":"2025-03-04 10:00:00"`, `"time":"9999-12-31T00:00:00Z"`, `"time":{}`, `"time":""`,
+			`"time":"2031-01-01T10:00:00"`, `"timestamp":"2099-01-01 10:00:00+0100"`, `"@timestamp":"0001-01-01T00:00:00Z"`,
 		},
 	} {
 		for _, m := range members {

@@ -9,10 +9,12 @@ package influx
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dorisgo/load/record"
 )
@@ -23,7 +25,7 @@ var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATET
 
 // Decode reads the body of a batch. Timestamps count in unit. A line without one gets now, cut to that unit.
 func Decode(b *record.Batch, unit time.Duration, now time.Time) error {
-	p := parser{b: b, rest: b.Body(), unit: int64(unit), now: now.Truncate(unit).UnixMicro()}
+	p := parser{b: b, rest: b.Body(), unit: int64(unit), now: now.Truncate(unit).UnixMicro(), allUTF8: utf8.Valid(b.Body())}
 	for {
 		p.rest = bytes.TrimLeft(p.rest, " \t\r\n\x00")
 		line := p.rest
@@ -38,7 +40,7 @@ func Decode(b *record.Batch, unit time.Duration, now time.Time) error {
 			b.Reject("%s", problem)
 			p.rest = line[lineLength(line):]
 		}
-		if err := b.End(b.Within(bytes.TrimSuffix(line[:len(line)-len(p.rest)], []byte("\r")))); err != nil {
+		if err := cmp.Or(p.err, b.End(b.Within(bytes.TrimSuffix(line[:len(line)-len(p.rest)], []byte("\r"))))); err != nil {
 			return err
 		}
 	}
@@ -51,6 +53,9 @@ type parser struct {
 	unit, now int64
 	// name is the memory for a name that loses its escapes.
 	name []byte
+	// allUTF8 spares checking each text. err is set if the batch has no memory for one.
+	allUTF8 bool
+	err     error
 }
 
 // point reads a line up to its end, or says what is wrong with it.
@@ -163,10 +168,34 @@ func (p *parser) plain(name []byte, escaped bool, special string) []byte {
 
 // text is a value without its escapes.
 func (p *parser) text(text []byte, escaped bool, special string) record.Text {
+	if !p.allUTF8 && !utf8.Valid(text) {
+		return p.spelled(appendUnescaped(nil, text, special))
+	}
 	if !escaped {
 		return p.b.Within(text)
 	}
 	return p.b.Make(func(dst []byte) []byte { return appendUnescaped(dst, text, special) })
+}
+
+// spelled has \xNN for each byte of a text that is not UTF-8. With U+FFFD, two series could become one.
+func (p *parser) spelled(text []byte) record.Text {
+	const digits = "0123456789ABCDEF"
+	odd := len(text) - len(bytes.ToValidUTF8(text, nil))
+	if p.err = cmp.Or(p.err, p.b.Reserve(len(`\xNN`)*odd)); p.err != nil {
+		return record.Text{}
+	}
+	return p.b.Make(func(dst []byte) []byte {
+		for len(text) > 0 {
+			r, n := utf8.DecodeRune(text)
+			if r == utf8.RuneError && n == 1 {
+				dst = append(dst, '\\', 'x', digits[text[0]>>4], digits[text[0]&15])
+			} else {
+				dst = append(dst, text[:n]...)
+			}
+			text = text[n:]
+		}
+		return dst
+	})
 }
 
 // appendUnescaped drops each backslash that stands before a special character.

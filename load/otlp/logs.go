@@ -18,6 +18,9 @@ var logs = &Signal{
 	request: (&logspb.LogsData{}).ProtoReflect().Descriptor(), item: func() proto.Message { return &logspb.LogRecord{} },
 }
 
+// unsetTime is what a Go program sends for a time that it has not set: the year 1, overflowed.
+const unsetTime = 11651379494838206464
+
 func addLog(w *writer, item proto.Message) error {
 	r := item.(*logspb.LogRecord)
 	w.begin(logsTable)
@@ -33,5 +36,8 @@ func addLog(w *writer, item proto.Message) error {
 		// A column of its own would turn the events of a sender without ALTER_PRIV into bad rows.
 		return append(appendString(reopen(dst, "otel.event.name"), r.EventName), '}')
 	})
+	if r.TimeUnixNano == unsetTime {
+		r.TimeUnixNano = 0
+	}
 	return w.end(cmp.Or(r.TimeUnixNano, r.ObservedTimeUnixNano, w.now))
 }

@@ -31,7 +31,7 @@ var (
 func metricsTable(kind string, own ...string) *table {
 	first := []string{
 		serviceColumn, timestampColumn, instanceColumn,
-		"metric_name VARCHAR(200)", "metric_description STRING", "metric_unit STRING", "attributes VARIANT", "start_time DATETIME(6)",
+		"metric_name VARCHAR(65533)", "metric_description STRING", "metric_unit STRING", "attributes VARIANT", "start_time DATETIME(6)",
 	}
 	return newTable("otel_metrics_"+kind, "", slices.Concat(first, own, []string{"resource_attributes VARIANT", "scope_name STRING", "scope_version STRING"})...)
 }

@@ -31,6 +31,7 @@ func TestAnOddValueCostsItsRowAtMost(t *testing.T) {
 		{"logs", request("logs", `{"eventName":"paid"},{"eventName":"paid","attributes":[{"key":"k"}]}`), `={"otel.event.name":"paid"} | ={"k":null,"otel.event.name":"paid"}`},
 		{"logs", `{"resourceLogs":[{"resource":{"attributes":1},"scopeLogs":[{"logRecords":[{}]}]},{"scopeLogs":[{"scope":1,"logRecords":[{}]},{"logRecords":[{}]}]}]}`,
 			"bad: cannot read the Resource: attributes must be an array | bad: cannot read the InstrumentationScope | body="},
+		{"logs", request("logs", `{"timeUnixNano":"11651379494838206464","observedTimeUnixNano":1e9}`), "timestamp=1970-01-01 00:00:01"},
 		{"traces", request("traces", `{"startTimeUnixNano":-1},{"startTimeUnixNano":1e9}`), "otel_traces bad: | span_kind=SPAN_KIND_UNSPECIFIED span_attributes"},
 		{"metrics", points("sum", `"asInt":1e19`), "value=1e+19 | timestamp="},
 		{"metrics", points("sum", `"asInt":"many"`), "otel_metrics_sum bad: cannot read the NumberDataPoint: asInt | timestamp="},

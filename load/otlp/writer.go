@@ -25,8 +25,8 @@ type table struct {
 
 const (
 	timestampColumn = "timestamp DATETIME(6) NOT NULL"
-	serviceColumn   = "service_name VARCHAR(200)"
-	instanceColumn  = "service_instance_id VARCHAR(200)"
+	serviceColumn   = "service_name VARCHAR(65533)"
+	instanceColumn  = "service_instance_id VARCHAR(65533)"
 )
 
 // newTable takes each column as its name and type. The first two sort the rows.

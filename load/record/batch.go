@@ -46,6 +46,8 @@ type Row struct {
 	// Micros is its time, since 1970, and Nanos what that leaves of a time in nanoseconds.
 	Micros int64
 	Nanos  uint16
+	// Deletes says that it removes the stored row with its key.
+	Deletes bool
 	// Reason is set if the row is bad. The table's load adds to those that the decoder has set.
 	Reason string
 
@@ -196,6 +198,9 @@ func (b *Batch) Reject(format string, args ...any) {
 		b.row.Reason = strings.ToValidUTF8(fmt.Sprintf(format, args...), "?")
 	}
 }
+
+// Delete makes the open row the delete of its key.
+func (b *Batch) Delete() { b.row.Deletes = true }
 
 // Put gives the open row a value. The first value of a new column decides its type.
 func (b *Batch) Put(name []byte, k Kind, text Text) { b.PutAs(ByName, name, k, text) }

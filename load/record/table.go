@@ -51,7 +51,7 @@ type Table struct {
 	Layout     *Layout
 	// Columns are the layout's, then those that rows have brought.
 	Columns []Column
-	// Rows are indexes in Batch.Rows. Good counts those that the decoder did not reject.
+	// Rows are indexes in Batch.Rows. Good counts those that the decoder did not reject, less the deletes that the table refuses.
 	Rows []int32
 	Good int
 	// Bytes is about the size of the rows.

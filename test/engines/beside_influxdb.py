@@ -128,11 +128,16 @@ def random_point(number, times):
     return f"{line} {rng.choice(times) + number}", measurement, values
 
 
+def as_stored(value):
+    """InfluxDB answers with U+FFFD for the byte that is not UTF-8."""
+    return re.sub("[\udcff\ufffd]", r"\\xFF", value) if isinstance(value, str) else value
+
+
 def their_points(port):
     for series in influxql(port, "SELECT * FROM /.*/ GROUP BY *"):
         for row in series["values"]:
             values = [v for v in [*row[1:], *series.get("tags", {}).values()] if v not in (None, "")]
-            yield row[series["columns"].index("point")], row[0], values
+            yield row[series["columns"].index("point")], row[0], [as_stored(v) for v in values]
 
 
 def our_points():
@@ -154,7 +159,7 @@ def check_names(points, rows):
         line, measurement, values = points[number]
         pairs.add((measurement, table))
         for name, value in values.items():
-            columns = [c for c, v in row.items() if v == value and c != "point"]
+            columns = [c for c, v in row.items() if v == as_stored(value) and c != "point"]
             assert columns, (line, row)
             if value not in (0, 1):
                 pairs.add(((measurement, name), (table, *columns)))

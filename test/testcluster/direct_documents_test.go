@@ -54,3 +54,53 @@ func TestDocumentsFillColumnsByName(t *testing.T) {
 	send("tenant-20120101", "", stored, `{"n":1}`)
 	s.want("SELECT sum(n) FROM d.`tenant-20120101`", "1")
 }
+
+func TestDocumentsAndKeys(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 1))
+	for name, run := range map[string]func(*session, sender){"stay apart": documentsStayApart, "deletes": documentDeletes} {
+		t.Run(name, func(t *testing.T) { run(connect(t, c, 0), toFrontend(t, c, 0)) })
+	}
+}
+
+func documentsStayApart(s *session, w sender) {
+	s.exec("CREATE DATABASE apart")
+	for _, c := range []struct{ table, definition, first, second, answer, rows string }{
+		{"counted", "(k BIGINT NOT NULL AUTO_INCREMENT) UNIQUE KEY(k)", `7`, `7`, `"errors":false`, "2"},
+		{"rounded", "(k DECIMAL(9,1)) UNIQUE KEY(k)", `1.10`, `112e-2`, "would change", "1"},
+		{"flagged", "(k BOOLEAN) UNIQUE KEY(k)", `1`, `2`, "would change", "1"},
+		{"latin", "(k VARCHAR(9)) UNIQUE KEY(k)", `"caf\ufffd"`, "\"caf\xe9\"", "not valid UTF-8", "1"},
+		{"cut", "(k VARCHAR(9), v INT REPLACE) AGGREGATE KEY(k)", `"a"`, `"\ud83d"`, "not valid UTF-8", "1"},
+		{"sorted", "(k VARCHAR(9)) DUPLICATE KEY(k)", `"a"`, `"\ud83d"`, `"errors":false`, "2"},
+		{"merged", "(k INT, time DATETIME(6), v INT REPLACE_IF_NOT_NULL) AGGREGATE KEY(k, time)", `1,"@timestamp":1`, `1`, "send @timestamp", "1"},
+		{"summed", "(k INT, time DATE, v INT SUM) AGGREGATE KEY(k, time)", `1`, `1`, `"errors":false`, "1"},
+	} {
+		const start = `{"index":{}}` + "\n" + `{"k":`
+		s.exec("CREATE TABLE apart." + c.table + c.definition + " DISTRIBUTED BY HASH(k) BUCKETS 1")
+		w.want("/elasticsearch/apart/"+c.table+"/_bulk", start+c.first+"}\n"+start+c.second+"}", 200, c.answer)
+		s.want("SELECT count(*) FROM apart."+c.table, c.rows)
+	}
+}
+
+func documentDeletes(s *session, w sender) {
+	const path, rest = "/elasticsearch/gone/", " DISTRIBUTED BY HASH(_id) BUCKETS 1"
+	put := func(id string) string { return `{"index":{"_id":"` + id + `"}}` + "\n" + `{"n":1}` + "\n" }
+	remove := func(id string) string { return `{"delete":{"_id":"` + id + `"}}` + "\n" }
+	s.exec("CREATE DATABASE gone")
+	s.exec("CREATE TABLE gone.t (_id VARCHAR(9), _index VARCHAR(20), n INT NOT NULL) UNIQUE KEY(_id, _index)" + rest)
+	w.want(path+"t/_bulk", put("a")+put("b")+put("c")+remove("a")+remove("b")+put("b"), 200, `"errors":false`)
+	w.want(path+"t/_bulk", remove("c"), 200, `{"delete":{"_index":"t","status":200}}`)
+	w.want(path+"t-2026.03.04/_bulk", remove("b"), 200, `"errors":false`)
+	w.want(path+"t/_bulk", remove(""), 200, "needs an _id")
+	s.want("SELECT _id FROM gone.t", "b")
+
+	s.exec("CREATE TABLE gone.wider (_id VARCHAR(9), n INT DEFAULT '1') UNIQUE KEY(_id, n)" + rest)
+	s.exec("CREATE TABLE gone.seq (_id VARCHAR(9), n INT) UNIQUE KEY(_id)" + rest + " PROPERTIES ('function_column.sequence_col' = 'n')")
+	s.exec("CREATE TABLE gone.merged (_id VARCHAR(9), n INT REPLACE) AGGREGATE KEY(_id)" + rest)
+	for _, table := range []string{"wider", "seq", "merged", "made"} {
+		w.want(path+table+"/_bulk", put("a")+remove("a"), 200, "UNIQUE KEY(_id)")
+		s.want("SELECT _id FROM gone."+table, "a")
+	}
+	w.want(path+"never/_bulk", remove("a"), 200, "UNIQUE KEY(_id)")
+	s.want("SHOW TABLES FROM gone LIKE 'never'")
+}

@@ -89,7 +89,7 @@ func TestDirectWrites(t *testing.T) {
 	c := startWith(t, directOptions(1, 1))
 	for name, run := range map[string]func(*session, sender){
 		"types": influxTypes, "bad rows": influxBadRows, "limits": influxLimits, "privileges": influxPrivileges,
-		"own tables": influxOwnTables, "bodies": influxBodies, "bulk": bulkDocuments, "otlp": otlpSignals,
+		"own tables": influxOwnTables, "bodies": influxBodies, "bulk": bulkDocuments, "otlp": otlpSignals, "odd texts": oddTexts,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := connect(t, c, 0)
@@ -113,7 +113,7 @@ func influxTypes(s *session, w sender) {
 
 func influxBadRows(s *session, w sender) {
 	w.want("/write?db=exact", "m v=0.5\nm v=-9223372036854775808i\nm v=9007199254740993i", 400, "1 of 3 points rejected, the first in line 3: column_name[v], field type conflict")
-	w.want("/write?db=bad", "m v=1i\nm v=1.5\nm v=\"a\"\nm v\nm s=\"\xff\"\nnever v", 400, "5 of 6 points rejected, the first in line 2")
+	w.want("/write?db=bad", "m v=1i\nm v=1.5\nm v=\"a\"\nm v\nnever v", 400, "4 of 5 points rejected, the first in line 2")
 	w.want("/write?db=bad", "m v=t\nm s=\""+strings.Repeat("x", 100_000)+`"`, 400, "2 of 2 points rejected")
 	s.want("SELECT v FROM bad.m", "1")
 	s.want("SHOW TABLES FROM bad", "m")
@@ -121,9 +121,18 @@ func influxBadRows(s *session, w sender) {
 		"m v=1.5,v,column_name[v], field type conflict: the value is a float, and the column is BIG",
 		`m v="a",v,column_name[v], field type conflict: the value is a string, and the column is BI`,
 		"m v,NULL,invalid field format: expected key=value",
-		`m s="\xFF,s,column_name[s], the value is not valid UTF-8`,
 		"m v=t,v,column_name[v], field type conflict: the value is a boolean, and the column is B",
 		`m s="xxxx,NULL,the row exceeds the limit of 100000 bytes (csv_max_line_bytes, which is at most `)
+}
+
+func oddTexts(s *session, w sender) {
+	w.want("/write?db=odd", "m,t=caf\xe9 s=\"é\\\"\xf0\x9f\"\nm,t=caf\xe8 s=\"ok\"", 204, "")
+	s.want("SELECT t, s FROM odd.m ORDER BY t", `caf\xE8,ok`, `caf\xE9,é"\xF0\x9F`)
+
+	const metric = `{"resourceMetrics":[{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":"LONG"}},` +
+		`{"key":"service.instance.id","value":{"stringValue":"LONG"}}]},"scopeMetrics":[{"metrics":[{"name":"LONG","gauge":{"dataPoints":[{"timeUnixNano":1}]}}]}]}]}`
+	w.want("/otlp/odd/v1/metrics", strings.ReplaceAll(metric, "LONG", strings.Repeat("n", 5000)), 200, "{}", "Content-Type", "application/json")
+	s.want("SELECT length(service_name), length(service_instance_id), length(metric_name) FROM odd.otel_metrics_gauge", "5000,5000,5000")
 }
 
 func influxLimits(s *session, w sender) {
