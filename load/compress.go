@@ -2,7 +2,6 @@ package load
 
 import (
 	"bufio"
-	"bytes"
 	"compress/bzip2"
 	"errors"
 	"fmt"
@@ -59,25 +58,9 @@ func EncodingCompression(encoding string) (string, error) {
 	return name, nil
 }
 
-// maxRawSnappy bounds a body that is one raw block of snappy, packed and unpacked, in bytes.
-const maxRawSnappy = 32 << 20
-
-// openSnappy reads the framed form of snappy, whose blocks have at most 64 KiB, or else one raw block.
-// Senders give both the same name.
+// openSnappy reads the framed form of snappy, whose blocks have at most 64 KiB.
 func openSnappy(r io.Reader) (io.ReadCloser, error) {
-	const (
-		frameStart = "\xff\x06\x00\x00" // a raw block that began so would hold NUL, which begins no body
-		expansion  = 32                 // more than snappy achieves
-	)
-	in := bufio.NewReader(r)
-	if start, _ := in.Peek(len(frameStart)); string(start) == frameStart {
-		return io.NopCloser(s2.NewReader(in, s2.ReaderMaxBlockSize(64<<10))), nil
-	}
-	block, err := io.ReadAll(io.LimitReader(in, maxRawSnappy))
-	if err == nil {
-		block, err = decodeSnappy(nil, block, min(expansion*len(block), maxRawSnappy))
-	}
-	return io.NopCloser(bytes.NewReader(block)), err
+	return io.NopCloser(s2.NewReader(r, s2.ReaderMaxBlockSize(64<<10))), nil
 }
 
 // zstdWindow bounds the memory of one zstd stream in bytes.

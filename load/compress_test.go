@@ -113,16 +113,6 @@ func TestDecompress(t *testing.T) {
 	}
 }
 
-func TestRawSnappy(t *testing.T) {
-	long := strings.Repeat("x", 1<<20)
-	for body, want := range map[string]string{"\x01\x00x": "x", string(s2.EncodeSnappy(nil, []byte(long))): long, "\xff\xff\xff\x07\x00x": "", "\x02\x00x": ""} {
-		r, _ := Decompress("snappy", pieces{strings.NewReader(body), 1}, 1<<30)
-		if got, err := io.ReadAll(r); string(got) != want || doriserr.Is(err, doriserr.DataQuality) != (want == "") {
-			t.Errorf("%.20q gives %.20q, %v", body, got, err)
-		}
-	}
-}
-
 func TestZstdNamesItsWindow(t *testing.T) {
 	// A frame of one byte with a window of 128 MiB, as zstd --long writes it from a pipe.
 	r, err := Decompress("zstd", strings.NewReader("\x28\xb5\x2f\xfd\x00\x88\x09\x00\x00x"), 100)

@@ -1,9 +1,12 @@
 package ingest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+
+	"github.com/klauspost/compress/s2"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/buffer"
@@ -18,6 +21,8 @@ const (
 	mostBatchBytes = 512 << 20
 	// unpackedGuess is the expected ratio of compression.
 	unpackedGuess = 8
+	// snappyFrame begins the framed form of snappy. A raw block that began so would hold NUL, which begins no body.
+	snappyFrame = "\xff\x06\x00\x00"
 )
 
 // batchBody is the whole body of a direct write, and the memory of what is decoded from it.
@@ -95,7 +100,11 @@ func (b *batchBody) tryDecode(guess int, fill func(*record.Batch) error) (*recor
 	text := b.sent.head.B
 	if b.packed != "" || b.sent.tail != nil {
 		b.buffer = buffer.Get(guess + 1)
-		if err := b.unpack(); err != nil {
+		unpack := b.unpack
+		if b.packed == "snappy" && len(text) > 0 && !bytes.HasPrefix(text, []byte(snappyFrame)) {
+			unpack = b.unpackBlock
+		}
+		if err := unpack(); err != nil {
 			return nil, err
 		}
 		text = b.buffer.B
@@ -156,6 +165,29 @@ func (b *batchBody) unpack() error {
 			b.buffer.Grow(1)
 		}
 	}
+}
+
+// unpackBlock is unpack for one raw block of snappy, which senders call by the same name as the
+// framed form. It cannot be read in pieces, so it needs memory for all of it, packed and unpacked.
+func (b *batchBody) unpackBlock() error {
+	n, _ := s2.DecodedLen(b.sent.head.B) // Decode gives the same error
+	if int64(n) > b.limit {
+		return bodyTooLarge(b.limit)
+	}
+	if err := b.reserve(int(b.sent.size) + n); err != nil {
+		return err
+	}
+	block := make([]byte, b.sent.size)
+	if _, err := io.ReadFull(b.sent.reader(), block); err != nil {
+		return cannotRead(err)
+	}
+	b.buffer.Grow(n)
+	text, err := s2.Decode(b.buffer.B[:n], block)
+	if err != nil {
+		return doriserr.Wrap(doriserr.DataQuality, err, "cannot unpack the body as snappy")
+	}
+	b.buffer.B = text
+	return nil
 }
 
 func compressionOf(encoding string) (string, error) {

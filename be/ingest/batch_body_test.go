@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/klauspost/compress/snappy"
+
 	"dorisgo/doriserr"
 	"dorisgo/load/record"
 	"dorisgo/rpc/bepb"
@@ -105,6 +107,41 @@ func TestUnprivilegedUploadsAreNotRead(t *testing.T) {
 		var b batchBody
 		if err := b.receive(t.Context(), p, &BatchWrite{Head: h, Body: iotest.ErrReader(context.Canceled)}); !doriserr.Is(err, doriserr.NoPrivilege) {
 			t.Errorf("%v: %v", h, err)
+		}
+	}
+}
+
+func TestSnappyBodiesStayWithinTheirMemory(t *testing.T) {
+	p := NewPipeline(Options{Tables: &oneTable{}, MemoryBytes: 2 << 20})
+	text := bytes.Repeat([]byte("m v=1\n"), 50_000)
+	var framed bytes.Buffer
+	w := snappy.NewBufferedWriter(&framed)
+	w.Write(text)
+	w.Close()
+	unpack := func(body string) error {
+		var b batchBody
+		defer b.release()
+		if err := b.receive(t.Context(), p, &BatchWrite{Head: &bepb.DirectHead{User: "root", Length: -1, Encoding: "snappy"}, Body: bytes.NewBufferString(body)}); err != nil {
+			return err
+		}
+		batch, err := b.decode(t.Context(), func(*record.Batch) error { return nil })
+		if err == nil && !bytes.Equal(batch.Body(), text) {
+			t.Errorf("%.20q gives %.20q", body, batch.Body())
+		}
+		return err
+	}
+	raw := string(snappy.Encode(nil, text))
+	for _, body := range []string{raw, framed.String()} {
+		if err := unpack(body); err != nil {
+			t.Errorf("%.20q: %v", body, err)
+		}
+	}
+	for body, want := range map[string]doriserr.Kind{
+		raw[:len(raw)-1]: doriserr.DataQuality, "\xff": doriserr.DataQuality,
+		"\xff\xff\xff\x07\x00x": doriserr.PacketTooLarge, "\xff\xff\xff\x7f\x00x": doriserr.PacketTooLarge, // of 16 and 256 MiB
+	} {
+		if err := unpack(body); !doriserr.Is(err, want) {
+			t.Errorf("%.20q: got %v, want %v", body, err, want)
 		}
 	}
 }
