@@ -79,6 +79,21 @@ func TestMappedNames(t *testing.T) {
 	}
 }
 
+// The column was dropped and added again, so its claim has lapsed.
+func TestAFreeColumnGoesToTheNameOfItsType(t *testing.T) {
+	stored := &meta.Table{
+		Columns:      []meta.Column{{UniqueID: 2, Name: "status", Type: value.Type{Kind: value.BigInt}}},
+		ColumnClaims: []meta.Claim{{Sent: "status", Tag: true, Name: "status", ColumnID: 1}},
+	}
+	b := recordtest.New("")
+	b.Begin([]byte("m"), layout)
+	b.PutAs(record.Tag, []byte("status"), record.String, b.Copy([]byte("ok")))
+	b.PutAs(record.Field, []byte("status"), record.Integer, b.Copy([]byte("1")))
+	if got, want := b.Tables[0].Bind(stored).Names[1:], []string{"status__tag", "status"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func FuzzNamesStayApart(f *testing.F) {
 	for seed := range uint64(2) {
 		f.Add(seed, "a b")
