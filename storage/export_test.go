@@ -159,3 +159,6 @@ var AuditIndex = (*Engine).auditIndex
 func OnFileAdded(e *Engine, f func(hole int64)) {
 	e.env.WantCompaction = func(tabletID int64) { f(e.tablets.get(tabletID).Hole()) }
 }
+
+// TableBytes is the size of the tables of the first root's Pebble.
+func TableBytes(e *Engine) int64 { return e.roots[0].DB.Metrics().Total().TablesSize }

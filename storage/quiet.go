@@ -8,9 +8,13 @@ import (
 	"dorisgo/storage/replica"
 )
 
-// After each flush or merge of a quiet tablet, the engine rests for three times as long as that took,
-// within these bounds. Thousands of tablets may fall quiet at once, as after a backfill or a start.
-const shortestQuietRest, longestQuietRest = 10 * time.Millisecond, time.Minute
+const shortestRest, longestRest = 10 * time.Millisecond, time.Minute
+
+// restAfter paces work that can wait: it sleeps three times as long as a step took. Thousands of
+// tablets may fall quiet at once, as after a backfill or a start.
+func restAfter(ctx context.Context, start time.Time) {
+	retry.Sleep(ctx, min(max(3*time.Since(start), shortestRest), longestRest))
+}
 
 // runQuiet flushes and merges the tablets that the sweep has found quiet.
 func (e *Engine) runQuiet(ctx context.Context) error {
@@ -38,6 +42,6 @@ func (e *Engine) settle(ctx context.Context, t *replica.Replica) {
 		if err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("cannot flush or merge a quiet tablet, will retry", "tablet_id", t.TabletID, "err", err)
 		}
-		retry.Sleep(ctx, min(max(3*time.Since(start), shortestQuietRest), longestQuietRest))
+		restAfter(ctx, start)
 	}
 }

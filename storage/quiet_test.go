@@ -110,3 +110,32 @@ func TestQuietTablets(t *testing.T) {
 		t.Run(name, func(t *testing.T) { withQuietRig(t, test) })
 	}
 }
+
+func TestAnIdleEngineFreesFlushedRows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &smallDisk{FS: vfs.NewMem(), total: 1 << 30}
+		r := &quietRig{t: t, o: options(disk), version: 1}
+		r.o.Now, r.o.InlineLimitBytes, r.o.MemTableBytes, r.o.MinFreeBytes, r.o.BallastBytes = time.Now, 1<<20, 1<<20, 1<<20, -1
+		r.start()
+		defer func() { r.stop() }()
+		for tablet := range int64(24) {
+			r.add(tablet+1, 32<<10)
+		}
+		r.add(25, 1)
+		noError(t, storage.FlushPebble(r.Engine, true))
+		r.after(2*time.Minute, 24, 1)
+		disk.leave(5 << 20)
+		time.Sleep(6 * time.Minute)
+		if n := storage.TableBytes(r.Engine); n < 6<<20 {
+			t.Errorf("Pebble was compacted to %d bytes on a short disk", n)
+		}
+		disk.others.Store(0)
+		time.Sleep(2 * time.Minute)
+		if n := storage.TableBytes(r.Engine); n > 100<<10 {
+			t.Errorf("Pebble still has %d bytes", n)
+		}
+		if got, err := read(t.Context(), disk, r.Engine, 25, r.version); len(got) != 1 {
+			t.Errorf("%d rows without a file, %v", len(got), err)
+		}
+	})
+}

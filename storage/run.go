@@ -25,6 +25,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	g.Go(func() error { return runSpace(ctx, e.roots) })
 	for _, r := range e.roots {
 		g.Go(func() error { return e.runSync(ctx, r) })
+		g.Go(func() error { return (&reclaimer{tablets: &e.tablets, root: r}).run(ctx) })
 		g.Go(func() error {
 			r.ScrubTables(ctx, e.opts.ScrubInterval)
 			return nil

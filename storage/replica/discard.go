@@ -30,7 +30,7 @@ func (t *Replica) Discard(expiredMs, forgetMs int64) (freed bool, err error) {
 		return false, nil
 	case t.InUse():
 		return false, ErrInUse
-	case t.emptied && droppedMs > forgetMs:
+	case t.emptied.Load() && droppedMs > forgetMs:
 		return false, nil
 	case skipTrash:
 		err = t.Store.RemoveDir()
@@ -41,11 +41,11 @@ func (t *Replica) Discard(expiredMs, forgetMs int64) (freed bool, err error) {
 	case err != nil || !skipTrash && droppedMs > expiredMs:
 		return false, err
 	case droppedMs <= forgetMs:
-		return !t.emptied, t.erase()
+		return !t.emptied.Load(), t.erase()
 	}
 	err = t.Root.Write(func(b *record.Batch) { b.RemoveRows(t.TabletID) })
-	t.emptied = err == nil
-	return t.emptied, err
+	t.emptied.Store(err == nil)
+	return err == nil, err
 }
 
 // Erase waits for the merges of a dropped replica, calls moveFiles, and deletes all that Pebble has of it.

@@ -84,8 +84,8 @@ type Replica struct {
 	// have an input in common.
 	flushMu   sync.Mutex
 	compactMu sync.RWMutex
-	// emptied says that only the record of a dropped replica is left. flushMu guards it.
-	emptied bool
+	// emptied says that only the record of a dropped replica is left. It is set under flushMu.
+	emptied atomic.Bool
 
 	mu  sync.Mutex // guards what follows
 	rec record.Tablet

@@ -70,6 +70,16 @@ func (t *Replica) Rowsets() (all, inline int) {
 	return t.graph.Len(), t.inline
 }
 
+// KeptInlineBytes is the size of the rows that the replica needs in Pebble, before Pebble compresses them.
+func (t *Replica) KeptInlineBytes() int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.emptied.Load() {
+		return 0
+	}
+	return t.graph.KeptInlineBytes()
+}
+
 // Info is a replica as a backend reports it.
 type Info struct {
 	PartitionID, TabletID int64

@@ -70,3 +70,13 @@ func (g *Graph) Contents(p CompactPolicy) Contents {
 	c.Bytes += overlapping
 	return c
 }
+
+// KeptInlineBytes is the size of the inline rowsets, live or replaced.
+func (g *Graph) KeptInlineBytes() (n int64) {
+	for _, rs := range g.byID {
+		if rs.Kind == rowset.Inline {
+			n += rs.Bytes
+		}
+	}
+	return n
+}
