@@ -21,6 +21,8 @@ const shrinkTimeout = 30 * time.Minute
 type contents struct {
 	bytes          int64
 	hasRows, empty bool
+	// version was visible when the replicas were asked.
+	version int64
 }
 
 // measurement is what backends have answered about a table.
@@ -37,34 +39,88 @@ type measurement struct {
 // errOvertaken leaves a table to the next round of retention.
 var errOvertaken = errors.New("the table is still being measured, or has changed meanwhile")
 
-// measure asks the backends what some partitions hold now: heartbeats are seconds old, and count
-// rows that are deleted or not yet compressed. With shrink, backends first free what they can.
-func (s *Server) measure(ctx context.Context, t *meta.Table, parts []*meta.Partition, shrink bool) (*measurement, error) {
+// measuredRule is a rule of retention that depends on what partitions hold.
+type measuredRule struct {
+	// shrink has the backends first free what they can.
+	shrink bool
+	// parts are the partitions to measure.
+	parts  []*meta.Partition
+	decide func(*measurement) (removal, error)
+}
+
+// busyPasses is how often a partition that never stops changing is measured at least. Each pass has
+// only the writes during the one before to merge.
+const busyPasses = 3
+
+// removeMeasured asks the backends what partitions hold now, and removes what the rule decides then:
+// heartbeats are seconds old, and count rows that are deleted or not yet compressed.
+//
+// That can take minutes, in which a DELETE or an upsert may make the removal needless. So it measures the
+// changed partitions again, until there are none or, in a busy table, until that spares no more partitions.
+func (s *Server) removeMeasured(ctx context.Context, t *meta.Table, now time.Time, rule measuredRule) error {
 	if _, running := s.measuring.LoadOrStore(t.ID, true); running {
-		return nil, errOvertaken
+		return errOvertaken
 	}
 	defer s.measuring.Delete(t.ID)
-	replies, failure := s.askReplicas(ctx, parts, shrink)
-	now, err := s.Catalog.TableByID(t.ID)
-	if err != nil || now.Props != t.Props {
-		return nil, errOvertaken
+	m := &measurement{table: t, of: map[int64]contents{}}
+	for pass, parts, before := 1, rule.parts, 0; ; pass++ {
+		if err := s.measure(ctx, m, parts, rule.shrink); err != nil {
+			return err
+		}
+		r, err := rule.decide(m)
+		if err != nil {
+			return err
+		}
+		parts = s.changedSince(m)
+		if len(r.parts) == 0 || len(parts) == 0 || pass >= busyPasses && len(r.parts) >= before {
+			return cmp.Or(s.remove(ctx, m.table, now, r), m.gap)
+		}
+		before = len(r.parts)
 	}
-	m := &measurement{table: now, of: map[int64]contents{}}
+}
+
+// changedSince returns the measured partitions that have a newer version by now.
+func (s *Server) changedSince(m *measurement) (parts []*meta.Partition) {
+	s.Catalog.View(func(st *meta.State) {
+		for _, p := range m.table.Partitions {
+			v, _ := st.PartitionVersion(p.ID)
+			if c, ok := m.of[p.ID]; ok && v.Visible > c.version {
+				parts = append(parts, p)
+			}
+		}
+	})
+	return parts
+}
+
+// measure brings m up to date for some partitions.
+func (s *Server) measure(ctx context.Context, m *measurement, parts []*meta.Partition, shrink bool) error {
+	s.Catalog.View(func(st *meta.State) {
+		for _, p := range parts {
+			v, _ := st.PartitionVersion(p.ID)
+			m.of[p.ID] = contents{empty: true, version: v.Visible}
+		}
+	})
+	replies, failure := s.askReplicas(ctx, parts, shrink)
+	now, err := s.Catalog.TableByID(m.table.ID)
+	if err != nil || now.Props != m.table.Props {
+		return errOvertaken
+	}
 	for _, p := range parts {
-		c := contents{empty: true}
+		c := m.of[p.ID]
 		for _, tablet := range p.Tablets {
 			r := replies[tablet.ID]
 			if r == nil && m.gap == nil {
 				m.gap = fmt.Errorf("retention does not count tablet %d, which cannot be measured: %w", tablet.ID, cmp.Or(failure, errors.New("no replica is up to date")))
 			}
-			c = contents{c.bytes + r.GetBytes(), c.hasRows || r.GetHasRows(), c.empty && r.GetEmpty()}
+			c.bytes, c.hasRows, c.empty = c.bytes+r.GetBytes(), c.hasRows || r.GetHasRows(), c.empty && r.GetEmpty()
 		}
 		m.of[p.ID] = c
 	}
+	m.table, m.bytes = now, 0
 	for _, p := range now.Partitions {
 		m.bytes += m.of[p.ID].bytes
 	}
-	return m, nil
+	return nil
 }
 
 // askReplicas returns the reply of each tablet's smallest replica, and one of the errors. Each backend

@@ -21,6 +21,7 @@ func (s *request) addPartitions(st *ddl.AddPartitions) (meta.Command, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.warnOfUndated(t, &t.Props.Dynamic, parts)
 	if st.Temporary {
 		return &meta.AddTemporary{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, cmp.Or(s.CheckReplacing(), s.place(t, parts, buckets))
 	}

@@ -86,6 +86,16 @@ func (s *Server) retainByAge(ctx context.Context, t *meta.Table, now time.Time) 
 	return s.remove(ctx, t, now, removal{parts: parts, rule: "dynamic_partition.start", limit: int64(t.Props.Dynamic.Start), figures: []any{"ended_by", by.Format(time.DateTime)}})
 }
 
+// warnOfUndated tells the user if retention is on, but cannot tell the age of some partitions.
+func (s *request) warnOfUndated(t *meta.Table, d *meta.Dynamic, parts []*meta.Partition) {
+	if d.RetentionBytes == 0 && (!d.Enable || d.Start >= 0) {
+		return
+	}
+	if i := slices.IndexFunc(parts, func(p *meta.Partition) bool { return partition.Undated(t, p) }); i >= 0 {
+		s.user.Warn("retention will never drop partition " + parts[i].Name + ", nor any other whose upper bound is not a date of the form yyyyMMdd: use DROP PARTITION for them")
+	}
+}
+
 // past is partition.Past in the zone that rows have their times in. In the leader's own, today's partition might seem past.
 func (s *Server) past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
 	name, errName := s.Catalog.Globals().Get("time_zone")
@@ -109,13 +119,13 @@ func (s *Server) retainByCount(ctx context.Context, t *meta.Table, now time.Time
 	if err != nil || len(past) <= limit {
 		return err
 	}
-	m, err := s.measure(ctx, t, past, false)
-	if err != nil {
-		return err
-	}
-	if past, err = s.past(m.table, now); err != nil {
-		return err
-	}
+	return s.removeMeasured(ctx, t, now, measuredRule{parts: past, decide: func(m *measurement) (removal, error) {
+		past, err := s.past(m.table, now)
+		return beyondCount(m, past, limit), err
+	}})
+}
+
+func beyondCount(m *measurement, past []*meta.Partition, limit int) removal {
 	var parts []*meta.Partition
 	filled, empty := 0, 0
 	for _, p := range slices.Backward(past) {
@@ -130,8 +140,7 @@ func (s *Server) retainByCount(ctx context.Context, t *meta.Table, now time.Time
 		}
 	}
 	slices.Reverse(parts)
-	r := removal{parts: parts, rule: "partition.retention_count", limit: int64(limit), figures: []any{"past_with_rows", filled, "past_empty", empty}}
-	return cmp.Or(s.remove(ctx, m.table, now, r), m.gap)
+	return removal{parts: parts, rule: "partition.retention_count", limit: int64(limit), figures: []any{"past_with_rows", filled, "past_empty", empty}}
 }
 
 func (s *Server) retainBySize(ctx context.Context, t *meta.Table, now time.Time) error {
@@ -154,19 +163,16 @@ func (s *Server) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, 
 	if err != nil || left <= r.limit || len(past) == 0 {
 		return left, err
 	}
-	m, err := s.measure(ctx, t, t.Partitions, true)
-	if err != nil {
-		return 0, err
-	}
-	if past, err = pastOf(m.table, now); err != nil {
-		return 0, err
-	}
-	n := 0
-	for left = m.bytes; n < len(past) && left > r.limit; n++ {
-		left -= m.of[past[n].ID].bytes
-	}
-	r.parts, r.erase, r.figures = past[:n], true, []any{"table_bytes", m.bytes, "kept_bytes", left}
-	return left, cmp.Or(s.remove(ctx, m.table, now, r), m.gap)
+	err = s.removeMeasured(ctx, t, now, measuredRule{shrink: true, parts: t.Partitions, decide: func(m *measurement) (removal, error) {
+		past, err := pastOf(m.table, now)
+		n := 0
+		for left = m.bytes; n < len(past) && left > r.limit; n++ {
+			left -= m.of[past[n].ID].bytes
+		}
+		r.parts, r.erase, r.figures = past[:n], true, []any{"table_bytes", m.bytes, "kept_bytes", left}
+		return r, err
+	}})
+	return left, err
 }
 
 // TrimBadRows keeps the tables of bad rows within their owners' limits. The leader calls it, as it does KeepPartitions.

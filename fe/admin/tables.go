@@ -50,6 +50,7 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	if text := prop.LayoutWarning(t, st.Properties); text != "" {
 		s.user.Warn(text)
 	}
+	s.warnOfUndated(t, &t.Props.Dynamic, t.Partitions)
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 
@@ -86,6 +87,9 @@ func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, erro
 		if err := s.checkRaise(props.ReplicationNum); err != nil {
 			return nil, err
 		}
+	}
+	if props.Dynamic != t.Props.Dynamic {
+		s.warnOfUndated(t, &props.Dynamic, t.Partitions)
 	}
 	return &meta.AlterTableProps{TableID: t.ID, Props: props, ExpectModIndex: t.ModIndex}, nil
 }

@@ -227,21 +227,21 @@ func Ended(t *meta.Table, by time.Time) (parts []*meta.Partition, _ error) {
 		spared = append(spared, meta.Span{From: b.Lower.Key, To: b.Upper.Key + meta.MaxKey})
 	}
 	for _, p := range t.Partitions {
-		if p.Upper.Key <= end.Key && !p.Kept && isTime(t, p.Upper) && !slices.ContainsFunc(spared, p.Meets) {
+		if p.Upper.Key <= end.Key && !p.Kept && !Undated(t, p) && !slices.ContainsFunc(spared, p.Meets) {
 			parts = append(parts, p)
 		}
 	}
 	return parts, nil
 }
 
-// isTime reports whether a bound stands for a time. An integer such as 202403 sorts before every
-// yyyyMMdd, but says nothing about the age of its rows.
-func isTime(t *meta.Table, bound meta.Tuple) bool {
-	if k := firstType(t).Kind; k == value.Date || k == value.DateTime {
-		return true
+// Undated reports whether a RANGE partition ends at an integer that is no date. One such as 202403 sorts
+// before every yyyyMMdd, but says nothing about the age of its rows.
+func Undated(t *meta.Table, p *meta.Partition) bool {
+	if k := firstType(t).Kind; k == value.Date || k == value.DateTime || p.Upper.Key == meta.MaxKey {
+		return false
 	}
-	_, err := time.Parse("20060102", strings.Trim(bound.Literals[0], `'"`))
-	return err == nil
+	_, err := time.Parse("20060102", strings.Trim(p.Upper.Literals[0], `'"`))
+	return err != nil
 }
 
 func wall(t time.Time) time.Time {

@@ -279,14 +279,14 @@ func TestEmptyPartitionsCostNoRows(t *testing.T) {
 	}
 }
 
-// busyBackends writes to a table before each answer about it.
+// busyBackends writes to a table while each answer about it is on its way.
 type busyBackends struct {
 	admin.Backends
-	write func()
+	write func(tabletID int64)
 }
 
 func (b busyBackends) MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
-	b.write()
+	defer b.write(r.TabletId)
 	return b.Backends.MeasureTablet(ctx, be, r)
 }
 
@@ -295,6 +295,51 @@ func TestABusyTableIsBounded(t *testing.T) {
 	for year := range futureYear {
 		m.add(year)
 	}
-	m.keeper.Backends = busyBackends{m.keeper.Backends, func() { m.put("INSERT INTO t", futureYear, 1) }}
+	m.keeper.Backends = busyBackends{m.keeper.Backends, func(int64) { m.put("INSERT INTO t", futureYear, 1) }}
 	m.check()
+}
+
+func TestAWriteDuringTheMeasurementSavesRows(t *testing.T) {
+	const deletion, upsert = "DELETE FROM t WHERE day = '2004-01-01'", "INSERT INTO t SELECT day, id, '' FROM t WHERE day = '2004-01-01'"
+	for _, c := range [][3]string{{"DUPLICATE", "size", deletion}, {"UNIQUE", "size", upsert}, {"AGGREGATE", "count", deletion}} {
+		t.Run(c[0], func(t *testing.T) {
+			m := newRetentionModel(t, 0, c[0], c[1])
+			for _, year := range []int{3, 4, 5, 5} {
+				m.add(year)
+			}
+			parts := m.cluster.table(t, "d", "t").Partitions
+			last := parts[2].Tablets[1].ID
+			m.keeper.Backends = busyBackends{m.keeper.Backends, func(tabletID int64) {
+				if tabletID == last {
+					m.exec(c[2])
+					last = 0
+				}
+			}}
+			m.keeper.KeepPartitions(t.Context(), time.Now())
+			m.want("SELECT year(day) FROM t WHERE line != '' ORDER BY day", "2002", "2003", "2200")
+		})
+	}
+}
+
+func TestRetentionWarnsOfBoundsThatAreNoDates(t *testing.T) {
+	const dynamic = `("dynamic_partition.time_unit" = "MONTH", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p"`
+	const months = `PARTITION BY RANGE(n) (PARTITION march VALUES LESS THAN (202404)) DISTRIBUTED BY RANDOM BUCKETS 1`
+	s := connect(t, start(t, 1, 1), 0)
+	created(s, "d", "n BIGINT", months)
+	for _, c := range []struct{ statement, spared string }{
+		{"ALTER TABLE t SET " + dynamic + ")", ""},
+		{`ALTER TABLE t SET ("partition.retention_bytes" = "1G")`, "march"},
+		{`ALTER TABLE t SET ("group_commit_interval_ms" = "5")`, ""},
+		{"ALTER TABLE t ADD PARTITION dated VALUES [(20010101), (20010201))", ""},
+		{"ALTER TABLE t ADD PARTITION epoch VALUES [(1700000000), (1800000000))", "epoch"},
+		{"ALTER TABLE t ADD PARTITION rest VALUES LESS THAN MAXVALUE", ""},
+		{"CREATE TABLE u (n INT) " + months + " PROPERTIES " + dynamic + `, "dynamic_partition.start" = "-12")`, "march"},
+	} {
+		s.exec(c.statement)
+		warnings, err := s.rows("SHOW WARNINGS")
+		_, rest, _ := strings.Cut(fmt.Sprint(warnings), "never drop partition ")
+		if spared, _, _ := strings.Cut(rest, ","); spared != c.spared || err != nil {
+			t.Errorf("%s: %v, %v", c.statement, warnings, err)
+		}
+	}
 }
