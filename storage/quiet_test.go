@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/compaction"
 )
 
 // quietRig is an engine with its background work, on the clock of a bubble.
@@ -137,5 +138,33 @@ func TestAnIdleEngineFreesFlushedRows(t *testing.T) {
 		if got, err := read(t.Context(), disk, r.Engine, 25, r.version); len(got) != 1 {
 			t.Errorf("%d rows without a file, %v", len(got), err)
 		}
+	})
+}
+
+func TestAQuietTimeSeriesKeepsItsFiles(t *testing.T) {
+	withQuietRig(t, func(r *quietRig) {
+		r.stop()
+		r.o.TimeSeries = func(int64) (compaction.TimeSeries, bool) {
+			return compaction.TimeSeries{GoalBytes: 1 << 30, FileCount: 100, After: time.Hour}, true
+		}
+		r.start()
+		r.add(1, 150_000)
+		r.add(1, 150_000)
+		r.after(11*time.Minute, 2, 0)
+	})
+}
+
+func TestAQuietFlushWaitsForRoom(t *testing.T) {
+	withQuietRig(t, func(r *quietRig) {
+		r.stop()
+		disk := &smallDisk{FS: r.o.FS, total: 1 << 30}
+		r.o.FS, r.o.MinFreeBytes, r.o.BallastBytes = disk, 8<<20, -1
+		r.start()
+		r.add(1, 64<<10)
+		r.after(time.Second, 0, 1)
+		disk.leave(9 << 20)
+		r.after(2*time.Minute, 0, 1)
+		disk.others.Store(0)
+		r.after(time.Minute, 1, 0)
 	})
 }
