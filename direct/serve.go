@@ -86,7 +86,10 @@ func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.Di
 	if rt.ask != nil {
 		return rt.ask(n, h.User, r), nil
 	}
-	h.Db, h.Option = record.PlainName(h.Db), valid(h.Option)
+	if plain := record.PlainName(h.Db); plain != h.Db {
+		h.Db, h.SentDb = plain, []byte(h.Db)
+	}
+	h.Option = valid(h.Option)
 	if ddl.CheckDatabaseName(h.Db) != nil {
 		return nil, invalid("%.80q cannot name a database: a name has 1 to 64 bytes", h.Db)
 	}

@@ -89,6 +89,7 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 // the rows of the others.
 func (bs *Batches) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.Batch) ([]tablePart, error) {
 	parts, denied := make([]tablePart, len(b.Tables)), 0
+	b.Qualify(string(h.SentDb))
 	for i, t := range b.Tables {
 		p := &parts[i]
 		*p = tablePart{batch: b, table: t, rows: t.Rows, option: h.Option}

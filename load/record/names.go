@@ -64,6 +64,18 @@ func claimName(name string) string {
 	return fmt.Sprintf("%s %x", strings.ToValidUTF8(name[:min(len(name), maxColumnName)], "?"), sha256.Sum256([]byte(name)))
 }
 
+// Qualify adds the sender's name for the database, unless it is empty, to the names that claim the tables.
+// Privileges go by a database's plain name, so my.db and my_db share a database, but no table.
+func (b *Batch) Qualify(database string) {
+	if database == "" {
+		return
+	}
+	database = claimName(database)
+	for _, t := range b.Tables {
+		t.Sent = claimName(database + "/" + t.whole)
+	}
+}
+
 // alias is the nth name, from 1 on, for a table whose plain name is taken.
 func (t *Table) alias(n int) string { return hashed(t.plain, maxTableName, t.Sent, n) }
 

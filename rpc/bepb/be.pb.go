@@ -1009,7 +1009,9 @@ type DirectHead struct {
 	Encoding string `protobuf:"bytes,6,opt,name=encoding,proto3" json:"encoding,omitempty"`
 	Mode     string `protobuf:"bytes,7,opt,name=mode,proto3" json:"mode,omitempty"`
 	// option is the protocol's own: a precision, an index or a media type.
-	Option        string `protobuf:"bytes,8,opt,name=option,proto3" json:"option,omitempty"`
+	Option string `protobuf:"bytes,8,opt,name=option,proto3" json:"option,omitempty"`
+	// sent_db is the sender's name for the database, if that differs from db.
+	SentDb        []byte `protobuf:"bytes,9,opt,name=sent_db,json=sentDb,proto3" json:"sent_db,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1098,6 +1100,13 @@ func (x *DirectHead) GetOption() string {
 		return x.Option
 	}
 	return ""
+}
+
+func (x *DirectHead) GetSentDb() []byte {
+	if x != nil {
+		return x.SentDb
+	}
+	return nil
 }
 
 // DirectReply is the HTTP answer to a direct write.
@@ -6504,7 +6513,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x12DirectWriteRequest\x12,\n" +
 	"\x04head\x18\x01 \x01(\v2\x18.dorisgo.bepb.DirectHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
-	"\x03end\x18\x03 \x01(\bR\x03end\"\xc4\x01\n" +
+	"\x03end\x18\x03 \x01(\bR\x03end\"\xdd\x01\n" +
 	"\n" +
 	"DirectHead\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x0e\n" +
@@ -6514,7 +6523,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x06length\x18\x05 \x01(\x03R\x06length\x12\x1a\n" +
 	"\bencoding\x18\x06 \x01(\tR\bencoding\x12\x12\n" +
 	"\x04mode\x18\a \x01(\tR\x04mode\x12\x16\n" +
-	"\x06option\x18\b \x01(\tR\x06option\"\\\n" +
+	"\x06option\x18\b \x01(\tR\x06option\x12\x17\n" +
+	"\asent_db\x18\t \x01(\fR\x06sentDb\"\\\n" +
 	"\vDirectReply\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\x05R\x06status\x12!\n" +
 	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x12\n" +

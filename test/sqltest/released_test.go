@@ -31,7 +31,10 @@ const (
 )
 
 // optional are the additions that need no feature level, each with the reason. A call stands for its fields too.
-var optional = map[string]string{}
+var optional = map[string]string{
+	"dorisgo.bepb.Backend.MeasureTablet": "retention counts the tablets of a backend without it as nothing, and so removes less",
+	"dorisgo.bepb.DirectHead.sent_db":    "it serves only claims, which begin at feature level 4",
+}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.

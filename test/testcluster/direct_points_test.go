@@ -163,6 +163,19 @@ func TestRivalNamesOnSeveralBackends(t *testing.T) {
 	connect(t, c, 0).want("SELECT count(*) FROM information_schema.columns WHERE table_schema = 'd' AND table_name NOT LIKE '%rejected' GROUP BY table_name", "6", "6", "6")
 }
 
+func TestRivalDatabasesShareNoTable(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 1))
+	s, w := connect(t, c, 0), toBackend(t, c, 0)
+	for range 2 {
+		w.want("/write?db=my.db", "t v=1i", 204, "")
+		w.want("/write?db=my_db", "t v=10i", 204, "")
+		w.want("/write?db=my+db", "t v=100i", 204, "")
+	}
+	s.want("SELECT sum(v) FROM my_db.t", "2")
+	s.want("SELECT table_comment FROM information_schema.tables WHERE table_schema = 'my_db' AND table_name NOT LIKE '%rejected' ORDER BY 1", "my db/t", "my.db/t", "t")
+}
+
 func TestDirectWritesDoNotWaitForTheDefaultInterval(t *testing.T) {
 	t.Parallel()
 	o := directOptions(1, 1)
