@@ -81,7 +81,7 @@ func (m *Mapping) withTwins(text string) string {
 	if err != nil {
 		return text // the compiler reports it
 	}
-	var found []*syntax.Column
+	var edits []syntax.Edit
 	syntax.Walk(e, func(n syntax.Node) bool {
 		var c comparison
 		for _, operand := range compared(n) {
@@ -93,20 +93,13 @@ func (m *Mapping) withTwins(text string) string {
 		for _, name := range c.names {
 			if f := m.FieldOf(name.Name); f >= 0 && c.words != c.digits {
 				if t, _ := m.FieldType(f); c.words && !m.TakesWords(f) || c.digits && t.Kind == value.Boolean {
-					found = append(found, name)
+					edits = append(edits, name.Replace(string(token.AppendName(nil, name.Name+twinSuffix))))
 				}
 			}
 		}
 		return true
 	})
-	slices.SortFunc(found, func(a, b *syntax.Column) int { return a.Pos - b.Pos })
-	var out []byte
-	end := 0
-	for _, name := range slices.Compact(found) {
-		out = token.AppendName(append(out, text[end:name.Pos]...), name.Name+twinSuffix)
-		end = name.End()
-	}
-	return string(out) + text[end:]
+	return string(syntax.Edited(text, edits))
 }
 
 var equalities = []syntax.Op{syntax.Equal, syntax.NotEqual, syntax.NullSafeEqual, syntax.In, syntax.NotIn, syntax.Like, syntax.NotLike, syntax.Regexp, syntax.NotRegexp}
