@@ -35,6 +35,10 @@ func runDirect(ctx context.Context, db *sql.DB, url string) error {
 	if err != nil {
 		return err
 	}
+	// Direct writes also store the names that are too long for the Doris exporter's columns.
+	for _, name := range []string{"service_name", "service_instance_id", "metric_name"} {
+		theirs = strings.ReplaceAll(theirs, name+" | varchar(200)", name+" | varchar(65533)")
+	}
 	same := []check{{fmt.Sprintf(columns, direct), theirs}}
 	for _, c := range checks {
 		if !strings.Contains(c.sql, "otel_traces_graph") {
