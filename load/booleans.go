@@ -86,7 +86,8 @@ func (m *Mapping) withTwins(text string) string {
 		var c comparison
 		for _, operand := range compared(n) {
 			before := len(c.names)
-			if c.add(operand); before > 0 && len(c.names) > before {
+			c.add(operand)
+			if before > 0 && len(c.names) > before {
 				return true // fields are compared with each other as they are
 			}
 		}

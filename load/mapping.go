@@ -183,7 +183,8 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		return nil, err
 	}
 	m.sign = slices.IndexFunc(t.Columns, func(c meta.Column) bool { return c.Name == meta.DeleteSignColumn })
-	if m.bindConditions(); o.CheckKeys && t.Keys != meta.DuplicateKeys {
+	m.bindConditions()
+	if o.CheckKeys && t.Keys != meta.DuplicateKeys {
 		m.bindKey(given)
 	}
 	return m, nil

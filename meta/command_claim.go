@@ -34,7 +34,7 @@ func (t *Table) ClaimedBy() string {
 	return t.Claim.Sent
 }
 
-// ClaimNames claims a table and some of its columns. The first claim wins, and a later one is no error.
+// ClaimNames claims a table and some of its columns. The first claim wins, and a later one is ignored.
 type ClaimNames struct {
 	TableID int64
 	Sent    string

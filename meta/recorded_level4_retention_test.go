@@ -23,7 +23,8 @@ func walkRetention(t *testing.T) [][]byte {
 	if w.send(&FinishTwoPhase{DBID: w.db, TxnID: x.ID, Commit: true}).Txn == nil {
 		t.Error("the load cannot be committed")
 	}
-	if w.send(&Tick{DeltaMs: 1, Term: 1}); w.s.Partition(part.ID) != nil {
+	w.send(&Tick{DeltaMs: 1, Term: 1})
+	if w.s.Partition(part.ID) != nil {
 		t.Error("the partition outlasts both its time in the bin and the load")
 	}
 	return w.log

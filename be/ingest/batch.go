@@ -96,7 +96,8 @@ func (bs *Batches) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record
 		err := bs.prepare(ctx, h, p)
 		switch {
 		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
-			if denied++; denied == len(parts) {
+			denied++
+			if denied == len(parts) {
 				return nil, err
 			}
 			p.rejectAll(err.Error())

@@ -56,7 +56,7 @@ func (bs *Batches) load(ctx context.Context, h *bepb.DirectHead, p *tablePart) {
 	}
 }
 
-// passing is err as one of no kind that makes a client give up.
+// passing strips err of its kind, so that the client is told to retry.
 func passing(p *tablePart, err error) error {
 	return errors.New("cannot write to table " + p.table.Name + ": " + err.Error())
 }
@@ -72,7 +72,7 @@ func (p *tablePart) lasts(err error) bool {
 	return errors.As(err, &sink.PartitionLimitError{})
 }
 
-// narrow has the next load filter the rows that may have failed the last. It is false if there are no more suspects.
+// narrow makes the retry filter out the rows that may have caused err. It reports false if nothing is left to try.
 func (p *tablePart) narrow(w *Writer, err error) bool {
 	switch {
 	case !p.begun || p.noPartitions != "":
@@ -130,7 +130,8 @@ func (bs *Batches) report(ctx context.Context, h *bepb.DirectHead, p *tablePart,
 			l.bad.list.Add(int64(n+1), row.Reason, line)
 		}
 		line = value.TruncateUTF8(line, shownBytes)
-		if l.bad.RowError(row.Reason, line); n == 0 {
+		l.bad.RowError(row.Reason, line)
+		if n == 0 {
 			l.out.FirstError = fmt.Sprintf("%s. Src line: %s", row.Reason, line)
 		}
 	}

@@ -49,7 +49,8 @@ func roomy() *inflater {
 
 func TestTinyRecordsCount(t *testing.T) {
 	f, tiny := roomy(), encoded(kmsg.Record{})
-	if decoded(bytes.Repeat(tiny, 10), 10, f); mostBatch-f.room.Load() < 10*recordBytes {
+	decoded(bytes.Repeat(tiny, 10), 10, f)
+	if mostBatch-f.room.Load() < 10*recordBytes {
 		t.Errorf("ten records count as %d bytes", mostBatch-f.room.Load())
 	}
 	old := (&kmsg.MessageV1{Magic: 1, MessageSize: 22}).AppendTo(nil)

@@ -141,7 +141,8 @@ func (t *task) load(ctx context.Context) error {
 		if res.Err != nil {
 			return t.narrow(b, res.Err)
 		}
-		if t.rows += res.Counts.Loaded; t.reader.empty > 0 && t.job.missesDeletes(table) {
+		t.rows += res.Counts.Loaded
+		if t.reader.empty > 0 && t.job.missesDeletes(table) {
 			res.Warnings = append(res.Warnings, `Messages without a value were skipped. To delete the rows of their keys, set the property "delete_on_tombstone" = "true".`)
 		}
 		last, t.suspects, t.job.Cursors = b.ended, t.suspects-b.messages, t.reader.committed()

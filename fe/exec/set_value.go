@@ -74,7 +74,8 @@ func (s *Session) evaluate(ctx context.Context, expr string) (*block.Column, err
 	}
 	ctx, finish := s.queryContext(ctx)
 	values, err := s.compute(ctx, [][]byte{[]byte(expr)}, time.Now())
-	if finish(&err); err != nil {
+	finish(&err)
+	if err != nil {
 		return nil, err
 	}
 	return values[0], nil

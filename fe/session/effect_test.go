@@ -86,7 +86,8 @@ func TestAHintIsLikeSetAndLeavesNoTrace(t *testing.T) {
 			if isToken := v.id == tokenID || v.id == tokenNumberID; err != nil || s.value(v.id) != val && warnings == nil && !isToken {
 				t.Errorf("%v is neither obeyed nor warned of: %v", h, err)
 			}
-			if s.EndHints(); !reflect.DeepEqual(s, begin()) {
+			s.EndHints()
+			if !reflect.DeepEqual(s, begin()) {
 				t.Errorf("%v has changed the session", h)
 			}
 		}

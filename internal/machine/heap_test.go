@@ -50,7 +50,8 @@ func TestAFullProcessIsCollectedAgain(t *testing.T) {
 		go ShareMemory(ctx, 1<<20, func() {})
 		time.Sleep(time.Second / 2)
 		runtime.KeepAlive(burst)
-		if time.Sleep(2 * time.Second); left.Value() != nil {
+		time.Sleep(2 * time.Second)
+		if left.Value() != nil {
 			t.Error("the garbage is still there")
 		}
 	})

@@ -59,7 +59,8 @@ func (rr *rowReader) readTypes(m *load.Mapping, list value) {
 		return
 	}
 	rr.source = sourceTypes{sum, make([]mysqlType, len(rr.blank))}
-	if rr.reset(); list.kind() == '{' {
+	rr.reset()
+	if list.kind() == '{' {
 		rr.collect(list)
 	}
 	for f, raw := range rr.fields {

@@ -52,7 +52,8 @@ func (d *Decoder) DecodeKey(r *load.Rows, separator string) error {
 
 // collectKey is collect for a key, which is flat even if jsonpaths lead deep into the messages' values.
 func (rr *rowReader) collectKey(m *load.Mapping, key value) {
-	if rr.collect(key); rr.paths == nil {
+	rr.collect(key)
+	if rr.paths == nil {
 		return
 	}
 	for _, f := range m.KeyFields() {

@@ -16,7 +16,7 @@ import (
 
 type path = []protoreflect.FieldDescriptor
 
-// leaves are the ways from a message to each field that is no message.
+// leaves are the ways from a message to each field that is not a message.
 func leaves(d protoreflect.MessageDescriptor, from path) (all []path) {
 	for i := range d.Fields().Len() {
 		switch f := d.Fields().Get(i); {

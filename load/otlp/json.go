@@ -145,7 +145,7 @@ func failsAlone(name protoreflect.Name) bool {
 
 func textOf(token []byte) []byte { return value.Unquote(jsonscan.ReplaceHalfSurrogates(token)) }
 
-// scalar appends a value that is no message, or nothing if the field cannot have it.
+// scalar appends a value that is not a message, or nothing if the field cannot have it.
 func (t *transcoder) scalar(f protoreflect.FieldDescriptor, token []byte) (ok bool) {
 	text := textOf(token)
 	switch f.Kind() {

@@ -64,7 +64,8 @@ func (t *Table) Bind(stored *meta.Table) Binding {
 // indexFrom searches n places, starting at the likeliest: senders mostly keep their order.
 func indexFrom(start, n int, match func(int) bool) int {
 	for i := range n {
-		if i += start; i >= n {
+		i += start
+		if i >= n {
 			i -= n
 		}
 		if match(i) {

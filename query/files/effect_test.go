@@ -26,7 +26,8 @@ func TestEachPropertyIsReadOrHarmless(t *testing.T) {
 			case "local":
 				given = map[string]string{"file_path": "f", "format": format}
 			}
-			if maps.Copy(given, more); function == "outfile" {
+			maps.Copy(given, more)
+			if function == "outfile" {
 				return ParseTarget("s3://bucket/f", format, given)
 			}
 			return ParseSource(function, given)

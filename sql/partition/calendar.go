@@ -234,7 +234,7 @@ func Ended(t *meta.Table, by time.Time) (parts []*meta.Partition, _ error) {
 	return parts, nil
 }
 
-// Undated reports whether a RANGE partition ends at an integer that is no date. One such as 202403 sorts
+// Undated reports whether a RANGE partition ends at an integer that is not a date. One such as 202403 sorts
 // before every yyyyMMdd, but says nothing about the age of its rows.
 func Undated(t *meta.Table, p *meta.Partition) bool {
 	if k := firstType(t).Kind; k == value.Date || k == value.DateTime || p.Upper.Key == meta.MaxKey {

@@ -263,7 +263,8 @@ func (p *pins) noteUsing(j *syntax.Join, names []string, lefts, rights []*source
 	for _, name := range names {
 		for _, side := range [][]*source{lefts, rights} {
 			cols := columnsNamed(side, name)
-			if p.use(cols...); len(cols) == 1 { // several have been merged before
+			p.use(cols...)
+			if len(cols) == 1 { // several have been merged before
 				p.closeAll(slices.Values(side), cols[0].src)
 			}
 		}

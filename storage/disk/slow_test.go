@@ -40,7 +40,8 @@ func TestASlowDiskIsLogged(t *testing.T) {
 		must(t, err)
 		defer r.Close()
 		before := lines.Load()
-		if must(t, r.DB.Flush()); before != 0 || lines.Load() == 0 {
+		must(t, r.DB.Flush())
+		if before != 0 || lines.Load() == 0 {
 			t.Errorf("%d reports before the slow call, %d after it", before, lines.Load())
 		}
 	})
