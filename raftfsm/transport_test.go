@@ -23,8 +23,8 @@ func loopback(t *testing.T, addr string) *transport {
 }
 
 // voting answers what a transport hears until the function that it returns is called,
-// which closes the transport too.
-func voting(t *testing.T, tr *transport) (end func()) {
+// which closes the transport too. It closes reading when it begins to read a snapshot.
+func voting(t *testing.T, tr *transport, reading chan<- struct{}) (end func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
@@ -36,6 +36,7 @@ func voting(t *testing.T, tr *transport) (end func()) {
 			select {
 			case m := <-tr.Consumer():
 				if m.Reader != nil { // as raft does, on its main loop
+					close(reading)
 					_, err := io.Copy(io.Discard, m.Reader)
 					m.Respond(&raft.InstallSnapshotResponse{}, err)
 					continue
@@ -63,7 +64,7 @@ func TestAVoteFindsTheNextIncarnation(t *testing.T) {
 	defer a.Close()
 	b := loopback(t, "127.0.0.1:0")
 	addr := b.LocalAddr()
-	end := voting(t, b)
+	end := voting(t, b, nil)
 	ask := func() error {
 		var answer raft.RequestVoteResponse
 		return a.RequestVote("b", addr, &raft.RequestVoteRequest{Term: 2}, &answer)
@@ -78,7 +79,7 @@ func TestAVoteFindsTheNextIncarnation(t *testing.T) {
 		}
 	}
 	end()
-	defer voting(t, loopback(t, string(addr)))()
+	defer voting(t, loopback(t, string(addr)), nil)()
 	if err := ask(); err != nil {
 		t.Errorf("the next incarnation was not asked for its vote: %v", err)
 	}
@@ -88,7 +89,8 @@ func TestAVoteFindsTheNextIncarnation(t *testing.T) {
 func TestHalfASnapshotEnds(t *testing.T) {
 	a, b := loopback(t, "127.0.0.1:0"), loopback(t, "127.0.0.1:0")
 	defer a.Close()
-	defer voting(t, b)()
+	reading := make(chan struct{})
+	defer voting(t, b, reading)()
 	rest, silent := io.Pipe()
 	defer silent.CloseWithError(io.ErrUnexpectedEOF) // after a failure, the sender must not wait for an answer
 	sent := make(chan error, 1)
@@ -99,6 +101,7 @@ func TestHalfASnapshotEnds(t *testing.T) {
 	if _, err := silent.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}
+	<-reading // or the vote could overtake the snapshot
 	start := time.Now()
 	for {
 		if err := a.RequestVote("b", b.LocalAddr(), &raft.RequestVoteRequest{Term: 2}, &raft.RequestVoteResponse{}); err == nil {
